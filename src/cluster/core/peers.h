@@ -15,6 +15,13 @@ struct cluster_peer {
     uint32_t feature_level;            /* shown by our link to it */
     char refusal[ERROR_MESSAGE_BYTES]; /* why its link is down, "" when not refused */
 
+    /* pacing.c */
+    struct {
+        struct raft_append_entries held; /* a range of the log; without entries: nothing */
+        size_t held_bytes;
+        uint64_t sent_ms, clients_until_ms; /* mono */
+        uint64_t stored_turn;               /* `stored_turns` when it last made progress */
+    } pace;
     /* clock.c */
     int64_t clock_base_ms; /* its wall clock minus our monotonic one */
     uint64_t clock_ms;     /* mono time of the sample; 0 none */

@@ -23,6 +23,7 @@
 #include "cluster/loop/frames.h"
 #include "cluster/members/founding.h"
 #include "cluster/members/member_removed.h"
+#include "cluster/raft/pacing.h"
 #include "cluster/raft/raft_receive.h"
 #include "cluster/snapshot/snapshot_send.h"
 
@@ -185,6 +186,7 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
         }
         break;
     case CHANNEL_SERVICE:
+        pacing_on_clients(c, p);
         if (inside && c->o.on.frame != NULL) {
             c->o.on.frame(c->o.arg, from, data, len);
         }

@@ -29,6 +29,7 @@
 #include "cluster/core/life.h"
 #include "cluster/core/peers.h"
 #include "cluster/raft/caught_up.h"
+#include "cluster/raft/pacing.h"
 #include "cluster/raft/raft_append.h"
 #include "cluster/raft/raft_room.h"
 #include "cluster/raft/raft_step.h"
@@ -138,6 +139,7 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
         return true;
     case RAFT_APPEND_ENTRIES_RESULT:
         adjust_result(c, p, m->server_id, &m->append_entries_result);
+        pacing_on_stored(c, p, m->append_entries_result.last_log_index);
         return true;
     case RAFT_REQUEST_VOTE: return m->request_vote.candidate_id == m->server_id;
     case RAFT_REQUEST_VOTE_RESULT: return vote_result_fits(c, &m->request_vote_result);

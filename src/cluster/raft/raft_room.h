@@ -45,6 +45,10 @@ struct raft_room {
     QUEUE(struct outbound) outbox;
     bool step_rejected; /* the last step answered with a rejection */
 
+    /* pacing.c */
+    struct env_timer *pace_timer;
+    uint64_t stored_turns; /* answers of followers that told of progress */
+
     /* raft_timer.c */
     struct env_timer *timer;
     uint64_t timer_at;          /* what it is armed for; 0: it is not */

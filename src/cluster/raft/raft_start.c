@@ -12,13 +12,14 @@
 #include "cluster/core/life.h"
 #include "cluster/core/wake.h"
 #include "cluster/raft/commit_notice.h"
+#include "cluster/raft/pacing.h"
 #include "cluster/raft/raft_step.h"
 #include "cluster/raft/raft_timer.h"
 
 int raft_room_open(struct cluster *c)
 {
     c->raft_room = mem_zalloc(sizeof *c->raft_room);
-    return c->raft_room != NULL ? notice_open(c) : ERR_NOMEM;
+    return c->raft_room != NULL && notice_open(c) == 0 ? pacing_open(c) : ERR_NOMEM;
 }
 
 int driver_open(struct cluster *c, struct error *e)
@@ -164,6 +165,7 @@ void raft_room_close(struct cluster *c)
         mem_free(o);
     }
     notice_close(c);
+    pacing_close(c);
     timer_close(c);
     if (r->opened) {
         raft_close(&c->raft, NULL);

@@ -6,7 +6,7 @@
  *   term and vote -> journal                                    raft_send.c
  *   truncation, then entries -> journal and the log in memory   raft_append.c
  *   snapshot to install -> announced
- *   messages -> transport                                       raft_send.c
+ *   messages -> transport                                       pacing.c, raft_send.c
  *   state, commit index -> announced
  *   next deadline -> timer                                      raft_timer.c
  *
@@ -35,6 +35,7 @@
 #include "cluster/core/announcements.h"
 #include "cluster/core/wake.h"
 #include "cluster/raft/commit_notice.h"
+#include "cluster/raft/pacing.h"
 #include "cluster/raft/raft_append.h"
 #include "cluster/raft/raft_send.h"
 #include "cluster/raft/raft_timer.h"
@@ -99,7 +100,7 @@ static int run_step(struct cluster *c, struct raft_event *event)
     }
     if (update.flags & (RAFT_UPDATE_MESSAGES)) {
         for (unsigned i = 0; i < update.messages.n; i++) {
-            send_message(c, &update.messages.batch[i], stale);
+            pacing_send(c, &update.messages.batch[i], stale);
         }
     }
     /* From here on `update` is not touched: what follows may step again. The state comes

@@ -23,6 +23,7 @@
 #include "cluster/core/life.h"
 #include "cluster/core/role.h"
 #include "cluster/core/wake.h"
+#include "cluster/raft/pacing.h"
 #include "cluster/reads/reads_room.h"
 
 #define ASK_MS       2000
@@ -173,6 +174,7 @@ void read_index_on_ask(struct cluster *c, struct cluster_peer *p, uint64_t seria
     if (x == NULL) {
         return; /* not ours to answer: it asks again, another one */
     }
+    pacing_on_clients(c, p);
     x->c = c;
     x->serial = serial;
     memcpy(x->address, p->address, sizeof x->address);

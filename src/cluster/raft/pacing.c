@@ -1,0 +1,173 @@
+/* Pacing the followers that a commit does not wait for.
+ *
+ * A commit needs the leader and the quickest half of the others. Whoever is not among those would
+ * wake up, write and answer for each entry to no one's gain, and the leader would pay for each
+ * message twice. Such a follower gets a message each PACE_MS, with all entries since the last.
+ * A cluster that writes less often than that sends everything at once.
+ *
+ * The quickest are those who have most of the log, and of equals who had it first. A paced message
+ * leaves with the newest entry, so all race for that one, and a follower that has become slow or
+ * silent loses its place.
+ *
+ * To Raft this is a network that delays messages, and a leader that sends larger ones.
+ *
+ * Invariants
+ *   PA1 messages to a follower keep their order: what is held leaves before any other
+ *   PA2 what is held leaves only while this node leads in the term that made it: then the log
+ *       still has the same entries there */
+#include "cluster/raft/pacing.h"
+
+#include "cluster/core/life.h"
+#include "cluster/core/role.h"
+#include "cluster/raft/raft_send.h"
+
+/* More than this is worth a message, and a write, of its own. */
+#define HELD_BYTES_MAX   ((size_t)64 * 1024)
+#define HELD_ENTRIES_MAX 64
+/* A follower that had a client will have the next one soon. */
+#define CLIENTS_MS       1000
+
+static uint64_t match_index(const struct cluster *c, const struct cluster_peer *p)
+{
+    raft_index match = 0;
+    return cluster_leads(c) && raft_match_index(&c->raft, p->node_id, &match) == 0 ? match : 0;
+}
+
+static bool is_quicker(const struct cluster *c, const struct cluster_peer *a,
+                       const struct cluster_peer *b)
+{
+    uint64_t of_a = match_index(c, a), of_b = match_index(c, b);
+    return of_a != of_b ? of_a > of_b : a->pace.stored_turn < b->pace.stored_turn;
+}
+
+static bool is_needed(const struct cluster *c, const struct cluster_peer *p)
+{
+    /* A leader that is being removed does not count itself. */
+    unsigned votes = is_voter(c, c->raft.id) ? 1 : 0;
+    for (const struct cluster_peer *other = c->peers; other != NULL; other = other->next) {
+        votes += peer_is_live_voter(c, other) && is_quicker(c, other, p) ? 1 : 0;
+    }
+    return votes <= voters_count(c) / 2;
+}
+
+static void send_held(struct cluster *c, struct cluster_peer *p)
+{
+    struct raft_message m = { .type = RAFT_APPEND_ENTRIES,
+                              .server_id = p->node_id,
+                              .server_address = p->address,
+                              .append_entries = p->pace.held };
+    p->pace.held.n_entries = 0;
+    p->pace.held_bytes = 0;
+    if (m.append_entries.n_entries > 0 && raft_runs(c) && cluster_leads(c) &&
+        m.append_entries.term == c->raft.current_term) { /* PA2 */
+        m.append_entries.leader_commit = raft_commit_index(&c->raft);
+        p->pace.sent_ms = now_ms(c);
+        send_message(c, &m, false);
+    }
+}
+
+static size_t entries_bytes(const struct cluster *c, const struct raft_append_entries *a)
+{
+    size_t bytes = 0;
+    for (unsigned i = 1; i <= a->n_entries; i++) {
+        const struct log_entry *e = log_cache_get(&c->log, a->prev_log_index + i);
+        bytes += e != NULL ? e->len : 0;
+    }
+    return bytes;
+}
+
+static void hold_entries(struct cluster *c, struct cluster_peer *p,
+                         const struct raft_append_entries *a)
+{
+    struct raft_append_entries *held = &p->pace.held;
+    size_t bytes = entries_bytes(c, a);
+    if (held->n_entries > 0 && a->term == held->term &&
+        a->prev_log_index == held->prev_log_index + held->n_entries &&
+        a->n_entries <= HELD_ENTRIES_MAX && bytes <= HELD_BYTES_MAX) {
+        held->n_entries += a->n_entries;
+    } else {
+        send_held(c, p);
+        *held = *a;
+    }
+    p->pace.held_bytes += bytes;
+}
+
+/* It is due a little before the timer ends, so that it leaves with a new entry if one comes. */
+static bool is_due(const struct cluster *c, const struct cluster_peer *p)
+{
+    uint64_t now = now_ms(c);
+    return now >= p->pace.sent_ms + PACE_MS - 1 || now < p->pace.clients_until_ms ||
+           p->pace.held_bytes >= HELD_BYTES_MAX || p->pace.held.n_entries >= HELD_ENTRIES_MAX ||
+           is_needed(c, p);
+}
+
+static void arm_timer(struct cluster *c)
+{
+    uint64_t at = UINT64_MAX, now = now_ms(c);
+    for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        if (p->pace.held.n_entries > 0 && p->pace.sent_ms + PACE_MS < at) {
+            at = p->pace.sent_ms + PACE_MS;
+        }
+    }
+    if (at == UINT64_MAX) {
+        c->env->ops->timer_stop(c->raft_room->pace_timer);
+    } else {
+        c->env->ops->timer_start(c->raft_room->pace_timer, at > now ? at - now : 0);
+    }
+}
+
+static void on_timer(void *arg)
+{
+    struct cluster *c = arg;
+    for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        send_held(c, p);
+    }
+}
+
+void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
+{
+    struct cluster_peer *p = cluster_leads(c) ? peer_find(c, m->server_address) : NULL;
+    if (p == NULL) {
+        send_message(c, m, stale);
+        return;
+    }
+    bool held = p->pace.held.n_entries > 0;
+    if (m->type != RAFT_APPEND_ENTRIES || m->append_entries.n_entries == 0) {
+        send_held(c, p); /* PA1 */
+        send_message(c, m, stale);
+    } else {
+        hold_entries(c, p, &m->append_entries);
+        if (is_due(c, p)) {
+            send_held(c, p);
+        }
+    }
+    if (held != (p->pace.held.n_entries > 0)) {
+        arm_timer(c);
+    }
+}
+
+void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index)
+{
+    if (index > match_index(c, p)) {
+        p->pace.stored_turn = ++c->raft_room->stored_turns;
+    }
+}
+
+void pacing_on_clients(struct cluster *c, struct cluster_peer *p)
+{
+    p->pace.clients_until_ms = now_ms(c) + CLIENTS_MS;
+    send_held(c, p);
+}
+
+int pacing_open(struct cluster *c)
+{
+    c->raft_room->pace_timer = c->env->ops->timer_new(c->env, on_timer, c);
+    return c->raft_room->pace_timer != NULL ? 0 : ERR_NOMEM;
+}
+
+void pacing_close(struct cluster *c)
+{
+    if (c->raft_room->pace_timer != NULL) {
+        c->env->ops->timer_free(c->raft_room->pace_timer);
+    }
+}

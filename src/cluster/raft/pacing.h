@@ -1,0 +1,20 @@
+/* Followers that a commit does not wait for get their entries in fewer, larger messages. */
+#ifndef USHER_CLUSTER_PACING_H
+#define USHER_CLUSTER_PACING_H
+
+#include "cluster/core/peers.h"
+
+/* The longest that an entry is kept from a follower. It is what a commit loses, once, when the
+ * quickest follower falls silent. */
+#define PACE_MS 4
+
+int pacing_open(struct cluster *c); /* 0 or ERR_NOMEM */
+void pacing_close(struct cluster *c);
+/* Sends a message of libraft now, or within PACE_MS. stale: as for send_message(). */
+void pacing_send(struct cluster *c, struct raft_message *m, bool stale);
+/* The follower says that it has the log up to index. Before libraft learns of it. */
+void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index);
+/* The follower has clients, who wait for what it applies: it is not paced for a while. */
+void pacing_on_clients(struct cluster *c, struct cluster_peer *p);
+
+#endif

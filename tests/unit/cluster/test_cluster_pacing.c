@@ -1,0 +1,137 @@
+/* The follower that commits do not wait for: how often it writes, and how far it lags. */
+#include "cluster/raft/pacing.h"
+#include "unit/cluster/world.h"
+
+#define COMMITS 200
+
+/* A commit takes some 0.3 ms here. */
+static struct world *quick_world(uint64_t seed, unsigned count)
+{
+    struct world *w = world_new(seed, count);
+    world_start(w);
+    world_propose(w, 2);
+    sim_set_network(w->sim, &(struct sim_network){ 40, 60, 0, 0 });
+    sim_set_job_latency(w->sim, 90, 110);
+    sim_run(w->sim, 2000);
+    return w;
+}
+
+/* One after the other; returns the milliseconds that they took. */
+static uint64_t commit_many(struct node *l, unsigned count)
+{
+    uint64_t before = sim_now(l->w->sim);
+    for (unsigned i = 0; i < count; i++) {
+        struct error e = { 0 };
+        assert_int_equal(node_propose(l, &e), 0);
+        while (node_status(l).applied < node_status(l).last) {
+            assert_true(sim_step(l->w->sim));
+        }
+    }
+    return sim_now(l->w->sim) - before;
+}
+
+static uint64_t syncs_of_all(struct world *w)
+{
+    uint64_t syncs = 0;
+    for (unsigned i = 0; i < w->count; i++) {
+        syncs += sim_op_count(w->nodes[i].env, SIM_SYNC);
+    }
+    return syncs;
+}
+
+/* Commits until a follower lacks two entries. */
+static struct node *find_paced(struct node *l)
+{
+    for (unsigned i = 0; i < COMMITS; i++) {
+        struct node *n = &l->w->nodes[i % l->w->count];
+        (void)commit_many(l, 1);
+        if (node_status(n).last + 2 <= node_status(l).last) {
+            return n;
+        }
+    }
+    fail_msg("no follower is paced");
+    return l;
+}
+
+/* A majority syncs for each entry, the others seldom, and no commit waits for those. */
+static void test_majority_alone_syncs_each(void **state)
+{
+    (void)state;
+    for (unsigned count = 2; count <= NODES_MAX; count++) {
+        struct world *w = quick_world(count, count);
+        uint64_t before = syncs_of_all(w), needed = (uint64_t)(count / 2 + 1) * COMMITS;
+        assert_in_range(commit_many(world_wait_leader(w), COMMITS), 1, COMMITS / 2);
+        assert_in_range(syncs_of_all(w) - before, needed, needed + COMMITS / 2);
+        world_check(w);
+        world_free(w);
+    }
+}
+
+/* Behind the last write of a burst nobody waits for a heartbeat. */
+static void test_held_entries_leave(void **state)
+{
+    (void)state;
+    struct world *w = quick_world(7, 3);
+    struct node *l = world_wait_leader(w), *paced = find_paced(l);
+    sim_run(w->sim, PACE_MS + 1);
+    assert_int_equal(node_status(paced).applied, node_status(l).last);
+    world_free(w);
+}
+
+/* The silence of the quick follower costs one pause, not one for each commit. */
+static void test_silent_follower_loses_its_place(void **state)
+{
+    (void)state;
+    struct world *w = quick_world(8, 3);
+    struct node *l = world_wait_leader(w), *paced = find_paced(l), *quick = w->nodes;
+    while (quick == l || quick == paced) {
+        quick++;
+    }
+    sim_pause(quick->env);
+    assert_in_range(commit_many(l, 1), 0, PACE_MS + 1);
+    assert_in_range(commit_many(l, COMMITS), 1, COMMITS / 2);
+    sim_resume(quick->env);
+    world_check(w);
+    world_free(w);
+}
+
+/* A follower that passes requests on has clients who wait for what it applies. */
+static void test_follower_with_clients_is_not_paced(void **state)
+{
+    (void)state;
+    struct world *w = quick_world(9, 3);
+    struct node *l = world_wait_leader(w), *paced = find_paced(l);
+    struct buf frame = BUF_INIT;
+    buf_put_str(&frame, "a request");
+    assert_true(cluster_send(paced->c, l->address, &frame));
+    for (unsigned i = 0; i < COMMITS; i++) {
+        (void)commit_many(l, 1);
+        assert_int_equal(node_status(paced).last, node_status(l).last);
+    }
+    world_free(w);
+}
+
+/* What only the leader and the quick follower have is not lost with the leader. */
+static void test_leader_dies_with_held_entries(void **state)
+{
+    (void)state;
+    struct world *w = quick_world(10, 3);
+    struct node *l = world_wait_leader(w);
+    (void)find_paced(l);
+    node_crash(l, SIM_POWER_LOSS);
+    world_propose(w, 1);
+    world_check(w);
+    world_free(w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_majority_alone_syncs_each),
+        cmocka_unit_test(test_held_entries_leave),
+        cmocka_unit_test(test_silent_follower_loses_its_place),
+        cmocka_unit_test(test_follower_with_clients_is_not_paced),
+        cmocka_unit_test(test_leader_dies_with_held_entries),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
