@@ -57,10 +57,13 @@ struct env_job {
 
 /* Something to run once at the end of this turn of the loop, after all that arrived in
  * it has been delivered: that is how a turn's requests become one batch and its answers
- * one write. The caller owns it, zeroes it, fills cb and arg; the rest is ours. */
+ * one write. The caller owns it, zeroes it, fills the first three; the rest is ours. */
 struct env_defer {
     void (*cb)(void *arg);
     void *arg;
+    /* It may wait for the other calls, the turn's sends and the start of its jobs: so disks and
+     * followers work while clients are answered. */
+    bool late;
     struct env_defer *next;
     bool pending;
 };

@@ -206,6 +206,7 @@ void *sandbox_alloc(void *arg, void *ptr, size_t osize, size_t nsize)
             return alloc_any(sb, NULL, 0, nsize);
         }
         memcpy(&sb->pool->free[class_of(nsize)], block, sizeof(void *));
+        __builtin_prefetch(sb->pool->free[class_of(nsize)], 1); /* freed long ago, and cold */
         sb->memory_bytes += nsize;
         sb->spent += nsize / BYTES_PER_INS;
         return block;

@@ -238,8 +238,7 @@ static struct resp_conn *conn_new(struct resp *r)
         return NULL;
     }
     c->server = r;
-    c->flush.cb = on_flush;
-    c->flush.arg = c;
+    c->flush = (struct env_defer){ .cb = on_flush, .arg = c, .late = true };
     c->id = ++r->next_id;
     c->accepted_ms = c->asked_ms = uv_now(r->o.loop);
     auth_reset(c);

@@ -4,8 +4,8 @@
  * The end of a turn: a prepare handle runs just before the loop would sleep (for what
  * timers and closing handles left behind), a check handle right after it has delivered
  * what woke it. Both run the deferred calls, then flush the written streams, then start
- * the jobs (env_uv_job.c), and again until nothing is left: a turn's requests become one
- * batch, its answers one send.
+ * the jobs (env_uv_job.c), then run the late calls, and again until nothing is left: a turn's
+ * requests become one batch, its answers one send.
  *
  * Timers: uv_timer_start counts from the loop's cached time, which is old when a
  * callback has computed for a while; so the loop's time is updated first. The cached
@@ -115,34 +115,45 @@ static void defer(struct env *env, struct env_defer *d)
     if (d->pending) {
         return;
     }
-    if (u->deferred.first == NULL) {
+    if (u->deferred[d->late].first == NULL) {
         /* A loop with nothing else to do must not end before this has run. */
         uv_ref((uv_handle_t *)&u->prepare);
     }
     d->pending = true;
-    QUEUE_PUSH(&u->deferred, d, next);
+    QUEUE_PUSH(&u->deferred[d->late], d, next);
 }
 
 static void undefer(struct env *env, struct env_defer *d)
 {
     struct env_uv *u = (struct env_uv *)env;
     if (d->pending) {
-        QUEUE_REMOVE(&u->deferred, d, next);
+        QUEUE_REMOVE(&u->deferred[d->late], d, next);
         d->pending = false;
     }
 }
 
+static void run_deferred(struct env_uv *u, struct env_defer *d)
+{
+    undefer(&u->env, d);
+    d->cb(d->arg);
+}
+
 static void turn_end(struct env_uv *u)
 {
-    while (u->deferred.first != NULL || u->dirty != NULL || u->jobs.first != NULL) {
-        struct env_defer *d = u->deferred.first;
-        if (d != NULL) {
-            undefer(&u->env, d);
-            d->cb(d->arg);
+    for (;;) {
+        if (u->deferred[false].first != NULL) {
+            run_deferred(u, u->deferred[false].first);
         } else if (u->dirty != NULL) {
             env_uv_flush(u);
-        } else {
+        } else if (u->jobs.first != NULL) {
             env_uv_jobs_start(u);
+        } else if (u->deferred[true].first == NULL) {
+            break;
+        } else {
+            /* All of them, so that what they defer is done once for all. */
+            while (u->deferred[true].first != NULL) {
+                run_deferred(u, u->deferred[true].first);
+            }
         }
     }
     uv_unref((uv_handle_t *)&u->prepare);
@@ -244,7 +255,7 @@ void env_uv_free(struct env *env)
         return;
     }
     struct env_uv *u = (struct env_uv *)env;
-    ASSERT(u->dirty == NULL && u->deferred.first == NULL);
+    ASSERT(u->dirty == NULL && u->deferred[false].first == NULL && u->deferred[true].first == NULL);
     env_uv_jobs_close(u);
     env_uv_write_close(u);
     uv_close((uv_handle_t *)&u->prepare, env_uv_handle_closed);

@@ -15,12 +15,12 @@
 struct env_uv {
     struct env env; /* first: an env_uv is its env */
     uv_loop_t *loop;
-    uv_prepare_t prepare; /* end of a turn: before the loop sleeps ... */
-    uv_check_t check;     /* ... and after it has delivered what woke it */
-    int handles;          /* still open: these, `async`, `writes_poll` */
-    QUEUE(struct env_defer) deferred;
-    struct env_stream *dirty; /* streams with bytes to flush at the end of the turn */
-    char *read_buffer;        /* READ_BYTES; filled and consumed within one callback */
+    uv_prepare_t prepare;                /* end of a turn: before the loop sleeps ... */
+    uv_check_t check;                    /* ... and after it has delivered what woke it */
+    int handles;                         /* still open: these, `async`, `writes_poll` */
+    QUEUE(struct env_defer) deferred[2]; /* by `late` */
+    struct env_stream *dirty;            /* streams with bytes to flush at the end of the turn */
+    char *read_buffer;                   /* READ_BYTES; filled and consumed within one callback */
     /* env_uv_job.c */
     QUEUE(struct env_job) jobs; /* to be started at the end of the turn */
     size_t jobs_out;            /* asked for and not done */

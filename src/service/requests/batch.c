@@ -38,10 +38,15 @@
 #define TX_OVERHEAD_BYTES 1024
 /* Batches of refusals propose nothing and so are not held up by the pipeline. */
 #define TURN_TIME_NS      (2 * BATCH_TIME_NS)
+/* An entry costs the nodes as much as some twenty bookings in it. Behind one that is about to
+ * commit, fewer requests than this wait for it, but no longer than a quick commit takes. */
+#define GATHER_REQUESTS   32
+#define GATHER_NS         (2ull * 1000 * 1000)
 
 struct batches {
     struct answer_groups flight; /* ENTRY and ROUND, in order of evaluation */
     uint64_t last_open;          /* index of the newest ENTRY in flight, 0: none */
+    uint64_t last_open_ns;       /* when it was proposed */
     struct policy_answer answer; /* of the request that is decided */
     struct buf entry;            /* that is being filled */
     size_t entry_bytes;          /* of the last entry */
@@ -420,7 +425,7 @@ static void close_batch(struct service *s, struct batch *b)
         return;
     }
     all->last_open = b->index;
-    b->decided->proposed_ns = s->env->ops->mono_ns(s->env);
+    all->last_open_ns = b->decided->proposed_ns = s->env->ops->mono_ns(s->env);
     answer_groups_push(&all->flight, b->decided);
 }
 
@@ -489,11 +494,28 @@ static void move_reads(struct service *s)
     }
 }
 
+static bool is_gathering(const struct service *s)
+{
+    const struct batches *all = s->batches;
+    if (all->last_open == 0 || s->env->ops->mono_ns(s->env) - all->last_open_ns >= GATHER_NS) {
+        return false;
+    }
+    const struct pending *p = s->queue.head;
+    for (int i = 1; p != NULL && i < GATHER_REQUESTS; i++) {
+        p = p->next;
+    }
+    return p == NULL;
+}
+
 void batch_run(struct service *s)
 {
     move_reads(s);
     uint64_t stop_ns = s->env->ops->mono_ns(s->env) + TURN_TIME_NS;
     while (s->queue.head != NULL || housekeeping_is_due(s)) {
+        if (is_gathering(s)) {
+            service_resume(s);
+            break;
+        }
         if (!run_one_batch(s)) {
             break;
         }

@@ -126,6 +126,21 @@ static void test_defer(void **state)
     assert_string_equal(t.trace, "121");
 }
 
+/* A late call gives way to one that was deferred behind it, and can be taken back. */
+static void test_defer_late(void **state)
+{
+    struct fixture *f = *state;
+    struct turn t = { .f = f };
+    void (*cbs[])(void *) = { on_third, on_third, on_second };
+    for (size_t i = 0; i < 3; i++) {
+        t.d[i] = (struct env_defer){ .cb = cbs[i], .arg = &t, .late = i < 2 };
+        ops->defer(f->env, &t.d[i]);
+    }
+    ops->undefer(f->env, &t.d[1]);
+    (void)uv_run(&f->loop, UV_RUN_DEFAULT);
+    assert_string_equal(t.trace, "23");
+}
+
 /* A call deferred by a timer's callback runs before the loop sleeps. */
 static void deferring_timer(void *arg)
 {
@@ -362,6 +377,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_timer_is_not_early, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_timer_moves_and_stops, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_defer, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_defer_late, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_defer_from_timer, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_job, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_random_and_wall, loop_setup, loop_teardown),

@@ -49,6 +49,30 @@ static void test_batches(void **state)
     over(w, a, N);
 }
 
+/* Behind an entry in flight a few requests gather for a moment, not until a slow commit is over. */
+static void test_gathering(void **state)
+{
+    (void)state;
+    struct ask a[3] = { 0 };
+    struct world *w = three(2);
+    struct node *l = world_wait_leader(w);
+    struct service_counters before, after;
+    sim_set_job_latency(w->sim, 20000, 20000);
+    service_counters(l->service, &before);
+    for (int i = 0; i < 3; i++) {
+        ask(&a[i], l, "book 1 c%d A%d", i, i + 1);
+        sim_run(w->sim, (uint64_t)(i == 2 ? 3 : i));
+    }
+    service_counters(l->service, &after);
+    assert_int_equal(after.batched_requests - before.batched_requests, 3);
+    assert_int_equal(after.batches - before.batches, 2);
+    for (int i = 0; i < 3; i++) {
+        ask_wait(&a[i]);
+        assert_int_equal(a[i].code, 0);
+    }
+    over(w, a, 3);
+}
+
 /* The same id with the same arguments has one effect and the same answer, wherever it is
  * asked and while the first is still in flight; with other arguments it is a CONFLICT. */
 static void test_request_ids(void **state)
@@ -519,6 +543,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_book),
         cmocka_unit_test(test_batches),
+        cmocka_unit_test(test_gathering),
         cmocka_unit_test(test_request_ids),
         cmocka_unit_test(test_dry_run),
         cmocka_unit_test(test_malformed),

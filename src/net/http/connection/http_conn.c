@@ -306,8 +306,7 @@ void http_accept(struct http *h, struct env_stream *stream, const struct http_pe
     c->server = h;
     c->stream = stream;
     c->peer = *peer;
-    c->flush.cb = on_flush;
-    c->flush.arg = c;
+    c->flush = (struct env_defer){ .cb = on_flush, .arg = c, .late = true };
     c->id = ++h->next_id;
     c->idle_ms = c->taken_ms = now_ms(h);
     c->next = h->conns;
