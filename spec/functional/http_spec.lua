@@ -120,9 +120,9 @@ describe("HTTP", function()
         assert.equal(400, (web:post(1, "/v1/batch", { command = "book" })))
     end)
 
-    it("leads through a long list page by page", function()
+    it("leads through a long list page by page, all of one state", function()
         local batch = {}
-        for i = 1, 1010 do
+        for i = 1, 2020 do
             batch[#batch + 1] = { command = "add-event", arguments = { id = ("many%04d"):format(i), chart = "1" } }
             if #batch == 505 then
                 local status, answers = web:post(1, "/v1/batch", batch)
@@ -130,12 +130,21 @@ describe("HTTP", function()
                 batch = {}
             end
         end
-        local first = select(3, web:get(1, "/v1/events"))
-        local second = first.link:match("^<(/[^>]+)>")
-        assert.is_nil(select(3, web:get(1, second))["usher-changed-since"])
-        c:must(1, "book", "many0001", "finn", "C1")
-        local changed = select(3, web:get(1, second))["usher-changed-since"]
-        assert.equal(second:match("began=(%d+)"), changed)
+        local second = select(3, web:get(1, "/v1/events")).link:match("^<(/[^>]+)>")
+        local sold = c:must(1, "book", "many2020", "finn", "C1")
+        c:must(2, "events", "--min-index", tostring(math.tointeger(sold.index)))
+        assert.truthy(select(3, web:get(2, second))["usher-changed-since"], "another node has the newer state alone")
+        c:must(1, "remove-event", "many0999") -- the one that the cursor names
+        local _, middle, behind = web:get(1, second)
+        assert.equal("many1000", middle[1].event)
+        local _, last, ended = web:get(1, behind.link:match("^<(/[^>]+)>"))
+        assert.same({ "many2020", 0 }, { last[#last].event, last[#last].counts.booked })
+        assert.same({}, { behind["usher-changed-since"], ended["usher-changed-since"], ended.link })
+        for _, wrong in ipairs { second .. "0", second .. "zz", second .. ("61"):rep(300), second .. "&after=1",
+            "/v1/events?cursor=", (second:gsub("%?", "/1?")) } do
+            local status, problem = web:get(1, wrong)
+            assert.same({ 400, "this is no cursor of this list" }, { status, problem.detail })
+        end
         local seen, path, pages = {}, "/v1/events?min_index=1", 0
         while path do
             local status, list, headers = web:get(pages % 3 + 1, path)
@@ -150,7 +159,7 @@ describe("HTTP", function()
             pages = pages + 1
             path = headers.link and headers.link:match('^<(/[^>]+)>; rel="next"$')
         end
-        assert.same({ 1011, 2 }, { #seen, pages })
+        assert.same({ 2020, 3 }, { #seen, pages })
     end)
 
     it("lets programs in by keys, until they are revoked", function()

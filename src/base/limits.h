@@ -274,6 +274,11 @@
 #define HTTP_IDLE_MS         75000
 /* Proxies drop a connection that is silent; the specification advises a comment every 15 s. */
 #define HTTP_COMMENT_MS      15000
+/* Pages of a list that are read together, a millisecond or two each; how long they wait for their
+ * reader; and what those of all lists may take. */
+#define HTTP_PAGES_MAX       25
+#define HTTP_PAGES_MS        60000
+#define HTTP_PAGES_BYTES     ((size_t)64 * 1024 * 1024)
 /* What a stream has not taken; then it is told the newest state later. */
 #define HTTP_STREAM_BYTES    (64 * 1024)
 /* Streams written to in a row, a system call each, and the pause until the next ones: bookings have

@@ -18,6 +18,7 @@ static void on_sweep(void *arg)
             http_conn_sweep(c, now);
         }
     }
+    paging_drop(h, now);
     h->o.env->ops->timer_start(h->sweep, SWEEP_MS);
 }
 
@@ -104,6 +105,7 @@ void http_close(struct http *h, void (*cb)(void *arg), void *arg)
     h->cb = cb;
     h->arg = arg;
     h->o.env->ops->timer_free(h->sweep);
+    paging_drop(h, UINT64_MAX);
     for (struct http_conn *c = h->conns; c != NULL; c = c->next) {
         http_conn_kill(c);
     }

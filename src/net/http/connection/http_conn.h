@@ -24,6 +24,7 @@ struct http_exchange;
 struct http_stream;
 struct http_streams;
 struct http_work;
+struct kept_page;
 struct ready_file;
 struct ready_layouts;
 struct shop_visit;
@@ -110,6 +111,7 @@ struct http {
     struct ready_file *page; /* http_page.c: as many as there are page_files */
     size_t works;            /* with workers */
     struct ready_layouts *layouts;
+    struct kept_page *kept_pages; /* of lists; the newest first */
     struct visitors *visitors;
     uint64_t shop_holds; /* that guests have asked for */
     uint64_t proxy_warned_ms;
@@ -188,9 +190,17 @@ bool path_method(const struct http_exchange *x, const char *method); /* HEAD is 
 /* There is nothing at this address, or it is for other methods. */
 void answer_no_route(struct http_exchange *x, bool reads, bool writes);
 
+/* http_paging.c */
+bool paging_has_cursor(const struct http_exchange *x); /* its query is one, and no arguments */
+/* Adds the options that the cursor stands for to x->words. False: it was answered. */
+bool paging_put_words(struct http_exchange *x, const char *command);
+/* The page that is kept for the request's cursor, else *a. Valid until x is answered. */
+struct answer paging_answer(const struct http_exchange *x, const struct answer *a);
+/* Where the list goes on, and whether its state is still the first page's. */
+void paging_put_headers(struct http_exchange *x, struct span list, uint64_t index);
+void paging_drop(struct http *h, uint64_t now_ms); /* pages that are old then, or too many */
+
 /* http_reads.c */
-/* Without what the address of a next page has for answer_read(). */
-struct span own_query(const struct http_exchange *x);
 /* An answer ends with the index it is true for, which moves with every entry of the log: the text
  * in front of that. The whole when it has none. */
 struct span without_index(struct span json);

@@ -84,7 +84,10 @@ bool words_of_query(struct http_exchange *x, const char *command, const struct s
     const struct command_def *def = begin_words(x, span_of(command));
     struct error e;
     error_clear(&e);
-    if (def != NULL && named_arguments_query(def, parts, count, own_query(x), &x->words, &e) != 0) {
+    if (paging_has_cursor(x)) {
+        return paging_put_words(x, command);
+    }
+    if (def != NULL && named_arguments_query(def, parts, count, x->in.query, &x->words, &e) != 0) {
         answer_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }

@@ -91,7 +91,7 @@ void shop_settings(struct http_exchange *x)
 /* Only what the row lets a guest name. */
 static bool query_allowed(struct http_exchange *x)
 {
-    struct span query = own_query(x);
+    struct span query = paging_has_cursor(x) ? SPAN_EMPTY : x->in.query;
     while (query.len > 0) {
         const char *end = memchr(query.data, '&', query.len);
         size_t n = end != NULL ? (size_t)(end - query.data) : query.len;
@@ -178,6 +178,8 @@ static void put_offered(struct buf *out, struct span list, const char *const *st
 static void answer_list(struct http_exchange *x, const struct answer *a, const char *const *states)
 {
     struct buf list = BUF_INIT;
+    struct answer page = paging_answer(x, a);
+    a = &page;
     if (a->code != 0) {
         answer_problem(x, 0, a->error, a->fields);
         return;

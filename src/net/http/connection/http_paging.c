@@ -1,0 +1,247 @@
+/* Long lists, page by page, all of one state.
+ *
+ * The store keeps no old states. So when a first page is answered, the following ones are read at
+ * once, each asked for from the answer of the last: the loop reads no socket in between, so nothing
+ * commits. They are kept for a while, and stand for what the command answers later.
+ *
+ * A cursor names the first page's index, the last page's, and the id behind which the list goes on.
+ * So any node can go on without the kept pages, from its own state: it says so if that is newer. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/json_read.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "net/http/connection/http_conn.h"
+
+/* The one list that has an address and may be long. It is the same for all who may read it. */
+#define LIST_COMMAND "events"
+
+struct list_cursor {
+    uint64_t began, index; /* of the first page, and of the one that gave the cursor */
+    size_t after_len;
+    char after[ID_BYTES_MAX];
+};
+
+struct kept_page {
+    struct kept_page *older;
+    struct http *server;
+    struct list_cursor cursor; /* that leads to it */
+    unsigned number;           /* the list's second page has 2 */
+    uint64_t until_ms;
+    struct buf json; /* empty: it is not there, or not yet */
+    struct span words[4];
+    struct request request; /* with the service while `asked` */
+    bool asked;
+};
+
+static struct span after_of(const struct list_cursor *c)
+{
+    return span_make(c->after, c->after_len);
+}
+
+/* ---- Cursors: the bytes of two indices and an id, in hexadecimal ---- */
+
+static bool read_hex(const char *text, size_t digits, uint64_t *out)
+{
+    *out = 0;
+    for (size_t i = 0; i < digits; i++) {
+        static const char all[] = "0123456789abcdef";
+        const char *digit = memchr(all, text[i], 16);
+        if (digit == NULL) {
+            return false;
+        }
+        *out = *out << 4 | (uint64_t)(digit - all);
+    }
+    return true;
+}
+
+#define CURSOR_NAME  "cursor="
+#define CURSOR_AT    (sizeof CURSOR_NAME - 1)
+#define CURSOR_ID_AT (CURSOR_AT + 32)
+
+bool paging_has_cursor(const struct http_exchange *x)
+{
+    return x->in.query.len >= CURSOR_AT && memcmp(x->in.query.data, CURSOR_NAME, CURSOR_AT) == 0;
+}
+
+static bool read_cursor(const struct http_exchange *x, struct list_cursor *c)
+{
+    struct span q = x->in.query;
+    if (!paging_has_cursor(x) || q.len < CURSOR_ID_AT || (q.len - CURSOR_ID_AT) % 2 != 0 ||
+        (q.len - CURSOR_ID_AT) / 2 > sizeof c->after) {
+        return false;
+    }
+    c->after_len = (q.len - CURSOR_ID_AT) / 2;
+    bool well = read_hex(q.data + CURSOR_AT, 16, &c->began) &&
+                read_hex(q.data + CURSOR_AT + 16, 16, &c->index);
+    for (size_t i = 0; well && i < c->after_len; i++) {
+        uint64_t byte;
+        well = read_hex(q.data + CURSOR_ID_AT + 2 * i, 2, &byte);
+        c->after[i] = (char)byte;
+    }
+    return well && text_is_id(after_of(c));
+}
+
+bool paging_put_words(struct http_exchange *x, const char *command)
+{
+    struct list_cursor c;
+    char index[24];
+    if (strcmp(command, LIST_COMMAND) != 0 || !read_cursor(x, &c)) {
+        answer_fail(x, 400, ERR_BADARG, "take the address of the header Link as it is",
+                    "this is no cursor of this list");
+        return false;
+    }
+    (void)snprintf(index, sizeof index, "%" PRIu64, c.index);
+    word_put(&x->words, span_of("--after"));
+    word_put(&x->words, after_of(&c));
+    word_put(&x->words, span_of("--min-index"));
+    word_put(&x->words, span_of(index));
+    return true;
+}
+
+/* A list that was cut ends with {"more":true,"next":"events --after ID"}. False: it is whole. */
+static bool read_mark(struct span list, struct list_cursor *c)
+{
+    static const char mark[] = "{\"more\":true,\"next\":", words[] = LIST_COMMAND " --after ";
+    size_t room = ID_BYTES_MAX * 6 + 200; /* an id whose bytes are all escaped, and the rest */
+    size_t from = list.len > room ? list.len - room : 0, n = sizeof words - 1;
+    const char *end = list.data + list.len, *at = list.data + from;
+    bool found = false;
+    while (!found && (at = memmem(at, (size_t)(end - at), mark, sizeof mark - 1)) != NULL) {
+        struct json_scan s;
+        at += sizeof mark - 1;
+        json_scan_init(&s, span_make(at, (size_t)(end - at)));
+        /* Anywhere but at the very end it is a part of some event's attributes. */
+        found = json_next(&s) == JSON_STRING &&
+                span_is(span_make(s.p, (size_t)(end - s.p)), "}]") && s.text.len > n &&
+                s.text.len - n <= sizeof c->after && memcmp(s.text.data, words, n) == 0;
+        if (found) {
+            c->after_len = s.text.len - n;
+            memcpy(c->after, s.text.data + n, c->after_len);
+        }
+        json_scan_free(&s);
+    }
+    return found;
+}
+
+/* ---- Kept pages ---- */
+
+static struct kept_page *find_page(const struct http *h, const struct list_cursor *c)
+{
+    struct kept_page *p = h->kept_pages;
+    while (p != NULL &&
+           (p->cursor.index != c->index || !span_eq(after_of(&p->cursor), after_of(c)))) {
+        p = p->older;
+    }
+    return p;
+}
+
+void paging_drop(struct http *h, uint64_t now_ms)
+{
+    size_t bytes = 0;
+    for (struct kept_page **at = &h->kept_pages, *p; (p = *at) != NULL;) {
+        bytes += sizeof *p + p->json.cap;
+        if (now_ms < p->until_ms && bytes <= HTTP_PAGES_BYTES) {
+            at = &p->older;
+            continue;
+        }
+        if (p->asked) {
+            service_cancel(h->o.service, &p->request);
+        }
+        *at = p->older;
+        buf_free(&p->json);
+        mem_free(p);
+    }
+}
+
+static void read_ahead(struct http *h, const struct list_cursor *c, unsigned number);
+
+static void on_page(struct request *r, const struct answer *a)
+{
+    struct kept_page *p = r->arg;
+    struct list_cursor next = p->cursor;
+    p->asked = false;
+    if (a->code == 0 && a->index == p->cursor.index) {
+        buf_put(&p->json, a->json.data, a->json.len);
+        if (p->number < HTTP_PAGES_MAX && read_mark(a->json, &next)) {
+            read_ahead(p->server, &next, p->number + 1);
+        }
+    }
+}
+
+static void read_ahead(struct http *h, const struct list_cursor *c, unsigned number)
+{
+    struct kept_page *p = h->closing || find_page(h, c) != NULL ? NULL : mem_zalloc(sizeof *p);
+    if (p == NULL) {
+        return;
+    }
+    *p = (struct kept_page){
+        .older = h->kept_pages,
+        .server = h,
+        .cursor = *c,
+        .number = number,
+        .until_ms = h->o.env->ops->mono_ms(h->o.env) + HTTP_PAGES_MS,
+        .words = { span_of(LIST_COMMAND), span_of("--local"), span_of("--after"),
+                   span_make(p->cursor.after, c->after_len) },
+        .request = { .argv = p->words,
+                     .argc = 4,
+                     .cb = on_page,
+                     .arg = p,
+                     .user = { .name = span_of(""), .access = ACCESS_PUBLIC } },
+        .asked = true,
+    };
+    h->kept_pages = p;
+    service_submit(h->o.service, &p->request);
+}
+
+static void keep_list(struct http *h, const struct list_cursor *c)
+{
+    uint64_t now = h->o.env->ops->mono_ms(h->o.env);
+    for (struct kept_page *p = h->kept_pages; p != NULL; p = p->older) {
+        if (p->cursor.index == c->index) {
+            p->until_ms = now + HTTP_PAGES_MS; /* it has one more reader */
+        }
+    }
+    paging_drop(h, now);
+    read_ahead(h, c, 2);
+}
+
+/* ---- Answers ---- */
+
+struct answer paging_answer(const struct http_exchange *x, const struct answer *a)
+{
+    struct list_cursor c;
+    /* NOTFOUND: the event that the cursor names was removed meanwhile. */
+    bool allowed = a->code == 0 || a->code == ERR_NOTFOUND;
+    const struct kept_page *p =
+        allowed && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
+    if (p == NULL || p->json.len == 0) {
+        return *a;
+    }
+    return (struct answer){ .json = buf_span(&p->json), .index = c.index };
+}
+
+void paging_put_headers(struct http_exchange *x, struct span list, uint64_t index)
+{
+    struct list_cursor c;
+    bool first = !read_cursor(x, &c);
+    c.began = first ? index : c.began;
+    c.index = index;
+    if (c.began != index) {
+        answer_header(x, "Usher-Changed-Since", "%" PRIu64, c.began);
+    }
+    if (!read_mark(list, &c)) {
+        return;
+    }
+    char id[2 * ID_BYTES_MAX + 1] = "";
+    for (size_t i = 0; i < c.after_len; i++) {
+        (void)snprintf(id + 2 * i, 3, "%02x", (unsigned char)c.after[i]);
+    }
+    answer_header(x, "Link", "<%.*s?" CURSOR_NAME "%016" PRIx64 "%016" PRIx64 "%s>; rel=\"next\"",
+                  SPAN_ARG(x->in.path), c.began, c.index, id);
+    if (first) {
+        keep_list(x->conn->server, &c);
+    }
+}
