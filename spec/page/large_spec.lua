@@ -21,4 +21,11 @@ describe("the page at a large house", function()
     it("draws a part of it, and follows 500 changes a second", function()
         print(play(c, "buyer/large", "measure", { seconds = 600 }))
     end)
+
+    it("offers tonight's event behind a thousand that are over", function()
+        c:must(1, "add-chart", "small", "A 1-4")
+        for i = 1, 1000 do theatre.show(c, "old" .. i, "Matinee", "2020-01-01T15:00:00Z", "small") end
+        theatre.show(c, "new", "Premiere", "2030-03-01T20:00:00Z", "small")
+        play(c, "buyer/large", "programme")
+    end)
 end)

@@ -60,3 +60,13 @@ exports.measure = async (/** @type {any} */ { browser, buyer, open, command }) =
     await command("block", { event: "big", seats: ["S1-A1"] });
     await page.getByRole("gridcell", { name: /^Row A, seat 1, .*taken/ }).first().waitFor({ state: "attached" });
 };
+
+/** Lists of events come in pages; no view stops at the first. */
+exports.programme = async (/** @type {any} */ { buyer, open }) => {
+    const page = await buyer();
+    await open(page, "/events/new");
+    for (const path of ["/", "/staff", "/staff/door"]) {
+        await page.goto(new URL(path, page.url()).href);
+        await page.locator("main").getByText("Premiere").first().waitFor({ state: "attached", timeout: 20000 });
+    }
+};

@@ -111,3 +111,24 @@ export async function request(method, path, body, options = {}) {
         }
     }
 }
+
+/** A list of any length: one that was cut says where it goes on.
+ * @param {(after?: string) => Promise<any[]>} readPage @param {number} [most]
+ * @returns {Promise<any[]>} */
+export async function wholeList(readPage, most = 50000) {
+    /** @type {any[]} */
+    const all = [];
+    let after;
+    do {
+        const page = await readPage(after);
+        const last = page.at(-1);
+        after = last?.more ? /--after '?([^\s']+)/.exec(last.next)?.[1] : undefined;
+        all.push(...last?.more ? page.slice(0, -1) : page);
+    } while (after && all.length < most);
+    return all;
+}
+
+/** The same of an address. @param {string} path */
+export function readAll(path) {
+    return wholeList((after) => request("GET", after ? `${path}?after=${encodeURIComponent(after)}` : path));
+}

@@ -1,5 +1,5 @@
 /* The programme: what is on, when, from what price, and how much is left. */
-import { request } from "../shared/api.js";
+import { readAll, request } from "../shared/api.js";
 import { fill, h } from "../shared/dom.js";
 import { money, moment } from "../shared/money.js";
 import { say } from "../shared/text.js";
@@ -76,7 +76,7 @@ function ownOrders(orders, events) {
 
 /** @param {HTMLElement} main @param {import("./main.js").Settings} settings */
 export async function showList(main, settings) {
-    const [list, orders] = await Promise.all([request("GET", "/shop/events"), request("GET", "/shop/orders").catch(() => [])]);
+    const [list, orders] = await Promise.all([readAll("/shop/events"), request("GET", "/shop/orders").catch(() => [])]);
     /** @type {ShopEvent[]} */
     const all = list.filter((/** @type {any} */ one) => one.event && one.status === "open");
     const events = all.some((one) => !isOver(one)) ? all.filter((one) => !isOver(one)) : all;

@@ -1,5 +1,5 @@
 /* Commands of the node, as the console has them (docs/http.md). */
-import { request } from "../../shared/api.js";
+import { request, wholeList } from "../../shared/api.js";
 
 /** @typedef {{ key?: string, signal?: AbortSignal, patient?: boolean }} Options */
 /** One place of an order.
@@ -27,20 +27,11 @@ export function tryOut(command, values, options) {
     return ask(command, { ...values, dry_run: true }, options);
 }
 
-/** A list of any length: one that was cut says where it goes on.
+/** All pages of a command's list.
  * @param {string} command @param {Record<string, any>} [values] @param {number} [most]
  * @returns {Promise<any[]>} */
-export async function askAll(command, values = {}, most = 50000) {
-    /** @type {any[]} */
-    const all = [];
-    let after;
-    do {
-        const page = await ask(command, after ? { ...values, after } : values);
-        const last = page.at(-1);
-        after = last?.more ? /--after '?([^\s']+)/.exec(last.next)?.[1] : undefined;
-        all.push(...last?.more ? page.slice(0, -1) : page);
-    } while (after && all.length < most);
-    return all;
+export function askAll(command, values = {}, most) {
+    return wholeList((after) => ask(command, after ? { ...values, after } : values), most);
 }
 
 /** @param {string} id @returns {Promise<Event>} */

@@ -178,7 +178,7 @@ function begin(events) {
 export async function open({ params: [id] }) {
     const duty = readDuty();
     /** @type {Event[]} */
-    const events = (await ask("events")).filter((/** @type {any} */ one) => !one.more);
+    const events = await askAll("events");
     const event = duty && events.find((one) => one.event === duty.event);
     if (!duty || !event) return { title: "Door", element: h("div", null,
         id && h("p", { class: "note" }, "This phone is not on duty at a door yet."), begin(events)) };

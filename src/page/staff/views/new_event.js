@@ -2,7 +2,7 @@
  * with what was understood before anything is added. */
 import { fill, h } from "../../shared/dom.js";
 import { createSeatMap } from "../../shared/seat_map.js";
-import { ask, tryOut } from "../data/ask.js";
+import { ask, askAll, tryOut } from "../data/ask.js";
 import { askLayout, layoutOf } from "../data/layout.js";
 import { plural, whenShown } from "../data/words.js";
 import { addressOf, go } from "../parts/go.js";
@@ -63,14 +63,13 @@ function preview() {
 }
 
 export async function open() {
-    const [charts, policy] = await Promise.all([ask("charts"), ask("policies").catch(() => [])]);
+    const [names, policy] = await Promise.all([askAll("charts"), ask("policies").catch(() => [])]);
     const house = preview(), fault = h("div");
     const title = h("input", { id: "title", required: true, maxlength: 200, autocomplete: "off" });
     const start = h("input", { id: "start", type: "datetime-local", required: true });
     const currency = h("input", { id: "currency", value: "EUR", maxlength: 3, size: 3, pattern: "[A-Za-z]{3}",
         title: "three letters, such as EUR" });
     const rules = h("input", { id: "ruleset", autocomplete: "off" });
-    const names = charts.filter((/** @type {any} */ one) => !one.more);
     const chart = h("select", { id: "chart" }, h("option", { value: "" }, "a new plan"), names.map((/** @type {any} */ one) =>
         h("option", { value: one.chart }, `${one.chart} (${plural(one.seats, "seat")})`)));
     const plan = h("textarea", { id: "plan", rows: 8, spellcheck: "false", placeholder: EXAMPLE,
@@ -119,7 +118,7 @@ export async function open() {
     };
     /** A free id made of the title. @returns {Promise<string>} */
     async function freeId() {
-        const taken = new Set((await ask("events")).map((/** @type {any} */ one) => one.event));
+        const taken = new Set((await askAll("events")).map((/** @type {any} */ one) => one.event));
         const base = idOf(title.value) || "event";
         for (let n = 1; ; n++) {
             const id = n === 1 ? base : `${base}-${n}`;

@@ -1,7 +1,7 @@
 /* The theatre's rules: written here, checked, rehearsed on the requests that there were, deployed, and taken back. */
 import { Problem } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
-import { ask } from "../data/ask.js";
+import { ask, askAll } from "../data/ask.js";
 import { soon } from "../data/words.js";
 import { createEditor } from "../parts/editor.js";
 import { carryOut, confirmed, problemBox } from "../parts/problem.js";
@@ -101,7 +101,7 @@ export async function open() {
         const range = since.value === "last" ? { last: 1000 } : { since: String(since.value === "day" ? midnight
             : midnight - 6 * DAY_MS) };
         const [report, events] = await Promise.all([ask("policy", { verb: "rehearse", words: [source()], ...range }),
-            ask("events")]);
+            askAll("events")]);
         const currencies = new Set(events.map((/** @type {any} */ event) => event.currency));
         fill(result, rehearsalReport(report, currencies.size === 1 ? [...currencies][0] : null));
     });

@@ -59,7 +59,7 @@ function lineOf(order, events) {
 /** @param {import("../staff.js").Context} context */
 export async function open({ query }) {
     /** @type {Event[]} */
-    const events = (await ask("events")).filter((/** @type {any} */ one) => !one.more);
+    const events = await askAll("events");
     const byId = new Map(events.map((event) => [event.event, event]));
     const field = h("input", { type: "search", id: "search", name: "q", value: query.get("q") ?? "", autofocus: true,
         autocomplete: "off",

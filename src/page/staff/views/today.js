@@ -1,5 +1,5 @@
 /* What is on today, and how it sells; then what comes, and what has been. */
-import { request } from "../../shared/api.js";
+import { readAll } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { askAll } from "../data/ask.js";
@@ -84,7 +84,7 @@ export async function open() {
     }
     async function refresh() {
         /** @type {Event[]} */
-        const events = (await request("GET", "/v1/events")).filter((/** @type {any} */ one) => !one.more);
+        const events = await readAll("/v1/events");
         const now = events.map((event) => `${event.event} ${event.attributes?.start} ${titleOf(event)}`).join("\n")
             + day(Date.now());
         if (now !== shape) draw(events);
