@@ -281,9 +281,10 @@
 #define HTTP_PAGES_BYTES     ((size_t)64 * 1024 * 1024)
 /* What a stream has not taken; then it is told the newest state later. */
 #define HTTP_STREAM_BYTES    (64 * 1024)
-/* Streams written to in a row, a system call each, and the pause until the next ones: bookings have
- * more than half of the loop, and 2,000 streams are served in 50 ms. */
+/* Streams written to in a row, a system call each, their bytes, and the pause until the next ones:
+ * bookings have more than half of the loop, and 2,000 streams are served in 50 ms. */
 #define HTTP_STREAMS_TURN    64
+#define HTTP_STREAMS_BYTES   ((size_t)2 * 1024 * 1024)
 #define HTTP_STREAMS_MS      1
 /* A file of the page in `web.files`: photographs of a hall are the largest. */
 #define PAGE_FILE_BYTES_MAX  (4 * 1024 * 1024)

@@ -176,6 +176,9 @@ static void on_flush(void *arg)
     parts_run(c);
     console_pump(c);
     backup_pump(c);
+    if (c->pushes_wait) {
+        push_resume(c);
+    }
     if (!c->reading && resp_conn_has_room(c)) {
         resume_reading(c);
     }

@@ -140,6 +140,7 @@ struct resp_conn {
 
     struct subscription *subs;
     size_t subs_count;
+    bool pushes_wait; /* for room */
 
     struct session *session;
     struct task *task;

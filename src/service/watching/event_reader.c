@@ -21,7 +21,8 @@ struct event_reader {
     struct history_place place;
     struct event_state *state; /* to be taken next, or waited for */
     struct event_state *shown; /* given out: its text is valid until the next call */
-    struct event_reader *next_waiting;
+    struct event_reader *next_waiting, **waiting_link; /* what points to this one, or NULL */
+    uint64_t weighed; /* its backlog up to this index is known to be short */
     int access;
     bool checks;  /* the state is asked for only to see whether its index reaches `after` */
     bool joined;  /* somebody else had asked before: the answer may be older than `after` */
@@ -39,6 +40,7 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     (void)event;
     (void)index;
     (void)json;
+    watch_pause(r->watch, true); /* until it takes: the history has what comes meanwhile */
     r->cb(r->arg);
 }
 
@@ -66,15 +68,26 @@ struct event_reader *event_reader_open(struct service *s, struct span event, uin
 
 /* ---- The state ------------------------------------------------------------------------------ */
 
+static void start_waiting(struct event_reader *r)
+{
+    r->waiting_link = &r->state->waiting;
+    r->next_waiting = r->state->waiting;
+    if (r->next_waiting != NULL) {
+        r->next_waiting->waiting_link = &r->next_waiting;
+    }
+    r->state->waiting = r;
+}
+
 static void stop_waiting(struct event_reader *r)
 {
-    struct event_reader **at = &r->state->waiting;
-    while (*at != NULL && *at != r) {
-        at = &(*at)->next_waiting;
+    if (r->waiting_link == NULL) {
+        return;
     }
-    if (*at == r) {
-        *at = r->next_waiting;
+    *r->waiting_link = r->next_waiting;
+    if (r->next_waiting != NULL) {
+        r->next_waiting->waiting_link = r->waiting_link;
     }
+    r->waiting_link = NULL;
 }
 
 void event_reader_wake(struct event_reader *r)
@@ -143,7 +156,7 @@ static bool is_unheard_of(const struct event_reader *r)
            !history_has(watch_history(r->service), event_of(r), r->after);
 }
 
-static enum need need_of(const struct event_reader *r)
+static enum need need_of(struct event_reader *r)
 {
     const struct change_history *h = watch_history(r->service);
     uint64_t from, reached;
@@ -157,9 +170,12 @@ static enum need need_of(const struct event_reader *r)
     if (!r->genuine && (r->after > reached || is_unheard_of(r))) {
         return NEED_CHECK;
     }
-    bool lacks =
-        r->after < from || history_exceeds(h, event_of(r), r->after, EVENT_BACKLOG_BYTES_MAX);
-    return lacks ? state : NEED_NOTHING;
+    if (r->after < from || (r->weighed != reached &&
+                            history_exceeds(h, event_of(r), r->after, EVENT_BACKLOG_BYTES_MAX))) {
+        return state;
+    }
+    r->weighed = reached;
+    return NEED_NOTHING;
 }
 
 /* NEWS_NONE: it is there already. */
@@ -176,8 +192,7 @@ static enum event_news ask_state(struct event_reader *r, bool newest, struct eve
                                newest, !r->joined);
     r->joined = r->state != NULL && r->state->shared;
     if (r->state != NULL && r->state->asked) {
-        r->next_waiting = r->state->waiting;
-        r->state->waiting = r;
+        start_waiting(r);
     }
     return r->state == NULL || r->state->asked ? NEWS_LATER : NEWS_NONE;
 }
@@ -198,6 +213,7 @@ static enum event_news take_change(struct event_reader *r, struct event_news_ite
 enum event_news event_reader_take(struct event_reader *r, struct event_news_item *out)
 {
     enum event_news news = NEWS_NONE;
+    watch_pause(r->watch, false);
     while (news == NEWS_NONE) {
         give_back(&r->shown);
         if (r->state != NULL) {
@@ -217,9 +233,7 @@ enum event_news event_reader_take(struct event_reader *r, struct event_news_item
 
 void event_reader_close(struct event_reader *r)
 {
-    if (r->state != NULL) {
-        stop_waiting(r);
-    }
+    stop_waiting(r);
     give_back(&r->state);
     give_back(&r->shown);
     service_unwatch(r->watch);

@@ -29,7 +29,8 @@ struct event_news_item {
 /* The index of who has seen nothing yet: the state comes first. */
 #define EVENT_READER_NEW UINT64_MAX
 
-/* There may be something to take. Also from inside a commit; the reader may be closed in it. */
+/* There may be something to take. Also from inside a commit; the reader may be closed in it.
+ * Of further changes it is told only once it has taken again. */
 typedef void (*event_reader_cb)(void *arg);
 
 /* after   the newest index that was seen, or EVENT_READER_NEW

@@ -26,18 +26,19 @@
 #define BUCKETS 256
 
 struct watch {
-    struct watch *next, **list;
+    struct watch *next, **link; /* what points to this one: a crowd leaves without a search */
     struct service *service;
     watch_cb cb;  /* or */
     feed_cb feed; /* of a script */
     void *arg;
+    bool paused;
     bool dead; /* ended while watchers are being told */
     uint32_t id_len;
     char id[ID_BYTES_MAX]; /* of the event; empty: all */
 };
 
 /* The lists of watches: by event, and those that have one of their own. */
-enum { LIST_ALL = BUCKETS, LIST_REQUESTS, LIST_COMMITS, LISTS };
+enum { LIST_ALL = BUCKETS, LIST_REQUESTS, LIST_COMMITS, LIST_PAUSED, LISTS };
 
 #define WATCH_BUFFER_KEPT_BYTES ((size_t)1 << 20)
 
@@ -92,6 +93,24 @@ static struct watch **list_of_feed(struct watching *w, int kind, struct span eve
     }
 }
 
+static void link_watch(struct watch *w, struct watch **list)
+{
+    w->next = *list;
+    w->link = list;
+    if (w->next != NULL) {
+        w->next->link = &w->next;
+    }
+    *list = w;
+}
+
+static void unlink_watch(struct watch *w)
+{
+    *w->link = w->next;
+    if (w->next != NULL) {
+        w->next->link = w->link;
+    }
+}
+
 static struct watch *add_watch(struct service *s, int kind, struct span event, void *arg)
 {
     struct watch *w = event.len <= ID_BYTES_MAX ? mem_zalloc(sizeof *w) : NULL;
@@ -102,9 +121,7 @@ static struct watch *add_watch(struct service *s, int kind, struct span event, v
     w->arg = arg;
     w->id_len = (uint32_t)event.len;
     memcpy(w->id, event.data, event.len);
-    w->list = list_of_feed(s->watching, kind, event);
-    w->next = *w->list;
-    *w->list = w;
+    link_watch(w, list_of_feed(s->watching, kind, event));
     return w;
 }
 
@@ -148,14 +165,21 @@ struct watch *feed_open(struct service *s, int kind, struct span event, uint64_t
     return w;
 }
 
-static void unlink_watch(struct watch *w)
+static void free_watch(struct watch *w)
 {
-    struct watch **at = w->list;
-    while (*at != w) {
-        at = &(*at)->next;
-    }
-    *at = w->next;
+    unlink_watch(w);
     mem_free(w);
+}
+
+void watch_pause(struct watch *w, bool paused)
+{
+    struct watching *all = w->service->watching;
+    if (w->paused != paused) {
+        w->paused = paused;
+        unlink_watch(w);
+        link_watch(w, paused ? &all->lists[LIST_PAUSED]
+                             : list_of_event(all, span_make(w->id, w->id_len)));
+    }
 }
 
 void service_unwatch(struct watch *w)
@@ -166,7 +190,7 @@ void service_unwatch(struct watch *w)
     if (all->telling) {
         all->any_dead = true;
     } else {
-        unlink_watch(w);
+        free_watch(w);
     }
 }
 
@@ -177,7 +201,7 @@ static void free_dead(struct watching *all)
         for (struct watch *w = all->lists[i]; w != NULL; w = next) {
             next = w->next;
             if (w->dead) {
-                unlink_watch(w);
+                free_watch(w);
             }
         }
     }
@@ -197,7 +221,8 @@ static void tell_list(struct watching *all, size_t list, uint64_t index, struct 
 {
     bool outer = all->telling;
     all->telling = true;
-    for (struct watch *w = all->lists[list]; w != NULL; w = w->next) {
+    for (struct watch *w = all->lists[list], *next; w != NULL; w = next) {
+        next = w->next; /* it may pause itself */
         if (!w->dead) {
             tell_one(w, span_make(w->id, w->id_len), index, json);
         }
@@ -230,7 +255,7 @@ void watch_lose(struct service *s)
 {
     history_forget(s->watching->history);
     for (size_t i = 0; i < LISTS; i++) {
-        if (i != LIST_REQUESTS) {
+        if (i != LIST_REQUESTS && i != LIST_PAUSED) {
             tell_list(s->watching, i, 0, span_make("", 0));
         }
     }
@@ -317,7 +342,8 @@ static void put_change(struct buf *record, const struct chart *chart, const stru
 
 static void tell_matching(struct watch *list, struct span event, uint64_t index, struct span json)
 {
-    for (struct watch *w = list; w != NULL; w = w->next) {
+    for (struct watch *w = list, *next; w != NULL; w = next) {
+        next = w->next; /* it may pause itself */
         if (follows_event(w, event)) {
             tell_one(w, event, index, json);
         }
@@ -413,8 +439,9 @@ void watching_free(struct watching *w)
         return;
     }
     for (size_t i = 0; i < LISTS; i++) {
-        while (w->lists[i] != NULL) {
-            unlink_watch(w->lists[i]);
+        for (struct watch *one = w->lists[i], *next; one != NULL; one = next) {
+            next = one->next;
+            mem_free(one);
         }
     }
     event_states_free(&w->states);

@@ -16,6 +16,10 @@ struct change_history *watch_history(const struct service *s);
 bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached);
 struct event_state **watch_states(struct service *s); /* event_state.c: the newest first */
 
+/* A paused watch of an event is told nothing, and costs a commit nothing. While watchers are told,
+ * each may pause only itself. */
+void watch_pause(struct watch *w, bool paused);
+
 /* Tells the seat changes of the entry that has just committed; inside cluster_events.committed. */
 void watch_tell(struct service *s, uint64_t index);
 /* The state was replaced: changes were not seen. */

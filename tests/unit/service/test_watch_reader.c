@@ -277,13 +277,53 @@ static void test_moves(void **state)
     }
 }
 
+static void count_call(void *calls) { ++*(size_t *)calls; }
+
+/* A crowd costs a commit nothing while it has not taken the last one, and leaves in any order at
+ * no cost: the first half while it still waits for the state. */
+static void test_crowd(void **state)
+{
+    (void)state;
+    enum { CROWD = 400000 };
+    static struct event_reader *crowd[CROWD];
+    struct event_news_item item;
+    struct ask a[3] = { 0 };
+    struct world *w = three(9);
+    struct node *l = world_wait_leader(w);
+    size_t calls = 0;
+    for (size_t i = 0; i < CROWD; i++) {
+        crowd[i] = event_reader_open(l->service, span_of("1"), EVENT_READER_NEW, ACCESS_ADMIN,
+                                     count_call, &calls);
+        assert_int_equal(event_reader_take(crowd[i], &item), NEWS_LATER);
+    }
+    for (size_t i = 0; i < CROWD / 2; i++) {
+        event_reader_close(crowd[i]);
+    }
+    sim_run(w->sim, 100);
+    calls = 0;
+    granted(&a[0], l, "book 1 ann A1");
+    granted(&a[1], l, "book 1 ann A2");
+    assert_int_equal(calls, CROWD / 2);
+    assert_int_equal(event_reader_take(crowd[CROWD - 1], &item), NEWS_STATE);
+    granted(&a[2], l, "book 1 ann A3");
+    assert_int_equal(calls, CROWD / 2 + 1);
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(event_reader_take(crowd[CROWD - 1], &item), NEWS_CHANGE);
+        assert_int_equal(item.index, number(&a[i], "index"));
+    }
+    for (size_t i = CROWD / 2; i < CROWD; i++) {
+        event_reader_close(crowd[i]);
+    }
+    over(w, a, 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_state_first), cmocka_unit_test(test_behind),
         cmocka_unit_test(test_unheard_of),  cmocka_unit_test(test_late_question),
         cmocka_unit_test(test_new_event),   cmocka_unit_test(test_slow),
-        cmocka_unit_test(test_moves),
+        cmocka_unit_test(test_moves),       cmocka_unit_test(test_crowd),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

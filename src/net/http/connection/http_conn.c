@@ -256,6 +256,9 @@ static void on_drained(void *arg)
 {
     struct http_conn *c = arg;
     count_queued(c);
+    if (c->head != NULL && c->head->stream != NULL) {
+        http_stream_drained(c->head);
+    }
     http_conn_touch(c);
 }
 

@@ -223,6 +223,12 @@ struct answer paging_answer(const struct http_exchange *x, const struct answer *
     return (struct answer){ .json = buf_span(&p->json), .index = c.index };
 }
 
+/* With `after`: such a client takes no cursor, and would have the rest read for each page. */
+static bool pages_by_itself(struct span query)
+{
+    return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;
+}
+
 void paging_put_headers(struct http_exchange *x, struct span list, uint64_t index)
 {
     struct list_cursor c;
@@ -241,7 +247,7 @@ void paging_put_headers(struct http_exchange *x, struct span list, uint64_t inde
     }
     answer_header(x, "Link", "<%.*s?" CURSOR_NAME "%016" PRIx64 "%016" PRIx64 "%s>; rel=\"next\"",
                   SPAN_ARG(x->in.path), c.began, c.index, id);
-    if (first) {
+    if (first && !pages_by_itself(x->in.query)) {
         keep_list(x->conn->server, &c);
     }
 }

@@ -33,6 +33,7 @@ struct http_stream {
     struct http_exchange *exchange;
     struct event_reader *reader;
     uint64_t said_ms; /* when something was written */
+    bool full;        /* it had no room for all there may be */
     bool ready, begun /* its head is written */;
 };
 
@@ -40,6 +41,7 @@ struct http_streams {
     struct http *server;
     struct http_stream *first, *last; /* ready: something may be there for them */
     struct env_timer *turn;
+    size_t turn_bytes; /* written in this one */
     bool scheduled;
 };
 
@@ -124,6 +126,7 @@ static void put_news(struct http_stream *s, const struct event_news_item *item)
     json_put_int(b, (int64_t)item->index);
     buf_put_u8(b, '\n');
     put_data(b, item->json);
+    s->exchange->conn->server->streams->turn_bytes += item->json.len;
     buf_put_u8(b, '\n');
     wrote(s);
 }
@@ -173,6 +176,7 @@ static bool serve(struct http_stream *s)
             return true;
         }
     }
+    s->full = !has_room(x);
     if (news == NEWS_NONE) {
         begin_stream(s);
     }
@@ -184,13 +188,22 @@ static void on_turn(void *arg)
     struct http_streams *all = arg;
     unsigned written = 0, seen = 0;
     all->scheduled = false;
-    while (all->first != NULL && written < HTTP_STREAMS_TURN && seen < 8 * HTTP_STREAMS_TURN) {
+    all->turn_bytes = 0;
+    while (all->first != NULL && all->turn_bytes < HTTP_STREAMS_BYTES &&
+           written < HTTP_STREAMS_TURN && seen < 8 * HTTP_STREAMS_TURN) {
         struct http_stream *s = all->first;
         make_unready(s);
         written += serve(s);
         seen++;
     }
     schedule(all, HTTP_STREAMS_MS);
+}
+
+void http_stream_drained(struct http_exchange *x)
+{
+    if (x->stream->full) {
+        make_ready(x->stream);
+    }
 }
 
 void http_stream_tick(struct http_exchange *x, uint64_t now)

@@ -100,10 +100,12 @@ static void on_news(void *arg)
         push(s, item.json);
         resp_conn_touch(c);
     }
+    c->pushes_wait = true;
 }
 
 void push_resume(struct resp_conn *c)
 {
+    c->pushes_wait = false;
     for (struct subscription *s = c->subs; s != NULL && !c->closing; s = s->next) {
         if (s->reader != NULL) {
             on_news(s);
