@@ -129,12 +129,21 @@ describe("clients", function()
         assert.same(others(1, 3), addresses(c:call(2, "SENTINEL", "replicas", "x")))
         assert.same(others(2), addresses(c:call(2, "SENTINEL", "masters")))
         assert.equal("master", c:call(2, "ROLE")[1])
+        local listener = c:connect(2)
+        assert(listener:call("SUBSCRIBE", "+switch-master"))
         c:kill(3)
+        -- Jedis asks once, and then only listens.
+        local switch = ("usher localhost %d localhost %d"):format(c.nodes[3].port, c.nodes[2].port)
+        assert.same({ "message", "+switch-master", switch }, (listener:receive(20)))
+        listener:close()
         process.wait_for("the dead node is left out", 20, function()
             return #c:call(2, "SENTINEL", "sentinels", "x") == 1
         end)
         c:start(3)
         c:ready()
+        for i = 1, 3 do
+            process.wait_for("it is back", 20, function() return #c:call(i, "SENTINEL", "sentinels", "x") == 2 end)
+        end
     end)
 
     it("finds what redis-cli and exporters read in INFO", function()

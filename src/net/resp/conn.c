@@ -312,6 +312,7 @@ static void on_sweep(uv_timer_t *t)
     uint64_t now = uv_now(r->o.loop);
     r->commands_last_s = r->commands - r->commands_counted;
     r->commands_counted = r->commands;
+    sentinel_sweep(r);
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
         if (!c->closing && overdue(c, now)) {
             resp_conn_kill(c);

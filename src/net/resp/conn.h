@@ -159,6 +159,7 @@ struct resp {
     size_t spare_count;
     uv_timer_t sweep;
     uint64_t next_id;
+    size_t others_up; /* nodes, as sentinel_sweep() saw them last */
     struct lost_writes lost;
     uint64_t unique;  /* of the next request id that is made here */
     char no_verb[16]; /* the last first word that was none, of so many bytes */
@@ -238,7 +239,11 @@ void auth_forget(struct resp_conn *c); /* it dies while a password of it is bein
 /* push.c */
 void push_free(struct resp_conn *c);   /* ends every subscription */
 void push_resume(struct resp_conn *c); /* once a second: what had to wait may go on */
-bool push_event(struct span channel, struct span *event); /* of `event:ID` */
+void push_publish(struct resp *r, const char *channel, struct span text); /* to its subscribers */
+bool push_event(struct span channel, struct span *event);                 /* of `event:ID` */
+
+/* sentinel_verbs.c */
+void sentinel_sweep(struct resp *r); /* once a second: tells of a node that has gone */
 
 /* repeats.c */
 /* Gives a request for the service that may come twice an id, when its user wants that. */

@@ -125,6 +125,17 @@ static struct subscription **find(struct resp_conn *c, struct span channel)
     return at;
 }
 
+void push_publish(struct resp *r, const char *channel, struct span text)
+{
+    for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
+        struct subscription *s = *find(c, span_of(channel));
+        if (s != NULL) {
+            push(s, text);
+            resp_conn_touch(c);
+        }
+    }
+}
+
 static void drop(struct resp_conn *c, struct subscription **at)
 {
     struct subscription *s = *at;
@@ -170,9 +181,9 @@ static bool is_continued(struct span channel, struct span *event, uint64_t *afte
     return channel.len < ID_BYTES_MAX + 32 && push_event(span_make(channel.data, n), event);
 }
 
-/* Clients of Sentinel listen for `+switch-master` and its like. There is nothing to switch here,
- * so these channels exist and are silent. */
-static bool is_silent(struct span channel)
+/* Clients of Sentinel listen for `+switch-master` and its like. All of these channels exist; see
+ * push_publish(). */
+static bool is_sentinels(struct span channel)
 {
     return channel.len > 1 && channel.len <= ID_BYTES_MAX &&
            (channel.data[0] == '+' || channel.data[0] == '-') &&
@@ -214,7 +225,7 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
         s->reader =
             event_reader_open(c->server->o.service, event, after, c->user.access, on_news, s);
     }
-    if (s->watch == NULL && s->reader == NULL && !is_silent(channel)) {
+    if (s->watch == NULL && s->reader == NULL && !is_sentinels(channel)) {
         mem_free(s);
         return false;
     }
@@ -235,7 +246,7 @@ void push_subscribe(struct resp_conn *c, struct resp_request *x)
     }
     for (size_t i = 1; i < x->argc; i++) {
         if (!push_event(x->argv[i], &event) && !is_continued(x->argv[i], &event, &after) &&
-            !is_silent(x->argv[i])) {
+            !is_sentinels(x->argv[i])) {
             verb_fail(x, ERR_BADARG, "channels are called event:ID or event:ID:INDEX",
                       "there is no such channel");
             return;

@@ -144,8 +144,38 @@ void sentinel_verb(struct resp_conn *c, struct resp_request *x)
     if (cluster != NULL) {
         cluster_status(cluster, &st);
         address = master(cluster, &st);
+        size_t up = count_others(&st, st.address); /* one may go before the first sweep */
+        c->server->others_up = up > c->server->others_up ? up : c->server->others_up;
     }
     answer(c, x, &st, address);
+}
+
+/* Jedis asks once, and stays with that node until it hears of a switch. Nobody knows whose master
+ * the node was that has gone, so each one that is left offers itself. */
+void sentinel_sweep(struct resp *r)
+{
+    struct cluster *cluster = service_cluster(r->o.service);
+    struct cluster_status st;
+    struct endpoint from, to;
+    if (cluster == NULL) {
+        return;
+    }
+    cluster_status(cluster, &st);
+    size_t up = count_others(&st, st.address);
+    if (up < r->others_up && !serves(cluster, &st)) {
+        return; /* told after the election */
+    }
+    const char *gone = st.address; /* where it is no member any more */
+    for (size_t i = 0; i < st.members_count; i++) {
+        gone = is_other(&st.members[i], "") ? gone : st.members[i].address;
+    }
+    if (up < r->others_up && endpoint_of(gone, &from) && endpoint_of(st.address, &to)) {
+        char text[2 * sizeof from + 16];
+        (void)snprintf(text, sizeof text, "usher %s %s %s %s", from.host, from.port, to.host,
+                       to.port);
+        push_publish(r, "+switch-master", span_of(text));
+    }
+    r->others_up = up;
 }
 
 void sentinel_role(struct resp_conn *c, struct resp_request *x)
