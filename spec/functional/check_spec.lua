@@ -169,6 +169,15 @@ describe("usher check", function()
         end)
     end
 
+    it("tells a single node with a cut snapshot what helps", function()
+        local path, dir = copy()
+        local whole = read(path .. "/" .. SNAPSHOT)
+        cluster.write(path .. "/" .. SNAPSHOT, whole:sub(1, #whole // 2))
+        local node = start(path, dir)
+        assert.equal(1, node:wait(60), node:output())
+        assert.matches("snapshot.*no other node to rebuild it from: .*usher restore FILE %-%-id 0", node:output())
+    end)
+
     it("refuses when both copies of the vote, or of the mark, are damaged", function()
         for _, case in ipairs { { "vote-0", 40, "vote-1", 40, "both damaged" },
             { "mark", 40, "mark", 552, "both slots of the durable mark are damaged" } } do

@@ -27,6 +27,11 @@ describe("the program in an empty folder", function()
             assert.equal(0, status)
             assert.truthy(out:find("^hold EVENT CUSTOMER SEAT%.%.%. .-\nHold seats"), out)
         end
+        for topic, word in pairs { node = "--id", bench = "--clients", check = "DATADIR", console = "Ctrl-R",
+            lua = "usher.each" } do
+            status, out = usher({ "help", topic }, nobody)
+            assert.truthy(status == 0 and out:find(word, 1, true), out)
+        end
         status, out = usher({ "help", "recover" }, nobody)
         assert.truthy(status == 0 and out:find("^usher recover DATADIR"), out)
         cluster.write(dir .. "/config.lua", "return nonsense")

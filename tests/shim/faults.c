@@ -6,6 +6,7 @@
  *     OP ERRNO PART      OP: write, sync, allocate or read; ERRNO: EIO or ENOSPC;
  *                        PART: in the path of the file ("log-", "vote", "snapshot", "/")
  *     space BYTES PART   what statvfs() says is free
+ *     clock SECONDS wall the time of day is ahead by so much
  *     link EPERM PART    this file can have no second name
  *     resolve NONE NAME  no resolver knows this host
  *     resolve SILENT NAME  the resolver does not answer while this stands there, then NONE
@@ -30,6 +31,7 @@
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <time.h>
 #include <unistd.h>
 
 /* Declared by no header in this form: the C library has them under both names. */
@@ -243,6 +245,18 @@ int statvfs(const char *path, struct statvfs *out)
     find("space", path, value, sizeof value);
     if (rc == 0 && value[0] != 0) {
         out->f_bavail = strtoul(value, NULL, 10) / out->f_frsize;
+    }
+    return rc;
+}
+
+/* By the system call: a sanitizer asks for the time before dlsym() works. */
+int clock_gettime(clockid_t clock, struct timespec *out)
+{
+    int rc = (int)syscall(SYS_clock_gettime, clock, out);
+    if (rc == 0 && clock == CLOCK_REALTIME) {
+        char value[32];
+        find("clock", "wall", value, sizeof value);
+        out->tv_sec += strtol(value, NULL, 10);
     }
     return rc;
 }
