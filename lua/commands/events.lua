@@ -167,8 +167,8 @@ local function remove_event(tx, req)
         local live = #tx:orders { event = req.event, status = "live" }
         if live > 0 then
             deny { code = "CONFLICT",
-                message = ("event '%s' has %s%d live orders"):format(id,
-                    live == helpers.LIST_MAX and "at least " or "", live),
+                message = ("event '%s' has %s%d live order%s"):format(id,
+                    live == helpers.LIST_MAX and "at least " or "", live, live == 1 and "" or "s"),
                 hint = "close-event stops the sale; --cancel-orders ends them all" }
         end
     end

@@ -150,4 +150,10 @@ end
 M.is_list, M.sorted_keys, M.cell, M.columns_of, M.rest_of = is_list, sorted_keys, cell, columns_of, rest_of
 M.with_event, M.flat, M.beside_orders, M.COUNTS = with_event, flat, beside_orders, COUNTS
 
+--- Whether it is an answer of `prices`.
+function M.is_price_list(value)
+    return type(value) == "table" and value.event ~= nil and type(value.charges) == "table"
+        and type(value.prices) == "table" and (next(value.prices) == nil or type(value.prices[1]) == "table")
+end
+
 return M

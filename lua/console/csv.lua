@@ -82,6 +82,20 @@ local function order_rows(value)
     return rows
 end
 
+--- The answer of `prices` as rows: one a price, one a charge.
+local function price_rows(value)
+    local rows = {}
+    for _, list in ipairs { value.prices, value.charges } do
+        for _, one in ipairs(list) do
+            local row = { event = value.event, currency = value.currency }
+            for key, item in pairs(one) do row[key == "text" and "charge" or key] = item end
+            rows[#rows + 1] = row
+        end
+    end
+    return rows,
+        { "event", "category", "type", "charge", "price", "currency", "percent", "per", "included", "refundable" }
+end
+
 -- Columns that are there whether some row has a value for them or not.
 local ORDER = { "order", "event", "status", "customer", "seats", "expires_at", "price", "currency", "lines",
     "metadata" }
@@ -102,6 +116,8 @@ end
 local function as_csv(context, value, columns, header)
     if type(value) == "table" and value.event and value.counts and (value.taken or value.rows) then
         value, columns = seat_rows(value)
+    elseif answer_rows.is_price_list(value) then
+        value, columns = price_rows(value)
     elseif type(value) == "table" and value.orders and is_list(value.orders) then
         value = order_rows(value)
     end

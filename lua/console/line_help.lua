@@ -160,7 +160,8 @@ local PROGRAMS = { bench = true, check = true, config = true, demo = true, plan 
 
 --- A hint for a line that was neither a command nor Lua, where it is meant for the shell.
 function M.misplaced(line)
-    local word = (line:match "^%s*(%a+)%s+[^=%s]" or ""):lower()
+    local word = (line:match "^%s*(%a+)%s+[^=%s]" or line:match "^%s*(%a+)%s*$" or ""):lower()
+    if word == "run" then return "it needs a file: run SCRIPT ARG..." end
     if word == "auth" then return "log in from the shell: usher console --user NAME" end
     return PROGRAMS[word] and ("this is a program; in the shell: usher %s ..."):format(word) or nil
 end

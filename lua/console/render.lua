@@ -280,6 +280,9 @@ local function as_table(context, value, columns)
     if value == nil then return "nil" end
     if type(value) ~= "table" then return cell(context, "", value) end
     if value.event and value.counts and (value.taken or value.rows) then return seats(context, value) end
+    if answer_rows.is_price_list(value) and #value.prices + #value.charges == 0 then
+        return prose(context, "no prices: the policy has no `price` for this event, so its seats cost nothing")
+    end
     if is_list(value) then
         if #value == 0 then return "(none)" end
         if type(value[1]) == "table" and not is_list(value[1]) then

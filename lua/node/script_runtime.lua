@@ -370,7 +370,8 @@ local function echo(results, whole)
             if ok then
                 host.emit("value", text, "")
             else
-                host.emit("out", tostring(value) .. "\n")
+                local name = tostring(value)
+                host.emit("out", name == "table" and ("table (not shown: %s)\n"):format(text) or name .. "\n")
             end
         end
     end

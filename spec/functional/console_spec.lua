@@ -94,7 +94,20 @@ describe("the programs of a client", function()
         assert.truthy(err:find("\n\tconsole:1: in main chunk\n$"), err)
         _, _, err = usher { "console", "-c", "function f() is_leader() end", "-c", "f()" }
         assert.truthy(err:find("in Lua usher.is_leader{...}, as a line `is-leader ...`", 1, true), err)
-        assert.truthy(err:find("\n\tconsole:1: in function <console:1>\n$"), err)
+        assert.truthy(err:find("\n\tconsole:1: in global 'f'\n\tconsole:1: in main chunk\n$"), err)
+    end)
+
+    it("names the user's line for a mistake that one of our functions finds", function()
+        for _, line in ipairs { "usher.boook{}", "usher.hold{ evnt = 1 }", "sleep 'x'", "return date '%F'",
+            "every('1s', print)", "on('commit', print)", "check('x', print)" } do
+            assert.matches("^BADARG console:1: ", (select(3, usher { "console", "-c", line })))
+        end
+        assert.matches("^BADARG stdin:2: ", (select(3, usher({ "run", "-" }, "\nreturn usher.boook{}"))))
+    end)
+
+    it("says why a table is not shown, and what `run` lacks", function()
+        assert.matches("^table %(.*function", (select(2, usher { "console", "-c", "= { f = print }" })))
+        assert.matches("run SCRIPT", (select(3, usher { "console", "-c", "run" })))
     end)
 
     it("says that the input ended inside a statement", function()

@@ -211,6 +211,16 @@ describe("tables", function()
         assert.equal("more: events --after 1", note)
     end)
 
+    it("have a row for each price and each charge in CSV, and say so where there is none", function()
+        local none = { event = "1", prices = {}, charges = {} }
+        local head = "event,category,type,charge,price,currency,percent,per,included,refundable"
+        assert.equal(head, draw(none, { format = "csv" }))
+        assert.matches("no prices", draw(none))
+        assert.equal(head .. "\n1,stalls,child,,900,EUR,,,,\n1,,,Fee,50,EUR,,order,,false", draw({ event = "1",
+            currency = "EUR", prices = { { category = "stalls", type = "child", price = 900 } },
+            charges = { { text = "Fee", per = "order", price = 50, refundable = false } } }, { format = "csv" }))
+    end)
+
     it("show times that a command reads back as the same moment", function()
         local calendar = require "engine.calendar"
         for _, time in ipairs { 1767225600, 1782864000 } do -- winter and summer, in the zone of whoever runs this

@@ -185,8 +185,9 @@ static bool show_program_help(struct console *c)
 static void hint_at_shell(struct console *c, struct error *e)
 {
     struct buf hint = BUF_INIT;
-    if (e->code == ERR_BADARG && strstr(e->message, "syntax error") != NULL &&
-        render_assist(c->render, "misplaced", &c->running, 1, &hint, NULL)) {
+    bool unknown = (e->code == ERR_BADARG && strstr(e->message, "syntax error") != NULL) ||
+                   (e->code == ERR_NOTFOUND && strstr(e->message, "there is no command") != NULL);
+    if (unknown && render_assist(c->render, "misplaced", &c->running, 1, &hint, NULL)) {
         error_hint(e, "%.*s", SPAN_ARG(buf_span(&hint)));
     }
     buf_free(&hint);

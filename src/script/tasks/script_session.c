@@ -183,9 +183,11 @@ static bool ends_early(lua_State *L)
 static int compile_text(lua_State *L, const char *prefix, struct span text, const char *name)
 {
     lua_pushstring(L, name);
+    /* Then `return f()` is no tail call, and an error in f can name this line. */
+    lua_pushliteral(L, "local _KEEP_FRAME <close> = nil; ");
     lua_pushstring(L, prefix);
     lua_pushlstring(L, text.data, text.len);
-    lua_concat(L, 2);
+    lua_concat(L, 3);
     size_t len;
     const char *whole = lua_tolstring(L, -1, &len);
     int rc = luaL_loadbufferx(L, whole, len, lua_tostring(L, -2), "t");

@@ -226,6 +226,26 @@ static void hint_at_command(const struct scripts *s, struct error *e)
     }
 }
 
+#define RUNTIME_FILE "node/script_runtime.lua"
+
+/* A function of C names its caller's line, which may be the runtime's: the user's takes its place.
+ */
+static void name_users_line(lua_State *co, struct error *e)
+{
+    const char *rest = strstr(e->message, ": ");
+    lua_Debug frame;
+    if (rest == NULL || strncmp(e->message, RUNTIME_FILE ":", sizeof RUNTIME_FILE) != 0) {
+        return;
+    }
+    for (int level = 0; lua_getstack(co, level, &frame) && lua_getinfo(co, "Sl", &frame); level++) {
+        if (frame.currentline > 0 && strcmp(frame.short_src, RUNTIME_FILE) != 0) {
+            memmove(e->message, rest + 2, strlen(rest + 2) + 1);
+            error_prefix(e, "%s:%d", frame.short_src, frame.currentline);
+            return;
+        }
+    }
+}
+
 static void describe_raised(struct task *t, struct error *e)
 {
     lua_State *co = t->co;
@@ -247,6 +267,7 @@ static void describe_raised(struct task *t, struct error *e)
     (void)error_set(e, t->vm->sandbox.no_memory ? ERR_LIMIT : ERR_BADARG, "%s",
                     text != NULL ? text : "an error without text");
     lua_pop(L, 1);
+    name_users_line(co, e);
     hint_at_command(t->vm->scripts, e);
 }
 
@@ -259,7 +280,7 @@ static int make_traceback(lua_State *L)
 /* A traceback without the frames of the runtime below the user's own. */
 static void tidy_traceback(const char *text, struct buf *out)
 {
-    static const char runtime[] = "\tnode/script_runtime.lua:", tail_calls[] = "\t(...tail calls";
+    static const char runtime[] = "\t" RUNTIME_FILE ":", tail_calls[] = "\t(...tail calls";
     static const char chunk[] = "in local 'chunk'";
     size_t len = strlen(text);
     for (size_t at = len; at > 0; at--) { /* the last lines first */

@@ -151,7 +151,7 @@ static void test_events(void **state)
         { "close-event 1", "{'status':'closed'}" }, { "hold 1 ann A1", "!DENIED closed" },
         { "open-event 1", "{'status':'open'}" }, { "hold 1 ann A1", "{'status':'held'}" },
         { "close-event 9", "!NOTFOUND 9" },
-        { "remove-event 1", "!CONFLICT event '1' has 1 live orders; close-event" },
+        { "remove-event 1", "!CONFLICT event '1' has 1 live order; close-event" },
         { "remove-event 2", "{'event':'2','removed':true,'cancelled':0}" },
         { "event 2", "!NOTFOUND 2" },
         { "events", "[{'event':'1','status':'open'},{'event':'3','attributes':{'title':'Dune'}}]" },
