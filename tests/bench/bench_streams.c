@@ -1,181 +1,244 @@
-/* Many who watch one event: opens COUNT streams of server-sent events at a node of this machine,
- * then changes a seat of the event again and again, each time when all have been told of the change
- * before. Prints JSON lines: how many are open, and at the end how long it took until all knew.
- * Ends by itself after SECONDS.
+/* Many who watch the event that is on sale: opens STREAMS streams of server-sent events at a node
+ * of this machine, then lets CLIENTS book SEATS seats of it. Prints the rate of the bookings, and
+ * how long it took from a commit until the last stream knew of it, as JSON. A subscriber over RESP
+ * is told in the commit's own turn: that stands for its time.
  *
- *   bench_streams WEB_PORT PORT EVENT SEAT COUNT SECONDS */
+ *   bench_streams WEB_PORT PORT RUN STREAMS CLIENTS SEATS
+ *
+ * The event is bench-RUN-1, with the seats that `usher bench` gives its own. */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <netinet/tcp.h>
-#include <stdbool.h>
-#include <stdint.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
-#define PAUSE_NS    100000000ull /* between two changes, at least */
-#define PATIENCE_NS 60000000000ull
-#define CHANGES_MAX 10000
+#include "console/programs/bench/bench_load.h"
+
+#define PATIENCE_S  120
+#define ENTRIES_MAX ((uint64_t)2 * BENCH_SEATS_PER_EVENT)
 
 struct stream {
     int fd;
-    char last; /* byte that was read */
+    char line[32]; /* the beginning of the one that is being read */
+    size_t line_len;
+    uint64_t id, known; /* of the message that is being read, and of the last whole one */
 };
 
 static struct {
-    int poll_fd, booker;
+    int poll_fd;
     size_t count;
     struct stream *streams;
-    uint64_t told; /* lines that begin with `id:`, of all streams */
-    uint64_t took_ns[CHANGES_MAX];
-    size_t changes;
+    struct bench_load load;
+    uint64_t bytes;
+    uint64_t first;        /* the newest index before the sale; 0: it has not begun */
+    _Atomic uint64_t last; /* of the last booking; 0: it has not come */
+    uint64_t committed_ns[ENTRIES_MAX], told_ns[ENTRIES_MAX]; /* by index - first */
 } all;
 
 static _Noreturn void die(const char *what)
 {
-    fprintf(stderr, "bench_streams: %s: %s\n", what, strerror(errno));
+    fprintf(stderr, "bench_streams: %s (%s)\n", what, strerror(errno));
     exit(1);
 }
 
-static uint64_t now_ns(void)
+static int dial(const char *port)
 {
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000000000ull + (uint64_t)t.tv_nsec;
-}
-
-static int dial(int port)
-{
-    struct sockaddr_in a = { .sin_family = AF_INET, .sin_port = htons((uint16_t)port) };
-    int one = 1, fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    struct sockaddr_in a = { .sin_family = AF_INET, .sin_port = htons((uint16_t)atoi(port)) };
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     a.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     if (fd < 0 || connect(fd, (struct sockaddr *)&a, sizeof a) != 0) {
-        die("a connection");
+        die("no connection");
     }
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
     return fd;
 }
 
-static void send_text(int fd, const char *text)
+static size_t entry_of(uint64_t index)
 {
-    if (write(fd, text, strlen(text)) != (ssize_t)strlen(text)) {
-        die("a request");
+    if (index - all.first >= ENTRIES_MAX) {
+        die("somebody else writes to this cluster");
     }
+    return index - all.first;
 }
 
 /* ---- Streams ---- */
 
-static void open_stream(struct stream *s, int port, const char *event)
+static void open_stream(struct stream *s, const char *port)
 {
-    char text[512];
-    s->fd = dial(port);
-    snprintf(text, sizeof text, "GET /v1/events/%s/stream HTTP/1.1\r\nHost: localhost\r\n\r\n",
-             event);
-    send_text(s->fd, text);
     struct epoll_event on = { .events = EPOLLIN, .data.ptr = s };
-    if (fcntl(s->fd, F_SETFL, O_NONBLOCK) != 0 ||
+    s->fd = dial(port);
+    if (dprintf(s->fd, "GET /v1/events/bench-%s-1/stream HTTP/1.1\r\nHost: localhost\r\n\r\n",
+                all.load.run) < 0 ||
         epoll_ctl(all.poll_fd, EPOLL_CTL_ADD, s->fd, &on) != 0) {
-        die("a stream");
+        die("no stream");
     }
+}
+
+/* A message may be the whole state: it tells of all entries up to its id. */
+static void end_line(struct stream *s, uint64_t now)
+{
+    s->line[s->line_len] = 0;
+    if (strncmp(s->line, "id: ", 4) == 0) {
+        s->id = strtoull(s->line + 4, NULL, 10);
+    } else if (s->line_len == 0) {
+        for (uint64_t i = s->id; all.first != 0 && i > s->known && i > all.first; i--) {
+            all.told_ns[entry_of(i)] = now;
+        }
+        s->known = s->id;
+    }
+    s->line_len = 0;
 }
 
 static void read_stream(struct stream *s)
 {
-    static char bytes[65536];
+    static char bytes[256 * 1024];
     ssize_t n = read(s->fd, bytes, sizeof bytes);
-    if (n < 0 && errno == EAGAIN) {
-        return;
-    }
     if (n <= 0) {
         die("a stream ended");
     }
-    for (ssize_t i = 0; i < n; i++) {
-        all.told += s->last == '\n' && bytes[i] == 'i';
-        s->last = bytes[i];
+    uint64_t now = bench_now_ns();
+    all.bytes += (size_t)n;
+    for (const char *p = bytes, *end = bytes + n; p < end;) {
+        const char *lf = memchr(p, '\n', (size_t)(end - p));
+        size_t len = (size_t)((lf != NULL ? lf : end) - p), room = sizeof s->line - 1 - s->line_len;
+        memcpy(s->line + s->line_len, p, len < room ? len : room);
+        s->line_len += len < room ? len : room;
+        p += len + (lf != NULL);
+        if (lf != NULL) {
+            end_line(s, now);
+        }
     }
 }
 
-/* Until so many lines have been told to all of them together, or until then. */
-static bool wait_told(uint64_t told, uint64_t end_ns)
+static void read_streams(void)
 {
     struct epoll_event events[512];
-    while (all.told < told && now_ns() < end_ns) {
-        int n = epoll_wait(all.poll_fd, events, 512, 100);
-        for (int i = 0; i < n; i++) {
-            read_stream(events[i].data.ptr);
+    int n = epoll_wait(all.poll_fd, events, 512, 100);
+    for (int i = 0; i < n; i++) {
+        read_stream(events[i].data.ptr);
+    }
+}
+
+static void wait_known(uint64_t index)
+{
+    for (size_t i = 0; i < all.count; i++) {
+        while (all.streams[i].known < index) {
+            read_streams();
         }
     }
-    return all.told >= told;
 }
 
-/* ---- Changes ---- */
+/* ---- The sale ---- */
 
-static void change_seat(const char *event, const char *seat)
+static FILE *subscribe(const char *port)
 {
-    char text[512], answer[4096];
-    snprintf(text, sizeof text, "%s %s %s\r\n", all.changes % 2 == 0 ? "block" : "unblock", event,
-             seat);
-    send_text(all.booker, text);
-    ssize_t n = read(all.booker, answer, sizeof answer - 1);
-    if (n <= 0 || answer[0] == '-') {
-        answer[n > 0 ? n : 0] = 0;
-        fprintf(stderr, "bench_streams: %s", answer);
-        exit(1);
+    int fd = dial(port);
+    FILE *in = fdopen(fd, "r");
+    if (in == NULL || dprintf(fd, "SUBSCRIBE event:bench-%s-1\r\n", all.load.run) < 0 ||
+        fgetc(in) != '*') {
+        die("no subscription");
     }
+    return in;
 }
 
-static void change_until(const char *event, const char *seat, uint64_t end_ns)
+static void *note_commits(void *subscription)
 {
-    while (now_ns() < end_ns && all.changes < CHANGES_MAX) {
-        uint64_t told = all.told, began = now_ns();
-        change_seat(event, seat);
-        if (!wait_told(told + all.count, now_ns() + PATIENCE_NS)) {
-            die("not all were told");
+    char *line = NULL;
+    size_t cap = 0;
+    uint64_t index = 0;
+    for (uint64_t seats = 0; seats < all.load.requests;) {
+        if (getline(&line, &cap, subscription) < 0) {
+            die("the subscription ended");
         }
-        all.took_ns[all.changes++] = now_ns() - began;
-        (void)wait_told(UINT64_MAX, began + PAUSE_NS);
+        const char *at = strstr(line, "\"index\":");
+        if (at != NULL) {
+            index = strtoull(at + strlen("\"index\":"), NULL, 10);
+            all.committed_ns[entry_of(index)] = bench_now_ns();
+        }
+        while (at != NULL && (at = strstr(at + 1, "\"seat\":")) != NULL) {
+            seats++;
+        }
     }
+    free(line);
+    all.last = index;
+    return NULL;
 }
 
-static int by_size(const void *a, const void *b)
+static void *book_seats(void *port)
 {
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return x < y ? -1 : x > y;
+    char address[64];
+    struct error e;
+    error_clear(&e);
+    snprintf(address, sizeof address, "localhost:%s", (const char *)port);
+    if (bench_load_connect(&all.load, address, &e) != 0 || bench_load_run(&all.load, &e) != 0) {
+        die(e.message);
+    }
+    if (all.load.failed + all.load.refused > 0) {
+        die("not all seats were booked");
+    }
+    return NULL;
+}
+
+static void print_report(void)
+{
+    static struct histogram took;
+    const struct bench_load *l = &all.load;
+    for (size_t i = 0; i < ENTRIES_MAX; i++) {
+        uint64_t from = all.committed_ns[i], to = all.told_ns[i];
+        if (from != 0) {
+            histogram_add(&took, to > from ? to - from : 0);
+        }
+    }
+    printf("{\"streams\":%zu,\"clients\":%zu,\"per_second\":%.0f,\"p50_us\":%.0f,\"p99_us\":%.0f,"
+           "\"told_mb\":%.0f,\"all_told_p50_ms\":%.1f,\"all_told_p99_ms\":%.1f}\n",
+           all.count, l->clients, (double)l->requests * 1e9 / (double)(l->end_ns - l->begin_ns),
+           histogram_us(&l->latency, 0.5), histogram_us(&l->latency, 0.99), (double)all.bytes / 1e6,
+           histogram_us(&took, 0.5) / 1e3, histogram_us(&took, 0.99) / 1e3);
 }
 
 int main(int argc, char **argv)
 {
-    if (argc != 7) {
-        fprintf(stderr, "usage: bench_streams WEB_PORT PORT EVENT SEAT COUNT SECONDS\n");
+    if (argc != 7 || atoi(argv[4]) < 1) {
+        fprintf(stderr, "usage: bench_streams WEB_PORT PORT RUN STREAMS CLIENTS SEATS\n");
         return 2;
     }
-    const char *event = argv[3];
-    all.count = (size_t)atoi(argv[5]);
+    alarm(PATIENCE_S);
+    all.count = strtoul(argv[4], NULL, 10);
+    all.load = (struct bench_load){ .mode = BENCH_BOOK,
+                                    .verb = { span_of("BOOK") },
+                                    .run = argv[3],
+                                    .clients = strtoul(argv[5], NULL, 10),
+                                    .pipeline = 1,
+                                    .batch = 1,
+                                    .requests = strtoul(argv[6], NULL, 10),
+                                    .seconds = PATIENCE_S };
     struct rlimit files;
     getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = files.rlim_max;
     setrlimit(RLIMIT_NOFILE, &files);
     all.poll_fd = epoll_create1(EPOLL_CLOEXEC);
     all.streams = calloc(all.count, sizeof *all.streams);
-    all.booker = dial(atoi(argv[2]));
     for (size_t i = 0; i < all.count; i++) {
-        open_stream(&all.streams[i], atoi(argv[1]), event);
+        open_stream(&all.streams[i], argv[1]);
     }
-    if (!wait_told(all.count, now_ns() + PATIENCE_NS)) {
-        die("not all streams began");
+    wait_known(1);
+    all.first = all.streams[0].known;
+    pthread_t subscriber, clients;
+    if (pthread_create(&subscriber, NULL, note_commits, subscribe(argv[2])) != 0 ||
+        pthread_create(&clients, NULL, book_seats, argv[2]) != 0) {
+        die("no thread");
     }
-    printf("{\"open\":%zu}\n", all.count);
-    fflush(stdout);
-    change_until(event, argv[4], now_ns() + strtoull(argv[6], NULL, 10) * 1000000000ull);
-    qsort(all.took_ns, all.changes, sizeof all.took_ns[0], by_size);
-    printf("{\"streams\":%zu,\"changes\":%zu,\"all_told_p50_ms\":%.1f,\"all_told_p99_ms\":%.1f}\n",
-           all.count, all.changes, (double)all.took_ns[all.changes / 2] / 1e6,
-           (double)all.took_ns[all.changes * 99 / 100] / 1e6);
+    while (all.last == 0) {
+        read_streams();
+    }
+    wait_known(all.last);
+    pthread_join(subscriber, NULL);
+    pthread_join(clients, NULL);
+    print_report();
     return 0;
 }

@@ -1,13 +1,15 @@
 --- Two programs under the same load by turns, for machines that are never quiet:
 ---
----     lua5.4 tests/bench/compare.lua OLD NEW [--rounds N] [--seconds N] [--case CLIENTSxPIPELINE]...
+---     lua5.4 tests/bench/compare.lua OLD NEW [--rounds N] [--seconds N] [--pin] [--case CLIENTSxPIPELINE]...
 ---
 --- Each has a cluster of three nodes. What counts is the ratio of the nodes' CPU time per booking
 --- within a round: others on the machine change it less than they change the rate.
+--- With --pin the leader's loop has the first core to itself, as on a machine with cores to spare.
 package.path = "./?.lua;" .. package.path
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
+local uv = require "luv"
 local node_cpu = require "tests.bench.node_cpu"
 
 local options = { rounds = 7, seconds = 2 }
@@ -18,6 +20,9 @@ do
         local name, value = arg[i]:match("^%-%-(%a+)$"), arg[i + 1]
         if name == "case" and value and value:match("^%d+x%d+$") then
             cases[#cases + 1] = value
+        elseif name == "pin" then
+            options.pin = true
+            i = i - 1
         elseif options[name] and tonumber(value) then
             options[name] = tonumber(value)
         elseif not name then
@@ -30,15 +35,24 @@ do
         i = i + 2
     end
     if #programs ~= 2 then
-        io.stderr:write("usage: lua5.4 tests/bench/compare.lua OLD NEW [--rounds N] [--seconds N] [--case 8x64]...\n")
+        io.stderr:write("usage: lua5.4 tests/bench/compare.lua OLD NEW [--rounds N] [--seconds N] [--pin] ",
+            "[--case 8x64]...\n")
         os.exit(2)
     end
 end
 if #cases == 0 then cases = { "1x1", "64x1", "8x64" } end
 
+--- Binds a process's first thread, and what that starts from now on, to these cores.
+local function pin(pid, cores)
+    local status, _, err = process.run { "taskset", "-pc", cores, ("%d"):format(pid) }
+    assert(status == 0, err)
+end
+
 local function load_once(c, program, case)
     local clients, pipeline = case:match("(%d+)x(%d+)")
     local own, kernel = node_cpu.seconds(c)
+    local leader = c:leader()
+    local loop = node_cpu.loop_seconds(c, leader)
     local status, out, err = process.run({ program, "bench", "--at", c:addresses(), "--clients", clients,
         "--pipeline", pipeline, "--seconds", tostring(options.seconds), "--requests", "1000000", "--json", "--keep" },
         { seconds = 120 })
@@ -46,6 +60,7 @@ local function load_once(c, program, case)
     local own_after, kernel_after = node_cpu.seconds(c)
     local r = json.decode(out)
     return { rate = r.per_second, own = (own_after - own) * 1e6 / r.requests,
+        p99 = r.p99_us, loop = (node_cpu.loop_seconds(c, leader) - loop) * 1e6 / r.requests,
         kernel = (kernel_after - kernel) * 1e6 / r.requests }
 end
 
@@ -58,12 +73,14 @@ end
 local function spread(list) return ("%.3f (%.3f to %.3f)"):format(middle(list)) end
 
 local clusters = {}
+if options.pin then pin(uv.os_getpid(), "1-" .. #uv.cpu_info() - 1) end
 for i, program in ipairs(programs) do
     cluster.usher = program
     clusters[i] = cluster.new()
+    if options.pin then pin(clusters[i].nodes[clusters[i]:leader()].process.pid, "0") end
 end
 for _, case in ipairs(cases) do
-    local cpu, rate, parts = {}, {}, { {}, {}, {}, {} }
+    local cpu, rate, p99, parts = {}, {}, {}, { {}, {}, {}, {}, {}, {} }
     for _ = 1, 2 do load_once(clusters[1], programs[1], case); load_once(clusters[2], programs[2], case) end
     for round = 1, options.rounds do
         local r = {}
@@ -73,10 +90,14 @@ for _, case in ipairs(cases) do
         end
         cpu[round] = (r[2].own + r[2].kernel) / (r[1].own + r[1].kernel)
         rate[round] = r[2].rate / r[1].rate
-        for k, value in ipairs { r[1].own, r[1].kernel, r[2].own, r[2].kernel } do parts[k][round] = value end
+        p99[round] = r[2].p99 / r[1].p99
+        for k, value in ipairs { r[1].own, r[1].kernel, r[2].own, r[2].kernel, r[1].loop, r[2].loop } do
+            parts[k][round] = value
+        end
     end
-    print(("%-7s new / old: CPU a booking %s, rate %s"):format(case, spread(cpu), spread(rate)))
+    print(("%-7s new / old: CPU a booking %s, rate %s, p99 %s"):format(case, spread(cpu), spread(rate), spread(p99)))
     print(("        CPU a booking: old %.1f us + %.1f in the kernel, new %.1f + %.1f"):format(
         (middle(parts[1])), (middle(parts[2])), (middle(parts[3])), (middle(parts[4]))))
+    print(("        of it the leader's loop: old %.1f us, new %.1f"):format((middle(parts[5])), (middle(parts[6]))))
 end
 for _, c in ipairs(clusters) do c:close() end

@@ -17,4 +17,11 @@ function M.seconds(cluster)
     return own, kernel
 end
 
+--- Seconds that the loop thread of node i has run so far: what more cores do not shorten.
+---@return number
+function M.loop_seconds(cluster, i)
+    local file <close> = assert(io.open(("/proc/%d/schedstat"):format(cluster.nodes[i].process.pid)))
+    return file:read("n") / 1e9
+end
+
 return M

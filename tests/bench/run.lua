@@ -4,6 +4,7 @@
 --- --rounds N (default 3, the median counts), --quick (one short round, no etcd), --no-etcd.
 package.path = "./?.lua;" .. package.path
 local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
 local process = require "spec.support.process"
 local json = require "cjson"
 local node_cpu = require "tests.bench.node_cpu"
@@ -134,51 +135,67 @@ local function load_http(c, port, tls)
         end)
 end
 
---- What those who book pay for many who watch another event at the same node, the leader: beside the same load
---- right before. Every change of the watched event goes to all of them.
+--- Sales of a house of 20,000 seats, as { name, clients, seats }.
+local SALES = { { "1 client sells 2,000", 1, 2000 }, { "64 clients sell out", 64, 20000 } }
+local CROWDS = { 1, 1000, 10000 }
+
+local function sale_name(sale, streams) return ("%s, %d streams"):format(sale[1], streams) end
+
+--- How soon those who watch a sale at the leader know of it, and what they cost those who book.
 local function streams_round(c, port)
-    local leader, out = c:leader(), c.dir .. "/streams"
-    c:must(leader, "add-event", "watched", '[{"row":"A","seats":10}]')
-    load_cluster(c, CASES[2], ", nobody watches")
-    local streams = process.start({ "build/release/bench_streams", tostring(port + leader - 1),
-        tostring(c.nodes[leader].port), "watched", "A1", "10000", tostring(2 * options.seconds) }, { out = out })
-    process.wait_for("10,000 streams are open", 120, function()
-        assert(not streams:ended(), streams:output())
-        return streams:output():find('"open"', 1, true)
-    end)
-    load_cluster(c, CASES[2], ", 10,000 streams")
-    assert(streams:wait(120) == 0, streams:output())
-    local line = streams:output():match('{"streams".-}')
-    print(line)
-    record("10,000 streams, all told p50 ms", json.decode(line).all_told_p50_ms)
-    record("10,000 streams, all told p99 ms", json.decode(line).all_told_p99_ms)
+    local leader, rows = c:leader(), {}
+    for i = 1, 200 do rows[i] = { row = ("R%d-"):format(i), seats = 100 } end
+    c:must(leader, "add-chart", "watched", json.encode(rows))
+    for _, sale in ipairs(SALES) do
+        for _, streams in ipairs(CROWDS) do
+            local run, name = ("%dx%d"):format(sale[2], streams), sale_name(sale, streams)
+            c:must(leader, "add-event", ("bench-%s-1"):format(run), "watched")
+            lines_of({ "build/release/bench_streams", tostring(port + leader - 1), tostring(c.nodes[leader].port),
+                run, tostring(streams), tostring(sale[2]), tostring(sale[3]) }, function(r)
+                record_load(name, r)
+                record(name .. ", all told p99 ms", r.all_told_p99_ms)
+            end)
+            process.wait_for("the crowd has left", 30, function()
+                local _, metrics = curl.new(port):get(leader, "/metrics")
+                return metrics:find('usher_connections{protocol="http"} 1\n', 1, true)
+            end)
+        end
+    end
 end
 
-local function usher_round()
+--- A Redis of its own under the same load; a BATCH is a pipeline there.
+local function load_redis(case)
+    local name, _, clients, pipeline, batch = table.unpack(case)
+    local redis <close> = redis_peer.start()
+    lines_of({ "build/release/bench_redis", tostring(redis.port), tostring(clients), tostring(batch or pipeline),
+        tostring(options.seconds) }, function(r) record_load("Redis alone, " .. name, r) end)
+end
+
+--- Calls `work` with a new cluster and its first web port.
+local function with_cluster(work)
     local port = cluster.free_port(3)
     local c = cluster.new { profile = ([[web = { listen = "localhost:%d" }, tls = "auto",
         secret = "for a benchmark on this machine"]]):format(port) }
-    for _, case in ipairs(CASES) do
-        load_cluster(c, case)
-        if case[1] == "64 clients" then
-            load_http(c, port)
-            load_http(c, port, "tls")
-        end
-    end
-    streams_round(c, port)
-    rehearsal_round(c)
+    local ok, why = pcall(work, c, port)
     c:close()
+    assert(ok, why)
 end
 
-local function redis_round()
-    local redis <close> = redis_peer.start()
+--- Both begin each row empty, and within seconds of each other: a shared machine changes its pace.
+local function usher_round()
     for _, case in ipairs(CASES) do
-        local name, mode, clients, pipeline, batch = table.unpack(case)
-        if mode == "book" and not batch then
-            lines_of({ "build/release/bench_redis", tostring(redis.port), tostring(clients), tostring(pipeline),
-                tostring(options.seconds) }, function(r) record_load("Redis alone, " .. name, r) end)
-        end
+        with_cluster(function(c, port)
+            if case[2] == "book" then load_redis(case) end
+            load_cluster(c, case)
+            if case[1] == "64 clients" then
+                load_http(c, port)
+                load_http(c, port, "tls")
+            elseif case[1] == "8 x 64 pipelined" then
+                rehearsal_round(c)
+            end
+        end)
     end
+    with_cluster(streams_round)
 end
 
 local function raft_round()
@@ -237,9 +254,7 @@ for round = 1, options.rounds do
         note("round %d: etcd", round)
         options.etcd = etcd_round()
     end
-    note("round %d: Redis alone", round)
-    redis_round()
-    note("round %d: usher", round)
+    note("round %d: usher, and Redis alone", round)
     usher_round()
 end
 note("store")
@@ -248,7 +263,7 @@ note("policy")
 lines_of({ "build/release/bench_policy" }, function(r) record("policy: " .. r.figure .. " us", r.us_each) end)
 
 print(("\nmedians of %d round(s), %s s each"):format(options.rounds, options.seconds))
-for _, name in ipairs(order) do print(("%-44s %12.1f"):format(name, median(name))) end
+for _, name in ipairs(order) do print(("%-56s %12.1f"):format(name, median(name))) end
 
 --- Of two figures of the same round, minutes apart: the disk of another round is another disk.
 local function ratio(text, a, b)
@@ -278,7 +293,7 @@ ratio("64 clients: HTTPS / RESP", "64 clients, HTTPS /s", "64 clients /s")
 ratio("64 clients: usher / Redis alone (aim >= 0.8)", "64 clients /s", "Redis alone, 64 clients /s")
 ratio("256 clients: usher / Redis alone", "256 clients /s", "Redis alone, 256 clients /s")
 ratio("8 x 64 pipelined: usher / Redis alone (aim >= 0.6)", "8 x 64 pipelined /s", "Redis alone, 8 x 64 pipelined /s")
-ratio("8 x BATCH of 64 / Redis alone pipelined (aim >= 0.7)", "8 x BATCH of 64 /s", "Redis alone, 8 x 64 pipelined /s")
+ratio("8 x BATCH of 64 / Redis alone pipelined (aim >= 0.7)", "8 x BATCH of 64 /s", "Redis alone, 8 x BATCH of 64 /s")
 ratio("one client: usher / etcd", "1 client /s", "etcd, 1 clients /s")
 for _, clients in ipairs { "1 client", "64 clients" } do
     for _, what in ipairs { "p50", "p99" } do
@@ -287,9 +302,11 @@ for _, clients in ipairs { "1 client", "64 clients" } do
             ("%s, rehearsing %s us"):format(name, what), ("%s %s us"):format(name, what))
     end
 end
-ratio("64 clients, CPU of the nodes: while 10,000 streams are open / without", "64 clients, 10,000 streams cpu us",
-    "64 clients, nobody watches cpu us")
-ratio("64 clients, bookings: while 10,000 streams are open / without", "64 clients, 10,000 streams /s",
-    "64 clients, nobody watches /s")
+for _, sale in ipairs(SALES) do
+    for i = 2, #CROWDS do
+        local name = sale_name(sale, CROWDS[i])
+        ratio(name .. ": bookings / with 1 stream", name .. " /s", sale_name(sale, 1) .. " /s")
+    end
+end
 ratio("8 connections: BATCH of 64 / 64 pipelined", "8 x BATCH of 64 /s", "8 x 64 pipelined /s")
 os.execute("rm -rf '" .. disk .. "'")
