@@ -129,6 +129,7 @@ static enum event_news take_state(struct event_reader *r, struct event_news_item
         return is_passing(st->error.code) ? NEWS_LATER : NEWS_FAILED;
     }
     bool reaches = r->after == EVENT_READER_NEW || st->index >= r->after;
+    r->joined = r->joined && !reaches; /* it may share the next state, too */
     if (r->checks && reaches) {
         r->genuine = true;
         return NEWS_NONE;

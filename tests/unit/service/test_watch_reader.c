@@ -185,32 +185,41 @@ static void test_late_question(void **state)
     over(w, NULL, 0);
 }
 
-/* Who takes nothing while a lot happens finds the newest state, not all of it. */
+/* Who takes nothing while a lot happens finds the newest state, not all of it. It is made once for
+ * all of them, also when they have shared one before. */
 static void test_slow(void **state)
 {
     (void)state;
     struct ask a[2] = { 0 };
-    struct follower f = { 0 };
+    struct follower all[3] = { 0 }, *end = all + 3;
+    struct service_counters before, after;
     struct world *w = three(4);
     struct node *l = world_wait_leader(w);
-    follow(&f, l, EVENT_READER_NEW);
-    sim_run(w->sim, 100);
-    assert_int_equal(f.states, 1);
-    f.slow = true;
+    for (struct follower *f = all; f < end; f++) {
+        follow(f, l, EVENT_READER_NEW);
+        sim_run(w->sim, 100);
+        assert_int_equal(f->states, 1);
+        f->slow = true;
+    }
     for (int i = 0; i < EVENT_BACKLOG_BYTES_MAX / 100; i++) {
         struct ask one = { 0 };
         granted(&one, l, i % 2 == 0 ? "block 1 A1" : "unblock 1 A1");
         ask_free(&one);
     }
     granted(&a[0], l, "book 1 ann A2");
-    f.slow = false;
-    take_all(&f);
-    sim_run(w->sim, 100);
-    assert_int_equal(f.states, 2);
-    assert_int_equal(f.told, 2);
-    assert_int_equal(f.index, number(&a[0], "index"));
-    assert_non_null(strstr(f.last, "\"A2\":\"booked\""));
-    leave(&f);
+    service_counters(l->service, &before);
+    for (struct follower *f = all; f < end; f++) {
+        f->slow = false;
+        take_all(f);
+        sim_run(w->sim, 100);
+        assert_int_equal(f->states, 2);
+        assert_int_equal(f->told, 2);
+        assert_int_equal(f->index, number(&a[0], "index"));
+        assert_non_null(strstr(f->last, "\"A2\":\"booked\""));
+        leave(f);
+    }
+    service_counters(l->service, &after);
+    assert_int_equal(after.requests - before.requests, 1);
     over(w, a, 1);
 }
 
