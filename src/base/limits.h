@@ -281,8 +281,8 @@
 #define HTTP_PAGES_BYTES     ((size_t)64 * 1024 * 1024)
 /* What a stream has not taken; then it is told the newest state later. */
 #define HTTP_STREAM_BYTES    (64 * 1024)
-/* Streams written to in a row, a system call each, their bytes, and the pause until the next ones:
- * bookings have more than half of the loop, and 2,000 streams are served in 50 ms. */
+/* Streams written to in a row, a system call each, their bytes, and how often: a booking waits for
+ * a millisecond or two at each of its steps, and 2,000 streams are served in 50 ms. */
 #define HTTP_STREAMS_TURN    64
 #define HTTP_STREAMS_BYTES   ((size_t)2 * 1024 * 1024)
 #define HTTP_STREAMS_MS      1

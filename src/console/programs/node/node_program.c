@@ -1,5 +1,6 @@
 /* The programs that work as node N of a profile: `usher node` runs it, `usher restore` makes its
  * data directory out of a backup. */
+#include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -71,6 +72,14 @@ static int format_data_dir(const struct program_options *o, const struct config 
     return snprintf(out, cap, "%s/%s/%s", root, config->profile, address);
 }
 
+/* A turn that tells a crowd of a large house takes megabytes and frees them. By itself the C
+ * library gives them back each time, and the kernel's zeroing takes a third of the next turn. */
+static void keep_freed_memory(void)
+{
+    (void)mallopt(M_TOP_PAD, 8 * 1024 * 1024);
+    (void)mallopt(M_MMAP_THRESHOLD, 4 * 1024 * 1024);
+}
+
 static int run_node(const struct program_options *o, const struct config *config, size_t id)
 {
     char dir[4096];
@@ -92,6 +101,7 @@ static int run_node(const struct program_options *o, const struct config *config
                                         .program = "usher" };
     struct node *node;
     error_clear(&e);
+    keep_freed_memory();
     notify_mark_log();
     static struct console_thread console; /* outlives this function: the thread is detached */
     bool with_console;
