@@ -129,9 +129,10 @@ static void write_out(struct resp_conn *c)
         cut_off(c);
         return;
     }
-    if (c->writing || c->out.len == 0) {
+    if (c->writing || c->out.len == c->lone_head) {
         return;
     }
+    c->lone_head = 0;
     wire_write(c);
     if (c->writing) {
         c->untaken = wire_untaken(c);

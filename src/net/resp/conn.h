@@ -119,6 +119,7 @@ struct resp_conn {
     struct resp_request *held;    /* the next part of an EXEC or BATCH to run */
     size_t parts_open;            /* parts that run */
     bool parts_write;             /* they are writes */
+    size_t lone_head; /* bytes of `out` that only begin their array: not worth a write */
     struct multi multi;
 
     struct buf out, sending; /* to be written; being written to the socket */

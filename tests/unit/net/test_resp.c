@@ -167,6 +167,25 @@ static void test_multi_cut(void **state)
     world_step(w);
 }
 
+/* The head of its answers does not wake the client by itself. */
+static void test_batch_answered_as_one(void **state)
+{
+    struct resp_world *w = *state;
+    struct buf got = BUF_INIT;
+    char byte;
+    int fd = world_connect(w);
+    world_write(w, fd, SIZED("BATCH 'tell later'\r\n"));
+    expect(w, SIZED("PING\r\n"), "+PONG\r\n"); /* some turns of the loop */
+    assert_int_equal(w->kept_count, 1);
+    assert_int_equal(read(fd, &byte, 1), -1);
+    world_tell(w, w->kept[0]);
+    w->kept_count = 0;
+    (void)world_read(w, fd, &got, 1);
+    assert_true(span_is(buf_span(&got), "*1\r\n$9\r\n[\"later\"]\r\n"));
+    buf_free(&got);
+    (void)close(fd);
+}
+
 /* Many requests in one: each is a line, or a JSON list where texts need no quotes of ours, and each
  * has its own answer. */
 static void test_batch(void **state)
@@ -738,6 +757,7 @@ int main(void)
         WITH(test_multi_order, setup),
         WITH(test_multi_cut, setup),
         WITH(test_batch, setup),
+        WITH(test_batch_answered_as_one, setup),
         WITH(test_error_line, setup),
         WITH(test_order, setup),
         WITH(test_cancel, setup),

@@ -16,7 +16,9 @@
 void parts_begin(struct resp_conn *c, struct resp_request *x, struct resp_request *list,
                  size_t count)
 {
+    bool alone = c->head == x && c->out.len == 0 && count > 0;
     put_array(answer_out(x), count);
+    c->lone_head = alone ? c->out.len : c->lone_head;
     answer_done(x);
     while (list != NULL) {
         struct resp_request *part = list;
