@@ -48,11 +48,12 @@ local function build(mutant)
     return status == 0, out .. err
 end
 
---- Runs the test program; returns whether it passed, and all it said, in order.
+--- Runs the mutant's case, or its spec; returns whether it passed, and all it said, in order.
 local function run(mutant)
     local command = mutant.spec and "lua5.4 /usr/bin/busted -o TAP " .. mutant.spec or "./build/dev/" .. mutant.test
     local ok, status, text = pcall(process.run, { "/bin/bash", "-c", "exec " .. command .. " 2>&1" }, {
-        cwd = COPY, seconds = mutant.seconds or TEST_SECONDS, env = { USHER = "build/dev/usher" },
+        cwd = COPY, seconds = mutant.seconds or TEST_SECONDS,
+        env = { USHER = "build/dev/usher", TEST_CASE = not mutant.spec and mutant.case or nil },
     })
     if not ok then return false, status end
     return status == 0, text
@@ -88,7 +89,7 @@ local sound = {}
 
 --- Whether the mutant's case is there and its program passes on the unbroken tree; run once.
 local function passes_unbroken(mutant)
-    local name = mutant.spec or mutant.test
+    local name = mutant.spec or mutant.test .. ":" .. mutant.case
     if sound[name] == nil then
         local built, text = build(mutant)
         local passed = false
