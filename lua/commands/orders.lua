@@ -29,7 +29,7 @@ local function orders(tx, req)
         since = req.since, after = req.after, limit = limit_of(req) }
     local list = tx:orders(filter)
     local more = false
-    if #list == helpers.LIST_MAX then
+    if #list == filter.limit then
         filter.after, filter.limit = list[#list].id, 1
         more = #tx:orders(filter) > 0
     end

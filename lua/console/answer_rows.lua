@@ -11,7 +11,7 @@ local function sorted_keys(t)
 end
 
 local function is_time(key)
-    return key == "time" or key == "expires_at" or key == "since" or key:match("_at$") ~= nil
+    return key == "time" or key == "at" or key == "since" or key:match("_at$") ~= nil
         or key:match("_time$") ~= nil
 end
 

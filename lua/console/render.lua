@@ -337,6 +337,7 @@ function M.render(text, value, columns, context)
     if context.format == "json" then return text end
     if context.format == "lua" then return as_lua(value, "") end
     if context.format == "csv" then return csv.text(context, value, columns) end
+    if type(value) == "table" and value.sections and value.areas then return text end -- a chart, as a file
     return as_table(context, value, columns)
 end
 

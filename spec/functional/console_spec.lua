@@ -110,6 +110,17 @@ describe("the programs of a client", function()
         assert.matches("run SCRIPT", (select(3, usher { "console", "-c", "run" })))
     end)
 
+    it("writes a chart as a file that add-chart takes, and says where a limited list goes on", function()
+        c:must(1, "add-event", "pit", "A 1-3")
+        local file = c.dir .. "/pit.json"
+        cluster.write(file, (select(2, usher { "chart", "pit" })))
+        local _, out, err = usher { "add-chart", "pit2", "@" .. file }
+        assert.matches("seats +3", out .. err)
+        for i = 1, 2 do c:must(1, "book", "pit", "pia", "A" .. i) end
+        _, out = usher { "orders", "--event", "pit", "--limit", "1" }
+        assert.matches("A1[^\n]*\nmore: orders %-%-event pit %-%-limit 1 %-%-after %w+\n$", out)
+    end)
+
     it("says that the input ended inside a statement", function()
         local status, _, err = usher({ "console" }, "for i = 1, 3 do\n")
         assert.equal(1, status)

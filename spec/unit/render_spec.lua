@@ -221,6 +221,10 @@ describe("tables", function()
             charges = { { text = "Fee", per = "order", price = 50, refundable = false } } }, { format = "csv" }))
     end)
 
+    it("show the time of a refund as a time", function()
+        assert.equal("at\n2017-07-14T02:40:00Z", draw({ { at = 1.5e12 } }, { piped = true }))
+    end)
+
     it("show times that a command reads back as the same moment", function()
         local calendar = require "engine.calendar"
         for _, time in ipairs { 1767225600, 1782864000 } do -- winter and summer, in the zone of whoever runs this
