@@ -28,7 +28,7 @@ return {
         name = "failed-direct-write-ignored", breaks = "a failed write ends the journal, nothing is acknowledged",
         file = "src/raftio/journal/journal.c",
         from = "    j->write.status = j->direct.status;\n", to = "    j->write.status = 0;\n",
-        test = "test_journal_crash", case = "test_every_operation_fails",
+        test = "test_journal_crash", case = "test_small_write_fails",
     },
     {
         name = "block-begun-anew", breaks = "a block that is written again has the same bytes in front",
@@ -210,9 +210,21 @@ return {
         test = "test_founding", case = "test_late_third_node", seconds = 600,
     },
     {
+        name = "needed-follower-paced", breaks = "no commit waits for a follower that is paced",
+        file = "src/cluster/raft/pacing.c",
+        from = "votes <= voters_count(c) / 2", to = "votes < voters_count(c) / 2",
+        test = "test_cluster_pacing", case = "test_majority_alone_syncs_each",
+    },
+    {
+        name = "held-entries-stay", breaks = "what is held leaves without a further entry",
+        file = "src/cluster/raft/pacing.c",
+        from = "at > now ? at - now : 0", to = "at + now",
+        test = "test_cluster_pacing", case = "test_held_entries_leave",
+    },
+    {
         name = "rejection-in-transfer", breaks = "a snapshot under way is asked for once, not at every heartbeat",
         file = "src/cluster/raft/raft_receive.c",
-        from = "return p->send != NULL ||\n", to = "return (p->send == NULL && c->dead) ||\n",
+        from = "return p->send != NULL ||\n", to = "return (p->send == NULL && is_dead(c)) ||\n",
         test = "test_cluster_order", case = "test_slow_snapshot_is_sent_once",
     },
     {

@@ -1,4 +1,6 @@
--- `./dev mutate` is not run by CI; that its mutants still stand in the code is seen here.
+-- `./dev mutate` is not run by CI; that its mutants still stand in the code, and compile, is seen here.
+local process = require "spec.support.process"
+
 local function read(path)
     local file = assert(io.open(path))
     local text = file:read "a"
@@ -14,6 +16,15 @@ local function count(text, part)
     return n
 end
 
+local function assert_compiles(mutant)
+    local text = read(mutant.file)
+    local from, to = text:find(mutant.from, 1, true)
+    local status, _, err = process.run({ "cc", "-fsyntax-only", "-Werror=implicit-function-declaration", "-Isrc",
+        "-I/usr/include/lua5.4", "-D_GNU_SOURCE", '-DUSHER_VERSION=""', "-xc", "-" },
+        { input = text:sub(1, from - 1) .. mutant.to .. text:sub(to + 1) })
+    assert(status == 0, mutant.name .. ": " .. err)
+end
+
 describe("mutants", function()
     for _, path in ipairs { "tests/mutants.lua", "tests/sim/planted.lua" } do
         it("each stand in the code, once: " .. path, function()
@@ -21,6 +32,7 @@ describe("mutants", function()
             for _, mutant in ipairs(dofile(path)) do
                 seen = seen + 1
                 assert.equal(1, count(read(mutant.file), mutant.from), mutant.name)
+                if mutant.file:find "%.c$" then assert_compiles(mutant) end
                 if mutant.test then
                     local cat <close> = assert(io.popen("cat tests/unit/*/" .. mutant.test .. ".c"))
                     local test = cat:read "a"

@@ -500,6 +500,28 @@ static void scripted(struct world *w)
     sim_run(w->sim, 3000);
 }
 
+static void keep_status(void *out, int status) { *(int *)out = status; }
+
+/* A failed write is not acknowledged. The next one would bring the same bytes to the disk, so only
+ * the moment itself shows it. */
+static void test_small_write_fails(void **state)
+{
+    (void)state;
+    static const uint8_t byte = 1;
+    for (unsigned op = SIM_WRITE; op <= SIM_SYNC; op++) {
+        struct world *w = world_new(op);
+        int status = 0;
+        reopen(w);
+        sim_run(w->sim, 100);
+        sim_fail_at(w->env, op, 1, SIM_FAIL_IO);
+        journal_append(w->j, 1, &(struct journal_entry){ 1, 1, &byte, 1 }, 1, keep_status, &status);
+        sim_run(w->sim, 100);
+        assert_int_equal(status, ERR_IO);
+        assert_int_equal(w->fatals, 1);
+        world_free(w);
+    }
+}
+
 /* The n-th file operation fails, for every n from the first open on, in each way: fatal at
  * most once, nothing acknowledged after it, and a reopen after kill or power loss finds all
  * that was acknowledged. */
@@ -687,6 +709,7 @@ int main(void)
         cmocka_unit_test(test_close_without_space),
         cmocka_unit_test(test_failure_without_space),
         cmocka_unit_test(test_random_lives),
+        cmocka_unit_test(test_small_write_fails),
     };
     return cmocka_run_group_tests(tests, quiet, NULL);
 }
