@@ -145,6 +145,15 @@ describe("HTTP", function()
             local status, problem = web:get(1, wrong)
             assert.same({ 400, "this is no cursor of this list" }, { status, problem.detail })
         end
+        math.randomseed(19)
+        for _ = 1, 40 do -- cut anywhere, or with any bytes as its id
+            local cursor = second:sub(1, math.random(#"/v1/events?cursor=", #second - 1))
+            for _ = 1, #cursor > 50 and math.random(0, 140) or 0 do
+                cursor = cursor .. ("%02x"):format(math.random(0, 255))
+            end
+            local status = web:get(1, cursor)
+            assert.truthy(status == 400 or status == 404, cursor)
+        end
         local seen, path, pages = {}, "/v1/events?min_index=1", 0
         while path do
             local status, list, headers = web:get(pages % 3 + 1, path)

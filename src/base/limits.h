@@ -276,7 +276,7 @@
 #define HTTP_COMMENT_MS      15000
 /* Pages of a list that are read together, a millisecond or two each; how long they wait for their
  * reader; and what those of all lists may take. */
-#define HTTP_PAGES_MAX       25
+#define HTTP_PAGES_MAX       10
 #define HTTP_PAGES_MS        60000
 #define HTTP_PAGES_BYTES     ((size_t)64 * 1024 * 1024)
 /* What a stream has not taken; then it is told the newest state later. */
