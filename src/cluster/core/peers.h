@@ -22,6 +22,8 @@ struct cluster_peer {
         uint64_t sent_ms, clients_until_ms; /* mono */
         uint64_t stored_turn;               /* `stored_turns` when it last made progress */
     } pace;
+    /* commit_notice.c */
+    uint64_t commit_told; /* the commit index that the last message to it has carried */
     /* clock.c */
     int64_t clock_base_ms; /* its wall clock minus our monotonic one */
     uint64_t clock_ms;     /* mono time of the sample; 0 none */

@@ -23,12 +23,13 @@ static void on_timer(void *arg)
     struct cluster *c = arg;
     struct raft_room *room = c->raft_room;
     room->notice_timer_on = false;
-    if (!cluster_leads(c) || c->commit <= room->commit_told) {
+    if (!cluster_leads(c)) {
         return;
     }
-    room->commit_told = c->commit;
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        if (p->member) {
+        /* Entries that are held for it bring the word with them. */
+        if (p->member && p->commit_told < c->commit && p->pace.held.n_entries == 0) {
+            p->commit_told = c->commit;
             struct buf b = BUF_INIT;
             wire_put_words(&b, WIRE_COMMIT, 2, c->raft.current_term, c->commit, 0);
             peer_send(c, p, &b);

@@ -65,7 +65,6 @@ struct raft_room {
     /* commit_notice.c */
     struct env_timer *notice_timer;
     bool notice_timer_on;
-    uint64_t commit_told; /* newest commit index that a message has carried */
 
     /* caught_up.c */
     bool learned; /* a leader told a commit index of its own term in this run */

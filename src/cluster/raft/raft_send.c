@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "cluster/core/announcements.h"
 #include "cluster/core/life.h"
+#include "cluster/core/peers.h"
 #include "cluster/wire/raft_message.h"
 
 static void outbox_flush(struct cluster *c)
@@ -120,8 +121,10 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale)
         c->announce->snapshot_wanted(c, m);
         return;
     }
-    if (m->type == RAFT_APPEND_ENTRIES && m->append_entries.leader_commit > room->commit_told) {
-        room->commit_told = m->append_entries.leader_commit;
+    struct cluster_peer *p =
+        m->type == RAFT_APPEND_ENTRIES ? peer_find(c, m->server_address) : NULL;
+    if (p != NULL) {
+        p->commit_told = m->append_entries.leader_commit;
     }
     if (m->type == RAFT_APPEND_ENTRIES && !fill_entries(c, &m->append_entries)) {
         return;

@@ -72,9 +72,14 @@ static void test_held_entries_leave(void **state)
 {
     (void)state;
     struct world *w = quick_world(7, 3);
-    struct node *l = world_wait_leader(w), *paced = find_paced(l);
-    sim_run(w->sim, PACE_MS + 1);
-    assert_int_equal(node_status(paced).applied, node_status(l).last);
+    struct node *l = world_wait_leader(w);
+    for (unsigned burst = 1; burst <= 60; burst++) {
+        (void)commit_many(l, burst);
+        sim_run(w->sim, PACE_MS + 1);
+        for (unsigned i = 0; i < w->count; i++) {
+            assert_int_equal(node_status(&w->nodes[i]).applied, node_status(l).last);
+        }
+    }
     world_free(w);
 }
 
