@@ -251,9 +251,11 @@ static void test_reset_among_waiting(void **state)
         world_step(w);
     }
     int fd = session(w);
-    world_write(w, fd, SIZED("USHER.LINE \"sleep '100s'\"\r\nUSHER.LINE 1\r\nPING\r\nRESET\r\n"));
+    world_write(
+        w, fd,
+        SIZED("USHER.LINE \"sleep '100s'\"\r\nUSHER.LINE 1\r\nPING\r\nUSHER.LINE 2\r\nRESET\r\n"));
     read_until(w, fd, &got, "+RESET", 1);
-    assert_int_equal(count(&got, "the session has ended"), 2);
+    assert_int_equal(count(&got, "the session has ended"), 3);
     buf_clear(&got);
     int other = world_connect(w);
     for (int i = 0; i < 40; i++) { /* behind the first, which is kept, they use their own buffers */
