@@ -116,13 +116,14 @@ static void arm_timer(struct cluster *c)
     }
 }
 
-static void on_timer(void *arg)
+void pacing_flush(struct cluster *c)
 {
-    struct cluster *c = arg;
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         send_held(c, p);
     }
 }
+
+static void on_timer(void *cluster) { pacing_flush(cluster); }
 
 void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
 {

@@ -12,6 +12,8 @@ int pacing_open(struct cluster *c); /* 0 or ERR_NOMEM */
 void pacing_close(struct cluster *c);
 /* Sends a message of libraft now, or within PACE_MS. stale: as for send_message(). */
 void pacing_send(struct cluster *c, struct raft_message *m, bool stale);
+/* Sends all that is held: before the log drops entries. */
+void pacing_flush(struct cluster *c);
 /* The follower says that it has the log up to index. Before libraft learns of it. */
 void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index);
 /* The follower has clients, who wait for what it applies: it is not paced for a while. */

@@ -34,6 +34,7 @@
 #include "cluster/log/apply.h"
 #include "cluster/log/propose.h"
 #include "cluster/log/quarantine.h"
+#include "cluster/raft/pacing.h"
 #include "cluster/raft/raft_step.h"
 #include "cluster/snapshot/snapshot_meta.h"
 #include "cluster/snapshot/snapshot_room.h"
@@ -138,6 +139,7 @@ static void cut_log(struct cluster *c, struct snapshot_taking *s)
     m->configuration_index = conf_index;
     event.snapshot.trailing = (unsigned)(s->index - drop);
     driver_must_step(c, &event, "snapshot"); /* takes the configuration */
+    pacing_flush(c);
     log_cache_snapshot(&c->log, s->index, s->term, drop);
     journal_compact(c->journal, c->log.first);
     room->size = s->bytes;
