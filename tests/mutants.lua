@@ -608,7 +608,7 @@ return {
         name = "own-write-unseen", breaks = "a session reads its own writes",
         file = "src/service/requests/read_window.c",
         from = "    return *seen;", to = "    return 0;",
-        test = "test_service_session", case = "test_writes_of_others",
+        test = "test_service_session", case = "test_own_writes",
     },
     {
         name = "refused-snapshot-sent-at-once", breaks = "a snapshot that was refused is sent again after a pause",

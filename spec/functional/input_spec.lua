@@ -206,11 +206,13 @@ describe("bad options and configuration", function()
 
     it("says that a data directory is a file, or not ours to make", function()
         cluster.write(dir .. "/file", "")
+        local own = dir .. "/free-port.lua" -- a demo may be running
+        cluster.write(own, ('return { default = { "localhost:%d" } }'):format(cluster.free_port()))
         for _, path in ipairs { dir .. "/file", dir .. "/file/below" } do
-            local status, out, err = usher("node", "--id", "0", "--file", config, "--data", path, "--no-console")
+            local status, out, err = usher("node", "--id", "0", "--file", own, "--data", path, "--no-console")
             refused(status, 1, out, err, "/file is a file, not a directory")
         end
-        local status, out, err = usher("node", "--id", "0", "--file", config, "--data", "/proc/usher", "--no-console")
+        local status, out, err = usher("node", "--id", "0", "--file", own, "--data", "/proc/usher", "--no-console")
         refused(status, 1, out, err, "/proc/usher")
     end)
 

@@ -392,8 +392,8 @@ static void test_snapshot_on_a_slow_disk(void **state)
     }
     uint64_t before = sim_now(w->sim);
     sim_set_job_latency(w->sim, 20000000, 20000000);
-    assert_true(sim_run_until(w->sim, 120000, is_restored, away));
-    assert_in_range(sim_now(w->sim) - before, 40000, 120000);
+    assert_true(sim_run_until(w->sim, 130000, is_restored, away));
+    assert_in_range(sim_now(w->sim) - before, 40000, 130000); /* up to three jobs of 40 s */
     assert_int_equal(l->c->snapshot_room->transfers, 1);
     sim_set_job_latency(w->sim, 1000, 1000);
     world_check(w);

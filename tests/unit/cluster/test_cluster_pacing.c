@@ -73,9 +73,10 @@ static void test_held_entries_leave(void **state)
     (void)state;
     struct world *w = quick_world(7, 3);
     struct node *l = world_wait_leader(w);
-    for (unsigned burst = 1; burst <= 60; burst++) {
-        (void)commit_many(l, burst);
-        sim_run(w->sim, PACE_MS + 1);
+    for (unsigned burst = 1; burst <= 200; burst++) {
+        sim_set_job_latency(w->sim, 100, 100 + 4 * burst);
+        (void)commit_many(l, 1 + burst % 7);
+        sim_run(w->sim, PACE_MS + 3);
         for (unsigned i = 0; i < w->count; i++) {
             assert_int_equal(node_status(&w->nodes[i]).applied, node_status(l).last);
         }

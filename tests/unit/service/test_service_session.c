@@ -44,6 +44,11 @@ static void test_own_writes(void **state)
     assert_int_equal(number(&a[2], "booked"), 0);
     assert_int_equal(number(&a[3], "booked"), 2);
     assert_true(number(&a[3], "index") >= (int64_t)seen);
+    ask_free(&a[3]);
+    ask_free(&a[0]);
+    within(&seen, &a[0], world_wait_leader(w), "book 1 ann A3"); /* f has told nobody of this */
+    within(&seen, &a[3], f, "seats 1");
+    assert_int_equal(number(&a[3], "booked"), 3);
     over(w, a, 4);
 }
 

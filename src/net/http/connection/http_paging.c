@@ -48,7 +48,7 @@ static bool read_hex(const char *text, size_t digits, uint64_t *out)
     *out = 0;
     for (size_t i = 0; i < digits; i++) {
         static const char all[] = "0123456789abcdef";
-        const char *digit = memchr(all, text[i], 16);
+        const char *digit = text[i] != 0 ? strchr(all, text[i]) : NULL;
         if (digit == NULL) {
             return false;
         }
