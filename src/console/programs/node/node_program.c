@@ -1,6 +1,5 @@
 /* The programs that work as node N of a profile: `usher node` runs it, `usher restore` makes its
  * data directory out of a backup. */
-#include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -15,6 +14,7 @@
 #include "console/programs/node/service_notify.h"
 #include "console/programs/program.h"
 #include "console/terminal/render.h"
+#include "node/heap_pad.h"
 #include "node/node.h"
 #include "script/config.h"
 
@@ -72,14 +72,6 @@ static int format_data_dir(const struct program_options *o, const struct config 
     return snprintf(out, cap, "%s/%s/%s", root, config->profile, address);
 }
 
-/* A turn that tells a crowd of a large house takes megabytes and frees them. By itself the C
- * library gives them back each time, and the kernel's zeroing takes a third of the next turn. */
-static void keep_freed_memory(void)
-{
-    (void)mallopt(M_TOP_PAD, 8 * 1024 * 1024);
-    (void)mallopt(M_MMAP_THRESHOLD, 4 * 1024 * 1024);
-}
-
 static int run_node(const struct program_options *o, const struct config *config, size_t id)
 {
     char dir[4096];
@@ -101,7 +93,7 @@ static int run_node(const struct program_options *o, const struct config *config
                                         .program = "usher" };
     struct node *node;
     error_clear(&e);
-    keep_freed_memory();
+    heap_pad_start();
     notify_mark_log();
     static struct console_thread console; /* outlives this function: the thread is detached */
     bool with_console;
