@@ -15,7 +15,9 @@
 #include <unistd.h>
 
 /* The loop cannot map memory while a step is under way. A multiple of any page's size. */
-#define STEP_BYTES  ((ptrdiff_t)64 * 1024)
+#define STEP_BYTES  ((ptrdiff_t)128 * 1024)
+/* Between two steps: still ahead of the loop, and no core is taken for long. */
+#define STEP_US     700
 /* Between two looks at the heap: for so many after it has grown, and at other times. */
 #define QUICK_US    10000
 #define QUICK_LOOKS 200
@@ -28,6 +30,7 @@ static void touch_pages(char *from, const char *to)
     char *at = from + (-(uintptr_t)from & (STEP_BYTES - 1));
     while (to - at >= STEP_BYTES && madvise(at, STEP_BYTES, MADV_POPULATE_WRITE) == 0) {
         at += STEP_BYTES;
+        (void)usleep(STEP_US);
     }
 }
 
