@@ -27,7 +27,9 @@ describe("webhooks of a cluster", function()
         process.wait_for("every node says that it fails", 20, function()
             for i = 1, 3 do
                 local one = row(c, i)
-                if one.state ~= "failing" or one.waiting < 1 or one.last ~= "503" or not one.next then return false end
+                if one.state ~= "failing" or one.waiting < 1 or one.last ~= "503" or not one.next then
+                    return false, json.encode(one)
+                end
             end
             return true
         end)

@@ -148,7 +148,9 @@ static bool is_worth_noting(const struct noted_webhook *x, const struct webhook_
         return age_ms >= WEBHOOK_SAVE_MS;
     }
     if (s->failing) {
-        return age_ms >= WEBHOOK_TELL_MS;
+        /* A note that was taken during an attempt does not say when the next one is. */
+        bool lacks_next = x->saved.next_ms == 0 && s->next_ms != 0;
+        return lacks_next || age_ms >= WEBHOOK_TELL_MS;
     }
     return index > x->noted_entry && age_ms >= WEBHOOK_IDLE_SAVE_MS;
 }
