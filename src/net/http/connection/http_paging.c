@@ -47,12 +47,11 @@ static bool read_hex(const char *text, size_t digits, uint64_t *out)
 {
     *out = 0;
     for (size_t i = 0; i < digits; i++) {
-        static const char all[] = "0123456789abcdef";
-        const char *digit = text[i] != 0 ? strchr(all, text[i]) : NULL;
-        if (digit == NULL) {
+        int digit = text_hex_digit(text[i]);
+        if (digit < 0) {
             return false;
         }
-        *out = *out << 4 | (uint64_t)(digit - all);
+        *out = *out << 4 | (uint64_t)digit;
     }
     return true;
 }
