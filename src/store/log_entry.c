@@ -83,73 +83,94 @@ int entry_next(struct reader *r, struct entry_tx *tx, struct error *e)
     return 0;
 }
 
-/* Every effect of one transaction. The store refuses only what its leader's store
- * would have refused too, so a refusal here means that the two differ. */
-static int apply_transaction(struct store *s, const struct entry_tx *tx, struct buf *scratch,
-                             struct error *e)
+/* ---- Applying ---- */
+
+/* Most of a booking's time in a large store is waiting for memory. So this many effects are
+ * decoded, then the memory of all is asked for, then they are done. */
+#define WINDOW_EFFECTS 16
+
+struct effect_window {
+    struct reader *entry;
+    uint32_t transactions; /* that are not begun */
+    struct reader tx;      /* the other effects of the one that is */
+    size_t count;
+    struct effect effects[WINDOW_EFFECTS];
+    bool ends_tx[WINDOW_EFFECTS];
+    struct buf scratch[WINDOW_EFFECTS];
+};
+
+static bool has_more(const struct effect_window *w)
 {
-    struct reader r;
-    struct effect f;
-    reader_init(&r, tx->effects.data, tx->effects.len);
-    while (reader_left(&r) > 0) {
-        int rc = effect_decode(&r, &f, scratch, e);
-        if (rc != 0) {
-            return rc;
+    return w->transactions > 0 || reader_left(&w->tx) > 0;
+}
+
+static int fill_window(struct effect_window *w, struct error *e)
+{
+    int rc = 0;
+    for (w->count = 0; rc == 0 && w->count < WINDOW_EFFECTS && has_more(w);) {
+        if (reader_left(&w->tx) > 0) {
+            rc = effect_decode(&w->tx, &w->effects[w->count], &w->scratch[w->count], e);
+            w->ends_tx[w->count++] = reader_left(&w->tx) == 0;
+        } else {
+            struct entry_tx tx;
+            rc = entry_next(w->entry, &tx, e);
+            reader_init(&w->tx, tx.effects.data, tx.effects.len);
+            w->transactions--;
         }
-        rc = store_do(s, &f, e);
+    }
+    return rc;
+}
+
+static void prefetch_window(const struct store *s, const struct effect_window *w)
+{
+    struct prefetch list;
+    list.count = 0;
+    for (size_t i = 0; i < w->count; i++) {
+        if (w->effects[i].kind == EFFECT_TAKE) {
+            effect_prefetch_take(s, &w->effects[i], &list);
+        }
+    }
+    prefetch_flush(&list);
+}
+
+/* The store refuses only what its leader's store would have refused too, so a refusal here means
+ * that the two differ. */
+static int apply_window(struct store *s, const struct effect_window *w, struct error *e)
+{
+    prefetch_window(s, w);
+    for (size_t i = 0; i < w->count; i++) {
+        if (!s->tx_open) {
+            store_tx_begin(s);
+        }
+        int rc = effect_replay(s, &w->effects[i], e);
         if (rc != 0) {
-            error_prefix(e, "effect %d refused", (int)f.kind);
+            error_prefix(e, "effect %d refused", (int)w->effects[i].kind);
             return rc == ERR_NOMEM ? rc : ERR_CORRUPT;
+        }
+        if (w->ends_tx[i]) {
+            store_tx_end(s);
         }
     }
     return 0;
 }
 
-/* Asks for the memory that a transaction further on will want, so that it is there when
- * its turn comes: most of a booking's time in a large store is waiting for it. Reads
- * only; bytes that make no sense are for apply_tx to refuse. */
-static void prefetch_next(const struct store *s, struct reader *ahead, struct buf *scratch)
-{
-    struct entry_tx tx;
-    struct reader r;
-    struct effect f;
-    if (entry_next(ahead, &tx, NULL) == 0) {
-        reader_init(&r, tx.effects.data, tx.effects.len);
-        if (effect_decode(&r, &f, scratch, NULL) == 0 && f.kind == EFFECT_TAKE) {
-            effect_prefetch_take(s, &f);
-        }
-    }
-}
-
-#define LOOK_AHEAD 4 /* transactions: some 4 us, several times what memory takes */
-
+/* After an error a transaction may be open: it goes with the group. */
 static int apply_transactions(struct store *s, struct reader *r, uint32_t transactions,
                               struct error *e)
 {
-    struct buf scratch = BUF_INIT;
-    struct reader ahead = *r;
-    uint32_t seen = 0;
+    struct effect_window w = { .entry = r, .transactions = transactions };
     int rc = 0;
-    for (uint32_t i = 0; i < transactions && rc == 0; i++) {
-        struct entry_tx tx;
-        for (; seen < transactions && seen < i + LOOK_AHEAD; seen++) {
-            prefetch_next(s, &ahead, &scratch);
-        }
-        rc = entry_next(r, &tx, e);
-        if (rc == 0) {
-            store_tx_begin(s);
-            rc = apply_transaction(s, &tx, &scratch, e);
-            if (rc == 0) {
-                store_tx_end(s);
-            } else {
-                store_tx_undo(s);
-            }
-        }
+    reader_init(&w.tx, "", 0);
+    while (rc == 0 && has_more(&w)) {
+        rc = fill_window(&w, e);
+        rc = rc == 0 ? apply_window(s, &w, e) : rc;
     }
     if (rc == 0 && reader_left(r) > 0) {
         rc = error_set(e, ERR_CORRUPT, "%zu bytes follow the last transaction", reader_left(r));
     }
-    buf_free(&scratch);
+    for (size_t i = 0; i < WINDOW_EFFECTS; i++) {
+        buf_free(&w.scratch[i]);
+    }
     return rc;
 }
 

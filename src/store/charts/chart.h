@@ -64,6 +64,8 @@ uint8_t chart_seat_flags(const struct chart *c, uint32_t seat);
 bool chart_has_xy(const struct chart *c);
 /* Label or alias, exact; else ignoring case when that is unique. -1: none. */
 int64_t chart_find(const struct chart *c, struct span label);
+/* Where that look-up begins, for base/prefetch.h; may be NULL. */
+const void *chart_label_bucket(const struct chart *c, struct span label);
 int64_t chart_find_area(const struct chart *c, struct span name);
 int64_t chart_find_category(const struct chart *c, struct span name);
 /* Nearest existing label (one edit away), for "did you mean"; empty when none is near. */

@@ -124,6 +124,14 @@ int64_t chart_find(const struct chart *c, struct span label)
     return -1;
 }
 
+const void *chart_label_bucket(const struct chart *c, struct span label)
+{
+    if (label.len == 0 || label.len > ID_BYTES_MAX || c->by_label.size == 0) {
+        return NULL;
+    }
+    return &c->by_label.slots[first_slot(&c->by_label, chart_hash(label))];
+}
+
 int64_t chart_find_area(const struct chart *c, struct span name)
 {
     if (name.len == 0 || name.len > ID_BYTES_MAX) {

@@ -91,9 +91,12 @@ struct effect {
 };
 
 struct store;
-/* Asks for the memory that an EFFECT_TAKE will touch, so that it is in the cache when the effect is
- * done. Changes nothing. */
-void effect_prefetch_take(const struct store *s, const struct effect *f);
+struct prefetch;
+/* Adds the memory that an EFFECT_TAKE will touch. */
+void effect_prefetch_take(const struct store *s, const struct effect *f, struct prefetch *list);
+/* store_do() for an effect of the log: it is not encoded again. After an error the caller must undo
+ * the whole transaction. */
+int effect_replay(struct store *s, const struct effect *f, struct error *e);
 void effect_encode(const struct effect *f, struct buf *out);
 /* Reads one effect; spans point into the reader's bytes, places and types into
  * `scratch` (grown as needed). ERR_CORRUPT when malformed. */

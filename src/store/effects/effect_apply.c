@@ -39,6 +39,12 @@ static const do_function functions[] = {
     [EFFECT_GIVE] = do_give,
 };
 
+int effect_replay(struct store *s, const struct effect *f, struct error *e)
+{
+    ASSERT(s->tx_open && !s->rewound);
+    return functions[f->kind](s, f, e);
+}
+
 int store_do(struct store *s, const struct effect *f, struct error *e)
 {
     ASSERT(s->tx_open && !s->rewound);

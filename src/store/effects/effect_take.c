@@ -83,16 +83,15 @@ static int take_late(struct store *s, const struct effect *f, struct party *p, s
     return change_order(s, slot, to, e);
 }
 
-/* A large store is mostly waiting for memory here, so ask for it all at once. */
-void effect_prefetch_take(const struct store *s, const struct effect *f)
+void effect_prefetch_take(const struct store *s, const struct effect *f, struct prefetch *list)
 {
-    order_prefetch(s, f->id);
-    customer_prefetch(s, f->customer);
+    prefetch_add(list, store_order_bucket(s, f->id));
+    prefetch_add(list, store_customer_bucket(s, f->customer));
     for (uint32_t i = 0; i < f->places_count && i < 8; i++) {
         const struct event_object *ev = event_at(s, f->places[i].event);
         uint32_t number = f->places[i].number;
         if (ev != NULL && number < chart_seats(ev->pub.chart)) {
-            __builtin_prefetch(&ev->body->seats[number], 1);
+            prefetch_add(list, &ev->body->seats[number]);
         }
     }
 }
@@ -100,7 +99,6 @@ void effect_prefetch_take(const struct store *s, const struct effect *f)
 int do_take(struct store *s, const struct effect *f, struct error *e)
 {
     struct party p;
-    effect_prefetch_take(s, f);
     int rc = check_json(f->text, "metadata", e);
     if (rc == 0) {
         rc = check_price(f->price, e);

@@ -25,7 +25,6 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
 
 /* customers.c */
 bool customers_init(struct store *s);
-void customer_prefetch(const struct store *s, struct span id);
 struct customer *customer_find(const struct store *s, struct span id);
 struct customer *customer_intern(struct store *s, struct span id); /* a reference; NULL: memory */
 void customer_unref(struct store *s, struct customer *c);
@@ -46,7 +45,6 @@ static inline struct order_record *record_at(const struct store *s, uint32_t slo
     return pool_at(&s->records, slot);
 }
 uint32_t order_find(const struct store *s, struct span id); /* slot or 0 */
-void order_prefetch(const struct store *s, struct span id);
 /* A version with room for places; references the customer. head: what to copy, or NULL. */
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,

@@ -109,9 +109,9 @@ uint32_t table_first(const struct table *t, uint64_t hash)
     return h->marks & mark_of((uint32_t)hash) ? *t->next(t->arg, h->number) : 0;
 }
 
-void table_prefetch(const struct table *t, uint64_t hash)
+const void *table_bucket(const struct table *t, uint64_t hash)
 {
-    __builtin_prefetch(bucket_at(t, bucket_of(t, hash)));
+    return bucket_at(t, bucket_of(t, hash));
 }
 
 /* Puts n, whose hash is known, in front of a chain. */
@@ -125,27 +125,30 @@ static void push_front(const struct table *t, struct table_head *h, uint32_t n, 
 static void fetch_chains(const struct table *t, const struct table_head *run)
 {
     uint32_t level[SPLIT_RUN];
-    size_t count = 0;
+    const uint32_t *links[SPLIT_RUN];
+    struct prefetch list;
+    size_t count = list.count = 0;
     for (size_t i = 0; i < SPLIT_RUN; i++) {
-        if (run[i].marks != 0) {
-            level[count++] = run[i].number;
-            __builtin_prefetch(t->next(t->arg, run[i].number), 1);
-        }
+        level[count] = run[i].number;
+        count += run[i].marks != 0; /* without a branch: nothing could predict it */
     }
-    while (count > 0) {
+    for (bool heads = true; count > 0; heads = false) {
+        for (size_t i = 0; i < count; i++) {
+            links[i] = t->next(t->arg, level[i]);
+            prefetch_add(&list, links[i]);
+        }
+        prefetch_flush(&list);
+        for (size_t i = 0; !heads && t->key != NULL && i < count; i++) {
+            t->key(t->arg, level[i], &list);
+        }
         size_t kept = 0;
         for (size_t i = 0; i < count; i++) {
-            uint32_t n = *t->next(t->arg, level[i]);
-            if (n != 0) {
-                level[kept++] = n;
-                __builtin_prefetch(t->next(t->arg, n), 1);
-            }
+            level[kept] = *links[i];
+            kept += *links[i] != 0;
         }
         count = kept;
-        for (size_t i = 0; i < count; i++) {
-            (void)t->hash(t->arg, level[i]); /* a key may lie apart from its element */
-        }
     }
+    prefetch_flush(&list);
 }
 
 /* Elements whose hash has `bit` go to an empty bucket. */

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 
 /* ---- slab.c: memory of the store, counted ---- */
 
@@ -74,6 +75,8 @@ struct table {
     uint32_t load; /* elements per bucket: 8 bytes are shared by so many */
     uint64_t (*hash)(const void *arg, uint32_t n);
     uint32_t *(*next)(const void *arg, uint32_t n);
+    /* Adds what `hash` reads apart from the element. NULL, as table_init() leaves it: nothing. */
+    void (*key)(const void *arg, uint32_t n, struct prefetch *list);
     const void *arg;
     struct slab *memory;
 };
@@ -85,7 +88,7 @@ void table_close(struct table *t);
 /* The first of a chain that may hold the hash, 0: none; go on with its next. */
 uint32_t table_first(const struct table *t, uint64_t hash);
 void table_reserve(struct table *t, uint32_t count);
-void table_prefetch(const struct table *t, uint64_t hash);
+const void *table_bucket(const struct table *t, uint64_t hash); /* to prefetch */
 void table_insert(struct table *t, uint64_t hash, uint32_t n);
 void table_remove(struct table *t, uint64_t hash, uint32_t n);
 

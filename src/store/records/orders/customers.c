@@ -61,9 +61,9 @@ static size_t customer_bytes(size_t id_len) { return offsetof(struct customer, i
 
 static uint64_t id_hash(struct span id) { return hash64_seed(id.data, id.len, SEED_CUSTOMER); }
 
-void customer_prefetch(const struct store *s, struct span id)
+const void *store_customer_bucket(const struct store *s, struct span id)
 {
-    table_prefetch(&s->customer_table, id_hash(id));
+    return table_bucket(&s->customer_table, id_hash(id));
 }
 
 struct customer *customer_find(const struct store *s, struct span id)

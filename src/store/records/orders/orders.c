@@ -39,17 +39,27 @@ static uint64_t order_hash_of(const void *arg, uint32_t n)
 
 static uint32_t *order_chain(const void *arg, uint32_t n) { return &record_at(arg, n)->chain; }
 
+/* The id stands behind the places, which are few in most orders. */
+static void order_key(const void *arg, uint32_t n, struct prefetch *list)
+{
+    const struct order *o = record_at(arg, n)->v;
+    prefetch_add(list, &o->id_len);
+    prefetch_add(list, (const void *)((uintptr_t)o->places + 2 * sizeof(struct place)));
+}
+
 bool orders_init(struct store *s)
 {
     pool_init(&s->records, &s->slab, sizeof(struct order_record));
-    return table_init(&s->orders, &s->slab, 1, order_hash_of, order_chain, s);
+    bool made = table_init(&s->orders, &s->slab, 1, order_hash_of, order_chain, s);
+    s->orders.key = order_key;
+    return made;
 }
 
 static uint16_t tag_of_hash(uint64_t hash) { return (uint16_t)(hash >> 48); }
 
-void order_prefetch(const struct store *s, struct span id)
+const void *store_order_bucket(const struct store *s, struct span id)
 {
-    table_prefetch(&s->orders, id_hash(id));
+    return table_bucket(&s->orders, id_hash(id));
 }
 
 uint32_t order_find(const struct store *s, struct span id)
