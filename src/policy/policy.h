@@ -65,6 +65,11 @@ void policy_answer_free(struct policy_answer *a);
 void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
                      const struct policy_user *user, uint64_t now_ms, uint64_t index,
                      struct policy_answer *out);
+/* Brings into the cache what the calls that are evaluated next will look up, best so many at once.
+ * It changes no decision. */
+#define POLICY_LOOK_AHEAD 16
+void policy_look_ahead(struct policy *p, const struct store *s, const struct call *const *calls,
+                       size_t count);
 /* The answer of an earlier request rendered again from its result. */
 void policy_answer_again(struct policy *p, struct store *s, const struct call *call,
                          const struct result *r, uint64_t index, struct policy_answer *out);

@@ -92,12 +92,24 @@ struct batch {
     char order[BATCH][20]; /* ids of the answers */
 };
 
+static void look_ahead(struct bench *b, const struct call *first)
+{
+    const struct call *calls[POLICY_LOOK_AHEAD];
+    for (int i = 0; i < POLICY_LOOK_AHEAD; i++) {
+        calls[i] = first + i;
+    }
+    policy_look_ahead(b->policy, b->store, calls, POLICY_LOOK_AHEAD);
+}
+
 __attribute__((noinline)) static double run_batch(struct bench *b, struct batch *batch,
                                                   bool granted)
 {
     next_group(b);
     double start = now_us();
     for (int i = 0; i < BATCH; i++) {
+        if (i % POLICY_LOOK_AHEAD == 0) {
+            look_ahead(b, &batch->calls[i]);
+        }
         evaluate(b, &batch->calls[i]);
         if ((b->answer.code == 0) != granted) {
             die("batch", &b->answer.error);

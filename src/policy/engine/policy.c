@@ -302,7 +302,11 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
     return 0;
 }
 
-void policy_reseed(struct policy *p, const uint64_t seed[2]) { random_init(&p->random, seed); }
+void policy_reseed(struct policy *p, const uint64_t seed[2])
+{
+    random_init(&p->random, seed);
+    p->drawn.count = 0;
+}
 
 void policy_when_busy(struct policy *p, void (*busy)(void *arg), void *arg)
 {

@@ -12,6 +12,15 @@ struct store *vm_store(lua_State *L)
     return p->store;
 }
 
+void vm_order_id(struct policy *p, char out[ORDER_ID_BYTES])
+{
+    if (p->drawn.count > 0) {
+        memcpy(out, p->drawn.ids[--p->drawn.count], ORDER_ID_BYTES);
+    } else {
+        random_order_id(&p->random, out);
+    }
+}
+
 const char *vm_place_of_memory(lua_State *L)
 {
     const char *at = sandbox_of(L)->full;

@@ -57,6 +57,12 @@ struct user_table {
     uint64_t epoch; /* of the call it was made for; 0: make it anew */
 };
 
+/* Ids for the next orders, which policy_look_ahead() has drawn. */
+struct drawn_ids {
+    char ids[POLICY_LOOK_AHEAD][ORDER_ID_BYTES];
+    size_t count;
+};
+
 struct policy {
     struct sandbox sb;           /* first: vm_of() relies on it */
     struct random random;        /* ids of orders, tx:random */
@@ -67,6 +73,7 @@ struct policy {
     char trace; /* its address is the registry's key for what rules said in a dry run */
     struct object_cache objects;
     struct judging judging;
+    struct drawn_ids drawn;
     struct user_table user_table;
 
     /* The call being evaluated. */
@@ -90,6 +97,9 @@ static inline struct policy *vm_of(lua_State *L) { return (struct policy *)sandb
 
 /* The store of the running call. Raises outside of one. */
 struct store *vm_store(lua_State *L);
+
+/* An id for a new order: 65 random bits. The store refuses a repetition. */
+void vm_order_id(struct policy *p, char out[ORDER_ID_BYTES]);
 
 /* What the answer names as its index: an entry that is there, or that the call itself writes. */
 static inline uint64_t vm_index_shown(const struct policy *p)

@@ -235,7 +235,7 @@ static int do_split(lua_State *L)
     const struct places *p = places_read(L, 3, ev);
     struct places *before = places_of_order(L, store_order(vm_store(L), id));
     char new_id[ORDER_ID_BYTES];
-    random_order_id(&vm_of(L)->random, new_id);
+    vm_order_id(vm_of(L), new_id);
     struct effect f = { .kind = EFFECT_SPLIT, .id = id, .id2 = span_make(new_id, ORDER_ID_BYTES) };
     size_t mark = store_tx_mark(vm_store(L));
     divide_order(L, &f, p, before);

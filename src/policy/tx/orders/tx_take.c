@@ -230,7 +230,7 @@ static void name_order(lua_State *L, struct seat_request *t)
         vm_refusef(L, ERR_BADARG, "tx:take needs a customer: an id of at most %d bytes",
                    ID_BYTES_MAX);
     }
-    random_order_id(&vm_of(L)->random, t->id); /* 65 bits: the store refuses a repetition */
+    vm_order_id(vm_of(L), t->id);
     t->f.id = span_make(t->id, ORDER_ID_BYTES);
 }
 
