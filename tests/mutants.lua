@@ -296,14 +296,14 @@ return {
     },
     {
         name = "request-id-reused", breaks = "a known request id with other arguments is a CONFLICT",
-        file = "src/service/requests/batch.c",
-        from = "if (known.args_digest == p->call.args_digest) {",
-        to = "if (known.args_digest == p->call.args_digest || known.index != 0) {",
+        file = "src/service/requests/batch_fill.c",
+        from = "if (same) {",
+        to = "if (same || known.index != 0) {",
         test = "test_service", case = "test_request_ids",
     },
     {
         name = "refusal-not-remembered", breaks = "a refusal with a request id is remembered like a grant",
-        file = "src/service/requests/batch.c",
+        file = "src/service/requests/batch_fill.c",
         from = "if (id.len > 0 && is_result(b->answer->code) &&",
         to = "if (id.len > 0 && is_result(b->answer->code) && b->answer->code == 0 &&",
         test = "test_service", case = "test_request_ids",

@@ -127,10 +127,9 @@ struct call {
     size_t values_count;
     struct span request; /* --request, may be empty */
     bool dry_run;
-    uint64_t min_index;   /* --min-index of reads */
-    int read;             /* enum command_read, after --local/--linearizable */
-    bool any_age;         /* --local was given: not even a session's own writes are waited for */
-    uint64_t args_digest; /* of command and values, for request ids */
+    uint64_t min_index; /* --min-index of reads */
+    int read;           /* enum command_read, after --local/--linearizable */
+    bool any_age;       /* --local was given: not even a session's own writes are waited for */
     struct buf arena;
     struct buf argv; /* encoded: varint count, then bytes each; the command by its own name
                         first, without --request. values point into it. */
@@ -144,6 +143,8 @@ struct call {
 int call_parse(const struct registry *r, size_t argc, const struct span *argv, struct call *out,
                struct error *e);
 void call_free(struct call *c);
+/* Of command and values: tells a retry from another request under the same id. */
+uint64_t call_digest(const struct call *c);
 /* The first value of an argument or option by name, NULL when absent. */
 const struct call_value *call_value(const struct call *c, const char *name);
 

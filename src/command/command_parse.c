@@ -15,7 +15,7 @@
  * Invariants:
  *   1. values_count <= cap, the number the arena was made for.
  *   2. argv and arena are never reallocated once a value points into them.
- *   3. args_digest depends on names and texts given, never on the order of options, on
+ *   3. call_digest() depends on names and texts given, never on the order of options, on
  *      spelling of the command, on defaults or on the position of an argument in its
  *      definition: a retry after an upgrade has the same digest. */
 #include <string.h>
@@ -372,7 +372,7 @@ static int finish_values(struct parse *p)
     return 0;
 }
 
-static uint64_t digest_call(const struct call *c)
+uint64_t call_digest(const struct call *c)
 {
     uint64_t d = hash64(c->def->name, strlen(c->def->name));
     for (size_t i = 0; i < c->values_count; i++) {
@@ -501,7 +501,6 @@ int call_parse(const struct registry *r, size_t argc, const struct span *argv, s
         memcpy(at, out->request.data, out->request.len);
         out->request.data = at;
     }
-    out->args_digest = digest_call(out);
     ((struct command_def *)(uintptr_t)def)->refs++;
     return 0;
 }

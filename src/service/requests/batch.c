@@ -1,7 +1,6 @@
 /* How the leader writes: the requests of one turn of the loop become one log entry.
  *
- *   open the entry -> housekeeping -> each request: known id? else evaluate, remember the result,
- *   encode -> propose -> (commit) -> answer
+ *   open the entry -> housekeeping -> the requests (batch_fill.c) -> propose -> (commit) -> answer
  *
  * A request decided here changes the speculative store at once; its answer waits in the group of
  * the entry. A batch in which nothing was written proposes nothing. Its answers rest on speculation
@@ -18,30 +17,24 @@
  * The entry holds a transaction exactly when the store does, in the same order. */
 #include "service/requests/batch.h"
 
-#include <string.h>
-
 #include "base/assert.h"
 #include "base/mem.h"
 #include "cluster/core/feature.h"
 #include "raftio/stages.h"
 #include "service/listeners.h"
 #include "service/requests/answer_group.h"
-#include "service/requests/resend.h"
-#include "service/upkeep/active_policy.h"
+#include "service/requests/batch_fill.h"
 #include "service/upkeep/housekeeping.h"
-#include "service/upkeep/refusal_recorder.h"
 
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-/* Room that the encoding of one transaction needs beside its parts. */
-#define TX_OVERHEAD_BYTES 1024
 /* Batches of refusals propose nothing and so are not held up by the pipeline. */
-#define TURN_TIME_NS      (2 * BATCH_TIME_NS)
+#define TURN_TIME_NS    (2 * BATCH_TIME_NS)
 /* An entry costs the nodes as much as some twenty bookings in it. Behind one that is about to
  * commit, fewer requests than this wait for it, but no longer than a quick commit takes. */
-#define GATHER_REQUESTS   32
-#define GATHER_NS         (2ull * 1000 * 1000)
+#define GATHER_REQUESTS 32
+#define GATHER_NS       (2ull * 1000 * 1000)
 
 struct batches {
     struct answer_groups flight; /* ENTRY and ROUND, in order of evaluation */
@@ -50,16 +43,6 @@ struct batches {
     struct policy_answer answer; /* of the request that is decided */
     struct buf entry;            /* that is being filled */
     size_t entry_bytes;          /* of the last entry */
-};
-
-/* The one that is open. */
-struct batch {
-    uint64_t index, time_ms, stop_ns;
-    struct policy_answer *answer; /* of the request that is decided */
-    struct buf *entry;
-    struct answer_group *decided;
-    struct answer_group *malformed; /* answered in any case */
-    uint32_t transactions, requests;
 };
 
 struct batches *batches_new(void) { return mem_zalloc(sizeof(struct batches)); }
@@ -71,233 +54,6 @@ void batches_free(struct batches *b)
         policy_answer_free(&b->answer);
         buf_free(&b->entry);
         mem_free(b);
-    }
-}
-
-static void set_refusal(struct policy_answer *a, int code, const char *message, const char *hint)
-{
-    a->code = error_set(&a->error, code, "%s", message);
-    error_hint(&a->error, "%s", hint);
-    buf_clear(&a->fields);
-    a->wrote = false;
-}
-
-/* What a later duplicate may be told: a decision, not a circumstance. */
-static bool is_result(int code)
-{
-    switch (code) {
-    case ERR_BUSY:
-    case ERR_NOTREADY:
-    case ERR_NOTLEADER:
-    case ERR_NOQUORUM:
-    case ERR_UNKNOWN:
-    case ERR_CANCELED:
-    case ERR_NOSPACE:
-    case ERR_NOMEM: return false;
-    default: return true;
-    }
-}
-
-static int remember_result(struct service *s, const struct batch *b, const struct pending *p,
-                           struct span id, struct error *e)
-{
-    const struct policy_answer *a = b->answer;
-    struct effect f = {
-        .kind = EFFECT_RESULT,
-        .user = p->user.name,
-        .request = id,
-        .args_digest = p->call.args_digest,
-        .code = a->code,
-        .id2 = a->code == 0 ? a->order : (struct span){ "", 0 },
-        .id3 = a->code == 0 ? a->order2 : (struct span){ "", 0 },
-    };
-    struct store *store = cluster_store(s->cluster);
-    struct resend r;
-    char text[RESEND_ID_BYTES];
-    int rc = store_do(store, &f, e);
-    if (rc == 0 && a->code == 0 && resend_read(id, &r)) {
-        f.request = resend_next(store, f.user, &r, f.args_digest, b->time_ms, text);
-        rc = store_do(store, &f, e);
-    }
-    return rc;
-}
-
-/* Of a refusal only the code is remembered. Its reason is found by deciding the request once more,
- * for nothing; where that gives another answer today, the code has to do. */
-static void find_reason_again(struct service *s, const struct batch *b, const struct pending *p,
-                              const struct result *known)
-{
-    struct store *store = cluster_store(s->cluster);
-    store_tx_begin(store);
-    policy_evaluate(s->policy, store, &p->call, &p->user, b->time_ms, b->index, b->answer);
-    store_tx_undo(store);
-    if (b->answer->code != known->code) {
-        policy_answer_again(s->policy, store, &p->call, known, b->index, b->answer);
-    }
-}
-
-/* The answer of a request whose id is known. False: not known. */
-static bool answer_known(struct service *s, const struct batch *b, const struct pending *p,
-                         struct span id)
-{
-    struct store *store = cluster_store(s->cluster);
-    struct result known;
-    if (id.len == 0 || !store_result(store, p->user.name, id, &known)) {
-        return false;
-    }
-    s->counters.duplicates++;
-    if (known.args_digest == p->call.args_digest && known.code != 0) {
-        find_reason_again(s, b, p, &known);
-    } else if (known.args_digest == p->call.args_digest) {
-        policy_answer_again(s->policy, store, &p->call, &known, b->index, b->answer);
-    } else {
-        set_refusal(b->answer, ERR_CONFLICT,
-                    "this request id was used before with other arguments; nothing was done",
-                    "use a new id for a new request");
-    }
-    return true;
-}
-
-/* The same for a write that a client's library has sent again, under an id of the node that took
- * it. */
-static bool answer_resent(struct service *s, const struct batch *b, const struct pending *p,
-                          struct span id)
-{
-    struct resend r;
-    char text[RESEND_ID_BYTES];
-    return resend_read(id, &r) &&
-           answer_known(s, b, p,
-                        resend_of(cluster_store(s->cluster), p->user.name, &r, p->call.args_digest,
-                                  b->time_ms, text));
-}
-
-/* Puts the open transaction into the entry. False: it must wait for the next one. */
-static bool add_transaction(struct service *s, struct batch *b, struct pending *p, struct span id)
-{
-    struct store *store = cluster_store(s->cluster);
-    struct span effects = store_tx_effects(store);
-    size_t bytes = effects.len + p->call.argv.len + id.len + p->user.name.len + TX_OVERHEAD_BYTES;
-    if (effects.len == 0) {
-        store_tx_end(store);
-        return true;
-    }
-    if (b->entry->len + bytes > ENTRY_BYTES_MAX) {
-        store_tx_undo(store);
-        if (b->transactions > 0) {
-            return false;
-        }
-        set_refusal(b->answer, ERR_TOOBIG, "the request is too large for one log entry",
-                    "split it into smaller ones");
-        return true;
-    }
-    struct entry_tx tx = {
-        .user = p->user.name,
-        .command = span_of(p->call.def->name),
-        .args = span_make((const char *)p->call.argv.data, p->call.argv.len),
-        .request = id,
-        .code = b->answer->code,
-        .effects = effects,
-    };
-    entry_add(b->entry, &tx);
-    store_tx_end(store);
-    p->wrote = true;
-    b->transactions++;
-    return true;
-}
-
-/* A refusal that leaves no result in the log: kept apart, for rehearsals. */
-static void record_refusal(struct service *s, const struct batch *b, const struct pending *p)
-{
-    if (s->recorder != NULL && !p->call.dry_run && is_result(b->answer->code)) {
-        struct refusal r = {
-            .index = b->index,
-            .position = b->transactions,
-            .time_ms = b->time_ms,
-            .digest = store_digest(cluster_store(s->cluster)),
-            .code = b->answer->code,
-            .user = p->user.name,
-            .argv = span_make((const char *)p->call.argv.data, p->call.argv.len),
-        };
-        recorder_note(s->recorder, &r);
-    }
-}
-
-/* Decides one request inside the open group. False: it must wait for the next one. */
-static bool decide_request(struct service *s, struct batch *b, struct pending *p)
-{
-    struct store *store = cluster_store(s->cluster);
-    struct error e;
-    error_clear(&e);
-    if (pending_parse(p, &e) != 0) {
-        answer_group_refuse(b->malformed, p, &e);
-        return true;
-    }
-    struct span id = p->call.request.len > 0 ? p->call.request : p->id;
-    if (p->call.dry_run) {
-        id = (struct span){ "", 0 }; /* decides nothing: remembers nothing */
-    }
-    if (!answer_known(s, b, p, id) && !answer_resent(s, b, p, id)) {
-        if (active_policy_missing(s) && strcmp(p->call.def->group, "policy") != 0) {
-            (void)error_set(&e, ERR_INTERNAL,
-                            "policy %u does not load on the leader: its log says why",
-                            (unsigned)active_policy_refused(s));
-            error_hint(&e, "deploy one that does, or `policy rollback`");
-            answer_group_refuse(b->malformed, p, &e);
-            return true;
-        }
-        store_tx_begin(store);
-        policy_evaluate(s->policy, store, &p->call, &p->user, b->time_ms, b->index, b->answer);
-        if (b->answer->code == ERR_INTERNAL) {
-            active_policy_complain(s, &b->answer->error);
-        }
-        if (b->answer->code != 0 && id.len == 0) {
-            record_refusal(s, b, p);
-        }
-        if (id.len > 0 && is_result(b->answer->code) && remember_result(s, b, p, id, &e) != 0) {
-            store_tx_undo(store);
-            set_refusal(b->answer, ERR_INTERNAL, e.message, "nothing was done; tell the operator");
-        } else if (!add_transaction(s, b, p, id)) {
-            return false;
-        }
-    }
-    if (b->answer->code == ERR_INTERNAL) {
-        /* A fault of the policy, not a statement about the state: it waits for no proof. Without
-         * the proof it would be tried on the next leader, and a policy that loops would stop them
-         * all. */
-        answer_group_refuse(b->malformed, p, &b->answer->error);
-        return true;
-    }
-    answer_group_add(b->decided, p, b->answer);
-    return true;
-}
-
-static bool is_full(struct service *s, const struct batch *b)
-{
-    return b->requests >= BATCH_REQUESTS_MAX || b->entry->len >= BATCH_BYTES_SOFT ||
-           s->env->ops->mono_ns(s->env) >= b->stop_ns;
-}
-
-static void fill_batch(struct service *s, struct batch *b)
-{
-    struct pending *p;
-    while (!is_full(s, b) && (p = pending_pop(&s->queue)) != NULL) {
-        if (p->answered) {
-            pending_free(p);
-        } else if (p->is_read) {
-            pending_move(p, PENDING_READ);
-            pending_push(&s->reads, p);
-        } else {
-            pending_move(p, PENDING_FLIGHT);
-            if (stages_measured && p->begun_ns != 0) {
-                stage_waited(WAIT_TURN, s->env->ops->mono_ns(s->env) - p->begun_ns, 1);
-            }
-            if (!decide_request(s, b, p)) {
-                pending_move(p, PENDING_QUEUED);
-                pending_push_front(&s->queue, p);
-                return;
-            }
-            b->requests++;
-        }
     }
 }
 
@@ -472,7 +228,7 @@ static bool run_one_batch(struct service *s)
     b.transactions = housekeeping_run(s, b.entry, b.index, b.time_ms);
     b.stop_ns = s->env->ops->mono_ns(s->env) + BATCH_TIME_NS; /* slow expiries starve no request */
     enum stage before = stage_enter(STAGE_POLICY);
-    fill_batch(s, &b);
+    batch_fill(s, &b);
     (void)stage_enter(STAGE_ENCODE);
     close_batch(s, &b);
     stage_leave(before);

@@ -206,7 +206,7 @@ static void test_defaults(void **state)
     assert_int_equal(call_value(&c, "int")->number, -7);
     assert_null(call_value(&c, "json"));
     assert_int_equal(parse("types -7", &d, NULL), 0);
-    assert_true(c.args_digest != d.args_digest);
+    assert_true(call_digest(&c) != call_digest(&d));
     call_free(&c);
     call_free(&d);
 }
@@ -313,7 +313,7 @@ static void test_common_options(void **state)
     assert_true(c.dry_run);
     assert_int_equal(c.request.len, 2);
     assert_memory_equal(c.request.data, "r1", 2);
-    assert_true(c.args_digest == plain.args_digest);
+    assert_true(call_digest(&c) == call_digest(&plain));
     call_free(&c);
     call_free(&plain);
     assert_int_equal(parse("seats 1 --linearizable --min-index=77 --request=q", &c, NULL), 0);
@@ -343,14 +343,14 @@ static void test_digest(void **state)
     struct call c = { 0 };
     for (size_t i = 0; i < COUNT(lines); i++) {
         assert_int_equal(parse(lines[i], &c, NULL), 0);
-        digests[i] = c.args_digest;
+        digests[i] = call_digest(&c);
         call_free(&c);
         for (size_t j = 0; j < i; j++) {
             assert_true(digests[i] != digests[j]);
         }
     }
     assert_int_equal(parse("TAKE --ttl=5 1 ann -- A1 A2", &c, NULL), 0);
-    assert_true(c.args_digest == digests[4]);
+    assert_true(call_digest(&c) == digests[4]);
     call_free(&c);
 }
 
@@ -381,7 +381,7 @@ static void test_argv(void **state)
         show(&c, one, sizeof one);
         show(&again, two, sizeof two);
         assert_string_equal(one, two);
-        assert_true(c.args_digest == again.args_digest);
+        assert_true(call_digest(&c) == call_digest(&again));
         assert_int_equal(c.dry_run, again.dry_run);
         assert_int_equal(c.read, again.read);
         assert_int_equal(c.min_index, again.min_index);
