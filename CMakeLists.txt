@@ -77,6 +77,10 @@ if(USHER_RELEASE)
   add_compile_options(-falign-functions=64)
   # `best` and maps walk over all seats of an event: loops of any length in vectors.
   add_compile_options($<$<C_COMPILER_ID:GNU>:-fvect-cost-model=dynamic>)
+  # `rep movs` and `rep stos` are slow to start, and a booking's pieces are short.
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    add_compile_options($<$<C_COMPILER_ID:GNU>:-mstringop-strategy=libcall>)
+  endif()
 endif()
 
 # ---- Lua files, compiled in -------------------------------------------------
