@@ -3,7 +3,7 @@
  * A commit needs the leader and the quickest half of the others. Whoever is not among those would
  * wake up, write and answer for each entry to no one's gain, and the leader would pay for each
  * message twice. Such a follower gets a message each PACE_MS, with all entries since the last.
- * A cluster that writes less often than that sends everything at once.
+ * A lull ends the wait, and a cluster that writes less often than that sends everything at once.
  *
  * The quickest are those who have most of the log, and of equals who had it first. A paced message
  * leaves with the newest entry, so all race for that one, and a follower that has become slow or
@@ -22,7 +22,7 @@
 #include "cluster/raft/raft_send.h"
 
 /* More than this is worth a message, and a write, of its own. */
-#define HELD_BYTES_MAX   ((size_t)64 * 1024)
+#define HELD_BYTES_MAX   ((size_t)128 * 1024)
 #define HELD_ENTRIES_MAX 64
 /* A follower that had a client will have the next one soon. */
 #define CLIENTS_MS       1000
@@ -112,6 +112,7 @@ static void arm_timer(struct cluster *c)
     if (at == UINT64_MAX) {
         c->env->ops->timer_stop(c->raft_room->pace_timer);
     } else {
+        at = now + PACE_LULL_MS < at ? now + PACE_LULL_MS : at;
         c->env->ops->timer_start(c->raft_room->pace_timer, at > now ? at - now : 0);
     }
 }
@@ -142,7 +143,7 @@ void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
             send_held(c, p);
         }
     }
-    if (held != (p->pace.held.n_entries > 0)) {
+    if (held || p->pace.held.n_entries > 0) {
         arm_timer(c);
     }
 }

@@ -4,9 +4,11 @@
 
 #include "cluster/core/peers.h"
 
-/* The longest that an entry is kept from a follower. It is what a commit loses, once, when the
- * quickest follower falls silent. */
-#define PACE_MS 4
+/* While entries keep coming, a follower gets them this often. */
+#define PACE_MS      10
+/* What is held leaves when no entry has come for this long. So it is what a commit loses, once,
+ * when the quickest follower falls silent. */
+#define PACE_LULL_MS 3
 
 int pacing_open(struct cluster *c); /* 0 or ERR_NOMEM */
 void pacing_close(struct cluster *c);

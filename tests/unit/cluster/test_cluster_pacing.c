@@ -76,7 +76,7 @@ static void test_held_entries_leave(void **state)
     for (unsigned burst = 1; burst <= 200; burst++) {
         sim_set_job_latency(w->sim, 100, 100 + 4 * burst);
         (void)commit_many(l, 1 + burst % 7);
-        sim_run(w->sim, PACE_MS + 3);
+        sim_run(w->sim, PACE_LULL_MS + 4);
         for (unsigned i = 0; i < w->count; i++) {
             assert_int_equal(node_status(&w->nodes[i]).applied, node_status(l).last);
         }
@@ -94,7 +94,7 @@ static void test_silent_follower_loses_its_place(void **state)
         quick++;
     }
     sim_pause(quick->env);
-    assert_in_range(commit_many(l, 1), 0, PACE_MS + 1);
+    assert_in_range(commit_many(l, 1), 0, PACE_LULL_MS + 1);
     assert_in_range(commit_many(l, COMMITS), 1, COMMITS / 2);
     sim_resume(quick->env);
     world_check(w);
