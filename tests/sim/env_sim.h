@@ -205,6 +205,7 @@ void sim_unrot(struct sim *sim, const char *address, const struct sim_rot *rot);
 struct sim_disk_rates {
     unsigned open_ppm, read_ppm, write_ppm, sync_ppm;
     unsigned garble_ppm; /* a read returns one flipped bit, where the journal owes to notice */
+    bool marked; /* the durable mark vouches for the whole log: it owes to notice at its end, too */
 };
 void sim_set_disk_rates(struct env *env, const struct sim_disk_rates *r);
 /* Disk faults that this address has met in all its lives: a node that met none since it

@@ -205,6 +205,12 @@ void disk_free_files(struct node *n)
     }
 }
 
+static uint64_t garble_limit(const struct env_file *f)
+{
+    return f->node->host->rates.marked ? f->inode->cache.size
+                                       : rot_limit(f->inode, file_kind(f->path));
+}
+
 static int disk_read(struct env_file *f, uint64_t at, void *out, size_t len, size_t *got,
                      struct error *e)
 {
@@ -218,7 +224,7 @@ static int disk_read(struct env_file *f, uint64_t at, void *out, size_t len, siz
         return no_luck(f->path, e);
     }
     *got = bytes_read(&f->inode->cache, at, out, len);
-    uint64_t limit = rot_limit(f->inode, file_kind(f->path));
+    uint64_t limit = garble_limit(f);
     uint64_t end = at + *got < limit ? at + *got : limit;
     if (end > at && unlucky(n, n->host->rates.garble_ppm, SIM_N_READ_GARBLED)) {
         uint64_t byte = rand_below(&n->sim->random, end - at);
@@ -248,7 +254,7 @@ static bool fits(struct node *n, const struct env_file *f, bool resize, uint64_t
  * what it reads may be wrong this once and is written back. */
 static void garble_around(struct env_file *f, uint64_t at)
 {
-    uint64_t from = at - at % ENV_BLOCK_BYTES, limit = rot_limit(f->inode, file_kind(f->path));
+    uint64_t from = at - at % ENV_BLOCK_BYTES, limit = garble_limit(f);
     uint64_t end = at < limit ? at : limit;
     if (from < end && unlucky(f->node, f->node->host->rates.garble_ppm, SIM_N_READ_GARBLED)) {
         flip_both(f->inode, from + rand_below(&f->node->sim->random, end - from),

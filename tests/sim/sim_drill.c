@@ -1,5 +1,5 @@
 /* See sim_drill.h. White box: one drill looks at how often the core has asked, which no client can
- * see; what the other brings about is judged by the run's end. */
+ * see; what the others bring about is judged by the run's end. */
 
 #include "sim_drill.h"
 #include "cluster/snapshot/snapshot_room.h"
@@ -16,6 +16,11 @@
 /* The sole voter's power failures, and what a change of members may take. */
 #define POWER_LOSSES   6
 #define CHANGE_MS_MAX  90000
+#define MARKED_MS      3000
+#define FLAKY_STARTS   4
+#define GARBLE_PPM     100000
+/* Several times as long as a leader takes to probe a silent follower. */
+#define LATE_MS_MAX    8000
 
 static bool is_cut(const struct sim_world *w, uint64_t index)
 {
@@ -134,4 +139,53 @@ void drill_sole_voter(struct sim_world *w, struct sim_clients *clients, struct m
         sim_set_job_latency(w->sim, FAST_MIN_US, FAST_MAX_US);
         world_start(sole);
     }
+}
+
+static void run_clients(struct sim_world *w, struct sim_clients *clients, unsigned turns)
+{
+    clients_go_on(clients);
+    while (turns-- > 0) {
+        clients_turn(clients);
+        sim_run(w->sim, 20);
+    }
+}
+
+/* Until the node has written no entry for so long that its durable mark is at its log's end. */
+static void wait_for_mark(struct sim_world *w, const struct sim_node *n)
+{
+    uint64_t last;
+    do {
+        last = log_cache_last(&n->cluster->log);
+        sim_run(w->sim, MARKED_MS);
+    } while (log_cache_last(&n->cluster->log) != last);
+}
+
+void drill_flaky_reads(struct sim_world *w, struct sim_clients *clients)
+{
+    struct sim_node *n = world_random(w);
+    wait_for_mark(w, n);
+    sim_set_disk_rates(n->env,
+                       &(struct sim_disk_rates){ .garble_ppm = GARBLE_PPM, .marked = true });
+    world_crash(n, SIM_KILL);
+    for (int i = 0; i < FLAKY_STARTS && !n->running; i++) {
+        world_start(n);
+    }
+    run_clients(w, clients, 50);
+    world_crash(n, SIM_KILL);
+}
+
+void drill_late_rejection(struct sim_world *w, struct sim_clients *clients)
+{
+    struct sim_node *away = world_leader(w) == &w->nodes[0] ? &w->nodes[1] : &w->nodes[0];
+    world_crash(away, SIM_KILL);
+    run_clients(w, clients, 5);
+    world_start(away);
+    sim_set_messages(w->sim,
+                     &(struct sim_messages){ .replay_percent = 100, .delay_max_ms = LATE_MS_MAX });
+    (void)sim_run_until(w->sim, BACK_MS_MAX, world_settled, w);
+    sim_run(w->sim, 20); /* its acknowledgement arrives */
+    sim_set_messages(w->sim, &(struct sim_messages){ 0 });
+    world_crash(away, SIM_KILL);
+    sim_run(w->sim, LATE_MS_MAX);
+    run_clients(w, clients, 5);
 }

@@ -15,4 +15,13 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients);
  * not put others in their place under the same term. Followed by the run's own end likewise. */
 void drill_sole_voter(struct sim_world *w, struct sim_clients *clients, struct members *m);
 
+/* A node starts and writes while reads return flipped bits, and is left down. What
+ * it has read wrongly must not have reached its disk: the run's end starts it. */
+void drill_flaky_reads(struct sim_world *w, struct sim_clients *clients);
+
+/* A follower misses entries, rejects what follows and catches up; then it falls silent, and copies
+ * of its rejections reach the leader. ENGINE trap 15: it must get entries again at the run's end.
+ */
+void drill_late_rejection(struct sim_world *w, struct sim_clients *clients);
+
 #endif

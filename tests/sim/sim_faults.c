@@ -44,7 +44,7 @@ struct plan plan_of(uint64_t seed)
     p.messages.flip_ppm = PICK(0, 0, 0, 50, 2000);
     p.bad_disks = PICK(0, 0, 1) != 0;
     unsigned ppm = PICK(500, 5000, 100000, 100000); /* VOPR: up to a tenth of all */
-    p.disk = (struct sim_disk_rates){ ppm, ppm, ppm, ppm, ppm };
+    p.disk = (struct sim_disk_rates){ ppm, ppm, ppm, ppm, ppm, false };
     p.rot = PICK(0, 0, 1) != 0;
     p.clocks = PICK(0, 1) != 0;
     p.hours = PICK(0, 0, 0, 1) != 0;

@@ -117,6 +117,29 @@ static bool run_to_the_end(struct run *r)
     return true;
 }
 
+/* Those that fit the seed's cluster. False: it did not recover from one. */
+static bool run_drills(struct run *r)
+{
+    bool well = true, several = r->w.count > 2 && !r->plan.members;
+    if (several && r->w.snapshot_bytes == SNAPSHOT_BYTES_LEAST) {
+        drill_slow_snapshot(&r->w, r->clients);
+        well = run_to_the_end(r);
+    }
+    if (well && r->w.founders <= 2 && r->plan.members) {
+        drill_sole_voter(&r->w, r->clients, &r->faults.members);
+        well = run_to_the_end(r);
+    }
+    if (well && several && r->plan.bad_disks) {
+        drill_flaky_reads(&r->w, r->clients);
+        well = run_to_the_end(r);
+    }
+    if (well && several && r->plan.messages.replay_percent >= 20) {
+        drill_late_rejection(&r->w, r->clients);
+        well = run_to_the_end(r);
+    }
+    return well;
+}
+
 /* What idles grows with the pairs of nodes: larger clusters get less, or they would get all of
  * the CPU time. */
 static uint64_t quiet_ms_of(uint64_t ms, unsigned nodes)
@@ -192,14 +215,7 @@ uint64_t run_seed(uint64_t seed, const struct run_options *o, struct totals *t,
         well = run_until_served(&r, true);
     }
     if (well && run_to_the_end(&r)) {
-        if (r.w.snapshot_bytes == SNAPSHOT_BYTES_LEAST && r.w.count > 2 && !r.plan.members) {
-            drill_slow_snapshot(&r.w, r.clients);
-            well = run_to_the_end(&r);
-        }
-        if (well && r.w.founders <= 2 && r.plan.members) {
-            drill_sole_voter(&r.w, r.clients, &r.faults.members);
-            well = run_to_the_end(&r);
-        }
+        well = run_drills(&r);
         if (well && r.plan.quiet_ms > 0) {
             clients_go_on(r.clients);
             run_quiet(&r);
