@@ -38,12 +38,13 @@ pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(QRENCODE REQUIRED IMPORTED_TARGET libqrencode)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
+pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing>=2.2)
 find_library(AIO aio REQUIRED) # it has no .pc file
 pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
 
 # What differs between distributions by its file's name is linked in, so that one program runs on all
 # of them; a call into Lua is also cheaper without the detour over the dynamic linker's table.
-option(USHER_LINK_IN "Link libraft, Lua, hiredis and libaio into the program" ${USHER_RELEASE})
+option(USHER_LINK_IN "Link libraft, Lua, hiredis, libaio and liburing into the program" ${USHER_RELEASE})
 if(USHER_LINK_IN)
   include(contrib/package/link_in.cmake)
 endif()
@@ -178,7 +179,7 @@ add_custom_command(
   DEPENDS ${USHER_PAGE} ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
   VERBATIM)
 usher_module(net EXTRA ${USHER_PAGE_FILES} LINK usher_service PkgConfig::UV PkgConfig::SSL
-             PkgConfig::CURL PkgConfig::QRENCODE PkgConfig::ZLIB)
+             PkgConfig::CURL PkgConfig::QRENCODE PkgConfig::ZLIB PkgConfig::URING)
 usher_module(node LINK usher_net)
 
 # Another project's add_subdirectory() or FetchContent gets the library alone.
@@ -264,7 +265,7 @@ target_link_options(usher_shared PRIVATE -Wl,--no-undefined
 target_include_directories(usher_shared SYSTEM PRIVATE ${RAFT_INCLUDE_DIRS} ${LUA_INCLUDE_DIRS})
 target_link_libraries(usher_shared PRIVATE aio ${RAFT_LINK_LIBRARIES} ${LUA_LINK_LIBRARIES}
                       ${CJSON_LINK_LIBRARIES} ${QRENCODE_LINK_LIBRARIES} PkgConfig::UV
-                      PkgConfig::SSL PkgConfig::CURL
+                      PkgConfig::SSL PkgConfig::CURL ${URING_LINK_LIBRARIES}
                       PkgConfig::ZLIB PkgConfig::CRYPTO PkgConfig::XXHASH Threads::Threads m)
 install(TARGETS usher_shared LIBRARY OPTIONAL)
 
@@ -273,7 +274,7 @@ prefix=${pcfiledir}/../..
 Name: usher
 Description: Seat reservation node, to be embedded
 Version: @PROJECT_VERSION@
-Requires: raft >= 0.22, raft < 0.23, libuv, lua5.4, lua5.4-cjson, libssl, libcrypto, libcurl, libqrencode, zlib, libxxhash
+Requires: raft >= 0.22, raft < 0.23, libuv, lua5.4, lua5.4-cjson, libssl, libcrypto, libcurl, libqrencode, zlib, libxxhash, liburing
 Libs: -L${prefix}/@CMAKE_INSTALL_LIBDIR@ -lusher -laio -lm -pthread
 Cflags: -I${prefix}/@CMAKE_INSTALL_INCLUDEDIR@
 ]])

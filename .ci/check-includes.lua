@@ -84,6 +84,7 @@ local outside = {
     ["curl"] = { net = true },
     ["qrencode"] = { net = true },
     ["zlib"] = { net = true },
+    ["liburing"] = { net = true },
     ["libaio"] = { env_uv = true },
 }
 

@@ -14,7 +14,8 @@ done
 {
     printf 'Usher\n=====\n\n'
     cat "$licence"
-    for library in libraft-dev liblua5.4-dev lua-cjson-dev libhiredis-dev libaio-dev libxxhash-dev libqrencode-dev; do
+    for library in libraft-dev liblua5.4-dev lua-cjson-dev libhiredis-dev libaio-dev libxxhash-dev libqrencode-dev \
+        liburing-dev; do
         printf '\n\nIn the program: %s\n==============================\n\n' "${library%-dev}"
         cat "/usr/share/doc/$library/copyright"
     done

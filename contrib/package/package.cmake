@@ -1,5 +1,5 @@
 # `./dev package`: usher_VERSION-RELEASE_ARCH.deb and a tarball of the same, from the release build. The
-# program has libraft, Lua, lua-cjson, hiredis and libaio in it (link_in.cmake), so what is left to need has
+# program has libraft, Lua, lua-cjson, hiredis, libaio and liburing in it (link_in.cmake), so what is left to need has
 # the same names on Debian 12, Debian 13 and Ubuntu 24.04.
 set(package ${PROJECT_SOURCE_DIR}/contrib/package)
 set(share usr/share)
@@ -27,7 +27,7 @@ configure_file(${package}/usher.pc.in made/usher.pc @ONLY)
 add_custom_target(usher_stripped COMMAND ${CMAKE_STRIP} --strip-debug -o made/libusher.a libusher.a)
 add_dependencies(usher_stripped usher_library)
 install_package(FILES ${PROJECT_BINARY_DIR}/made/libusher.a DESTINATION usr/lib)
-foreach(library aio raft lua5.4-cjson lua5.4)
+foreach(library aio uring raft lua5.4-cjson lua5.4)
   if(USHER_ARCHIVE_${library})
     file(REAL_PATH ${USHER_ARCHIVE_${library}} archive)
     install_package(FILES ${archive} RENAME libusher-${library}.a DESTINATION usr/lib)

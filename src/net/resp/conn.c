@@ -15,7 +15,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "net/resp/conn.h"
+#include "net/resp/wire_socket.h"
 #include "raftio/stages.h"
 
 #define LOG_MODULE "net"
@@ -133,9 +133,9 @@ static void write_out(struct resp_conn *c)
         return;
     }
     c->lone_head = 0;
+    c->untaken = c->out.len;
     wire_write(c);
     if (c->writing) {
-        c->untaken = wire_untaken(c);
         c->stalled_ms = uv_now(c->server->o.loop) + 1;
         c->pushed_sending = c->pushed_out;
     }
@@ -263,7 +263,7 @@ int resp_accept(struct resp *r, int fd, struct error *e)
     }
     int rc = wire_open(c, fd);
     if (rc != 0) {
-        resp_conn_kill(c);
+        resp_conn_gone(c);
         return error_set(e, ERR_IO, "connection: %s", uv_strerror(rc));
     }
     resume_reading(c);
@@ -328,7 +328,8 @@ static void on_sweep(uv_timer_t *t)
 int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
 {
     struct resp *r = mem_zalloc(sizeof *r);
-    if (r == NULL) {
+    if (r == NULL || (r->sockets = sockets_new(o->loop, o->env)) == NULL) {
+        mem_free(r);
         return error_set(e, ERR_NOMEM, "resp: out of memory");
     }
     r->o = *o;
@@ -380,5 +381,6 @@ void resp_close(struct resp *r, void (*cb)(void *arg), void *arg)
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
         resp_conn_kill(c);
     }
+    sockets_close(r->sockets);
     uv_close((uv_handle_t *)&r->sweep, on_sweep_closed);
 }

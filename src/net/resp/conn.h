@@ -102,11 +102,19 @@ struct lost_writes {
     uint64_t told_ms; /* when the log was told of one */
 };
 
+/* wire_socket.c's. */
+struct conn_socket {
+    uv_poll_t poll;
+    int fd;
+    int events;    /* that `poll` waits for */
+    bool readable; /* it is read in this turn */
+    bool full;     /* it has not taken all of `sending` */
+};
+
 struct resp_conn {
     struct resp_conn *next, *prev;
     struct resp *server;
-    uv_tcp_t tcp; /* wire.c's: a socket ... */
-    uv_write_t write;
+    struct conn_socket socket; /* wire.c's: a socket ... */
     struct env_stream *stream; /* ... or a stream, NULL once it is gone */
     const struct env_ops *stream_ops;
     struct env_defer flush;
@@ -172,7 +180,7 @@ struct resp {
     void *drain_arg;
     void (*cb)(void *arg);
     void *arg;
-    char in[64 * 1024]; /* every read of every connection; consumed at once */
+    struct resp_sockets *sockets;
 };
 
 /* conn.c */
@@ -187,7 +195,7 @@ void resp_conn_written(struct resp_conn *c, bool ok);
 void resp_conn_gone(struct resp_conn *c); /* after it was killed; frees it */
 
 /* wire.c */
-int wire_open(struct resp_conn *c, int fd); /* a UV_ code */
+int wire_open(struct resp_conn *c, int fd); /* a UV_ code; after an error nothing is to close */
 void wire_join(struct resp_conn *c, struct env *env, struct env_stream *stream);
 void wire_write(
     struct resp_conn *c); /* all of `out`; c->writing: the client has not taken it yet */

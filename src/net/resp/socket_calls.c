@@ -1,0 +1,112 @@
+/* See socket_calls.h. With MSG_DONTWAIT the kernel ends each call while it takes it, so the ring is
+ * empty between two runs and never holds a buffer or a socket. */
+#include "net/resp/socket_calls.h"
+
+#include <errno.h>
+#include <liburing.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/mem.h"
+
+#define LOG_MODULE "net"
+#include "base/log.h"
+
+/* A node that never has so many at once never opens a ring. */
+#define RING_CALLS_MIN 3
+#define SEND_FLAGS     (MSG_DONTWAIT | MSG_NOSIGNAL)
+
+struct socket_ring {
+    enum { RING_UNTRIED, RING_OPEN, RING_NONE } state;
+    struct io_uring uring;
+};
+
+struct socket_ring *socket_ring_new(void)
+{
+    struct socket_ring *r = mem_zalloc(sizeof *r);
+    const char *wanted = getenv("USHER_IO_URING");
+    if (r != NULL && wanted != NULL && strcmp(wanted, "0") == 0) {
+        r->state = RING_NONE;
+    }
+    return r;
+}
+
+static void close_ring(struct socket_ring *r)
+{
+    if (r->state == RING_OPEN) {
+        io_uring_queue_exit(&r->uring);
+    }
+    r->state = RING_NONE;
+}
+
+void socket_ring_free(struct socket_ring *r)
+{
+    if (r != NULL) {
+        close_ring(r);
+        mem_free(r);
+    }
+}
+
+static bool open_ring(struct socket_ring *r)
+{
+    if (r->state == RING_UNTRIED) {
+        int rc = io_uring_queue_init(SOCKET_CALLS_MAX, &r->uring, IORING_SETUP_SUBMIT_ALL);
+        r->state = rc == 0 ? RING_OPEN : RING_NONE;
+        if (rc != 0) {
+            log_debug("no io_uring (error %d): a system call for each socket", -rc);
+        }
+    }
+    return r->state == RING_OPEN;
+}
+
+static void take_result(struct socket_ring *r)
+{
+    struct io_uring_cqe *done;
+    int rc;
+    do {
+        rc = io_uring_wait_cqe(&r->uring, &done);
+    } while (rc == -EINTR);
+    ASSERT(rc == 0);
+    ((struct socket_call *)io_uring_cqe_get_data(done))->result = done->res;
+    io_uring_cqe_seen(&r->uring, done);
+}
+
+/* Returns how many of the first calls the kernel took. */
+static size_t run_in_ring(struct socket_ring *r, enum socket_verb verb, struct socket_call *calls,
+                          size_t count)
+{
+    for (struct socket_call *c = calls; c < calls + count; c++) {
+        struct io_uring_sqe *entry = io_uring_get_sqe(&r->uring);
+        ASSERT(entry != NULL);
+        if (verb == SOCKET_SEND) {
+            io_uring_prep_send(entry, c->fd, c->data, c->len, SEND_FLAGS);
+        } else {
+            io_uring_prep_recv(entry, c->fd, c->data, c->len, MSG_DONTWAIT);
+        }
+        io_uring_sqe_set_data(entry, c);
+    }
+    int rc = io_uring_submit(&r->uring);
+    size_t taken = rc > 0 ? (size_t)rc : 0;
+    for (size_t i = 0; i < taken; i++) {
+        take_result(r);
+    }
+    if (taken < count) {
+        close_ring(r); /* the others are still in it, and must not be made twice */
+    }
+    return taken;
+}
+
+void socket_calls_run(struct socket_ring *r, enum socket_verb verb, struct socket_call *calls,
+                      size_t count)
+{
+    ASSERT(count <= SOCKET_CALLS_MAX);
+    size_t done = count >= RING_CALLS_MIN && open_ring(r) ? run_in_ring(r, verb, calls, count) : 0;
+    for (struct socket_call *c = calls + done; c < calls + count; c++) {
+        do {
+            ssize_t n = verb == SOCKET_SEND ? send(c->fd, c->data, c->len, SEND_FLAGS)
+                                            : recv(c->fd, c->data, c->len, MSG_DONTWAIT);
+            c->result = n < 0 ? -errno : n;
+        } while (c->result == -EINTR);
+    }
+}
