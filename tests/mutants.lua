@@ -717,4 +717,28 @@ return {
         from = "CURLOPT_QUICK_EXIT, 1L", to = "CURLOPT_QUICK_EXIT, 0L",
         spec = "spec/functional/http_out_spec.lua", case = "name server", seconds = 120,
     },
+    {
+        name = "window-shares-places", breaks = "effects that are decoded together keep their own places",
+        file = "src/store/log_entry.c",
+        from = "&w->scratch[w->count], e);", to = "&w->scratch[0], e);",
+        test = "test_log_entry", case = "test_each_effect_has_its_places",
+    },
+    {
+        name = "drawn-id-kept", breaks = "an id that was drawn ahead names one order",
+        file = "src/policy/vm/vm.c",
+        from = "[--p->drawn.count]", to = "[p->drawn.count - 1]",
+        test = "test_look_ahead", case = "test_ids_are_used_once",
+    },
+    {
+        name = "readers-share-bytes", breaks = "connections that are read together get their own bytes",
+        file = "src/net/resp/wire_socket.c",
+        from = "all->in + i * share", to = "all->in + i / 2 * share",
+        test = "test_resp_crowd", case = "test_each_gets_its_own",
+    },
+    {
+        name = "lull-ignored", breaks = "a commit does not wait a whole pace for the spare follower",
+        file = "src/cluster/raft/pacing.c",
+        from = "        at = now + PACE_LULL_MS < at ? now + PACE_LULL_MS : at;\n", to = "",
+        test = "test_cluster_pacing", case = "test_held_entries_leave",
+    },
 }
