@@ -6,8 +6,8 @@
 
 /* While entries keep coming, a follower gets them this often. */
 #define PACE_MS      10
-/* What is held leaves when no entry has come for this long. So it is what a commit loses, once,
- * when the quickest follower falls silent. */
+/* What is held leaves when no entry has come for this long. When the quickest follower falls
+ * silent, a commit loses that much, once; up to PACE_MS while entries keep coming. */
 #define PACE_LULL_MS 3
 
 int pacing_open(struct cluster *c); /* 0 or ERR_NOMEM */

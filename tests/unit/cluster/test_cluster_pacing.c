@@ -84,16 +84,40 @@ static void test_held_entries_leave(void **state)
     world_free(w);
 }
 
+static struct node *silence_quick(struct node *l)
+{
+    struct node *paced = find_paced(l), *quick = l->w->nodes;
+    while (quick == l || quick == paced) {
+        quick++;
+    }
+    sim_pause(quick->env);
+    return quick;
+}
+
+/* Entries that keep coming leave no lull, and do not put the commit off for longer than a pace. */
+static void test_silent_follower_without_lull(void **state)
+{
+    (void)state;
+    struct world *w = quick_world(11, 3);
+    struct node *l = world_wait_leader(w), *quick = silence_quick(l);
+    uint64_t before = node_status(l).applied;
+    for (unsigned ms = 0; ms <= PACE_MS; ms += PACE_LULL_MS - 1) {
+        struct error e = { 0 };
+        int rc = node_propose(l, &e);
+        assert_true(rc == 0 || rc == ERR_BUSY); /* the pipeline fills up */
+        sim_run(w->sim, PACE_LULL_MS - 1);
+    }
+    assert_true(node_status(l).applied > before);
+    sim_resume(quick->env);
+    world_free(w);
+}
+
 /* The silence of the quick follower costs one pause, not one for each commit. */
 static void test_silent_follower_loses_its_place(void **state)
 {
     (void)state;
     struct world *w = quick_world(8, 3);
-    struct node *l = world_wait_leader(w), *paced = find_paced(l), *quick = w->nodes;
-    while (quick == l || quick == paced) {
-        quick++;
-    }
-    sim_pause(quick->env);
+    struct node *l = world_wait_leader(w), *quick = silence_quick(l);
     assert_in_range(commit_many(l, 1), 0, PACE_LULL_MS + 1);
     assert_in_range(commit_many(l, COMMITS), 1, COMMITS / 2);
     sim_resume(quick->env);
@@ -135,6 +159,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_majority_alone_syncs_each),
         cmocka_unit_test(test_held_entries_leave),
+        cmocka_unit_test(test_silent_follower_without_lull),
         cmocka_unit_test(test_silent_follower_loses_its_place),
         cmocka_unit_test(test_follower_with_clients_is_not_paced),
         cmocka_unit_test(test_leader_dies_with_held_entries),
