@@ -60,7 +60,7 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
     world_start(away);
     (void)sim_run_until(w->sim, BACK_MS_MAX, world_settled, w); /* the run's end judges it */
     sim_set_job_latency(w->sim, FAST_MIN_US, FAST_MAX_US);
-    if (!cut || world_leader(w) != l || l->cluster->raft.current_term != term) {
+    if (!cut || l == NULL || world_leader(w) != l || l->cluster->raft.current_term != term) {
         return;
     }
     asked = l->cluster->snapshot_room->installs_asked - asked;
