@@ -321,10 +321,16 @@ static size_t read_record(struct tls_stream *s)
     return 0;
 }
 
+/* Asking OpenSSL to no end would cost each request a buffer and a trip through its layers. */
+static bool has_unread(const struct tls_stream *s)
+{
+    return s->wire.len > 0 || SSL_has_pending(s->ssl) == 1;
+}
+
 static void read_text(struct tls_stream *s)
 {
     size_t len = 1;
-    while (len > 0 && !s->paused && !s->closing) {
+    while (len > 0 && !s->paused && !s->closing && has_unread(s)) {
         len = read_record(s);
         if (len > 0) {
             s->events.data(s->arg, s->tls->record, len);
@@ -483,7 +489,7 @@ static void on_drained(void *arg)
     if (s->ssl != NULL) {
         seal_text(s);
     }
-    if (s->started && !s->closing && s->text.len == 0 && s->events.drained != NULL) {
+    if (s->started && !s->closing && tls_stream_queued(arg) == 0 && s->events.drained != NULL) {
         s->events.drained(s->arg);
     }
 }

@@ -26,6 +26,7 @@ static void served_ended(void *arg)
 static void served_drained(void *arg)
 {
     struct tls_served *s = arg;
+    assert_int_equal(tls_env(s->w->tls)->ops->stream_queued(s->stream), 0);
     if (s->ended) {
         tls_env(s->w->tls)->ops->stream_close(s->stream);
     }
