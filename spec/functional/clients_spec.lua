@@ -172,7 +172,7 @@ describe("clients", function()
         local line = io.popen("ss -tno"):read("a"):match(("[^\n]*127.0.0.1:%d +127.0.0.1:%d[^\n]*"):format(
             c.nodes[1].port, port))
         client:close()
-        assert.truthy(tonumber(line:match("keepalive,(%d+)sec")) <= 60, line)
+        assert.truthy(line:match("keepalive,%d+sec") or line:match("keepalive,1min,"), line)
     end)
 end)
 

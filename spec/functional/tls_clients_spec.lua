@@ -3,6 +3,7 @@
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
+local socket = require "socket"
 
 local SECRET = "4f1c9a40b7e2d6538a90c1d7"
 
@@ -57,6 +58,18 @@ describe("a cluster with certificates of its own", function()
             assert.equal("booked", json.decode(out).status)
         end
         assert.equal(9, c:must(1, "seats", "1", "--linearizable").counts.booked)
+    end)
+
+    it("knows within minutes of a client whose machine is gone, whatever it speaks", function()
+        for _, port in ipairs { c.nodes[1].port, web } do
+            local tcp = assert(socket.connect("127.0.0.1", port))
+            local ends = ("sport = :%d and dport = :%d"):format(port, (select(2, tcp:getsockname())))
+            local timer = process.wait_for("it is accepted", 20, function()
+                return select(2, run("ss", "-tno", ends)):match("keepalive,(%w+)")
+            end)
+            tcp:close()
+            assert.truthy(timer == "1min" or timer:match("^%d+sec$"), timer)
+        end
     end)
 
     it("is believed by usher with the profile alone", function()

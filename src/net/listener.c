@@ -200,12 +200,22 @@ static void no_descriptor(struct listener *l, int listening)
     }
 }
 
+/* A client that vanished without a word is known after two minutes, not after the two hours that
+ * are usual: it holds a connection, and a hold may wait for it. */
+static void keep_alive(int fd)
+{
+    int on = 1, idle_s = 60, pause_s = 15, times = 4;
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &pause_s, sizeof pause_s);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof times);
+    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+}
+
 /* False: the next one is for the next turn, in which closed descriptors are free again. */
 static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage *from, bool web)
 {
     static const char foreign[] = "this node talks to its own machine only; give its profile "
                                   "`users` and a `secret`";
-    int on = 1;
     size_t kept = 0, left = listener_descriptors(fd, &kept);
     bool few = left < kept / 2;
     if (l->o.loopback_only && !listener_is_loopback(from)) {
@@ -220,8 +230,7 @@ static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage
         listener_refuse_few(fd);
         return true;
     }
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    keep_alive(fd);
     watch_silent(l, fd, web, peer_of(from));
     return !few;
 }
