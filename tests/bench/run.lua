@@ -184,16 +184,15 @@ end
 --- Both begin each row empty, and within seconds of each other: a shared machine changes its pace.
 local function usher_round()
     for _, case in ipairs(CASES) do
-        with_cluster(function(c, port)
+        with_cluster(function(c)
             if case[2] == "book" then load_redis(case) end
             load_cluster(c, case)
-            if case[1] == "64 clients" then
-                load_http(c, port)
-                load_http(c, port, "tls")
-            elseif case[1] == "8 x 64 pipelined" then
-                rehearsal_round(c)
-            end
+            if case[1] == "8 x 64 pipelined" then rehearsal_round(c) end
         end)
+        if case[1] == "64 clients" then
+            with_cluster(load_http)
+            with_cluster(function(c, port) load_http(c, port, "tls") end)
+        end
     end
     with_cluster(streams_round)
 end
