@@ -162,7 +162,7 @@ if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
   endforeach()
 endif()
 
-usher_module(raftio LINK usher_base PkgConfig::UV PkgConfig::CRYPTO ${AIO})
+usher_module(raftio LINK usher_base PkgConfig::UV PkgConfig::CRYPTO PkgConfig::URING ${AIO})
 usher_module(cluster LINK usher_raftio usher_store PkgConfig::RAFT)
 usher_module(script LINK usher_cluster usher_policy)
 usher_module(service LINK usher_script)
@@ -179,7 +179,7 @@ add_custom_command(
   DEPENDS ${USHER_PAGE} ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
   VERBATIM)
 usher_module(net EXTRA ${USHER_PAGE_FILES} LINK usher_service PkgConfig::UV PkgConfig::SSL
-             PkgConfig::CURL PkgConfig::QRENCODE PkgConfig::ZLIB PkgConfig::URING)
+             PkgConfig::CURL PkgConfig::QRENCODE PkgConfig::ZLIB)
 usher_module(node LINK usher_net)
 
 # Another project's add_subdirectory() or FetchContent gets the library alone.

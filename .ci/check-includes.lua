@@ -84,7 +84,7 @@ local outside = {
     ["curl"] = { net = true },
     ["qrencode"] = { net = true },
     ["zlib"] = { net = true },
-    ["liburing"] = { net = true },
+    ["liburing"] = { env_uv = true },
     ["libaio"] = { env_uv = true },
 }
 

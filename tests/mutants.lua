@@ -730,9 +730,21 @@ return {
         test = "test_look_ahead", case = "test_ids_are_used_once",
     },
     {
+        name = "early-bytes-overtaken", breaks = "what was read before a pause comes before what is newer",
+        file = "src/raftio/env_uv/env_uv_receive.c",
+        from = "!s->paused && s->early.len == 0", to = "!s->paused",
+        test = "test_env_uv_flow", case = "test_paused_by_another",
+    },
+    {
+        name = "ring-never-used", breaks = "sockets of one turn share a system call",
+        file = "src/raftio/env_uv/socket_calls.c",
+        from = "count >= RING_CALLS_MIN &&", to = "count > RING_CALLS_MIN &&",
+        test = "test_resp_crowd", case = "test_ring_is_used",
+    },
+    {
         name = "readers-share-bytes", breaks = "connections that are read together get their own bytes",
-        file = "src/net/resp/wire_socket.c",
-        from = "all->in + i * share", to = "all->in + i / 2 * share",
+        file = "src/raftio/env_uv/env_uv_receive.c",
+        from = "u->read_buffer + i * share", to = "u->read_buffer + i / 2 * share",
         test = "test_resp_crowd", case = "test_each_gets_its_own",
     },
     {

@@ -139,6 +139,7 @@ static void pass_to_cluster(struct listener *l, int fd)
 
 static void pass_to_resp(struct listener *l, const struct visitor *v)
 {
+    struct env_stream *stream;
     struct error e;
     error_clear(&e);
     if (resp_connections(l->resp) >= CONNECTIONS_MAX) {
@@ -150,8 +151,10 @@ static void pass_to_resp(struct listener *l, const struct visitor *v)
         return;
     }
     if (v->tls != NULL) {
-        resp_accept_stream(l->resp, tls_env(l->o.tls), v->tls);
-    } else if (resp_accept(l->resp, v->fd, &e) != 0) {
+        resp_accept(l->resp, tls_env(l->o.tls), v->tls);
+    } else if (env_uv_adopt(l->o.env, v->fd, &stream, &e) == 0) {
+        resp_accept(l->resp, l->o.env, stream);
+    } else {
         (void)close(v->fd);
     }
 }

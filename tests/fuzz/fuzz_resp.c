@@ -17,6 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static uv_loop_t loop;
 static struct service *service;
+static struct env *env;
 static struct resp *resp;
 
 static void tell(void *arg, struct request *r, const struct call *call)
@@ -38,7 +39,6 @@ static char *text(const char *s) { return mem_strndup(s, strlen(s)); }
 static void start(void)
 {
     struct error e;
-    struct env *env = NULL;
     struct registry *registry = registry_new();
     struct command_def *def = mem_zalloc(sizeof *def);
     log_set_level(LOG_NONE);
@@ -79,7 +79,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t piece = data[0] < 250 ? (size_t)data[0] + 1 : size;
     piece = size > 64 && piece < size / 8 ? size / 8 : piece;
     must(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds) == 0);
-    must(resp_accept(resp, fds[0], &e) == 0);
+    struct env_stream *stream = NULL;
+    must(env_uv_adopt(env, fds[0], &stream, &e) == 0);
+    resp_accept(resp, env, stream);
     for (size_t at = 1; at < size; at += piece) {
         size_t n = size - at < piece ? size - at : piece;
         if (send(fds[1], data + at, n, MSG_NOSIGNAL) < 0) {

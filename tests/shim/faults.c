@@ -158,22 +158,15 @@ static bool is_cut(int fd)
     return strcmp(value, "DROP") == 0;
 }
 
-ssize_t write(int fd, const void *data, size_t len)
+ssize_t sendmsg(int fd, const struct msghdr *m, int flags)
 {
-    typedef ssize_t (*write_fn)(int, const void *, size_t);
-    NEXT(write_fn, "write");
-    return is_cut(fd) ? (ssize_t)len : f(fd, data, len);
-}
-
-ssize_t writev(int fd, const struct iovec *iov, int count)
-{
-    typedef ssize_t (*writev_fn)(int, const struct iovec *, int);
-    NEXT(writev_fn, "writev");
+    typedef ssize_t (*sendmsg_fn)(int, const struct msghdr *, int);
+    NEXT(sendmsg_fn, "sendmsg");
     ssize_t len = 0;
-    for (int i = 0; i < count; i++) {
-        len += (ssize_t)iov[i].iov_len;
+    for (size_t i = 0; i < m->msg_iovlen; i++) {
+        len += (ssize_t)m->msg_iov[i].iov_len;
     }
-    return is_cut(fd) ? len : f(fd, iov, count);
+    return is_cut(fd) ? len : f(fd, m, flags);
 }
 
 int link(const char *from, const char *to)

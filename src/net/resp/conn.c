@@ -1,6 +1,6 @@
 /* A client connection: reading, writing, flow, death.
  *
- * Bytes come and go through wire.c. What comes is parsed at once. Answers gather in conn->out
+ * Bytes come and go by a stream. What comes is parsed at once. Answers gather in conn->out
  * during a loop turn and leave in one write at its end (env's defer). Reading stops while too many
  * requests or bytes wait (N3) and goes on when they have left.
  *
@@ -11,11 +11,12 @@
  *
  *   states: open -> ending (parses nothing) -> written, lingering (drain.c) -> closing -> freed
  *           open -> eof (reads nothing, closes when everything is answered) */
+#include "net/resp/conn.h"
+
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "net/resp/wire_socket.h"
 #include "raftio/stages.h"
 
 #define LOG_MODULE "net"
@@ -39,9 +40,13 @@ static void drop_requests(struct resp_conn *c)
     c->owed = 0;
 }
 
-void resp_conn_gone(struct resp_conn *c)
+static void on_closed(void *arg, int status)
 {
+    struct resp_conn *c = arg;
     struct resp *r = c->server;
+    (void)status;
+    c->stream = NULL;
+    resp_conn_kill(c); /* unless that is why */
     r->o.env->ops->undefer(r->o.env, &c->flush);
     drop_requests(c);
     *(c->prev != NULL ? &c->prev->next : &r->conns) = c->next;
@@ -52,17 +57,23 @@ void resp_conn_gone(struct resp_conn *c)
     parse_free(c);
     repeats_free(c);
     buf_free(&c->out);
-    buf_free(&c->sending);
     buf_free(&c->name);
     mem_free(c);
     drain_check(r);
     resp_finish(r);
 }
 
+static size_t in_stream(const struct resp_conn *c)
+{
+    return c->writing && !c->closing ? c->stream_ops->stream_queued(c->stream) : 0;
+}
+
+size_t resp_conn_unsent(const struct resp_conn *c) { return in_stream(c) + c->out.len; }
+
 /* After each change of what waits to be written. */
 static void count_untaken(struct resp_conn *c)
 {
-    size_t now = c->writing && !c->closing ? wire_untaken(c) + c->out.len : 0;
+    size_t now = c->writing && !c->closing ? resp_conn_unsent(c) : 0;
     c->server->untaken += now - c->waiting;
     c->waiting = now;
 }
@@ -83,7 +94,9 @@ void resp_conn_kill(struct resp_conn *c)
     backup_free(c);
     auth_forget(c);
     c->server->o.env->ops->undefer(c->server->o.env, &c->flush);
-    wire_close(c);
+    if (c->stream != NULL) {
+        c->stream_ops->stream_close(c->stream);
+    }
     /* The requests go in a turn of their own: we may be inside the answer of one. */
     c->server->o.env->ops->defer(c->server->o.env, &c->flush);
 }
@@ -116,10 +129,19 @@ static void cut_off(struct resp_conn *c)
 /* Many clients that leave a little each would take as much memory as one that leaves all. */
 static void cut_off_largest(struct resp_conn *most)
 {
-    for (struct resp_conn *c = most->server->conns; c != NULL; c = c->next) {
+    struct resp *r = most->server;
+    for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
+        if (c->waiting > 0) { /* what was written in this turn may leave at once */
+            c->stream_ops->stream_push(c->stream);
+            count_untaken(c);
+        }
+    }
+    for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
         most = c->waiting > most->waiting ? c : most;
     }
-    cut_off(most);
+    if (r->untaken > r->o.untaken_max) {
+        cut_off(most);
+    }
 }
 
 static void write_out(struct resp_conn *c)
@@ -133,8 +155,9 @@ static void write_out(struct resp_conn *c)
         return;
     }
     c->lone_head = 0;
-    c->untaken = c->out.len;
-    wire_write(c);
+    c->stream_ops->stream_write(c->stream, &c->out);
+    c->untaken = c->stream_ops->stream_queued(c->stream);
+    c->writing = c->untaken > 0;
     if (c->writing) {
         c->stalled_ms = uv_now(c->server->o.loop) + 1;
         c->pushed_sending = c->pushed_out;
@@ -142,17 +165,14 @@ static void write_out(struct resp_conn *c)
     c->pushed_out = 0;
 }
 
-void resp_conn_written(struct resp_conn *c, bool ok)
+static void on_drained(void *arg)
 {
+    struct resp_conn *c = arg;
     c->writing = false;
     c->stalled_ms = 0;
     c->pushed_sending = 0;
     count_untaken(c);
-    if (ok) {
-        resp_conn_touch(c);
-    } else {
-        resp_conn_kill(c);
-    }
+    resp_conn_touch(c);
 }
 
 /* End of a turn in which something happened to the connection. */
@@ -192,8 +212,17 @@ static void on_flush(void *arg)
 
 /* ---- Reading ---------------------------------------------------------------------- */
 
-void resp_conn_ended(struct resp_conn *c)
+void resp_conn_read(struct resp_conn *c, bool on)
 {
+    if (c->reading != on) {
+        c->reading = on;
+        c->stream_ops->stream_pause(c->stream, !on);
+    }
+}
+
+static void on_ended(void *arg)
+{
+    struct resp_conn *c = arg;
     if (c->linger_ms != 0) {
         resp_conn_kill(c);
         return;
@@ -201,7 +230,7 @@ void resp_conn_ended(struct resp_conn *c)
     /* A half-closed pipe still wants its answers; a console or a subscriber is gone. */
     repeats_lose(c);
     c->eof = true;
-    (void)wire_read(c, false);
+    resp_conn_read(c, false);
     if (c->subs != NULL || c->session != NULL || console_streams(c)) {
         resp_conn_kill(c);
     } else {
@@ -209,17 +238,18 @@ void resp_conn_ended(struct resp_conn *c)
     }
 }
 
-void resp_conn_read(struct resp_conn *c, const char *bytes, size_t len)
+static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
+    struct resp_conn *c = arg;
     if (c->linger_ms != 0) { /* it was told that nothing more comes */
         c->linger_ms = uv_now(c->server->o.loop) + CLIENT_LINGER_MS;
         return;
     }
     enum stage before = stage_enter(STAGE_PARSE);
-    parse_feed(c, bytes, len);
+    parse_feed(c, (const char *)bytes, len);
     stage_leave(before);
     if (!c->closing && !resp_conn_has_room(c)) {
-        (void)wire_read(c, false);
+        resp_conn_read(c, false);
         resp_conn_touch(c);
     }
 }
@@ -228,8 +258,8 @@ void resp_conn_read(struct resp_conn *c, const char *bytes, size_t len)
 static void resume_reading(struct resp_conn *c)
 {
     parse_rest(c);
-    if (!c->eof && resp_conn_has_room(c) && !wire_read(c, true)) {
-        resp_conn_kill(c);
+    if (!c->eof && resp_conn_has_room(c)) {
+        resp_conn_read(c, true);
     }
 }
 
@@ -255,30 +285,24 @@ static struct resp_conn *conn_new(struct resp *r)
     return c;
 }
 
-int resp_accept(struct resp *r, int fd, struct error *e)
-{
-    struct resp_conn *c = conn_new(r);
-    if (c == NULL) {
-        return error_set(e, ERR_NOMEM, "connection: out of memory");
-    }
-    int rc = wire_open(c, fd);
-    if (rc != 0) {
-        resp_conn_gone(c);
-        return error_set(e, ERR_IO, "connection: %s", uv_strerror(rc));
-    }
-    resume_reading(c);
-    return 0;
-}
+static const struct env_stream_events events = {
+    .data = on_data,
+    .drained = on_drained,
+    .closed = on_closed,
+    .ended = on_ended,
+};
 
-void resp_accept_stream(struct resp *r, struct env *env, struct env_stream *stream)
+void resp_accept(struct resp *r, struct env *env, struct env_stream *stream)
 {
     struct resp_conn *c = conn_new(r);
     if (c == NULL) {
         env->ops->stream_close(stream);
         return;
     }
-    wire_join(c, env, stream);
-    resume_reading(c);
+    c->stream = stream;
+    c->stream_ops = env->ops;
+    c->reading = true;
+    env->ops->stream_start(stream, &events, c);
 }
 
 size_t resp_connections(const struct resp *r) { return r->count; }
@@ -286,7 +310,7 @@ size_t resp_connections(const struct resp *r) { return r->count; }
 /* A long answer to a slow client is written piece by piece: each piece that is taken counts. */
 static bool stalled(struct resp_conn *c, uint64_t now)
 {
-    size_t untaken = wire_untaken(c);
+    size_t untaken = in_stream(c);
     if (c->stalled_ms != 0 && untaken < c->untaken) {
         c->untaken = untaken;
         c->stalled_ms = now + 1;
@@ -328,8 +352,7 @@ static void on_sweep(uv_timer_t *t)
 int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
 {
     struct resp *r = mem_zalloc(sizeof *r);
-    if (r == NULL || (r->sockets = sockets_new(o->loop, o->env)) == NULL) {
-        mem_free(r);
+    if (r == NULL) {
         return error_set(e, ERR_NOMEM, "resp: out of memory");
     }
     r->o = *o;
@@ -381,6 +404,5 @@ void resp_close(struct resp *r, void (*cb)(void *arg), void *arg)
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
         resp_conn_kill(c);
     }
-    sockets_close(r->sockets);
     uv_close((uv_handle_t *)&r->sweep, on_sweep_closed);
 }

@@ -102,20 +102,10 @@ struct lost_writes {
     uint64_t told_ms; /* when the log was told of one */
 };
 
-/* wire_socket.c's. */
-struct conn_socket {
-    uv_poll_t poll;
-    int fd;
-    int events;    /* that `poll` waits for */
-    bool readable; /* it is read in this turn */
-    bool full;     /* it has not taken all of `sending` */
-};
-
 struct resp_conn {
     struct resp_conn *next, *prev;
     struct resp *server;
-    struct conn_socket socket; /* wire.c's: a socket ... */
-    struct env_stream *stream; /* ... or a stream, NULL once it is gone */
+    struct env_stream *stream; /* plain or with TLS */
     const struct env_ops *stream_ops;
     struct env_defer flush;
     struct resp_input in;
@@ -130,11 +120,10 @@ struct resp_conn {
     size_t lone_head; /* bytes of `out` that only begin their array: not worth a write */
     struct multi multi;
 
-    struct buf out, sending; /* to be written; being written to the socket */
-    size_t sending_at;
-    /* Bytes of pushes among them, at most, and among the requests. */
+    struct buf out; /* to be written */
+    /* Bytes of pushes in `out` and in the stream, at most, and among the requests. */
     size_t pushed_out, pushed_sending, pushed_behind;
-    bool writing;
+    bool writing;   /* the stream has bytes: answers gather in `out` until it is drained */
     size_t waiting; /* what of both the server has counted in `untaken` */
 
     struct policy_user user;
@@ -180,7 +169,6 @@ struct resp {
     void *drain_arg;
     void (*cb)(void *arg);
     void *arg;
-    struct resp_sockets *sockets;
 };
 
 /* conn.c */
@@ -188,21 +176,8 @@ void resp_conn_end(struct resp_conn *c);   /* close when everything has been wri
 void resp_conn_kill(struct resp_conn *c);  /* close now */
 void resp_conn_touch(struct resp_conn *c); /* something was written or done: flush this turn */
 void resp_finish(struct resp *r);
-/* For wire.c. */
-void resp_conn_read(struct resp_conn *c, const char *bytes, size_t len);
-void resp_conn_ended(struct resp_conn *c); /* the client sends nothing more */
-void resp_conn_written(struct resp_conn *c, bool ok);
-void resp_conn_gone(struct resp_conn *c); /* after it was killed; frees it */
-
-/* wire.c */
-int wire_open(struct resp_conn *c, int fd); /* a UV_ code; after an error nothing is to close */
-void wire_join(struct resp_conn *c, struct env *env, struct env_stream *stream);
-void wire_write(
-    struct resp_conn *c); /* all of `out`; c->writing: the client has not taken it yet */
-size_t wire_untaken(const struct resp_conn *c); /* bytes of that which are left */
-bool wire_read(struct resp_conn *c, bool on);   /* false: it broke */
-bool wire_finish(struct resp_conn *c);          /* nothing more is written */
-void wire_close(struct resp_conn *c);           /* resp_conn_gone() follows */
+void resp_conn_read(struct resp_conn *c, bool on);
+size_t resp_conn_unsent(const struct resp_conn *c); /* bytes in `out` and in the stream */
 
 /* pipeline.c */
 struct resp_request *request_new(struct resp *r); /* NULL: out of memory */

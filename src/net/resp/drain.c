@@ -20,7 +20,9 @@ bool drain_linger(struct resp_conn *c)
         return !c->eof;
     }
     c->linger_ms = uv_now(c->server->o.loop) + CLIENT_LINGER_MS;
-    return wire_finish(c) && wire_read(c, true);
+    c->stream_ops->stream_finish(c->stream);
+    resp_conn_read(c, true);
+    return true;
 }
 
 static void begin_drain(struct resp_conn *c)
@@ -29,7 +31,7 @@ static void begin_drain(struct resp_conn *c)
         return;
     }
     push_free(c);
-    (void)wire_read(c, false);
+    resp_conn_read(c, false);
     if (c->task != NULL) {
         scripts_kill(c->task, "this node is stopping");
     }

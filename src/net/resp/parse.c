@@ -35,7 +35,7 @@ bool resp_conn_has_room(const struct resp_conn *c)
 {
     return !c->closing && !c->ending && c->auth == NULL && c->held == NULL &&
            c->owed < PIPELINE_REQUESTS_MAX && c->owed_bytes < PIPELINE_BYTES_MAX &&
-           c->out.len + c->sending.len - c->sending_at < OUT_BYTES_SOFT;
+           resp_conn_unsent(c) < OUT_BYTES_SOFT;
 }
 
 static size_t bytes_max(const struct resp_conn *c)

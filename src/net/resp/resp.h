@@ -19,10 +19,8 @@ struct resp_options {
     size_t untaken_max;      /* bytes that wait for all clients; 0: OUT_BYTES_ALL_MAX */
 };
 int resp_new(const struct resp_options *o, struct resp **out, struct error *e);
-/* Takes a connected stream socket; on error it is still the caller's. */
-int resp_accept(struct resp *r, int fd, struct error *e);
-/* The same with a stream of `env` that nobody has started; when memory fails it is closed. */
-void resp_accept_stream(struct resp *r, struct env *env, struct env_stream *stream);
+/* Takes a stream of `env` that nobody has started; when memory fails it is closed. */
+void resp_accept(struct resp *r, struct env *env, struct env_stream *stream);
 size_t resp_connections(const struct resp *r);
 /* No more requests are read; what was read is answered, then connections end. cb, maybe from
  * inside, when none is left: resp_close() may come before. */

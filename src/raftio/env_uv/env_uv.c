@@ -1,10 +1,10 @@
 /* The env on libuv: clock, randomness, timers, deferred calls, jobs, and the table
- * itself. Files are in env_uv_file.c, streams in env_uv_stream.c.
+ * itself. Files are in env_uv_file.c, streams in env_uv_stream.h.
  *
  * The end of a turn: a prepare handle runs just before the loop would sleep (for what
  * timers and closing handles left behind), a check handle right after it has delivered
- * what woke it. Both run the deferred calls, then flush the written streams, then start
- * the jobs (env_uv_job.c), then run the late calls, and again until nothing is left: a turn's
+ * what woke it. Both read the readable streams, run the deferred calls, flush the written streams,
+ * start the jobs (env_uv_job.c), then run the late calls, and again until nothing is left: a turn's
  * requests become one batch, its answers one send.
  *
  * Timers: uv_timer_start counts from the loop's cached time, which is old when a
@@ -141,9 +141,11 @@ static void run_deferred(struct env_uv *u, struct env_defer *d)
 static void turn_end(struct env_uv *u)
 {
     for (;;) {
-        if (u->deferred[false].first != NULL) {
+        if (u->readable.first != NULL) {
+            env_uv_receive(u);
+        } else if (u->deferred[false].first != NULL) {
             run_deferred(u, u->deferred[false].first);
-        } else if (u->dirty != NULL) {
+        } else if (env_uv_is_dirty(u)) {
             env_uv_flush(u);
         } else if (u->jobs.first != NULL) {
             env_uv_jobs_start(u);
@@ -208,21 +210,30 @@ static const struct env_ops ops = {
     .stream_close = env_uv_stream_close,
 };
 
+static void free_memory(struct env_uv *u)
+{
+    if (u != NULL) {
+        socket_ring_free(u->ring);
+        mem_free(u->read_buffer);
+        mem_free(u);
+    }
+}
+
 int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
 {
     struct env_uv *u = mem_zalloc(sizeof *u);
-    char *buffer = mem_alloc(READ_BYTES);
-    if (u == NULL || buffer == NULL) {
-        mem_free(u);
-        mem_free(buffer);
+    if (u != NULL) {
+        u->read_buffer = mem_alloc(READ_BYTES);
+        u->ring = socket_ring_new();
+    }
+    if (u == NULL || u->read_buffer == NULL || u->ring == NULL) {
+        free_memory(u);
         return error_set(e, ERR_NOMEM, "no memory for the event loop's buffers");
     }
     u->env.ops = &ops;
     u->loop = loop;
-    u->read_buffer = buffer;
     if (env_uv_jobs_open(u) != 0) {
-        mem_free(u);
-        mem_free(buffer);
+        free_memory(u);
         return error_set(e, ERR_IO, "no descriptor for the event loop's workers");
     }
     (void)uv_loop_configure(loop, UV_METRICS_IDLE_TIME); /* for stages_turn() */
@@ -244,8 +255,7 @@ void env_uv_handle_closed(uv_handle_t *h)
 {
     struct env_uv *u = h->data;
     if (--u->handles == 0) {
-        mem_free(u->read_buffer);
-        mem_free(u);
+        free_memory(u);
     }
 }
 
@@ -255,7 +265,8 @@ void env_uv_free(struct env *env)
         return;
     }
     struct env_uv *u = (struct env_uv *)env;
-    ASSERT(u->dirty == NULL && u->deferred[false].first == NULL && u->deferred[true].first == NULL);
+    ASSERT(!env_uv_is_dirty(u) && u->deferred[false].first == NULL &&
+           u->deferred[true].first == NULL);
     env_uv_jobs_close(u);
     env_uv_write_close(u);
     uv_close((uv_handle_t *)&u->prepare, env_uv_handle_closed);

@@ -7,6 +7,7 @@
 
 #include "base/queue.h"
 #include "raftio/env_uv/env_uv.h"
+#include "raftio/env_uv/socket_calls.h"
 
 /* libuv suggests 64 KiB per read; entries come in batches of up to 256 KiB, and one
  * buffer serves all streams of the env, so the larger size is free. */
@@ -19,8 +20,11 @@ struct env_uv {
     uv_check_t check;                    /* ... and after it has delivered what woke it */
     int handles;                         /* still open: these, `async`, `writes_poll` */
     QUEUE(struct env_defer) deferred[2]; /* by `late` */
-    struct env_stream *dirty;            /* streams with bytes to flush at the end of the turn */
-    char *read_buffer;                   /* READ_BYTES; filled and consumed within one callback */
+    /* env_uv_receive.c, env_uv_send.c: streams for the end of the turn */
+    QUEUE(struct env_stream) readable;
+    QUEUE(struct env_stream) dirty[2]; /* by `outgoing` */
+    char *read_buffer;                 /* READ_BYTES; filled and consumed within env_uv_receive() */
+    struct socket_ring *ring;
     /* env_uv_job.c */
     QUEUE(struct env_job) jobs; /* to be started at the end of the turn */
     size_t jobs_out;            /* asked for and not done */
@@ -78,18 +82,26 @@ void env_uv_rest(struct env *env, struct env_job *job);
 bool env_uv_write_start(struct env_uv *u, struct env_job *job);
 void env_uv_write_close(struct env_uv *u);
 
-/* env_uv_stream.c */
-/* Sends what was written to the streams; may call drained, which may do anything. */
-void env_uv_flush(struct env_uv *u);
+/* env_uv_connect.c */
 void env_uv_connect(struct env *env, const char *address, env_connect_cb cb, void *arg);
+
+/* env_uv_stream.c */
 void env_uv_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg);
+void env_uv_stream_close(struct env_stream *s);
+
+/* env_uv_receive.c */
+/* Reads the first few of `readable`, which is not empty. Their callbacks may do anything. */
+void env_uv_receive(struct env_uv *u);
+void env_uv_stream_pause(struct env_stream *s, bool paused);
+
+/* env_uv_send.c */
+bool env_uv_is_dirty(const struct env_uv *u);
+/* Sends for the first few dirty streams; may call drained, which may do anything. */
+void env_uv_flush(struct env_uv *u);
 void env_uv_stream_write(struct env_stream *s, struct buf *b);
 size_t env_uv_stream_queued(struct env_stream *s);
 void env_uv_stream_push(struct env_stream *s);
-void env_uv_stream_pause(struct env_stream *s, bool paused);
 void env_uv_stream_finish(struct env_stream *s);
-void env_uv_stream_close(struct env_stream *s);
-struct env_stream *env_uv_stream_new(struct env_uv *u); /* NULL: out of memory */
 
 /* env_uv_file.c */
 /* Fills e from the system's error number; returns the code. */

@@ -165,20 +165,19 @@ void world_stop(struct resp_world *w)
     assert_int_equal(uv_loop_close(&w->loop), 0);
 }
 
-bool world_streams;
+void world_accept(struct resp_world *w, int fd)
+{
+    struct env_stream *stream;
+    struct error e = { 0 };
+    assert_int_equal(env_uv_adopt(w->env, fd, &stream, &e), 0);
+    resp_accept(w->resp, w->env, stream);
+}
 
 int world_connect(struct resp_world *w)
 {
-    struct env_stream *stream;
     int fds[2];
-    struct error e = { 0 };
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds), 0);
-    if (world_streams) {
-        assert_int_equal(env_uv_adopt(w->env, fds[0], &stream, &e), 0);
-        resp_accept_stream(w->resp, w->env, stream);
-    } else {
-        assert_int_equal(resp_accept(w->resp, fds[0], &e), 0);
-    }
+    world_accept(w, fds[0]);
     return fds[1];
 }
 

@@ -45,8 +45,8 @@ void world_start(struct resp_world *w, bool users);
 void world_stop(struct resp_world *w);
 
 /* A client end of a new connection, non-blocking. */
-extern bool world_streams; /* connections are streams, as those with TLS are, and no sockets */
 int world_connect(struct resp_world *w);
+void world_accept(struct resp_world *w, int fd); /* takes the server's end of one */
 
 /* One step of the loop, waiting at most until the deadline set by world_deadline. */
 void world_step(struct resp_world *w);

@@ -427,7 +427,6 @@ static void test_refusal_arrives(void **state)
     struct resp_world *w = *state;
     struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
     socklen_t len = sizeof at;
-    struct error e = { 0 };
     int listening = socket(AF_INET, SOCK_STREAM, 0);
     assert_int_equal(bind(listening, (struct sockaddr *)&at, sizeof at), 0);
     assert_int_equal(listen(listening, 1), 0);
@@ -436,7 +435,7 @@ static void test_refusal_arrives(void **state)
     assert_int_equal(connect(fd, (struct sockaddr *)&at, sizeof at), 0);
     assert_int_equal(fcntl(fd, F_SETFL, O_NONBLOCK), 0);
     int server = accept4(listening, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    assert_int_equal(resp_accept(w->resp, server, &e), 0);
+    world_accept(w, server);
     struct buf in = BUF_INIT, got = BUF_INIT;
     buf_put_str(&in, "*1\r\n$-2\r\n");
     for (int i = 0; i < 1000000; i++) {
@@ -782,7 +781,5 @@ int main(void)
         WITH(test_public_connection, setup_users),
         WITH(test_late_request, setup),
     };
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    world_streams = true;
-    return failed + cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

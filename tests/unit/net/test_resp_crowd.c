@@ -1,11 +1,13 @@
 /* Many connections that are read and answered in the same turn: with io_uring, without it, and
  * where the kernel refuses it. */
+#include <liburing.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 
-#include "net/resp/socket_calls.h"
+#include "raftio/env_uv/socket_calls.h"
 #include "resp_world.h"
 
 #define CLIENTS (2 * SOCKET_CALLS_MAX + 7)
@@ -105,7 +107,7 @@ static void test_no_call_waits(void **state)
 }
 
 /* As a container does it, for the rest of this process. */
-static void forbid(unsigned call, unsigned outcome)
+static bool add_filter(unsigned call, unsigned outcome)
 {
     struct sock_filter filter[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
@@ -114,11 +116,37 @@ static void forbid(unsigned call, unsigned outcome)
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
     };
     struct sock_fprog program = { sizeof filter / sizeof filter[0], filter };
+    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+           prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+static void forbid(unsigned call, unsigned outcome)
+{
     if (uv_version() >= 0x012d00 /* libuv 1.45 has rings of its own */ ||
-        prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
-        prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0) {
+        !add_filter(call, outcome)) {
         skip();
     }
+}
+
+/* Where the kernel has rings, sockets need no calls of their own. In a child: a filter stays. */
+static void test_ring_is_used(void **state)
+{
+    struct io_uring probe;
+    int status = -1;
+    if (getenv("USHER_IO_URING") != NULL || prctl(PR_GET_SECCOMP) < 0 ||
+        io_uring_queue_init(1, &probe, IORING_SETUP_SUBMIT_ALL) != 0) {
+        skip();
+    }
+    io_uring_queue_exit(&probe);
+    pid_t child = fork();
+    if (child == 0) {
+        bool set = add_filter(SYS_recvfrom, SECCOMP_RET_KILL_PROCESS) &&
+                   add_filter(SYS_sendto, SECCOMP_RET_KILL_PROCESS);
+        test_no_call_waits(state);
+        _exit(!set);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
 }
 
 static void test_ring_takes_nothing(void **state)
@@ -144,9 +172,9 @@ static void test_ring_switched_off(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_gets_its_own),  cmocka_unit_test(test_no_call_waits),
-        cmocka_unit_test(test_ring_takes_nothing), cmocka_unit_test(test_ring_refused),
-        cmocka_unit_test(test_ring_switched_off),
+        cmocka_unit_test(test_each_gets_its_own), cmocka_unit_test(test_no_call_waits),
+        cmocka_unit_test(test_ring_is_used),      cmocka_unit_test(test_ring_takes_nothing),
+        cmocka_unit_test(test_ring_refused),      cmocka_unit_test(test_ring_switched_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,6 +11,8 @@ struct wire {
     int fd;
     struct buf got;
     bool full, ended, closed;
+    void (*then)(struct wire *w); /* after data */
+    struct wire *other;
 };
 
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
@@ -18,6 +20,9 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     struct wire *w = arg;
     buf_put(&w->got, bytes, len);
     w->full = w->got.len >= 3;
+    if (w->then != NULL) {
+        w->then(w);
+    }
 }
 
 static void on_ended(void *arg) { ((struct wire *)arg)->ended = true; }
@@ -121,12 +126,72 @@ static void test_finish(void **state)
     wire_close(f, &w);
 }
 
+/* A push between them does not lose the end. */
+static void test_finish_and_push(void **state)
+{
+    struct wire w;
+    struct buf last = BUF_INIT;
+    char got[8];
+    wire_open(*state, &w);
+    buf_put_str(&last, "bye");
+    ops->stream_write(w.s, &last);
+    ops->stream_push(w.s);
+    ops->stream_finish(w.s);
+    turn(*state);
+    assert_int_equal(recv(w.fd, got, sizeof got, MSG_DONTWAIT), 3);
+    assert_int_equal(recv(w.fd, got, sizeof got, MSG_DONTWAIT), 0);
+    wire_close(*state, &w);
+}
+
+static void pause_other(struct wire *w) { ops->stream_pause(w->other->s, true); }
+static void close_other(struct wire *w) { ops->stream_close(w->other->s); }
+
+/* Two are read together, and the first does something to the second, which is returned. */
+static struct wire *read_together(struct fixture *f, struct wire w[2], void (*then)(struct wire *w))
+{
+    for (int i = 0; i < 2; i++) {
+        wire_open(f, &w[i]);
+        w[i].then = then;
+        w[i].other = &w[1 - i];
+        assert_int_equal(write(w[i].fd, "one", 3), 3);
+    }
+    turn(f);
+    assert_int_equal(w[0].got.len + w[1].got.len, 3);
+    return w[0].full ? &w[1] : &w[0];
+}
+
+/* What was read already comes after the pause: by itself, or before what is newer. */
+static void test_paused_by_another(void **state)
+{
+    for (size_t newer = 0; newer <= 3; newer += 3) {
+        struct wire w[2], *second = read_together(*state, w, pause_other);
+        assert_int_equal(write(second->fd, "two", newer), newer);
+        ops->stream_pause(second->s, false);
+        turn(*state);
+        assert_int_equal(second->got.len, 3 + newer);
+        assert_memory_equal(second->got.data, "onetwo", 3 + newer);
+        wire_close(*state, &w[0]);
+        wire_close(*state, &w[1]);
+    }
+}
+
+static void test_closed_by_another(void **state)
+{
+    struct wire w[2], *second = read_together(*state, w, close_other);
+    assert_true(second->closed);
+    (void)close(second->fd);
+    wire_close(*state, second->other);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_pause, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_other_side_ends, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_finish, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_finish_and_push, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_paused_by_another, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_closed_by_another, loop_setup, loop_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -90,7 +90,7 @@ void backup_pump(struct resp_conn *c)
         resp_conn_kill(c);
         return;
     }
-    if (c->out.len + c->sending.len + x->request->answer.len <= STREAM_BYTES_SOFT / 2) {
+    if (resp_conn_unsent(c) + x->request->answer.len <= STREAM_BYTES_SOFT / 2) {
         x->asked = true;
         cluster_backup_next(x->backup, on_piece, x);
     }

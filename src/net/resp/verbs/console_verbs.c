@@ -24,7 +24,7 @@
 
 static size_t stream_bytes(const struct resp_conn *c)
 {
-    return c->out.len + c->sending.len + (c->running != NULL ? c->running->answer.len : 0);
+    return resp_conn_unsent(c) + (c->running != NULL ? c->running->answer.len : 0);
 }
 
 static void on_output(void *arg, const char *kind, struct span text, struct span columns)

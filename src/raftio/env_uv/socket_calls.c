@@ -1,6 +1,6 @@
 /* See socket_calls.h. With MSG_DONTWAIT the kernel ends each call while it takes it, so the ring is
  * empty between two runs and never holds a buffer or a socket. */
-#include "net/resp/socket_calls.h"
+#include "raftio/env_uv/socket_calls.h"
 
 #include <errno.h>
 #include <liburing.h>
@@ -15,7 +15,6 @@
 
 /* A node that never has so many at once never opens a ring. */
 #define RING_CALLS_MIN 3
-#define SEND_FLAGS     (MSG_DONTWAIT | MSG_NOSIGNAL)
 
 struct socket_ring {
     enum { RING_UNTRIED, RING_OPEN, RING_NONE } state;
@@ -80,7 +79,7 @@ static size_t run_in_ring(struct socket_ring *r, enum socket_verb verb, struct s
         struct io_uring_sqe *entry = io_uring_get_sqe(&r->uring);
         ASSERT(entry != NULL);
         if (verb == SOCKET_SEND) {
-            io_uring_prep_send(entry, c->fd, c->data, c->len, SEND_FLAGS);
+            io_uring_prep_send(entry, c->fd, c->data, c->len, SOCKET_SEND_FLAGS);
         } else {
             io_uring_prep_recv(entry, c->fd, c->data, c->len, MSG_DONTWAIT);
         }
@@ -104,7 +103,7 @@ void socket_calls_run(struct socket_ring *r, enum socket_verb verb, struct socke
     size_t done = count >= RING_CALLS_MIN && open_ring(r) ? run_in_ring(r, verb, calls, count) : 0;
     for (struct socket_call *c = calls + done; c < calls + count; c++) {
         do {
-            ssize_t n = verb == SOCKET_SEND ? send(c->fd, c->data, c->len, SEND_FLAGS)
+            ssize_t n = verb == SOCKET_SEND ? send(c->fd, c->data, c->len, SOCKET_SEND_FLAGS)
                                             : recv(c->fd, c->data, c->len, MSG_DONTWAIT);
             c->result = n < 0 ? -errno : n;
         } while (c->result == -EINTR);

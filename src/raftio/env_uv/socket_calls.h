@@ -1,13 +1,14 @@
 /* send() or recv() on many sockets by one system call (io_uring). Where the kernel does not offer
  * that (before Linux 5.18, in most containers) or $USHER_IO_URING is 0, they are made one by one,
  * with the same results. */
-#ifndef USHER_NET_SOCKET_CALLS_H
-#define USHER_NET_SOCKET_CALLS_H
+#ifndef USHER_RAFTIO_SOCKET_CALLS_H
+#define USHER_RAFTIO_SOCKET_CALLS_H
 
 #include <stddef.h>
-#include <sys/types.h>
+#include <sys/socket.h>
 
-#define SOCKET_CALLS_MAX 64
+#define SOCKET_CALLS_MAX  64
+#define SOCKET_SEND_FLAGS (MSG_DONTWAIT | MSG_NOSIGNAL)
 
 enum socket_verb { SOCKET_SEND, SOCKET_RECV };
 

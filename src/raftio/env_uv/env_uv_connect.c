@@ -1,0 +1,211 @@
+/* Connections that the libuv env makes. The name is looked up off the loop, then each address is
+ * tried in turn with a deadline of its own (an IPv6 address that goes nowhere must not hide a
+ * working IPv4 one). */
+#include <errno.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define LOG_MODULE "net"
+#include "base/address.h"
+#include "base/assert.h"
+#include "base/limits.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "raftio/env_uv/env_uv_stream.h"
+
+struct connecting {
+    struct env_uv *u;
+    env_connect_cb cb; /* NULL once it was called */
+    void *arg;
+    uv_getaddrinfo_t lookup;
+    uv_timer_t timer;           /* deadline of the step under way, or the reporter */
+    struct addrinfo *all, *now; /* addresses; the one to try next */
+    struct env_stream *stream;  /* of the attempt under way */
+    int status;                 /* of the last failure */
+    bool looking;
+    char address[256], host[256], port[ADDRESS_PORT_BYTES];
+    bool fallen_back; /* to address_fallback() */
+};
+
+/* Frees c once nothing of libuv points to it any more. */
+static void connect_release(struct connecting *c);
+
+static void connect_timer_closed(uv_handle_t *h)
+{
+    struct connecting *c = h->data;
+    c->timer.data = NULL;
+    connect_release(c);
+}
+
+static void connect_release(struct connecting *c)
+{
+    if (c->looking || c->timer.data != NULL) {
+        return;
+    }
+    if (c->all != NULL) {
+        uv_freeaddrinfo(c->all);
+    }
+    mem_free(c);
+}
+
+static void connect_report(struct connecting *c, int status, struct env_stream *s)
+{
+    env_connect_cb cb = c->cb;
+    if (cb == NULL) {
+        return;
+    }
+    c->cb = NULL;
+    uv_close((uv_handle_t *)&c->timer, connect_timer_closed);
+    cb(c->arg, status, s);
+}
+
+static void connect_next(struct connecting *c);
+
+static void attempt_failed(struct connecting *c, int rc)
+{
+    log_debug("connect to %s: %s", c->address, uv_strerror(rc));
+    c->status = rc == UV_ENOMEM ? ERR_NOMEM : ERR_IO;
+    if (c->stream != NULL) {
+        env_uv_stream_end(c->stream, 0); /* never started: frees itself */
+        c->stream = NULL;
+    }
+}
+
+static void attempt_done(uv_poll_t *h, int status, int events)
+{
+    struct env_stream *s = h->data;
+    struct connecting *c = s->arg;
+    int error = 0;
+    socklen_t len = sizeof error;
+    (void)events;
+    (void)uv_poll_stop(h);
+    if (getsockopt(s->fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0) {
+        error = errno;
+    }
+    if (error == 0 && status == 0) {
+        connect_report(c, 0, s);
+        return;
+    }
+    attempt_failed(c, error != 0 ? -error : status);
+    connect_next(c);
+}
+
+/* 0 or libuv's error. */
+static int attempt_start(struct connecting *c, const struct addrinfo *a)
+{
+    int fd = socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        return -errno;
+    }
+    int rc = env_uv_stream_new(c->u, fd, &c->stream);
+    if (rc != 0) {
+        (void)close(fd);
+        return rc;
+    }
+    c->stream->outgoing = true;
+    c->stream->arg = c;
+    if (connect(fd, a->ai_addr, a->ai_addrlen) != 0 && errno != EINPROGRESS && errno != EINTR) {
+        return -errno;
+    }
+    return uv_poll_start(&c->stream->poll, UV_WRITABLE, attempt_done);
+}
+
+static void connect_expired(uv_timer_t *t)
+{
+    struct connecting *c = t->data;
+    if (c->stream != NULL) {
+        attempt_failed(c, UV_ETIMEDOUT);
+        connect_next(c);
+        return;
+    }
+    connect_report(c, c->status != 0 ? c->status : ERR_IO, NULL);
+}
+
+static void connect_deadline(struct connecting *c, uint64_t after_ms)
+{
+    uv_update_time(c->u->loop);
+    int rc = uv_timer_start(&c->timer, connect_expired, after_ms, 0);
+    ASSERT(rc == 0);
+}
+
+/* Tries the next address, or reports the last failure when there is none. */
+static void connect_next(struct connecting *c)
+{
+    while (c->now != NULL) {
+        struct addrinfo *a = c->now;
+        c->now = a->ai_next;
+        int rc = attempt_start(c, a);
+        if (rc == 0) {
+            connect_deadline(c, CONNECT_TIMEOUT_MS);
+            return;
+        }
+        attempt_failed(c, rc);
+    }
+    connect_report(c, c->status, NULL);
+}
+
+static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res);
+
+static int start_lookup(struct connecting *c, const char *host)
+{
+    struct addrinfo hints = { .ai_family = AF_UNSPEC,
+                              .ai_socktype = SOCK_STREAM,
+                              .ai_flags = AI_NUMERICSERV };
+    c->lookup.data = c;
+    int rc = uv_getaddrinfo(c->u->loop, &c->lookup, lookup_done, host, c->port, &hints);
+    c->looking = rc == 0;
+    return rc;
+}
+
+static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
+{
+    struct connecting *c = req->data;
+    c->looking = false;
+    c->all = res;
+    if (c->cb == NULL) {
+        connect_release(c);
+        return;
+    }
+    const char *other = c->fallen_back ? NULL : address_fallback(c->host);
+    if (rc != 0 && other != NULL) {
+        c->fallen_back = true;
+        rc = start_lookup(c, other);
+        if (rc == 0) {
+            return;
+        }
+    }
+    if (rc != 0) {
+        log_debug("look-up of %s: %s", c->address, uv_strerror(rc));
+        connect_report(c, ERR_NOTFOUND, NULL);
+        return;
+    }
+    c->now = res;
+    c->status = ERR_NOTFOUND;
+    connect_next(c);
+}
+
+void env_uv_connect(struct env *env, const char *address, env_connect_cb cb, void *arg)
+{
+    struct env_uv *u = (struct env_uv *)env;
+    struct connecting *c = mem_must_alloc(sizeof *c);
+    *c = (struct connecting){ .u = u, .cb = cb, .arg = arg };
+    int rc = uv_timer_init(u->loop, &c->timer);
+    ASSERT(rc == 0);
+    c->timer.data = c;
+    (void)snprintf(c->address, sizeof c->address, "%s", address);
+
+    if (address_split(address, c->host, sizeof c->host, c->port) == 0) {
+        c->status = ERR_BADARG;
+        connect_deadline(c, 0); /* reports from the loop, not from in here */
+        return;
+    }
+    rc = start_lookup(c, c->host);
+    if (rc != 0) {
+        log_debug("look-up of %s: %s", c->address, uv_strerror(rc));
+        c->status = ERR_NOTFOUND;
+        connect_deadline(c, 0);
+        return;
+    }
+    connect_deadline(c, LOOKUP_TIMEOUT_MS);
+}

@@ -1,0 +1,126 @@
+/* Reading streams: when the loop has told which are readable, all at once, each into its share of
+ * the env's buffer. Who fills its share is then read alone, with the whole buffer. */
+#include <errno.h>
+
+#define LOG_MODULE "net"
+#include "base/log.h"
+#include "raftio/env_uv/env_uv_stream.h"
+
+/* Of one stream in one turn: the others must not starve. */
+#define READS_MAX 8
+
+void env_uv_receive_soon(struct env_stream *s)
+{
+    if (!s->is_readable) {
+        s->is_readable = true;
+        QUEUE_PUSH(&s->u->readable, s, readable_next);
+    }
+}
+
+void env_uv_receive_cancel(struct env_stream *s)
+{
+    if (s->is_readable) {
+        s->is_readable = false;
+        QUEUE_REMOVE(&s->u->readable, s, readable_next);
+    }
+    buf_free(&s->early);
+}
+
+void env_uv_stream_pause(struct env_stream *s, bool paused)
+{
+    s->paused = paused;
+    if (!paused && s->early.len > 0) {
+        env_uv_receive_soon(s);
+    }
+    env_uv_stream_watch(s);
+}
+
+static void take_end(struct env_stream *s)
+{
+    if (s->events.ended == NULL) {
+        env_uv_stream_end(s, 0);
+        return;
+    }
+    s->ended = true;
+    env_uv_stream_watch(s);
+    s->events.ended(s->arg);
+}
+
+/* The callback of a stream before this one may have paused or closed it. */
+static void take_result(struct env_stream *s, const struct socket_call *call)
+{
+    if (s->closing || call->result == -EAGAIN) {
+        return;
+    }
+    if (call->result < 0) {
+        log_debug("read failed: %s", uv_strerror((int)call->result));
+        env_uv_stream_end(s, ERR_IO);
+    } else if (s->paused) { /* an end is read again */
+        buf_put(&s->early, call->data, (size_t)call->result);
+        if (s->early.failed) {
+            env_uv_stream_end(s, ERR_NOMEM);
+        }
+    } else if (call->result > 0) {
+        s->events.data(s->arg, call->data, (size_t)call->result);
+    } else {
+        take_end(s);
+    }
+}
+
+static bool may_read(const struct env_stream *s)
+{
+    return !s->closing && !s->paused && s->early.len == 0;
+}
+
+static void read_rest(struct env_stream *s, struct socket_call call)
+{
+    for (int i = 1; i < READS_MAX && call.result == (ssize_t)call.len && may_read(s); i++) {
+        call = (struct socket_call){ s->fd, s->u->read_buffer, READ_BYTES, 0 };
+        socket_calls_run(s->u->ring, SOCKET_RECV, &call, 1);
+        take_result(s, &call);
+    }
+}
+
+static void give_early(struct env_stream *s)
+{
+    struct buf early = s->early;
+    buf_init(&s->early);
+    s->events.data(s->arg, early.data, early.len);
+    buf_free(&early);
+}
+
+static struct env_stream *next_readable(struct env_uv *u)
+{
+    struct env_stream *s = u->readable.first;
+    QUEUE_POP(&u->readable, readable_next);
+    s->is_readable = false;
+    return s;
+}
+
+void env_uv_receive(struct env_uv *u)
+{
+    struct env_stream *streams[SOCKET_CALLS_MAX];
+    struct socket_call calls[SOCKET_CALLS_MAX];
+    size_t count = 0;
+    while (count < SOCKET_CALLS_MAX && u->readable.first != NULL && may_read(u->readable.first)) {
+        streams[count++] = next_readable(u);
+    }
+    if (count == 0) {
+        struct env_stream *s = next_readable(u);
+        if (!s->paused) {
+            give_early(s);
+        }
+        return;
+    }
+    size_t share = READ_BYTES / count;
+    for (size_t i = 0; i < count; i++) {
+        calls[i] = (struct socket_call){ streams[i]->fd, u->read_buffer + i * share, share, 0 };
+    }
+    socket_calls_run(u->ring, SOCKET_RECV, calls, count);
+    for (size_t i = 0; i < count; i++) {
+        take_result(streams[i], &calls[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        read_rest(streams[i], calls[i]);
+    }
+}

@@ -1,0 +1,194 @@
+/* Writing streams. stream_write only queues; what was written in one loop turn leaves when its
+ * callbacks have run. So a turn's frames cost one send, and `drained` never comes from inside
+ * stream_write. Other nodes get theirs first: a commit does not wait behind answers. */
+#include <errno.h>
+
+#define LOG_MODULE "net"
+#include "base/assert.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "raftio/env_uv/env_uv_stream.h"
+#include "raftio/stages.h"
+
+/* Buffers handed to the kernel at once; its own limit (IOV_MAX) is 1024. */
+#define FLUSH_BUFFERS 64
+
+struct stream_chunk {
+    struct stream_chunk *next;
+    uint8_t *data; /* owned */
+    size_t len, sent;
+};
+
+/* ---- The queue ---- */
+
+/* `sent` bytes of the queue's front are gone. */
+static void drop_sent_bytes(struct env_stream *s, size_t sent)
+{
+    ASSERT(sent <= s->queued);
+    s->queued -= sent;
+    while (sent > 0) {
+        struct stream_chunk *c = s->chunks.first;
+        ASSERT(c != NULL); /* invariant 2 */
+        size_t part = c->len - c->sent;
+        if (sent < part) {
+            c->sent += sent;
+            return;
+        }
+        sent -= part;
+        QUEUE_POP(&s->chunks, next);
+        mem_free(c->data);
+        mem_free(c);
+    }
+}
+
+void env_uv_send_soon(struct env_stream *s)
+{
+    if (!s->full && !s->is_dirty) {
+        s->is_dirty = true;
+        QUEUE_PUSH(&s->u->dirty[s->outgoing], s, dirty_next);
+        uv_ref((uv_handle_t *)&s->u->prepare); /* a stream that reads nothing keeps no loop */
+    }
+}
+
+static void remove_dirty(struct env_stream *s)
+{
+    if (s->is_dirty) {
+        s->is_dirty = false;
+        QUEUE_REMOVE(&s->u->dirty[s->outgoing], s, dirty_next);
+    }
+}
+
+void env_uv_send_cancel(struct env_stream *s)
+{
+    remove_dirty(s);
+    drop_sent_bytes(s, s->queued);
+}
+
+void env_uv_stream_write(struct env_stream *s, struct buf *b)
+{
+    if (b->len == 0 || s->closing || s->finishing) {
+        buf_free(b);
+        return;
+    }
+    struct stream_chunk *c = mem_must_alloc(sizeof *c);
+    *c = (struct stream_chunk){ .data = b->data, .len = b->len };
+    buf_init(b);
+    QUEUE_PUSH(&s->chunks, c, next);
+    s->queued += c->len;
+    env_uv_send_soon(s);
+}
+
+size_t env_uv_stream_queued(struct env_stream *s) { return s->queued; }
+
+/* ---- Sending: nothing is called back ---- */
+
+/* As much of the queue as the socket takes. 0 or -errno. */
+static int send_queue(struct env_stream *s)
+{
+    while (s->chunks.first != NULL) {
+        struct iovec parts[FLUSH_BUFFERS];
+        struct msghdr m = { .msg_iov = parts };
+        size_t bytes = 0;
+        for (struct stream_chunk *c = s->chunks.first; c != NULL && m.msg_iovlen < FLUSH_BUFFERS;
+             c = c->next) {
+            parts[m.msg_iovlen++] = (struct iovec){ c->data + c->sent, c->len - c->sent };
+            bytes += c->len - c->sent;
+        }
+        ssize_t sent = sendmsg(s->fd, &m, SOCKET_SEND_FLAGS);
+        if (sent < 0) {
+            return -errno;
+        }
+        drop_sent_bytes(s, (size_t)sent);
+        if ((size_t)sent < bytes) {
+            break;
+        }
+    }
+    return 0;
+}
+
+void env_uv_stream_push(struct env_stream *s)
+{
+    if (s->is_dirty) {
+        (void)send_queue(s); /* still dirty: the end of the turn tells what came of it */
+    }
+}
+
+static void tell_end(struct env_stream *s)
+{
+    if (s->finishing && s->queued == 0 && shutdown(s->fd, SHUT_WR) != 0) {
+        env_uv_stream_end(s, ERR_IO);
+    }
+}
+
+void env_uv_stream_finish(struct env_stream *s)
+{
+    if (!s->closing && !s->finishing) {
+        s->finishing = true;
+        if (!s->is_dirty) {
+            tell_end(s);
+        }
+    }
+}
+
+/* result: bytes that are gone and still in the queue, or -errno. */
+static void take_result(struct env_stream *s, ssize_t result)
+{
+    if (result < 0 && result != -EAGAIN && result != -EINTR && result != -ENOBUFS) {
+        log_debug("write failed: %s", uv_strerror((int)result));
+        env_uv_stream_end(s, ERR_IO);
+        return;
+    }
+    drop_sent_bytes(s, result > 0 ? (size_t)result : 0);
+    s->full = s->queued > 0;
+    tell_end(s);
+    env_uv_stream_watch(s);
+}
+
+/* Answers are one chunk as a rule. Those share a system call. */
+static void send_all(struct env_uv *u, struct env_stream **streams, size_t count)
+{
+    struct env_stream *sharing[SOCKET_CALLS_MAX];
+    struct socket_call calls[SOCKET_CALLS_MAX];
+    size_t n = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct env_stream *s = streams[i];
+        const struct stream_chunk *c = s->chunks.first;
+        if (s->outgoing || c == NULL || c->next != NULL || c->len > INT32_MAX) {
+            take_result(s, send_queue(s));
+        } else {
+            sharing[n] = s;
+            calls[n++] = (struct socket_call){ s->fd, c->data + c->sent, s->queued, 0 };
+        }
+    }
+    socket_calls_run(u->ring, SOCKET_SEND, calls, n);
+    for (size_t i = 0; i < n; i++) {
+        take_result(sharing[i], calls[i].result);
+    }
+}
+
+/* ---- The end of a turn ---- */
+
+bool env_uv_is_dirty(const struct env_uv *u)
+{
+    return u->dirty[true].first != NULL || u->dirty[false].first != NULL;
+}
+
+void env_uv_flush(struct env_uv *u)
+{
+    struct env_stream *streams[SOCKET_CALLS_MAX];
+    size_t count = 0;
+    bool outgoing = u->dirty[true].first != NULL;
+    enum stage before = stage_enter(outgoing ? STAGE_SEND : STAGE_ANSWER);
+    for (; count < SOCKET_CALLS_MAX && u->dirty[outgoing].first != NULL; count++) {
+        streams[count] = u->dirty[outgoing].first;
+        remove_dirty(streams[count]);
+    }
+    send_all(u, streams, count);
+    for (size_t i = 0; i < count; i++) { /* each callback may write to or close any of them */
+        struct env_stream *s = streams[i];
+        if (!s->closing && s->queued == 0 && s->events.drained != NULL) {
+            s->events.drained(s->arg);
+        }
+    }
+    stage_leave(before);
+}
