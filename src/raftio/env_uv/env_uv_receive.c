@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #define LOG_MODULE "net"
+#include "base/assert.h"
 #include "base/log.h"
 #include "raftio/env_uv/env_uv_stream.h"
 
@@ -92,6 +93,7 @@ static void give_early(struct env_stream *s)
 static struct env_stream *next_readable(struct env_uv *u)
 {
     struct env_stream *s = u->readable.first;
+    ASSERT(s != NULL);
     QUEUE_POP(&u->readable, readable_next);
     s->is_readable = false;
     return s;
