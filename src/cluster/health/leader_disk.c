@@ -12,9 +12,9 @@
  * Invariants
  *   1 it hands over only where a majority without it is connected, reports no trouble with its own
  *     disks and has stored all that is committed, and the append that hangs here, too. So nodes
- * that share a disk, or that are all full, do not pass leadership around: the next leader judges
- * itself by the same rule 2 a node that says nothing of its disk (an older program) counts as one
- * that is well */
+ *     that share a disk, or that are all full, do not pass leadership around: the next leader
+ *     judges itself by the same rule
+ *   2 a node that says nothing of its disk (an older program) counts as one that is well */
 #define LOG_MODULE "cluster"
 
 #include "cluster/health/leader_disk.h"

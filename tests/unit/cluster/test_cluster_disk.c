@@ -89,14 +89,13 @@ static void test_leader_hangs(void **state)
     world_free(w);
 }
 
-/* Disks that hang together, as those of nodes on one machine: nobody could do better. */
-static void test_all_hang(void **state)
+static void hang_all(uint64_t after_ms)
 {
-    (void)state;
     struct node *l = led(42, 3);
     struct world *w = l->w;
     struct error e = { 0 };
     uint64_t term = node_status(l).term;
+    sim_run(w->sim, after_ms);
     sim_set_job_latency(w->sim, 10000000, 10000000);
     assert_int_equal(node_propose(l, &e), 0);
     sim_run(w->sim, 9000);
@@ -109,6 +108,16 @@ static void test_all_hang(void **state)
     assert_int_equal(node_status(world_leader(w)).term, term);
     world_check(w);
     world_free(w);
+}
+
+/* Disks that hang together, as those of nodes on one machine: nobody could do better. The others
+ * tell of theirs once a second, before or after the leader knows of its own. */
+static void test_all_hang(void **state)
+{
+    (void)state;
+    for (uint64_t after_ms = 0; after_ms < 1000; after_ms += 200) {
+        hang_all(after_ms);
+    }
 }
 
 /* Of two, the other alone is no majority: without an answer of this one, it would lead nobody. */
