@@ -219,9 +219,10 @@ const struct chart *store_chart(const struct store *s, struct span id);
 void store_charts(const struct store *s, struct span after, bool (*cb)(void *arg, struct span id),
                   void *arg);
 const struct order *store_order(const struct store *s, struct span id);
-/* Where the look-up of an id begins, for base/prefetch.h. */
-const void *store_order_bucket(const struct store *s, struct span id);
-const void *store_customer_bucket(const struct store *s, struct span id);
+/* Add the memory that the look-up of an id will read (base/prefetch.h). */
+struct prefetch;
+void store_prefetch_order(const struct store *s, struct span id, struct prefetch *list);
+void store_prefetch_customer(const struct store *s, struct span id, struct prefetch *list);
 /* Places of the customer's live orders at the event; O(1). category -1: all, else
  * a chart category (then O(orders of that customer)). */
 struct customer_use store_customer(const struct store *s, const struct event *ev,

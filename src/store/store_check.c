@@ -111,6 +111,54 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
     return c->last == before ? 0 : report_broken(e, "S3", "a customer's list ends elsewhere", id);
 }
 
+static void count_place(struct customer_use *use, const struct order *o, const struct place *p)
+{
+    *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
+}
+
+static int check_home(const struct store *s, const struct customer *c, struct error *e)
+{
+    struct customer_use use = { 0, 0 };
+    for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
+        const struct order *o = record_at(s, slot)->v;
+        for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
+            if (o->places[i].event == c->home) {
+                count_place(&use, o, &o->places[i]);
+            }
+        }
+    }
+    return use.held == c->at_home.held && use.booked == c->at_home.booked
+               ? 0
+               : report_broken(e, "S3", "a customer's count differs from the orders",
+                               span_make(c->id, c->len));
+}
+
+/* Adds the place to `use`, by the number of its pair. False: there is no such pair. */
+static bool count_in_pair(const struct store *s, struct customer_use *use, const struct order *o,
+                          const struct place *p, uint32_t customer)
+{
+    uint32_t at = pair_number(s, p->event, customer);
+    count_place(&use[at], o, p);
+    return at != 0;
+}
+
+static int count_in_pairs(const struct store *s, struct customer_use *use, const struct order *o,
+                          struct error *e)
+{
+    const struct customer *c = customer_of(o);
+    for (const struct place *p = o->places; p < o->places + o->places_count; p++) {
+        if (p->event != c->home && !count_in_pair(s, use, o, p, c->number)) {
+            return report_broken(e, "S3", "a live order is not counted for its customer",
+                                 order_id(o));
+        }
+        if (p->type != 0 && !count_in_pair(s, use, o, p, ticket_holders(p->type))) {
+            return report_broken(e, "S3", "a live order is not counted for its ticket type",
+                                 order_id(o));
+        }
+    }
+    return 0;
+}
+
 static int check_pairs(const struct store *s, struct error *e)
 {
     uint32_t n = s->pairs.next;
@@ -122,23 +170,7 @@ static int check_pairs(const struct store *s, struct error *e)
     int rc = 0;
     for (uint32_t slot = 1; slot < s->records.next && rc == 0; slot++) {
         const struct order *o = record_at(s, slot)->v;
-        for (uint32_t i = 0; o != NULL && order_live(o) && i < o->places_count && rc == 0; i++) {
-            uint32_t at = pair_number(s, o->places[i].event, customer_of(o)->number);
-            if (at == 0) {
-                rc = report_broken(e, "S3", "a live order is not counted for its customer",
-                                   order_id(o));
-                break;
-            }
-            *(o->status == ORDER_HELD ? &use[at].held : &use[at].booked) += o->places[i].count;
-            uint32_t type = o->places[i].type;
-            at = type != 0 ? pair_number(s, o->places[i].event, ticket_holders(type)) : 0;
-            if (type != 0 && at == 0) {
-                rc = report_broken(e, "S3", "a live order is not counted for its ticket type",
-                                   order_id(o));
-            } else if (type != 0) {
-                *(o->status == ORDER_HELD ? &use[at].held : &use[at].booked) += o->places[i].count;
-            }
-        }
+        rc = o != NULL && order_live(o) ? count_in_pairs(s, use, o, e) : 0;
     }
     uint32_t used = 0;
     for (uint32_t i = 1; i < n && rc == 0; i++) {
@@ -162,6 +194,9 @@ static int check_customers(const struct store *s, struct error *e)
     for (uint32_t i = 1; i < s->customers.next; i++) {
         const struct customer_ref *r = pool_at(&s->customers, i);
         int rc = r->customer != NULL ? check_customer(s, r->customer, &listed, e) : 0;
+        if (rc == 0 && r->customer != NULL) {
+            rc = check_home(s, r->customer, e);
+        }
         if (rc != 0) {
             return rc;
         }

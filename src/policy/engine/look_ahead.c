@@ -16,9 +16,9 @@ static void add_values(const struct store *s, const struct call *call, const str
         if (v->def->type == ARG_EVENT && (*ev == NULL || !span_eq((*ev)->id, v->text))) {
             *ev = store_event(s, v->text);
         } else if (v->def->type == ARG_CUSTOMER) {
-            prefetch_add(list, store_customer_bucket(s, v->text));
+            store_prefetch_customer(s, v->text, list);
         } else if (v->def->type == ARG_ORDER) {
-            prefetch_add(list, store_order_bucket(s, v->text));
+            store_prefetch_order(s, v->text, list);
         } else if (v->def->type == ARG_SEAT && v->plain && *ev != NULL) {
             prefetch_add(list, chart_label_bucket((*ev)->chart, v->text));
         }
@@ -37,7 +37,7 @@ void policy_look_ahead(struct policy *p, const struct store *s, const struct cal
     while (p->drawn.count < count && p->drawn.count < POLICY_LOOK_AHEAD) {
         char *id = p->drawn.ids[p->drawn.count++];
         random_order_id(&p->random, id);
-        prefetch_add(&list, store_order_bucket(s, span_make(id, ORDER_ID_BYTES)));
+        store_prefetch_order(s, span_make(id, ORDER_ID_BYTES), &list);
     }
     prefetch_flush(&list);
 }

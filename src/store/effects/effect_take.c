@@ -85,8 +85,8 @@ static int take_late(struct store *s, const struct effect *f, struct party *p, s
 
 void effect_prefetch_take(const struct store *s, const struct effect *f, struct prefetch *list)
 {
-    prefetch_add(list, store_order_bucket(s, f->id));
-    prefetch_add(list, store_customer_bucket(s, f->customer));
+    store_prefetch_order(s, f->id, list);
+    store_prefetch_customer(s, f->customer, list);
     for (uint32_t i = 0; i < f->places_count && i < 8; i++) {
         const struct event_object *ev = event_at(s, f->places[i].event);
         uint32_t number = f->places[i].number;

@@ -29,7 +29,7 @@ static uint32_t *event_chain(const void *arg, uint32_t n) { return &event_at(arg
 bool events_init(struct store *s)
 {
     s->next_event = 1;
-    return table_init(&s->event_table, &s->slab, 1, event_hash_of, event_chain, s);
+    return table_init(&s->event_table, &s->slab, TABLE_LOAD, event_hash_of, event_chain, s);
 }
 
 struct event_object *event_at(const struct store *s, uint32_t number)
@@ -39,11 +39,13 @@ struct event_object *event_at(const struct store *s, uint32_t number)
 
 struct event_object *event_find(const struct store *s, struct span id)
 {
-    uint32_t n = table_first(&s->event_table, id_hash(id));
-    while (n != 0 && !span_eq(s->events[n]->pub.id, id)) {
-        n = s->events[n]->chain;
+    struct table_search q = table_search(&s->event_table, id_hash(id));
+    for (uint32_t n; (n = table_next(&q)) != 0;) {
+        if (span_eq(s->events[n]->pub.id, id)) {
+            return s->events[n];
+        }
     }
-    return n != 0 ? s->events[n] : NULL;
+    return NULL;
 }
 
 static bool grow_numbers(struct store *s, uint32_t number)

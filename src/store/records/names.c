@@ -21,17 +21,17 @@ static uint32_t *name_chain(const void *arg, uint32_t n)
 bool names_init(struct store *s)
 {
     s->names_len = 1;
-    return table_init(&s->name_table, &s->slab, 1, name_hash_of, name_chain, s);
+    return table_init(&s->name_table, &s->slab, TABLE_LOAD, name_hash_of, name_chain, s);
 }
 
 uint32_t name_find(const struct store *s, struct span text)
 {
-    for (uint32_t n = table_first(&s->name_table, text_hash(text)); n != 0;) {
+    struct table_search q = table_search(&s->name_table, text_hash(text));
+    for (uint32_t n; (n = table_next(&q)) != 0;) {
         const struct name *name = s->names[n];
         if (span_eq(span_make(name->text, name->len), text)) {
             return n;
         }
-        n = name->chain;
     }
     return 0;
 }

@@ -23,8 +23,10 @@ struct order_record {
 
 struct customer {
     uint64_t hash;
-    uint32_t number, refs; /* refs: order versions, those of undo records included */
-    uint32_t first, last;  /* its orders by serial */
+    uint32_t number, refs;       /* refs: order versions, those of undo records included */
+    uint32_t first, last;        /* its orders by serial */
+    uint32_t home;               /* the first event at which it had places, for good; 0: none yet */
+    struct customer_use at_home; /* its live places there */
     uint8_t len;
     char id[];
 };
@@ -36,7 +38,7 @@ struct customer_ref {
     uint32_t chain;
 };
 
-/* Live places of one customer at one event; absent when zero. */
+/* Live places of one customer at an event that is not its home; absent when zero. */
 struct pair {
     uint32_t event, customer;
     uint32_t held, booked;
@@ -98,7 +100,7 @@ struct result_entry {
     uint16_t code, spare;
     uint32_t slot[2], serial[2]; /* orders: serial tells whether the slot is still theirs */
     uint32_t chain;
-}; /* words of 4 bytes throughout: 60 bytes, with its bucket 64 */
+}; /* words of 4 bytes throughout: 60 bytes */
 
 #define RING_SHIFT 9
 struct ring {

@@ -32,9 +32,11 @@ static inline struct customer *customer_of(const struct order *o)
 {
     return (struct customer *)((uintptr_t)o->customer - offsetof(struct customer, id));
 }
-uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer); /* 0: none */
-struct pair *pair_find(const struct store *s, uint32_t event, uint32_t customer);
+/* Counts live places, or takes them off. Both may need a pair that has been reserved. */
+void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
+                         int64_t places);
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places);
+uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer); /* 0: none */
 /* Stands for everybody with a ticket type, where pairs are counted by customer. */
 static inline uint32_t ticket_holders(uint32_t type) { return 0x80000000u | type; }
 

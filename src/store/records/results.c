@@ -1,7 +1,7 @@
 /* Remembered answers: a ring of fixed entries, oldest first, found by two hashes of
  * (user, request id).
  *
- * An entry is 60 bytes and its bucket 4: 64 in all, for up to RESULTS_MAX of them.
+ * An entry is 60 bytes and its share of a bucket 11: 71 in all, for up to RESULTS_MAX of them.
  * So ids of orders are not kept; an entry names them by slot, and by the low half of
  * the serial, which tells whether the slot still holds that order. Order ids need no
  * place in the digest: serials stand for them.
@@ -14,7 +14,9 @@
 
 #include "store/records/records.h"
 
-#define RING_PAGE (1u << RING_SHIFT)
+#define RING_PAGE   (1u << RING_SHIFT)
+/* Fuller than other tables: results are many, and each is looked for about once. */
+#define RESULT_LOAD 12
 
 struct result_entry *result_at(const struct store *s, uint64_t at)
 {
@@ -50,7 +52,7 @@ static uint32_t *result_chain(const void *arg, uint32_t n)
 
 bool results_init(struct store *s)
 {
-    return table_init(&s->result_table, &s->slab, 2, result_hash_of, result_chain, s);
+    return table_init(&s->result_table, &s->slab, RESULT_LOAD, result_hash_of, result_chain, s);
 }
 
 void results_close(struct store *s)
@@ -108,12 +110,12 @@ void result_key(struct span user, struct span request, uint32_t key[4])
 struct result_entry *result_find(const struct store *s, const uint32_t key[4])
 {
     uint64_t hash = (uint64_t)key[1] << 32 | key[0];
-    for (uint32_t n = table_first(&s->result_table, hash); n != 0;) {
+    struct table_search q = table_search(&s->result_table, hash);
+    for (uint32_t n; (n = table_next(&q)) != 0;) {
         struct result_entry *r = result_at(s, position_of(s, n));
         if (memcmp(r->key, key, sizeof r->key) == 0) {
             return r;
         }
-        n = r->chain;
     }
     return NULL;
 }

@@ -176,14 +176,14 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
 {
     bool booked = o->status == ORDER_BOOKED;
     uint32_t word = (uint32_t)(booked ? SEAT_BOOKED : SEAT_HELD) << WORD_SHIFT | slot;
-    uint32_t customer = customer_of(o)->number;
+    struct customer *customer = customer_of(o);
     struct event_object *ev = NULL;
     int64_t run = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
         const struct place *p = &o->places[i];
         if (ev == NULL || ev->pub.number != p->event) {
             if (run != 0) {
-                pair_add(s, ev->pub.number, customer, booked, run);
+                customer_add_places(s, customer, ev->pub.number, booked, run);
             }
             run = 0;
             ev = event_at(s, p->event);
@@ -203,7 +203,7 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
         }
     }
     if (run != 0) {
-        pair_add(s, ev->pub.number, customer, booked, run);
+        customer_add_places(s, customer, ev->pub.number, booked, run);
     }
 }
 

@@ -245,7 +245,6 @@ int loader_link(struct store_loader *l, struct error *e)
     }
     sort_orders(l);
     table_reserve(&s->orders, (uint32_t)l->orders_len);
-    table_reserve(&s->pair_table, (uint32_t)l->orders_len);
     for (size_t i = 0; i < l->orders_len && rc == 0; i++) {
         rc = link_order(l, &l->orders[i], e);
     }

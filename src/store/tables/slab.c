@@ -81,6 +81,14 @@ void *slab_alloc(struct slab *m, size_t bytes)
     return p;
 }
 
+void *slab_alloc_aligned(struct slab *m, size_t align, size_t bytes)
+{
+    ASSERT(bytes > SLAB_MAX);
+    void *p = mem_alloc_aligned(align, bytes);
+    m->bytes += p != NULL ? bytes : 0;
+    return p;
+}
+
 void slab_free(struct slab *m, void *p, size_t bytes)
 {
     if (p == NULL) {

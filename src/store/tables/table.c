@@ -1,75 +1,75 @@
-/* Linear hashing (Litwin 1980): a hash table that grows a few buckets at a time.
+/* Linear hashing (Litwin 1980): a hash table that grows one bucket at a time.
  *
- * Elements are numbers; their chains run through a 4-byte member of the element. There
- * is no moment at which everything is hashed again, so a store of a million orders
- * never pauses, and no slack.
+ * Elements are numbers. There is no moment at which everything is hashed again, so a store of a
+ * million orders never pauses.
  *
  * With m the power of two at or below `buckets`, an element lies in bucket
  * hash mod 2m if that bucket exists, else in hash mod m.
  *
- * A large table is mostly waiting for memory, and an element is a line of it that is
- * not in the cache. So the head of a chain knows its element's hash, and has a mark, one bit of
- * eight, for each that follows: an absent key rarely meets an element. A split must meet them, so
- * a run of buckets is split together, and their elements are asked for all at once.
+ * A large table is mostly waiting for memory, and an element is a line of it that is not in the
+ * cache. So a bucket keeps the hashes beside the numbers, and neither a split nor the search for an
+ * absent key meets an element. Only what a full bucket has no slot for is chained through a member
+ * of the element.
  *
  *   1 insertion never fails: when no page for the next bucket can be had, chains
  *     just get longer until one can
- *   2 head.hash is the hash of head's element without its low byte, which the bucket tells
- *   3 head.marks has the mark of every later element, and is 0 exactly when there is none */
+ *   2 `marks` has the mark of every element of the chain, and is 0 when there is none */
 #include <string.h>
 
 #include "store/tables/tables.h"
 
-#define TABLE_PAGE (1u << TABLE_SHIFT)
-#define SPLIT_RUN  64
+#define BUCKET_SLOTS 15
+#define PAGE_SHIFT   6
+#define PAGE_BUCKETS (1u << PAGE_SHIFT)
+#define BUCKETS_MAX  (1u << 27) /* the bits above make the marks */
 
-_Static_assert(TABLE_PAGE >= 256 && TABLE_PAGE % SPLIT_RUN == 0,
-               "invariant 2; a run lies in a page");
+/* Two lines of the cache. A search for an absent key reads the first alone. */
+struct table_bucket {
+    uint32_t hashes[BUCKET_SLOTS];
+    uint16_t used; /* the first so many slots */
+    uint16_t marks;
+    uint32_t numbers[BUCKET_SLOTS];
+    uint32_t chain; /* its first element, 0: none */
+};
 
-static uint8_t mark_of(uint32_t hash) { return (uint8_t)(1u << (hash >> 29)); }
+#define PAGE_BYTES (sizeof(struct table_bucket) * PAGE_BUCKETS)
 
-static struct table_head make_head(uint32_t n, uint32_t hash, uint8_t marks)
+static uint16_t mark_of(uint32_t hash) { return (uint16_t)(1u << (hash >> 28)); }
+
+static struct table_bucket *bucket_at(const struct table *t, uint32_t b)
 {
-    uint32_t high = hash >> 8;
-    return (struct table_head){ n, high & 0xffffffu, marks };
-}
-
-static uint32_t head_hash(const struct table_head *h) { return (uint32_t)h->hash << 8; }
-
-static struct table_head *bucket_at(const struct table *t, uint32_t b)
-{
-    return &t->pages[b >> TABLE_SHIFT][b & (TABLE_PAGE - 1)];
+    return &t->pages[b >> PAGE_SHIFT][b & (PAGE_BUCKETS - 1)];
 }
 
 static uint32_t top_bit(uint32_t v) { return 1u << (31 - __builtin_clz(v)); }
 
-static uint32_t bucket_of(const struct table *t, uint64_t hash)
+static struct table_bucket *bucket_of(const struct table *t, uint32_t hash)
 {
     uint32_t m = top_bit(t->buckets);
-    uint32_t b = (uint32_t)hash & (2 * m - 1);
-    return b < t->buckets ? b : b & (m - 1);
+    uint32_t b = hash & (2 * m - 1);
+    return bucket_at(t, b - (b >= t->buckets) * m); /* nothing could predict a branch */
 }
 
 static bool add_page(struct table *t)
 {
     if (t->pages_len == t->pages_cap) {
         uint32_t cap = t->pages_cap == 0 ? 4 : t->pages_cap * 2;
-        struct table_head **pages = slab_alloc(t->memory, sizeof *pages * cap);
+        struct table_bucket **pages = slab_alloc(t->memory, sizeof(void *) * cap);
         if (pages == NULL) {
             return false;
         }
         if (t->pages_len > 0) {
-            memcpy(pages, t->pages, sizeof *pages * t->pages_len);
+            memcpy(pages, t->pages, sizeof(void *) * t->pages_len);
         }
-        slab_free(t->memory, t->pages, sizeof *pages * t->pages_cap);
+        slab_free(t->memory, t->pages, sizeof(void *) * t->pages_cap);
         t->pages = pages;
         t->pages_cap = cap;
     }
-    struct table_head *page = slab_alloc(t->memory, sizeof *page * TABLE_PAGE);
+    struct table_bucket *page = slab_alloc_aligned(t->memory, sizeof *page, PAGE_BYTES);
     if (page == NULL) {
         return false;
     }
-    memset(page, 0, sizeof *page * TABLE_PAGE);
+    memset(page, 0, PAGE_BYTES);
     t->pages[t->pages_len++] = page;
     return true;
 }
@@ -78,152 +78,161 @@ bool table_init(struct table *t, struct slab *memory, uint32_t load,
                 uint64_t (*hash)(const void *, uint32_t), uint32_t *(*next)(const void *, uint32_t),
                 const void *arg)
 {
-    memset(t, 0, sizeof *t);
-    t->memory = memory;
-    t->load = load;
-    t->hash = hash;
-    t->next = next;
-    t->arg = arg;
-    t->buckets = TABLE_PAGE;
+    *t = (struct table){ .buckets = PAGE_BUCKETS,
+                         .load = load,
+                         .hash = hash,
+                         .next = next,
+                         .arg = arg,
+                         .memory = memory };
     return add_page(t);
 }
 
 void table_close(struct table *t)
 {
     for (uint32_t i = 0; i < t->pages_len; i++) {
-        slab_free(t->memory, t->pages[i], sizeof(struct table_head) * TABLE_PAGE);
+        slab_free(t->memory, t->pages[i], PAGE_BYTES);
     }
     if (t->memory != NULL) {
-        slab_free(t->memory, t->pages, sizeof *t->pages * t->pages_cap);
+        slab_free(t->memory, t->pages, sizeof(void *) * t->pages_cap);
     }
     t->pages = NULL;
     t->pages_len = t->pages_cap = 0;
 }
 
-uint32_t table_first(const struct table *t, uint64_t hash)
+/* ---- Searching ---- */
+
+/* A bit for each used slot with this hash. All are compared, so that it is done in vectors. */
+static uint32_t matching_slots(const struct table_bucket *b, uint32_t hash)
 {
-    const struct table_head *h = bucket_at(t, bucket_of(t, hash));
-    if (h->hash == (uint32_t)hash >> 8) {
-        return h->number;
+    static const uint32_t bits[BUCKET_SLOTS] = { 0x1,   0x2,   0x4,    0x8,    0x10,
+                                                 0x20,  0x40,  0x80,   0x100,  0x200,
+                                                 0x400, 0x800, 0x1000, 0x2000, 0x4000 };
+    uint32_t slots = 0;
+    for (size_t i = 0; i < BUCKET_SLOTS; i++) {
+        slots |= bits[i] & -(uint32_t)(b->hashes[i] == hash);
     }
-    return h->marks & mark_of((uint32_t)hash) ? *t->next(t->arg, h->number) : 0;
+    return slots & ((1u << b->used) - 1);
 }
 
-const void *table_bucket(const struct table *t, uint64_t hash)
+struct table_search table_search(const struct table *t, uint64_t hash)
 {
-    return bucket_at(t, bucket_of(t, hash));
+    const struct table_bucket *b = bucket_of(t, (uint32_t)hash);
+    return (struct table_search){ .table = t,
+                                  .numbers = b->numbers,
+                                  .slots = matching_slots(b, (uint32_t)hash),
+                                  .chained = b->marks & mark_of((uint32_t)hash) ? b->chain : 0 };
 }
 
-/* Puts n, whose hash is known, in front of a chain. */
-static void push_front(const struct table *t, struct table_head *h, uint32_t n, uint32_t hash)
+uint32_t table_next(struct table_search *q)
 {
-    *t->next(t->arg, n) = h->number;
-    *h = make_head(n, hash, h->number != 0 ? (uint8_t)(h->marks | mark_of(head_hash(h))) : 0);
-}
-
-/* Brings the chains of a run into the cache, level by level: many waits for memory overlap. */
-static void fetch_chains(const struct table *t, const struct table_head *run)
-{
-    uint32_t level[SPLIT_RUN];
-    const uint32_t *links[SPLIT_RUN];
-    struct prefetch list;
-    size_t count = list.count = 0;
-    for (size_t i = 0; i < SPLIT_RUN; i++) {
-        level[count] = run[i].number;
-        count += run[i].marks != 0; /* without a branch: nothing could predict it */
+    if (q->slots != 0) {
+        int slot = __builtin_ctz(q->slots);
+        q->slots &= q->slots - 1;
+        return q->numbers[slot];
     }
-    for (bool heads = true; count > 0; heads = false) {
-        for (size_t i = 0; i < count; i++) {
-            links[i] = t->next(t->arg, level[i]);
-            prefetch_add(&list, links[i]);
-        }
-        prefetch_flush(&list);
-        for (size_t i = 0; !heads && t->key != NULL && i < count; i++) {
-            t->key(t->arg, level[i], &list);
-        }
-        size_t kept = 0;
-        for (size_t i = 0; i < count; i++) {
-            level[kept] = *links[i];
-            kept += *links[i] != 0;
-        }
-        count = kept;
+    uint32_t n = q->chained;
+    if (n != 0) {
+        q->chained = *q->table->next(q->table->arg, n);
     }
-    prefetch_flush(&list);
+    return n;
 }
 
-/* Elements whose hash has `bit` go to an empty bucket. */
-static void split_bucket(const struct table *t, struct table_head *from, struct table_head *to,
-                         uint32_t bit)
+void table_prefetch(const struct table *t, uint64_t hash, struct prefetch *list)
 {
-    struct table_head old = *from;
-    uint32_t n = old.number, hash = head_hash(&old);
-    *from = make_head(0, 0, 0);
-    if (old.marks == 0) { /* the usual case: one element at most, which is not touched */
-        *(hash & bit ? to : from) = old;
+    const struct table_bucket *b = bucket_of(t, (uint32_t)hash);
+    prefetch_add(list, b->hashes);
+    prefetch_add(list, b->numbers);
+}
+
+/* ---- Changing ---- */
+
+static void put_element(const struct table *t, struct table_bucket *b, uint32_t n, uint32_t hash)
+{
+    if (b->used < BUCKET_SLOTS) {
+        b->hashes[b->used] = hash;
+        b->numbers[b->used++] = n;
         return;
     }
-    while (n != 0) {
-        uint32_t after = *t->next(t->arg, n);
-        push_front(t, hash & bit ? to : from, n, hash);
-        n = after;
-        hash = n != 0 ? (uint32_t)t->hash(t->arg, n) : 0;
+    *t->next(t->arg, n) = b->chain;
+    b->chain = n;
+    b->marks |= mark_of(hash);
+}
+
+/* Elements whose hash has `bit` go to the second half, an empty bucket. */
+static void split_bucket(const struct table *t, struct table_bucket *const halves[2], uint32_t bit)
+{
+    const struct table_bucket old = *halves[0];
+    *halves[0] = (struct table_bucket){ .used = 0 };
+    for (size_t i = 0; i < old.used; i++) {
+        put_element(t, halves[(old.hashes[i] & bit) != 0], old.numbers[i], old.hashes[i]);
+    }
+    for (uint32_t n = old.chain, after; n != 0; n = after) {
+        uint32_t hash = (uint32_t)t->hash(t->arg, n);
+        after = *t->next(t->arg, n);
+        put_element(t, halves[(hash & bit) != 0], n, hash);
     }
 }
 
-static void split_next_run(struct table *t)
+/* False: there is no memory for it. */
+static bool add_bucket(struct table *t)
 {
     uint32_t fresh = t->buckets;
-    if (fresh >= 1u << 30 || ((fresh >> TABLE_SHIFT) == t->pages_len && !add_page(t))) {
-        return;
+    if (fresh >= BUCKETS_MAX || ((fresh >> PAGE_SHIFT) == t->pages_len && !add_page(t))) {
+        return false;
     }
     uint32_t bit = top_bit(fresh);
-    struct table_head *from = bucket_at(t, fresh ^ bit), *to = bucket_at(t, fresh);
-    fetch_chains(t, from);
-    for (size_t i = 0; i < SPLIT_RUN; i++) {
-        split_bucket(t, from + i, to + i, bit);
-    }
-    t->buckets += SPLIT_RUN;
+    struct table_bucket *const halves[] = { bucket_at(t, fresh ^ bit), bucket_at(t, fresh) };
+    const struct table_bucket *next = bucket_at(t, (fresh + 1) & (bit - 1));
+    __builtin_prefetch(next->hashes);
+    __builtin_prefetch(next->numbers);
+    split_bucket(t, halves, bit);
+    t->buckets++;
+    return true;
 }
 
 /* Best effort, like all growth. Cheap while the table is empty. */
 void table_reserve(struct table *t, uint32_t count)
 {
-    uint32_t before = 0;
-    while (t->buckets * t->load < count && t->buckets != before) {
-        before = t->buckets;
-        split_next_run(t);
+    while (count > (uint64_t)t->buckets * t->load && add_bucket(t)) {
     }
 }
 
 void table_insert(struct table *t, uint64_t hash, uint32_t n)
 {
     ASSERT(n != 0);
-    push_front(t, bucket_at(t, bucket_of(t, hash)), n, (uint32_t)hash);
+    put_element(t, bucket_of(t, (uint32_t)hash), n, (uint32_t)hash);
     t->count++;
     if (t->count > (uint64_t)t->buckets * t->load) {
-        split_next_run(t);
+        (void)add_bucket(t);
+    }
+}
+
+static void remove_chained(const struct table *t, struct table_bucket *b, uint32_t n)
+{
+    uint32_t *at = &b->chain;
+    while (*at != n) {
+        ASSERT(*at != 0);
+        at = t->next(t->arg, *at);
+    }
+    *at = *t->next(t->arg, n);
+    if (b->chain == 0) {
+        b->marks = 0;
     }
 }
 
 void table_remove(struct table *t, uint64_t hash, uint32_t n)
 {
-    struct table_head *h = bucket_at(t, bucket_of(t, hash));
-    uint32_t first = h->number, *own = t->next(t->arg, n);
-    if (first == n) {
-        *h = *own != 0 ? make_head(*own, (uint32_t)t->hash(t->arg, *own), h->marks)
-                       : make_head(0, 0, 0);
+    struct table_bucket *b = bucket_of(t, (uint32_t)hash);
+    size_t slot = 0;
+    while (slot < b->used && b->numbers[slot] != n) {
+        slot++;
+    }
+    if (slot < b->used) {
+        b->used--;
+        b->hashes[slot] = b->hashes[b->used];
+        b->numbers[slot] = b->numbers[b->used];
     } else {
-        ASSERT(h->marks != 0);
-        uint32_t *at = t->next(t->arg, first);
-        while (*at != n) {
-            ASSERT(*at != 0);
-            at = t->next(t->arg, *at);
-        }
-        *at = *own;
+        remove_chained(t, b, n);
     }
-    if (h->number != 0 && *t->next(t->arg, h->number) == 0) {
-        h->marks = 0;
-    }
-    *own = 0;
     t->count--;
 }

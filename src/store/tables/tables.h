@@ -27,6 +27,8 @@ struct slab {
 
 /* Small blocks come from per-size lists without a header. NULL: out of memory. */
 void *slab_alloc(struct slab *m, size_t bytes);
+/* For more than SLAB_MAX bytes, a multiple of `align`. */
+void *slab_alloc_aligned(struct slab *m, size_t align, size_t bytes);
 void slab_free(struct slab *m, void *p, size_t bytes); /* the size it was asked for */
 void slab_close(struct slab *m);
 
@@ -57,38 +59,38 @@ static inline void *pool_at(const struct pool *p, uint32_t n)
 
 /* ---- table.c: linear hashing over numbered elements ---- */
 
-#define TABLE_SHIFT 9
+/* Elements for each bucket of 128 bytes. With 9, one in twenty has no slot of its own. */
+#define TABLE_LOAD 9
 
-struct table_head {
-    uint32_t number;    /* first of the chain, 0: none */
-    unsigned hash : 24; /* bits 8 to 31 of its hash */
-    unsigned marks : 8; /* of those that follow */
-};
-
-/* Chains run through the elements; growing splits a few buckets at a time, so there is
- * never a pause. Insertion cannot fail: without memory the chains get longer. Of a
- * hash the low 32 bits count. */
+/* Growing splits one bucket at a time, so there is never a pause. Insertion cannot fail: what finds
+ * its bucket full is chained through the element's `next`. Of a hash the low 32 bits count. */
 struct table {
-    struct table_head **pages;
+    struct table_bucket **pages;
     uint32_t pages_len, pages_cap;
     uint32_t buckets, count;
-    uint32_t load; /* elements per bucket: 8 bytes are shared by so many */
+    uint32_t load; /* as TABLE_LOAD */
     uint64_t (*hash)(const void *arg, uint32_t n);
     uint32_t *(*next)(const void *arg, uint32_t n);
-    /* Adds what `hash` reads apart from the element. NULL, as table_init() leaves it: nothing. */
-    void (*key)(const void *arg, uint32_t n, struct prefetch *list);
     const void *arg;
     struct slab *memory;
+};
+
+/* The elements that may have one hash. Valid until the table changes. */
+struct table_search {
+    const struct table *table;
+    const uint32_t *numbers;
+    uint32_t slots;   /* a bit for each of `numbers` that is still to come */
+    uint32_t chained; /* the next behind them, 0: none */
 };
 
 bool table_init(struct table *t, struct slab *memory, uint32_t load,
                 uint64_t (*hash)(const void *, uint32_t), uint32_t *(*next)(const void *, uint32_t),
                 const void *arg);
 void table_close(struct table *t);
-/* The first of a chain that may hold the hash, 0: none; go on with its next. */
-uint32_t table_first(const struct table *t, uint64_t hash);
+struct table_search table_search(const struct table *t, uint64_t hash);
+uint32_t table_next(struct table_search *q); /* 0: no more */
 void table_reserve(struct table *t, uint32_t count);
-const void *table_bucket(const struct table *t, uint64_t hash); /* to prefetch */
+void table_prefetch(const struct table *t, uint64_t hash, struct prefetch *list);
 void table_insert(struct table *t, uint64_t hash, uint32_t n);
 void table_remove(struct table *t, uint64_t hash, uint32_t n);
 

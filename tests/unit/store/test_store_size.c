@@ -105,7 +105,7 @@ static void test_order(void **state)
 #endif
 }
 
-/* A remembered result: 64 bytes, its place in the index included. */
+/* A remembered result: 71 bytes, its place in the index included. */
 static void test_result(void **state)
 {
     struct kit *k = *state;
@@ -134,7 +134,7 @@ static void test_result(void **state)
     kit_commit(k);
     double per = (double)(bytes_of(k) - before) / 101376.0;
     print_message("a result: %.1f bytes, %.0f ns\n", per, (now_s() - start) * 1e9 / 101376);
-    assert_true(per <= 64.25); /* 60, a bucket of 4, and the lists of pages */
+    assert_true(per <= 71.0); /* 60, its share of a bucket, and the lists of pages */
 }
 
 /* Expiry, confirm and rewinding at speed; numbers to look at. */

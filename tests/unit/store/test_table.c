@@ -14,6 +14,7 @@
 
 static uint32_t chain[ELEMENTS + 1];
 static bool there[ELEMENTS + 1];
+static size_t touched; /* how often the table has looked into an element */
 
 static uint64_t hash_of(const void *mask, uint32_t n)
 {
@@ -23,16 +24,20 @@ static uint64_t hash_of(const void *mask, uint32_t n)
 static uint32_t *chain_of(const void *mask, uint32_t n)
 {
     (void)mask;
+    touched++;
     return &chain[n];
 }
 
 static bool is_found(const struct table *t, uint32_t wanted)
 {
-    uint32_t n = table_first(t, hash_of(t->arg, wanted));
-    while (n != 0 && n != wanted) {
-        n = chain[n];
+    struct table_search q = table_search(t, hash_of(t->arg, wanted));
+    unsigned times = 0;
+    for (uint32_t n; (n = table_next(&q)) != 0;) {
+        assert_true(there[n]);
+        times += n == wanted;
     }
-    return n != 0;
+    assert_in_range(times, 0, 1);
+    return times == 1;
 }
 
 static void run_life(uint64_t mask, bool has_memory)
@@ -40,7 +45,7 @@ static void run_life(uint64_t mask, bool has_memory)
     struct slab memory = { 0 };
     struct table t;
     memset(there, 0, sizeof there);
-    assert_true(table_init(&t, &memory, 1, hash_of, chain_of, &mask));
+    assert_true(table_init(&t, &memory, TABLE_LOAD, hash_of, chain_of, &mask));
     for (uint32_t step = 0; step < 5 * ELEMENTS; step++) {
         uint32_t n = (uint32_t)(hash_mix(step, 11) % ELEMENTS) + 1;
         assert_int_equal(is_found(&t, n), there[n]);
@@ -49,7 +54,7 @@ static void run_life(uint64_t mask, bool has_memory)
         there[n] = !there[n];
     }
     mem_test_fail_at(0);
-    assert_int_equal(t.buckets >= t.count, has_memory);
+    assert_int_equal(t.buckets * TABLE_LOAD >= t.count, has_memory);
     table_close(&t);
     slab_close(&memory);
 }
@@ -65,8 +70,8 @@ static void test_spread(void **state)
 static void test_collisions(void **state)
 {
     (void)state;
-    run_life(0xfff, true);
-    run_life(0xe0003f03, true);
+    run_life(0x1ff, true);
+    run_life(0xf0003f03, true);
 }
 
 /* A table that cannot grow still takes everything. */
@@ -76,12 +81,30 @@ static void test_no_memory(void **state)
     run_life(UINT64_MAX, false);
 }
 
+/* Each look into an element is a wait for memory: few insertions may cause one. */
+static void test_growth_leaves_elements_alone(void **state)
+{
+    (void)state;
+    const uint64_t mask = UINT64_MAX;
+    struct slab memory = { 0 };
+    struct table t;
+    assert_true(table_init(&t, &memory, TABLE_LOAD, hash_of, chain_of, &mask));
+    touched = 0;
+    for (uint32_t n = 1; n <= ELEMENTS; n++) {
+        table_insert(&t, hash_of(&mask, n), n);
+    }
+    assert_in_range(touched, 0, ELEMENTS / 3);
+    table_close(&t);
+    slab_close(&memory);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_spread),
         cmocka_unit_test(test_collisions),
         cmocka_unit_test(test_no_memory),
+        cmocka_unit_test(test_growth_leaves_elements_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

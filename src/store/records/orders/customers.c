@@ -3,17 +3,16 @@
  * A customer lives as long as a version of an order refers to it, undo records
  * included. The (event, customer) pairs make limits such as "six per customer" a
  * single look-up: {held, booked} of live orders, absent when both are zero. The holders of a ticket
- * type are counted as one more customer, for quotas. */
+ * type are counted as one more customer, for quotas.
+ *
+ * Most customers come to one event, so that one is counted in the customer and needs no pair. It
+ * never changes: undo then needs no pair that was not there before. */
 #include <string.h>
 
 #include "store/records/records.h"
 #include "store/ticket_counts.h"
 
-/* Customers who come one after another get buckets side by side, which are in the cache. */
-static uint64_t pair_key(uint32_t event, uint32_t customer)
-{
-    return hash_mix(event, customer / 16) ^ (customer % 16);
-}
+static uint64_t pair_key(uint32_t event, uint32_t customer) { return hash_mix(event, customer); }
 
 static uint64_t pair_hash_of(const void *arg, uint32_t n)
 {
@@ -39,13 +38,15 @@ bool customers_init(struct store *s)
 {
     pool_init(&s->pairs, &s->slab, sizeof(struct pair));
     pool_init(&s->customers, &s->slab, sizeof(struct customer_ref));
-    return table_init(&s->pair_table, &s->slab, 1, pair_hash_of, pair_chain, s) &&
-           table_init(&s->customer_table, &s->slab, 1, customer_hash_of, customer_chain, s);
+    return table_init(&s->pair_table, &s->slab, TABLE_LOAD, pair_hash_of, pair_chain, s) &&
+           table_init(&s->customer_table, &s->slab, TABLE_LOAD, customer_hash_of, customer_chain,
+                      s);
 }
 
 static struct customer *find_hashed(const struct store *s, struct span id, uint64_t hash)
 {
-    for (uint32_t n = table_first(&s->customer_table, hash); n != 0; n = ref_at(s, n)->chain) {
+    struct table_search q = table_search(&s->customer_table, hash);
+    for (uint32_t n; (n = table_next(&q)) != 0;) {
         const struct customer_ref *r = ref_at(s, n);
         struct customer *c = r->customer;
         if (r->hash == (uint32_t)hash && c->hash == hash && c->len == id.len &&
@@ -61,9 +62,9 @@ static size_t customer_bytes(size_t id_len) { return offsetof(struct customer, i
 
 static uint64_t id_hash(struct span id) { return hash64_seed(id.data, id.len, SEED_CUSTOMER); }
 
-const void *store_customer_bucket(const struct store *s, struct span id)
+void store_prefetch_customer(const struct store *s, struct span id, struct prefetch *list)
 {
-    return table_bucket(&s->customer_table, id_hash(id));
+    table_prefetch(&s->customer_table, id_hash(id), list);
 }
 
 struct customer *customer_find(const struct store *s, struct span id)
@@ -85,7 +86,8 @@ struct customer *customer_intern(struct store *s, struct span id)
     }
     c->hash = hash;
     c->refs = 1;
-    c->first = c->last = 0;
+    c->first = c->last = c->home = 0;
+    c->at_home = (struct customer_use){ 0, 0 };
     c->len = (uint8_t)id.len;
     memcpy(c->id, id.data, id.len);
     c->number = pool_get(&s->customers);
@@ -108,21 +110,21 @@ void customer_unref(struct store *s, struct customer *c)
 
 uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
 {
-    uint32_t n = table_first(&s->pair_table, pair_key(event, customer));
-    while (n != 0) {
+    struct table_search q = table_search(&s->pair_table, pair_key(event, customer));
+    for (uint32_t n; (n = table_next(&q)) != 0;) {
         const struct pair *p = pool_at(&s->pairs, n);
         if (p->event == event && p->customer == customer) {
-            break;
+            return n;
         }
-        n = p->chain;
     }
-    return n;
+    return 0;
 }
 
-struct pair *pair_find(const struct store *s, uint32_t event, uint32_t customer)
+static struct customer_use pair_use(const struct store *s, uint32_t event, uint32_t customer)
 {
     uint32_t n = pair_number(s, event, customer);
-    return n != 0 ? pool_at(&s->pairs, n) : NULL;
+    const struct pair *p = n != 0 ? pool_at(&s->pairs, n) : NULL;
+    return p != NULL ? (struct customer_use){ p->held, p->booked } : (struct customer_use){ 0, 0 };
 }
 
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places)
@@ -144,11 +146,25 @@ void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, i
     }
 }
 
+void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
+                         int64_t places)
+{
+    if (c->home == 0) {
+        c->home = event;
+    }
+    if (c->home != event) {
+        pair_add(s, event, c->number, booked, places);
+        return;
+    }
+    uint32_t *count = booked ? &c->at_home.booked : &c->at_home.held;
+    *count = (uint32_t)((int64_t)*count + places);
+}
+
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type)
 {
     uint32_t name = type.len > 0 ? name_find(s, type) : 0;
-    const struct pair *p = name != 0 ? pair_find(s, ev->number, ticket_holders(name)) : NULL;
-    return p != NULL ? (struct customer_use){ p->held, p->booked } : (struct customer_use){ 0, 0 };
+    return name != 0 ? pair_use(s, ev->number, ticket_holders(name))
+                     : (struct customer_use){ 0, 0 };
 }
 
 struct customer_use store_customer(const struct store *s, const struct event *ev,
@@ -156,12 +172,13 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
 {
     struct customer_use use = { 0, 0 };
     const struct customer *c = customer_find(s, customer);
-    const struct pair *p = c != NULL ? pair_find(s, ev->number, c->number) : NULL;
-    if (p == NULL) {
+    if (c == NULL) {
         return use;
     }
-    if (category < 0) {
-        return (struct customer_use){ p->held, p->booked };
+    struct customer_use all =
+        c->home == ev->number ? c->at_home : pair_use(s, ev->number, c->number);
+    if (category < 0 || (all.held == 0 && all.booked == 0)) {
+        return all;
     }
     for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
         const struct order *o = record_at(s, slot)->v;

@@ -39,41 +39,30 @@ static uint64_t order_hash_of(const void *arg, uint32_t n)
 
 static uint32_t *order_chain(const void *arg, uint32_t n) { return &record_at(arg, n)->chain; }
 
-/* The id stands behind the places, which are few in most orders. */
-static void order_key(const void *arg, uint32_t n, struct prefetch *list)
-{
-    const struct order *o = record_at(arg, n)->v;
-    prefetch_add(list, &o->id_len);
-    prefetch_add(list, (const void *)((uintptr_t)o->places + 2 * sizeof(struct place)));
-}
-
 bool orders_init(struct store *s)
 {
     pool_init(&s->records, &s->slab, sizeof(struct order_record));
-    bool made = table_init(&s->orders, &s->slab, 1, order_hash_of, order_chain, s);
-    s->orders.key = order_key;
-    return made;
+    return table_init(&s->orders, &s->slab, TABLE_LOAD, order_hash_of, order_chain, s);
 }
 
 static uint16_t tag_of_hash(uint64_t hash) { return (uint16_t)(hash >> 48); }
 
-const void *store_order_bucket(const struct store *s, struct span id)
+void store_prefetch_order(const struct store *s, struct span id, struct prefetch *list)
 {
-    return table_bucket(&s->orders, id_hash(id));
+    table_prefetch(&s->orders, id_hash(id), list);
 }
 
 uint32_t order_find(const struct store *s, struct span id)
 {
     uint64_t hash = id_hash(id);
-    uint32_t n = table_first(&s->orders, hash);
-    while (n != 0) {
+    struct table_search q = table_search(&s->orders, hash);
+    for (uint32_t n; (n = table_next(&q)) != 0;) {
         const struct order_record *r = record_at(s, n);
         if (r->tag == tag_of_hash(hash) && span_eq(order_id(r->v), id)) {
-            break;
+            return n;
         }
-        n = r->chain;
     }
-    return n;
+    return 0;
 }
 
 const struct order *store_order(const struct store *s, struct span id)
