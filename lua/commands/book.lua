@@ -3,6 +3,9 @@
 --- Nearly every request is a `hold` or `book` that is granted, so these go straight to tx:take. Only
 --- when it refuses do they look further: the customer may ask again for its own seats, or other seats
 --- nearby may be granted.
+---
+--- For a few free seats the engine itself does what the compiled-in `hold` and `book` do
+--- (src/policy/engine/direct_take.c). A copy of them always runs as it is written.
 local alternatives = require "engine.alternatives"
 local helpers = require "engine.order_helpers"
 local pcall = pcall -- a local is found faster than a global

@@ -10,10 +10,10 @@
 #include "sandbox/lua_json.h"
 
 /* Keeps the id of an order that the answer names. */
-static void note_order(struct policy *p, struct span *to, int slot, const struct object *o)
+static void note_order(struct policy *p, struct span *to, int slot, struct span id)
 {
-    memcpy(p->answer_ids[slot], o->id, o->id_len);
-    *to = span_make(p->answer_ids[slot], o->id_len);
+    memcpy(p->answer_ids[slot], id.data, id.len);
+    *to = span_make(p->answer_ids[slot], id.len);
 }
 
 /* Notes the orders of a table: its `order`, or the first two of its `orders`. The request's
@@ -25,11 +25,10 @@ static void note_members(lua_State *L, int index, struct policy_answer *out)
     lua_rawget(L, index);
     const struct object *o = object_test(L, -1, OBJECT_ORDER);
     if (o != NULL) {
-        note_order(p, &out->order, 0, o);
+        note_order(p, &out->order, 0, span_make(o->id, o->id_len));
     } else if (lua_type(L, -1) == LUA_TSTRING && lua_rawlen(L, -1) <= ID_BYTES_MAX) {
-        struct span id = vm_to_span(L, -1); /* {"order": id, ...} made by the command */
-        memcpy(p->answer_ids[0], id.data, id.len);
-        out->order = span_make(p->answer_ids[0], id.len);
+        note_order(p, &out->order, 0,
+                   vm_to_span(L, -1)); /* {"order": id, ...} made by the command */
     }
     lua_pop(L, 1);
     lua_pushliteral(L, "orders");
@@ -38,7 +37,7 @@ static void note_members(lua_State *L, int index, struct policy_answer *out)
             lua_rawgeti(L, -1, i + 1);
             o = object_test(L, -1, OBJECT_ORDER);
             if (o != NULL) {
-                note_order(p, i == 0 ? &out->order : &out->order2, i, o);
+                note_order(p, i == 0 ? &out->order : &out->order2, i, span_make(o->id, o->id_len));
             }
             lua_pop(L, 1);
         }
@@ -94,7 +93,7 @@ void answer_put(lua_State *L, int index)
     index = lua_absindex(L, index);
     const struct object *o = object_test(L, index, OBJECT_ORDER);
     if (o != NULL) {
-        note_order(p, &out->order, 0, o);
+        note_order(p, &out->order, 0, span_make(o->id, o->id_len));
     }
     bool table = lua_type(L, index) == LUA_TTABLE;
     bool own = table && has_own_index(L, index, shown);
@@ -115,4 +114,11 @@ void answer_put(lua_State *L, int index)
     if (p->dry_run) {
         add_trace(L, &out->json, object);
     }
+}
+
+void answer_put_order(lua_State *L, struct span id)
+{
+    struct policy *p = vm_of(L);
+    note_order(p, &p->out->order, 0, id);
+    render_order(&p->out->json, p->store, vm_order(L, id), vm_index_shown(p));
 }

@@ -4,8 +4,12 @@
 
 #include <lua.h>
 
+#include "base/buf.h"
+
 /* Writes the value at `index`, which the command returned, as the answer's JSON text, and notes the
  * orders that it names. [-0, +0] */
 void answer_put(lua_State *L, int index);
+/* The same for the order of that id, in a call that is no dry run. [-0, +0] */
+void answer_put_order(lua_State *L, struct span id);
 
 #endif

@@ -3,6 +3,7 @@
  *   policy_evaluate    marks the store, begins the call, runs Lua's coroutine
  *     evaluate_entry   its C function: calls run_command, and makes an answer of an error
  *       run_command    builds req, calls the command's run(tx, req), writes its answer
+ *                      (the usual booking needs no req: direct_take.c)
  *   policy_evaluate    undoes the effects unless the call was granted and is no dry run
  *
  * V1 Whatever a script does, policy_evaluate() returns and has an answer.
@@ -14,6 +15,7 @@
 #include "policy/answer/answer.h"
 #include "policy/answer/answer_json.h"
 #include "policy/answer/dry_run_trace.h"
+#include "policy/engine/direct_take.h"
 #include "policy/engine/loading/command_table.h"
 #include "policy/engine/waiting_list.h"
 #include "policy/objects/request_table.h"
@@ -64,6 +66,9 @@ static int run_command(lua_State *L)
     if (p->call->def->kind != COMMAND_TRANSACTION) { /* sent on by a node without that script */
         return vm_refusef(L, ERR_CONFLICT, "on the leader '%s' is a script's command",
                           p->call->def->name);
+    }
+    if (engine_of(p)->again == NULL && direct_take(L)) {
+        return 0;
     }
     command_table_push(L, p->call->def->name);
     if (lua_getfield(L, -1, engine_of(p)->again != NULL ? "again" : "run") != LUA_TFUNCTION) {

@@ -196,20 +196,22 @@ const struct event *vm_check_event(lua_State *L, int index)
     return object_event(L, index);
 }
 
-const struct order *object_order(lua_State *L, int index)
+const struct order *vm_order(lua_State *L, struct span id)
 {
-    struct span id;
-    if (lua_type(L, index) == LUA_TSTRING) {
-        id = vm_to_span(L, index);
-    } else {
-        const struct object *o = object_check(L, index, OBJECT_ORDER);
-        id = span_make(o->id, o->id_len);
-    }
     const struct order *order = store_order(vm_store(L), id);
     if (order == NULL) {
         vm_refusef(L, ERR_NOTFOUND, "there is no such order");
     }
     return order;
+}
+
+const struct order *object_order(lua_State *L, int index)
+{
+    if (lua_type(L, index) == LUA_TSTRING) {
+        return vm_order(L, vm_to_span(L, index));
+    }
+    const struct object *o = object_check(L, index, OBJECT_ORDER);
+    return vm_order(L, span_make(o->id, o->id_len));
 }
 
 bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number)

@@ -50,8 +50,9 @@ const char *object_kind_name(int kind);
 const struct event *object_event(lua_State *L, int index);
 const struct event *vm_check_event(lua_State *L, int index);
 const struct order *object_order(lua_State *L, int index);
-/* The event of that number. Refuses with NOTFOUND when it has been removed. */
+/* The event of that number, the order of that id. Refuse with NOTFOUND when it is not there. */
 const struct event *vm_event(lua_State *L, uint32_t number);
+const struct order *vm_order(lua_State *L, struct span id);
 /* Event and number of a seat, an area (PLACE_AREA | area) or a place; false for anything else. */
 bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number);
 /* The same for a seat, or for the seat of a place. */

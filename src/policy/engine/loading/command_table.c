@@ -24,6 +24,18 @@ void command_table_push(lua_State *L, const char *name)
     }
 }
 
+bool command_is_compiled_in(lua_State *L, const char *name)
+{
+    struct policy *p = vm_of(L);
+    bool own = false;
+    if (p->active.any_command) {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.commands);
+        own = lua_getfield(L, -1, name) != LUA_TNIL;
+        lua_pop(L, 2);
+    }
+    return !own && engine_of(p)->lua_dir == NULL;
+}
+
 /* Adds the command on top to the table at `to`. [-1, +0] */
 static void add_command(lua_State *L, int to, const char *from)
 {

@@ -3,10 +3,12 @@
  * Order of events: places are collected; if all of them are free, the rules of every event
  * touched judge the request and the price function prices it; the effect is carried out (the
  * store has the last word: TAKEN, EXPIRED ...); the hook runs. With the default policy there
- * are no rules, no price and no hooks, and no Lua runs in here: that is the measured path.
+ * are no rules, no price and no hooks, and no Lua runs in here.
  *
  * A seat that is taken is reported as TAKEN before any rule is asked: "B4 is booked" helps
  * more than "B5 would be left alone". */
+#include "policy/tx/orders/tx_take.h"
+
 #include <lauxlib.h>
 #include <stddef.h>
 #include <string.h>
@@ -184,12 +186,6 @@ enum take_field {
     TAKE_LATE
 };
 
-/* How long a take holds. */
-struct hold {
-    uint64_t ms;
-    bool held, asked; /* it is no booking; `ms` was asked for */
-};
-
 /* The table at 2. [-0, +0]: 3 seats, 4 event, 5 late, 6 customer, 7 metadata */
 static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
 {
@@ -220,8 +216,8 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
     }
 }
 
-/* A new order: who gets it, and its id. */
-static void name_order(lua_State *L, struct seat_request *t)
+/* [6] the customer, if one was given. */
+static void check_customer(lua_State *L, const struct seat_request *t)
 {
     if (lua_isnil(L, 6)) {
         vm_misuse(L, "tx:take: customer is missing");
@@ -230,8 +226,46 @@ static void name_order(lua_State *L, struct seat_request *t)
         vm_refusef(L, ERR_BADARG, "tx:take needs a customer: an id of at most %d bytes",
                    ID_BYTES_MAX);
     }
-    vm_order_id(vm_of(L), t->id);
-    t->f.id = span_make(t->id, ORDER_ID_BYTES);
+}
+
+static void begin_take(struct seat_request *t)
+{
+    memset(t, 0, offsetof(struct seat_request, id));
+    t->f.kind = EFFECT_TAKE;
+    t->rules = true;
+}
+
+static void set_hold(lua_State *L, struct seat_request *t, const struct hold *hold)
+{
+    if (hold->held) {
+        t->f.until_ms = vm_of(L)->now_ms + check_hold(L, t, hold->asked, hold->ms);
+    }
+}
+
+/* From the judgement to the notes. [5] the order of a late confirm. */
+static void make_order(lua_State *L, struct seat_request *t)
+{
+    if (!t->f.late) {
+        vm_order_id(vm_of(L), t->id);
+        t->f.id = span_make(t->id, ORDER_ID_BYTES);
+    }
+    t->ask = (struct ask){ .verb = VERB_TAKE,
+                           .after = t->f.until_ms != 0 ? "held" : "booked",
+                           .customer = t->f.customer,
+                           .metadata = t->f.text,
+                           .order = t->f.late ? 5 : 0,
+                           .seats = t->places,
+                           .gains = t->places,
+                           .until_ms = t->f.until_ms };
+    if (are_free(L, t->places, NULL)) {
+        judge_and_price(L, t);
+    }
+    set_places(L, t);
+    do_effect(L, &t->f);
+    if (t->f.late) {
+        notes_drop(L, t->f.id);
+    }
+    keep_notes(L, t);
 }
 
 /* The places, with the prices that they have until a price function is asked: those of a late
@@ -256,42 +290,40 @@ static int do_take(lua_State *L)
 {
     struct seat_request t;
     struct hold hold = { 0 };
-    memset(&t, 0, offsetof(struct seat_request, id));
-    t.f.kind = EFFECT_TAKE;
-    t.rules = true;
+    begin_take(&t);
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
     lua_settop(L, 7);
     read_take(L, &t, &hold);
     read_places(L, &t);
-    if (hold.held) {
-        t.f.until_ms = vm_of(L)->now_ms + check_hold(L, &t, hold.asked, hold.ms);
-    }
+    set_hold(L, &t, &hold);
     if (t.f.late) {
         refuse_closed_events(L, t.places);
     } else {
-        name_order(L, &t);
+        check_customer(L, &t);
     }
-    t.ask = (struct ask){ .verb = VERB_TAKE,
-                          .after = hold.held ? "held" : "booked",
-                          .customer = t.f.customer,
-                          .metadata = t.f.text,
-                          .order = t.f.late ? 5 : 0,
-                          .seats = t.places,
-                          .gains = t.places,
-                          .until_ms = t.f.until_ms };
-    if (are_free(L, t.places, NULL)) {
-        judge_and_price(L, &t);
-    }
-    set_places(L, &t);
-    do_effect(L, &t.f);
-    if (t.f.late) {
-        notes_drop(L, t.f.id);
-    }
-    keep_notes(L, &t);
+    make_order(L, &t);
     object_push_order(L, t.f.id);
     hooks_run(L, HOOK_TAKE, lua_gettop(L), NULL, 0);
     return 1;
+}
+
+void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_ID_BYTES])
+{
+    struct seat_request t;
+    int top = lua_gettop(L);
+    begin_take(&t);
+    t.f.customer = order->customer;
+    t.f.text = order->metadata;
+    t.places = order->places;
+    set_hold(L, &t, &order->hold);
+    make_order(L, &t);
+    if (vm_of(L)->active.hooks) {
+        object_push_order(L, t.f.id);
+        hooks_run(L, HOOK_TAKE, lua_gettop(L), NULL, 0);
+    }
+    memcpy(id, t.id, ORDER_ID_BYTES);
+    lua_settop(L, top);
 }
 
 /* ---- confirm and reseat ------------------------------------------------------------------ */

@@ -1,0 +1,124 @@
+/* The measured path. For a few free seats, the built-in `book` and `hold` (lua/commands/book.lua)
+ * only hand their arguments to tx:take. The tables, strings and objects on that way, and their
+ * collection, cost more than the booking. So such a call goes to tx:take's C from here. Rules,
+ * prices and hooks run as ever.
+ *
+ * The Lua stays the definition: it runs for every other call, and wherever it may have been
+ * changed.
+ *
+ *   DT1 answer and effects are those of the Lua command (test_direct_take.c) */
+#include "policy/engine/direct_take.h"
+
+#include <string.h>
+
+#include "policy/answer/answer.h"
+#include "policy/engine/engine.h"
+#include "policy/engine/loading/command_table.h"
+#include "policy/tx/orders/tx_take.h"
+#include "policy/vm/vm_values.h"
+
+struct direct_call {
+    const struct event *event;
+    struct new_order order;
+    struct places_room room;
+};
+
+/* False: it is no single seat, not free, or named twice. */
+static bool add_seat(struct store *s, struct direct_call *d, const struct call_value *v)
+{
+    struct places *list = &d->room.places;
+    int64_t seat = v->plain && d->event != NULL ? chart_find(d->event->chart, v->text) : -1;
+    if (seat < 0 || list->count == PLACES_FEW ||
+        store_seat(s, d->event, (uint32_t)seat) != SEAT_FREE) {
+        return false;
+    }
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (list->place[i].number == seat) {
+            return false;
+        }
+    }
+    list->type[list->count] = span_make(NULL, 0);
+    list->place[list->count++] =
+        (struct place){ .event = d->event->number, .number = (uint32_t)seat, .count = 1 };
+    return true;
+}
+
+/* Each argument of the two commands has a type of its own. False: it needs more than copying. */
+static bool read_value(struct store *s, struct direct_call *d, const struct call_value *v)
+{
+    switch (v->def->type) {
+    case ARG_EVENT: d->event = store_event(s, v->text); return true;
+    case ARG_CUSTOMER: d->order.customer = v->text; return true;
+    case ARG_SEAT: return add_seat(s, d, v);
+    case ARG_DURATION:
+        d->order.hold.asked = true;
+        d->order.hold.ms = (uint64_t)v->number;
+        return v->number >= 0;
+    case ARG_JSON:
+        d->order.metadata = v->text;
+        return v->text.len <= JSON_TEXT_BYTES_MAX && v->text.data[0] == '{';
+    case ARG_STRING: return true; /* codes: tx:take finds them in the call */
+    default: return false;
+    }
+}
+
+static bool read_call(lua_State *L, struct direct_call *d)
+{
+    struct policy *p = vm_of(L);
+    const struct call *call = p->call;
+    bool held = strcmp(call->def->name, "hold") == 0;
+    if ((!held && strcmp(call->def->name, "book") != 0) || call->dry_run ||
+        !command_is_compiled_in(L, call->def->name)) {
+        return false;
+    }
+    d->event = NULL;
+    d->room.places = (struct places){ .place = d->room.place, .type = d->room.type };
+    d->order = (struct new_order){ .places = &d->room.places, .hold.held = held };
+    for (size_t i = 0; i < call->values_count; i++) {
+        if (!read_value(p->store, d, &call->values[i])) {
+            return false;
+        }
+    }
+    return d->room.places.count > 0;
+}
+
+/* [1] a struct new_order */
+static int take_and_answer(lua_State *L)
+{
+    char id[ORDER_ID_BYTES];
+    take_new_order(L, lua_touserdata(L, 1), id);
+    answer_put_order(L, span_make(id, sizeof id));
+    return 0;
+}
+
+/* Of the error value on top. [-0, +0] */
+static bool is_taken(lua_State *L)
+{
+    int top = lua_gettop(L);
+    bool taken = lua_istable(L, top) && lua_getfield(L, top, "code") == LUA_TSTRING &&
+                 span_is(vm_to_span(L, -1), "TAKEN");
+    lua_settop(L, top);
+    return taken;
+}
+
+bool direct_take(lua_State *L)
+{
+    struct direct_call d;
+    if (!read_call(L, &d)) {
+        return false;
+    }
+    struct store *s = vm_store(L);
+    size_t mark = store_tx_mark(s);
+    lua_pushcfunction(L, take_and_answer);
+    lua_pushlightuserdata(L, &d.order);
+    if (lua_pcall(L, 1, 0, 0) == LUA_OK) {
+        return true;
+    }
+    if (!is_taken(L)) {
+        lua_error(L);
+    }
+    /* A rule or a hook said so. The command looks for other seats then. */
+    lua_pop(L, 1);
+    store_tx_undo_to(s, mark);
+    return false;
+}

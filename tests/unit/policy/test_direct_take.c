@@ -1,0 +1,241 @@
+/* `book` and `hold` give the same answers and effects whether their Lua runs or not. */
+#include "base/hash.h"
+#include "lib/play.h"
+#include "policy/vm/vm.h"
+
+#define CALLS     1500
+#define WORDS_MAX 24
+#define COUNT(a)  (sizeof(a) / sizeof(a)[0])
+
+enum { DIRECT, IN_LUA };
+
+struct twins {
+    struct play play[2];
+    struct policy_answer answer[2];
+    uint64_t seed;
+    unsigned granted, refused;
+};
+
+static const char house[] =
+    "{'rows':[{'name':'A','seats':12,'category':'gold'},{'name':'B','seats':12}],"
+    "'areas':[{'name':'FLOOR','capacity':6}]}";
+
+static void play_both(struct twins *t, const char *line, const char *want)
+{
+    play(&t->play[DIRECT], line, want);
+    play(&t->play[IN_LUA], line, want);
+}
+
+static void add_event(struct twins *t, const char *id)
+{
+    char line[300];
+    (void)snprintf(line, sizeof line, "add-event %s %s --currency EUR", id, house);
+    play_both(t, line, "{}");
+}
+
+/* With a folder of overrides the commands' Lua always runs. */
+static void open_twins(struct twins *t, const char *policy)
+{
+    memset(t, 0, sizeof *t);
+    assert_int_equal(unsetenv("USHER_LUA"), 0);
+    play_open(&t->play[DIRECT]);
+    assert_int_equal(setenv("USHER_LUA", "lua", 1), 0);
+    play_open(&t->play[IN_LUA]);
+    add_event(t, "1");
+    add_event(t, "closed");
+    play_both(t, "close-event closed", "{}");
+    if (policy != NULL) {
+        play_both(t, policy, "");
+    }
+}
+
+static void close_twins(struct twins *t)
+{
+    for (size_t i = 0; i < 2; i++) {
+        policy_answer_free(&t->answer[i]);
+        play_close(&t->play[i]);
+    }
+}
+
+static uint64_t draw(struct twins *t, uint64_t below) { return hash_mix(++t->seed, 3) % below; }
+
+/* One of the words; the first is the usual one. */
+static struct span draw_word(struct twins *t, const char *const *words, size_t count)
+{
+    return span_of(words[draw(t, 3) > 0 ? 0 : draw(t, count)]);
+}
+
+static size_t draw_seats(struct twins *t, struct span *words)
+{
+    static const char *const odd[] = {
+        "a3", "Z9", "FLOOR", "FLOOR*2", "A1..A3", "B2=child", "1:B4"
+    };
+    static char labels[WORDS_MAX][8];
+    size_t count = draw(t, 20) == 0 ? 7 + draw(t, 4) : 1 + draw(t, 3);
+    uint64_t first = draw(t, 24), step = draw(t, 20) > 0;
+    for (size_t i = 0; i < count; i++) {
+        unsigned seat = (unsigned)((first + i * step) % 24);
+        (void)snprintf(labels[i], sizeof labels[i], "%c%u", seat < 12 ? 'A' : 'B', seat % 12 + 1);
+        words[i] = span_of(draw(t, 20) == 0 ? odd[draw(t, COUNT(odd))] : labels[i]);
+    }
+    return count;
+}
+
+/* Every option that the command has, also one that it gets later. */
+static size_t draw_options(struct twins *t, const struct command_def *def, struct span *words)
+{
+    static const char *const durations[] = { "5m", "0", "2h" };
+    static const char *const notes[] = { "{\"a\":1}", " {}", "[1]", "7" };
+    static const char *const texts[] = { "SPRING", "1" };
+    static char names[WORDS_MAX][40];
+    size_t count = 0;
+    for (const struct arg_def *a = def->args; a < def->args + def->args_count; a++) {
+        if (a->option && draw(t, 4) == 0) {
+            (void)snprintf(names[count], sizeof names[count], "--%s", a->name);
+            words[count] = span_of(names[count]);
+            words[count + 1] = a->type == ARG_DURATION ? draw_word(t, durations, COUNT(durations))
+                               : a->type == ARG_JSON   ? draw_word(t, notes, COUNT(notes))
+                                                       : draw_word(t, texts, COUNT(texts));
+            count += 2;
+        }
+    }
+    if (draw(t, 30) == 0) {
+        words[count++] = span_of("--dry-run");
+    }
+    return count;
+}
+
+static void assert_same_bytes(const struct buf *a, const struct buf *b)
+{
+    if (!span_eq(buf_span(a), buf_span(b))) {
+        fail_msg("direct: %.*s\nin Lua: %.*s", SPAN_ARG(buf_span(a)), SPAN_ARG(buf_span(b)));
+    }
+}
+
+static void call_both(struct twins *t, const struct span *words, size_t count)
+{
+    const struct policy_answer *a = &t->answer[DIRECT], *b = &t->answer[IN_LUA];
+    struct buf effects[2] = { BUF_INIT, BUF_INIT };
+    t->play[DIRECT].policy->random = t->play[IN_LUA].policy->random; /* the same next id */
+    for (size_t i = 0; i < 2; i++) {
+        struct call call = { 0 };
+        struct error e = { 0 };
+        assert_int_equal(call_parse(t->play[i].registry, count, words, &call, &e), 0);
+        play_evaluate(&t->play[i], &call, false, NULL, &t->answer[i]);
+        struct span made = store_tx_effects(t->play[i].store);
+        buf_put(&effects[i], made.data, made.len);
+        call_free(&call);
+    }
+    assert_string_equal(a->error.message, b->error.message);
+    assert_string_equal(a->error.hint, b->error.hint);
+    assert_int_equal(a->code, b->code);
+    assert_same_bytes(&a->json, &b->json);
+    assert_same_bytes(&a->fields, &b->fields);
+    assert_same_bytes(&effects[DIRECT], &effects[IN_LUA]);
+    assert_true(span_eq(a->order, b->order) && a->index == b->index && a->wrote == b->wrote);
+    buf_free(&effects[DIRECT]);
+    buf_free(&effects[IN_LUA]);
+}
+
+static void call_at_random(struct twins *t)
+{
+    static const char *const events[] = { "1", "1", "closed", "none" };
+    static const char *const customers[] = { "ann", "bob", "eve", "zo\xc3\xab\"" };
+    struct span words[WORDS_MAX] = { span_of(draw(t, 2) == 0 ? "book" : "hold") };
+    words[1] = draw_word(t, events, COUNT(events));
+    words[2] = span_of(customers[draw(t, COUNT(customers))]);
+    size_t count = 3 + draw_seats(t, words + 3);
+    count += draw_options(t, registry_find(t->play[DIRECT].registry, words[0]), words + count);
+    call_both(t, words, count);
+    t->granted += t->answer[DIRECT].code == 0;
+    t->refused += t->answer[DIRECT].code != 0;
+}
+
+/* The default policy needs no memory of Lua's for a direct take. */
+static bool is_direct(struct twins *t, const char *line)
+{
+    struct play *p = &t->play[DIRECT];
+    play(p, line, "{}");
+    return p->policy->sb.spent <= POLICY_INSTRUCTIONS_PER_EFFECT + 1;
+}
+
+static void compare_under(const char *policy)
+{
+    struct twins t;
+    open_twins(&t, policy);
+    for (unsigned i = 1; i <= CALLS; i++) {
+        call_at_random(&t);
+        if (i % 10 == 0) {
+            play_both(&t, "remove-event 1 --cancel-orders", "{}");
+            add_event(&t, "1");
+        }
+    }
+    assert_in_range(t.granted, CALLS / 10, CALLS);
+    assert_in_range(t.refused, CALLS / 10, CALLS);
+    close_twins(&t);
+}
+
+static void test_default_policy(void **state)
+{
+    (void)state;
+    compare_under(NULL);
+}
+
+static void test_rules_and_prices(void **state)
+{
+    (void)state;
+    compare_under("policy local rules = require 'usher.rules' return policy { name = 'p',"
+                  "rules = { rules.max_per_customer(4), rules.no_orphans() },"
+                  "price = rules.price_zones { gold = 900, default = { 500, child = 100 } },"
+                  "charges = { { text = 'Fee', per = 'ticket', price = 50 } } }");
+}
+
+/* TAKEN gets the command's help, whoever says it; what a hook did before is taken back. */
+static void test_hooks_and_their_refusals(void **state)
+{
+    (void)state;
+    compare_under("policy return policy { name = 'p', rules = { rule { name = 'r', code = 'TAKEN',"
+                  "check = function(tx, ask) return ask.seats[1].label ~= 'A5', 'kept' end } },"
+                  "hooks = { take = function(tx, order)"
+                  "  tx:set('last', { order.id, tx:codes(order).SPRING })"
+                  "  if order.customer == 'eve' and #order.seats == 1 then error 'a mistake' end"
+                  "  if order.customer == 'bob' then"
+                  "    tx:take { customer = 'guide', event = '1', seats = { 'B12' } } end end } }");
+}
+
+/* The usual calls do take the short way. */
+static void test_usual_calls_run_no_lua(void **state)
+{
+    (void)state;
+    struct twins t;
+    open_twins(&t, NULL);
+    assert_true(is_direct(&t, "book 1 ann A1 A2"));
+    assert_true(is_direct(&t, "hold 1 ann A3 --ttl 5m --metadata {'a':1}"));
+    assert_false(is_direct(&t, "book 1 ann A4..A5"));
+    close_twins(&t);
+}
+
+static void test_own_command_wins(void **state)
+{
+    (void)state;
+    assert_int_equal(unsetenv("USHER_LUA"), 0);
+    PLAY({ "add-event 1 {'rows':[{'name':'A','seats':4}]}", "{}" },
+         { "policy return policy { name = 'p', commands = { command { name = 'book', group = 'g',"
+           "summary = 's', example = 'book', args = { { 'event', 'event' }, { 'customer', "
+           "'customer' }, { 'seats', 'seat', many = true } },"
+           "run = function() return { own = true } end } } }",
+           "" },
+         { "book 1 ann A1", "{'own':true}" }, { "hold 1 ann A1", "{'status':'held'}" });
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_default_policy),
+        cmocka_unit_test(test_rules_and_prices),
+        cmocka_unit_test(test_hooks_and_their_refusals),
+        cmocka_unit_test(test_usual_calls_run_no_lua),
+        cmocka_unit_test(test_own_command_wins),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
