@@ -31,6 +31,16 @@ void buf_recycle(struct buf *b, size_t kept)
     }
 }
 
+struct buf buf_copy(const struct buf *b)
+{
+    uint8_t *data = b->failed ? NULL : mem_alloc(b->len);
+    if (data == NULL) {
+        return (struct buf){ .failed = true };
+    }
+    memcpy(data, buf_span(b).data, b->len);
+    return (struct buf){ data, b->len, b->len, false };
+}
+
 bool buf_grow(struct buf *b, size_t more)
 {
     if (b->failed) {

@@ -38,6 +38,8 @@ void buf_free(struct buf *b);  /* and makes it empty again */
 void buf_clear(struct buf *b); /* keeps the memory */
 /* Clears it for the next use; more memory than `kept` bytes is given back. */
 void buf_recycle(struct buf *b, size_t kept);
+/* The same bytes with no room to spare; `failed` when b is, or there is no memory. */
+struct buf buf_copy(const struct buf *b);
 bool buf_grow(struct buf *b, size_t more);
 
 /* The usual cases of these stand here: a booking appends and reads some hundred

@@ -42,7 +42,6 @@ struct batches {
     uint64_t last_open_ns;       /* when it was proposed */
     struct policy_answer answer; /* of the request that is decided */
     struct buf entry;            /* that is being filled */
-    size_t entry_bytes;          /* of the last entry */
 };
 
 struct batches *batches_new(void) { return mem_zalloc(sizeof(struct batches)); }
@@ -168,14 +167,15 @@ static void close_batch(struct service *s, struct batch *b)
         return;
     }
     entry_end(b->entry, b->transactions);
-    if (b->entry->failed) {
+    struct buf entry = buf_copy(b->entry); /* the log keeps it for long: without spare room */
+    buf_recycle(b->entry, 2 * BATCH_BYTES_SOFT);
+    if (entry.failed) {
         cluster_batch_abandon(s->cluster);
         refuse_for_memory(s, b->decided);
         return;
     }
-    all->entry_bytes = b->entry->len < BATCH_BYTES_SOFT ? b->entry->len : BATCH_BYTES_SOFT;
     b->decided->index = b->index;
-    if (cluster_batch_propose(s->cluster, b->entry, &e) != 0) {
+    if (cluster_batch_propose(s->cluster, &entry, &e) != 0) {
         take_back(s, b->decided);
         answer_group_free(b->decided);
         return;
@@ -222,7 +222,6 @@ static bool run_one_batch(struct service *s)
     b.decided = answer_group_new(s, GROUP_ENTRY);
     b.malformed = answer_group_new(s, GROUP_ROUND);
     buf_clear(b.entry);
-    (void)buf_reserve(b.entry, all->entry_bytes); /* as the last one: it was given away */
     entry_begin(b.entry, b.time_ms, cluster_batch_digest(s->cluster),
                 cluster_feature_level(s->cluster));
     b.transactions = housekeeping_run(s, b.entry, b.index, b.time_ms);
