@@ -318,6 +318,17 @@ static void world_event(struct world *w)
     ask_free(&a);
 }
 
+/* A node that has not caught up since its start refuses local reads. */
+static bool all_caught_up(void *arg)
+{
+    struct world *w = arg;
+    bool all = true;
+    for (unsigned i = 0; i < w->count; i++) {
+        all = all && cluster_local_ready(w->nodes[i].cluster, NULL) == 0;
+    }
+    return all;
+}
+
 static int64_t live_before;
 
 struct world *three(uint64_t seed)
@@ -326,6 +337,7 @@ struct world *three(uint64_t seed)
     struct world *w = world_new(seed, 3);
     world_start(w);
     world_event(w);
+    assert_true(sim_run_until(w->sim, 5000, all_caught_up, w));
     return w;
 }
 

@@ -140,7 +140,6 @@ static void test_new_event(void **state)
 {
     (void)state;
     struct world *w = three(6);
-    sim_run(w->sim, 1000); /* a node that has not caught up since its start tells nothing */
     for (int i = 0; i < 30; i++) {
         struct ask a = { 0 };
         struct follower f[3] = { 0 };
