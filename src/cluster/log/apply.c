@@ -33,6 +33,7 @@
 #include "cluster/core/feature_check.h"
 #include "cluster/core/life.h"
 #include "cluster/core/wake.h"
+#include "cluster/log/apply_wait.h"
 #include "cluster/log/log_room.h"
 #include "cluster/log/propose.h"
 #include "cluster/log/quarantine.h"
@@ -229,7 +230,7 @@ static bool may_apply(const struct cluster *c)
            c->applied < c->commit;
 }
 
-void apply_run(struct cluster *c)
+static void apply_slice(struct cluster *c)
 {
     struct log_room *room = c->log_room;
     uint64_t began = c->env->ops->mono_ns(c->env), bytes = 0;
@@ -249,6 +250,16 @@ void apply_run(struct cluster *c)
             return;
         }
         bytes += room->applied_bytes - before;
+    }
+}
+
+void apply_run(struct cluster *c)
+{
+    if (may_apply(c) && apply_is_due(c)) {
+        apply_slice(c);
+    }
+    if (c->applied >= c->commit) {
+        apply_wait_reset(c);
     }
 }
 

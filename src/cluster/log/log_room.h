@@ -24,6 +24,13 @@ struct write_probe {
     bool told; /* the asker has its answer */
 };
 
+struct apply_wait {
+    enum { APPLY_WAIT_NONE, APPLY_WAIT_WRITE, APPLY_WAIT_TURN, APPLY_WAIT_DUE } state;
+    uint64_t write; /* WRITE: appends_oldest() then */
+    struct env_timer *timer;
+    struct env_defer turn_end;
+};
+
 struct log_room {
     /* propose.c */
     struct own_group own[PIPELINE_ENTRIES_MAX + 1];
@@ -38,6 +45,9 @@ struct log_room {
     /* apply.c */
     bool in_apply;
     uint64_t applied_bytes; /* of all entries applied in this run */
+
+    /* apply_wait.c */
+    struct apply_wait wait;
 
     /* quarantine.c */
     struct digest_mark ring[DIGEST_RING];

@@ -30,6 +30,7 @@
 #include "cluster/core/role.h"
 #include "cluster/core/wake.h"
 #include "cluster/log/apply.h"
+#include "cluster/log/apply_wait.h"
 #include "cluster/log/handover.h"
 #include "cluster/log/log_room.h"
 #include "cluster/log/quarantine.h"
@@ -328,7 +329,13 @@ int log_room_open(struct cluster *c)
         return ERR_NOMEM;
     }
     c->log_room->ready_wanted = true;
-    return 0;
+    return apply_wait_open(c);
 }
 
-void log_room_close(struct cluster *c) { mem_free(c->log_room); }
+void log_room_close(struct cluster *c)
+{
+    if (c->log_room != NULL) {
+        apply_wait_close(c);
+        mem_free(c->log_room);
+    }
+}

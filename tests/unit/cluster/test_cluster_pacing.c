@@ -1,5 +1,7 @@
-/* The follower that commits do not wait for: how often it writes, and how far it lags. */
+/* When followers write and apply, and how far they lag. */
+#include "cluster/log/apply_wait.h"
 #include "cluster/raft/pacing.h"
+#include "cluster/raft/raft_append.h"
 #include "unit/cluster/world.h"
 
 #define COMMITS 200
@@ -154,6 +156,48 @@ static void test_leader_dies_with_held_entries(void **state)
     world_free(w);
 }
 
+/* Of two nodes, the follower at the moment in which an entry tells it of the commit before. */
+static struct node *tell_commit_by_entry(struct world *w, uint64_t write_us)
+{
+    struct error e = { 0 };
+    struct node *l = world_wait_leader(w), *f = &w->nodes[l == &w->nodes[0]];
+    (void)commit_many(l, 1);
+    sim_set_job_latency(w->sim, write_us, write_us);
+    assert_int_equal(node_propose(l, &e), 0);
+    while (node_status(f).last < node_status(l).last) {
+        assert_true(sim_step(w->sim));
+    }
+    assert_int_equal(node_status(f).commit, node_status(f).last - 1);
+    return f;
+}
+
+/* The next commit does not wait for what a follower has to apply. */
+static void test_follower_writes_before_it_applies(void **state)
+{
+    (void)state;
+    struct world *w = quick_world(12, 2);
+    struct node *f = tell_commit_by_entry(w, 100);
+    uint64_t commit = node_status(f).commit, began = sim_now(w->sim);
+    while (node_status(f).applied < commit) {
+        assert_true(sim_step(w->sim));
+    }
+    assert_int_equal(appends_oldest(f->c), 0);
+    assert_in_range(sim_now(w->sim) - began, 0, 1);
+    world_free(w);
+}
+
+/* Nor do its readers wait for a slow disk. */
+static void test_slow_write_does_not_hold_up_applying(void **state)
+{
+    (void)state;
+    struct world *w = quick_world(13, 2);
+    struct node *f = tell_commit_by_entry(w, 100000);
+    sim_run(w->sim, APPLY_WAIT_MS + 1);
+    assert_int_equal(node_status(f).applied, node_status(f).commit);
+    assert_int_not_equal(appends_oldest(f->c), 0);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -163,6 +207,8 @@ int main(void)
         cmocka_unit_test(test_silent_follower_loses_its_place),
         cmocka_unit_test(test_follower_with_clients_is_not_paced),
         cmocka_unit_test(test_leader_dies_with_held_entries),
+        cmocka_unit_test(test_follower_writes_before_it_applies),
+        cmocka_unit_test(test_slow_write_does_not_hold_up_applying),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
