@@ -18,7 +18,8 @@
     X(JOURNAL, "journal") /* its record, and starting the write */                                 \
     X(SEND, "send")       /* frames to the other nodes */                                          \
     X(APPLY, "apply")     /* what has committed: effects on followers, watchers */                 \
-    X(ANSWER, "answer")   /* answers to clients */
+    X(ANSWER, "answer")   /* answers to clients */                                                 \
+    X(POLL, "poll")       /* nothing to do, and awake for what is about to come */
 
 enum stage {
 #define X(name, text) STAGE_##name,

@@ -345,6 +345,13 @@ static void node_job(struct env *env, struct env_job *job)
     sim_post(n->sim, n, job_latency(n->sim), "job run", job_run, job, 0);
 }
 
+static void node_stay_awake(struct env *env, uint64_t until_ns)
+{
+    node_of(env)->awake_until_ns = until_ns;
+}
+
+bool sim_is_awake(struct env *env) { return node_mono_ns(env) < node_of(env)->awake_until_ns; }
+
 /* Nothing runs beside it here. */
 static void node_rest(struct env *env, struct env_job *job) { (void)env, (void)job; }
 
@@ -361,6 +368,7 @@ static struct env_ops ops = {
     .timer_free = node_timer_free,
     .defer = node_defer,
     .undefer = node_undefer,
+    .stay_awake = node_stay_awake,
     .job = node_job,
     .rest = node_rest,
     .connect = net_connect,

@@ -71,6 +71,7 @@ struct sim *sim_of(struct env *env);
 enum sim_crash { SIM_KILL, SIM_POWER_LOSS };
 void sim_crash(struct env *env, enum sim_crash how);
 bool sim_is_ghost(const struct env *env);
+bool sim_is_awake(struct env *env); /* by env_ops.stay_awake, which changes nothing here */
 
 /* SIGSTOP: nothing of this node runs until sim_resume; the clock goes on. */
 void sim_pause(struct env *env);

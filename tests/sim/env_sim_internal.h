@@ -41,6 +41,7 @@ struct node {
     struct event *deferred, **deferred_tail; /* while paused */
     struct env_defer *defer, **defer_tail;
     uint64_t random;
+    uint64_t awake_until_ns;
     sim_accept_cb accept;
     void *accept_arg;
     struct env_timer *timers;

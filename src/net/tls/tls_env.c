@@ -25,6 +25,11 @@ static void undefer(struct env *env, struct env_defer *d)
     below(env)->ops->undefer(below(env), d);
 }
 
+static void stay_awake(struct env *env, uint64_t until_ns)
+{
+    below(env)->ops->stay_awake(below(env), until_ns);
+}
+
 static void job(struct env *env, struct env_job *j) { below(env)->ops->job(below(env), j); }
 static void rest(struct env *env, struct env_job *j) { below(env)->ops->rest(below(env), j); }
 
@@ -96,6 +101,7 @@ void tls_env_init(struct tls *t)
     t->ops.timer_new = timer_new;
     t->ops.defer = defer;
     t->ops.undefer = undefer;
+    t->ops.stay_awake = stay_awake;
     t->ops.job = job;
     t->ops.rest = rest;
     t->ops.file_open = file_open;

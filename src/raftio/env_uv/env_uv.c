@@ -166,9 +166,14 @@ static void on_prepare(uv_prepare_t *h)
 {
     turn_end(h->data);
     stages_turn(uv_metrics_idle_time(h->loop));
+    env_uv_awake_turn(h->data);
 }
 
-static void on_check(uv_check_t *h) { turn_end(h->data); }
+static void on_check(uv_check_t *h)
+{
+    (void)stage_enter(STAGE_READ); /* it may have polled */
+    turn_end(h->data);
+}
 
 /* ---- The env ---- */
 
@@ -183,6 +188,7 @@ static const struct env_ops ops = {
     .timer_free = timer_free,
     .defer = defer,
     .undefer = undefer,
+    .stay_awake = env_uv_stay_awake,
     .job = env_uv_job,
     .rest = env_uv_rest,
     .file_open = env_uv_file_open,
@@ -247,6 +253,7 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
     u->check.data = u;
     uv_unref((uv_handle_t *)&u->prepare);
     uv_unref((uv_handle_t *)&u->check);
+    env_uv_awake_open(u);
     *out = &u->env;
     return 0;
 }
@@ -269,6 +276,7 @@ void env_uv_free(struct env *env)
            u->deferred[true].first == NULL);
     env_uv_jobs_close(u);
     env_uv_write_close(u);
+    env_uv_awake_close(u);
     uv_close((uv_handle_t *)&u->prepare, env_uv_handle_closed);
     uv_close((uv_handle_t *)&u->check, env_uv_handle_closed);
     uv_close((uv_handle_t *)&u->async, env_uv_handle_closed);

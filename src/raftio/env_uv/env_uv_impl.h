@@ -13,18 +13,26 @@
  * buffer serves all streams of the env, so the larger size is free. */
 #define READ_BYTES ((size_t)256 * 1024)
 
+/* Times are those of mono_ns. */
+struct env_uv_awake {
+    uv_idle_t idle;
+    uint64_t until_ns;      /* 0: the loop sleeps when it has nothing to do */
+    uint64_t not_before_ns; /* the machine is crowded; UINT64_MAX: it never polls */
+};
+
 struct env_uv {
     struct env env; /* first: an env_uv is its env */
     uv_loop_t *loop;
     uv_prepare_t prepare;                /* end of a turn: before the loop sleeps ... */
     uv_check_t check;                    /* ... and after it has delivered what woke it */
-    int handles;                         /* still open: these, `async`, `writes_poll` */
+    int handles;                         /* still open: these, `async`, `writes_poll`, `awake` */
     QUEUE(struct env_defer) deferred[2]; /* by `late` */
     /* env_uv_receive.c, env_uv_send.c: streams for the end of the turn */
     QUEUE(struct env_stream) readable;
     QUEUE(struct env_stream) dirty[2]; /* by `outgoing` */
     char *read_buffer;                 /* READ_BYTES; filled and consumed within env_uv_receive() */
     struct socket_ring *ring;
+    struct env_uv_awake awake;
     /* env_uv_job.c */
     QUEUE(struct env_job) jobs; /* to be started at the end of the turn */
     size_t jobs_out;            /* asked for and not done */
@@ -76,6 +84,14 @@ void env_uv_background_run(struct env_job *job);     /* runs it; a worker waits 
 uint64_t env_uv_background_burst(uint64_t busy_mil); /* ns */
 uint64_t env_uv_background_nap(uint64_t busy_mil);
 void env_uv_rest(struct env *env, struct env_job *job);
+
+/* env_uv_awake.c */
+void env_uv_awake_open(struct env_uv *u);
+void env_uv_awake_close(struct env_uv *u);
+void env_uv_stay_awake(struct env *env, uint64_t until_ns);
+void env_uv_awake_turn(struct env_uv *u); /* the last thing before the loop would sleep */
+/* Others had the core between these times. */
+void env_uv_awake_gave_way(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns);
 
 /* env_uv_write.c */
 /* Starts job->write; false: it cannot be done so, and a worker must run the job. */

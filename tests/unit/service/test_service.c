@@ -73,6 +73,37 @@ static void test_gathering(void **state)
     over(w, a, 3);
 }
 
+/* Whether the leader is awake while a booking commits that follows another. */
+static bool is_awake_for_commit(struct node *l, struct ask a[2], int seat)
+{
+    granted(&a[0], l, "book 1 ann A%d", seat);
+    sim_run(l->w->sim, 5);
+    assert_false(sim_is_awake(l->env));
+    ask(&a[1], l, "book 1 ann A%d", seat + 1);
+    bool awake = false;
+    while (a[1].answers == 0) {
+        assert_true(sim_step(l->w->sim));
+        awake = awake || sim_is_awake(l->env);
+    }
+    return awake;
+}
+
+/* Polling gains nothing where commits are slow. */
+static void test_awake_for_quick_commits_only(void **state)
+{
+    (void)state;
+    struct ask a[4] = { 0 };
+    struct world *w = three(2);
+    struct node *l = world_wait_leader(w);
+    sim_set_network(w->sim, &(struct sim_network){ 40, 60, 0, 0 });
+    sim_set_job_latency(w->sim, 90, 110);
+    sim_run(w->sim, 2000);
+    assert_true(is_awake_for_commit(l, a, 1));
+    sim_set_job_latency(w->sim, 2000, 2000);
+    assert_false(is_awake_for_commit(l, a + 2, 3));
+    over(w, a, 4);
+}
+
 /* The same id with the same arguments has one effect and the same answer, wherever it is
  * asked and while the first is still in flight; with other arguments it is a CONFLICT. */
 static void test_request_ids(void **state)
@@ -544,6 +575,7 @@ int main(void)
         cmocka_unit_test(test_book),
         cmocka_unit_test(test_batches),
         cmocka_unit_test(test_gathering),
+        cmocka_unit_test(test_awake_for_quick_commits_only),
         cmocka_unit_test(test_request_ids),
         cmocka_unit_test(test_dry_run),
         cmocka_unit_test(test_malformed),

@@ -1,0 +1,79 @@
+/* When the loop polls in place of sleeping. */
+#include "env_fixture.h"
+
+#include "raftio/env_uv/env_uv_impl.h"
+
+#define MS     UINT64_C(1000000)
+#define MINUTE (60000 * MS)
+
+static void on_timer(void *arg) { (void)arg; }
+
+/* After one turn with a timer that is far away. */
+static bool would_sleep(struct fixture *f)
+{
+    struct env_timer *t = ops->timer_new(f->env, on_timer, NULL);
+    ops->timer_start(t, 60000);
+    (void)uv_run(&f->loop, UV_RUN_NOWAIT);
+    bool sleeps = uv_backend_timeout(&f->loop) != 0;
+    ops->timer_free(t);
+    return sleeps;
+}
+
+static struct env_uv_awake *awake_of(struct fixture *f)
+{
+    return &((struct env_uv *)f->env)->awake;
+}
+
+static void test_polls_until_the_time(void **state)
+{
+    struct fixture *f = *state;
+    awake_of(f)->not_before_ns = 0; /* also on a single core */
+    assert_true(would_sleep(f));
+    ops->stay_awake(f->env, ops->mono_ns(f->env) + MINUTE);
+    assert_false(would_sleep(f));
+    ops->stay_awake(f->env, ops->mono_ns(f->env));
+    assert_true(would_sleep(f));
+}
+
+/* Who keeps the core for a time slice ends the polling, for a second at most. */
+static void test_crowded_machine(void **state)
+{
+    struct fixture *f = *state;
+    struct env_uv_awake *a = awake_of(f);
+    a->not_before_ns = 0;
+    ops->stay_awake(f->env, MINUTE);
+    env_uv_awake_gave_way(a, 0, MS / 2);
+    assert_int_equal(a->until_ns, MINUTE);
+    env_uv_awake_gave_way(a, 0, 2 * MS);
+    assert_int_equal(a->until_ns, 0);
+    ops->stay_awake(f->env, 400 * MS);
+    assert_int_equal(a->until_ns, 0);
+    env_uv_awake_gave_way(a, 0, MINUTE);
+    ops->stay_awake(f->env, MINUTE + 1001 * MS);
+    assert_int_equal(a->until_ns, MINUTE + 1001 * MS);
+}
+
+static void test_switched_off(void **state)
+{
+    struct fixture *f = *state;
+    ops->stay_awake(f->env, ops->mono_ns(f->env) + MINUTE);
+    assert_true(would_sleep(f));
+}
+
+static int setup_switched_off(void **state)
+{
+    assert_int_equal(setenv("USHER_POLL", "0", 1), 0);
+    int rc = loop_setup(state);
+    assert_int_equal(unsetenv("USHER_POLL"), 0);
+    return rc;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_polls_until_the_time, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_crowded_machine, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_switched_off, setup_switched_off, loop_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
