@@ -111,8 +111,8 @@ struct env_ops {
      * undefer takes it back (no-op when not pending). */
     void (*defer)(struct env *env, struct env_defer *d);
     void (*undefer)(struct env *env, struct env_defer *d);
-    /* A hint: something is expected before this time of mono_ns, and is worth polling for. It takes
-     * the place of the one before. */
+    /* A hint: something is expected before this time of mono_ns, and is worth polling for. Of
+     * several the latest time counts. */
     void (*stay_awake)(struct env *env, uint64_t until_ns);
 
     /* Jobs run concurrently and finish in any order. */

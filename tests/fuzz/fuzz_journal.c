@@ -275,6 +275,8 @@ static uint64_t clock_ns(struct env *env)
     return ++now * 1000;
 }
 
+static void stay_awake(struct env *env, uint64_t until_ns) { (void)env, (void)until_ns; }
+
 static const struct env_ops ops = {
     .mono_ns = clock_ns,
     .random = random_bytes,
@@ -284,6 +286,7 @@ static const struct env_ops ops = {
     .timer_free = t_free,
     .defer = defer,
     .undefer = undefer,
+    .stay_awake = stay_awake,
     .job = job,
     .file_open = f_open,
     .file_close = f_close,

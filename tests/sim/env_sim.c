@@ -347,7 +347,8 @@ static void node_job(struct env *env, struct env_job *job)
 
 static void node_stay_awake(struct env *env, uint64_t until_ns)
 {
-    node_of(env)->awake_until_ns = until_ns;
+    struct node *n = node_of(env);
+    n->awake_until_ns = until_ns > n->awake_until_ns ? until_ns : n->awake_until_ns;
 }
 
 bool sim_is_awake(struct env *env) { return node_mono_ns(env) < node_of(env)->awake_until_ns; }

@@ -1,7 +1,8 @@
 /* Staying awake: the loop polls for a moment in place of sleeping.
  *
  * A core that has gone to sleep needs some 30 us to come back, with cold caches, and whoever wakes
- * it pays too. A lone client's commit would wake the leader three times.
+ * it pays too. A lone client's commit would wake the leader three times, and a follower
+ * twice.
  *
  * Between two polls the core is offered to others, so polling takes only time that nobody wants.
  * But a loop that has given way comes back when the other's time slice is over, and one that sleeps
@@ -40,7 +41,9 @@ void env_uv_awake_close(struct env_uv *u)
 void env_uv_stay_awake(struct env *env, uint64_t until_ns)
 {
     struct env_uv_awake *a = &((struct env_uv *)env)->awake;
-    a->until_ns = until_ns > a->not_before_ns ? until_ns : 0;
+    if (until_ns > a->not_before_ns && until_ns > a->until_ns) {
+        a->until_ns = until_ns;
+    }
 }
 
 void env_uv_awake_gave_way(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns)

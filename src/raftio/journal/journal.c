@@ -38,6 +38,8 @@
 #define BATCH_WRITE_MAX ((uint64_t)16 * 1024 * 1024)
 /* Log bytes per accounting sample: the error of journal_log_bytes after a compaction. */
 #define SAMPLE_BYTES    ((uint64_t)64 * 1024)
+/* Where writes take less than this, waking up for the end of one is a tenth of its time. */
+#define QUICK_WRITE_US  400
 
 static void pump_later(struct journal *j) { j->env->ops->defer(j->env, &j->pump); }
 
@@ -314,6 +316,9 @@ static void start_write(struct journal *j, bool direct)
         direct ? direct_job(j)
                : (struct env_job){ .run = write_run, .done = write_done, .arg = j, .urgent = true };
     j->env->ops->job(j->env, &j->write.job);
+    if (direct && j->write_us < QUICK_WRITE_US) { /* for a quarter more than they take */
+        j->env->ops->stay_awake(j->env, j->write_ns + j->write_us * 1250);
+    }
 }
 
 void journal_pump(struct journal *j)

@@ -35,8 +35,8 @@
  * commit, fewer requests than this wait for it, but no longer than a quick commit takes. */
 #define GATHER_REQUESTS 32
 #define GATHER_NS       (2ull * 1000 * 1000)
-/* Waking up is a fifth of a commit that is quicker than this. So the leader stays awake for one,
- * and behind it for as long as a client nearby needs to ask again. */
+/* Waking up is a fifth of a commit that is quicker than this. So the leader stays awake for as long
+ * as the last one took, and behind it for as long as a client nearby needs to ask again. */
 #define QUICK_COMMIT_NS (700ull * 1000)
 #define ASK_AGAIN_NS    (150ull * 1000)
 
@@ -44,7 +44,7 @@ struct batches {
     struct answer_groups flight; /* ENTRY and ROUND, in order of evaluation */
     uint64_t last_open;          /* index of the newest ENTRY in flight, 0: none */
     uint64_t last_open_ns;       /* when it was proposed */
-    bool quick;                  /* the last commit was */
+    uint64_t commit_ns;          /* what the last commit took */
     struct policy_answer answer; /* of the request that is decided */
     struct buf entry;            /* that is being filled */
 };
@@ -154,6 +154,13 @@ static void refuse_for_memory(struct service *s, struct answer_group *g)
     answer_groups_push(&s->ready, refused);
 }
 
+static void stay_awake(struct service *s, uint64_t commit_at_ns)
+{
+    if (s->batches->commit_ns < QUICK_COMMIT_NS) {
+        s->env->ops->stay_awake(s->env, commit_at_ns + ASK_AGAIN_NS);
+    }
+}
+
 static void close_batch(struct service *s, struct batch *b)
 {
     struct batches *all = s->batches;
@@ -188,9 +195,7 @@ static void close_batch(struct service *s, struct batch *b)
     all->last_open = b->index;
     all->last_open_ns = b->decided->proposed_ns = s->env->ops->mono_ns(s->env);
     answer_groups_push(&all->flight, b->decided);
-    if (all->quick) {
-        s->env->ops->stay_awake(s->env, all->last_open_ns + QUICK_COMMIT_NS);
-    }
+    stay_awake(s, all->last_open_ns + all->commit_ns);
 }
 
 /* Nothing can be decided for want of disk: say so, reads go on. */
@@ -299,10 +304,8 @@ void batch_committed(struct service *s, uint64_t index)
     }
     if (g != NULL) {
         uint64_t took_ns = s->env->ops->mono_ns(s->env) - g->proposed_ns;
-        s->batches->quick = took_ns < QUICK_COMMIT_NS;
-        if (s->batches->quick && index == s->batches->last_open) {
-            s->env->ops->stay_awake(s->env, g->proposed_ns + took_ns + ASK_AGAIN_NS);
-        }
+        s->batches->commit_ns = took_ns;
+        stay_awake(s, g->proposed_ns + took_ns);
         stage_waited(WAIT_MAJORITY, took_ns, 1);
         tell_entry_committed(s, took_ns);
         answer_groups_remove(&s->batches->flight, g);

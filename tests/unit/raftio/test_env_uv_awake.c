@@ -29,9 +29,12 @@ static void test_polls_until_the_time(void **state)
     struct fixture *f = *state;
     awake_of(f)->not_before_ns = 0; /* also on a single core */
     assert_true(would_sleep(f));
-    ops->stay_awake(f->env, ops->mono_ns(f->env) + MINUTE);
-    assert_false(would_sleep(f));
     ops->stay_awake(f->env, ops->mono_ns(f->env));
+    assert_true(would_sleep(f));
+    ops->stay_awake(f->env, ops->mono_ns(f->env) + MINUTE);
+    ops->stay_awake(f->env, ops->mono_ns(f->env));
+    assert_false(would_sleep(f));
+    awake_of(f)->until_ns = ops->mono_ns(f->env); /* the minute is over */
     assert_true(would_sleep(f));
 }
 

@@ -73,35 +73,46 @@ static void test_gathering(void **state)
     over(w, a, 3);
 }
 
-/* Whether the leader is awake while a booking commits that follows another. */
-static bool is_awake_for_commit(struct node *l, struct ask a[2], int seat)
+/* Bookings one by one. Returns how many nodes were awake while the last one committed. */
+static unsigned count_awake(struct node *l, char row)
 {
-    granted(&a[0], l, "book 1 ann A%d", seat);
-    sim_run(l->w->sim, 5);
-    assert_false(sim_is_awake(l->env));
-    ask(&a[1], l, "book 1 ann A%d", seat + 1);
-    bool awake = false;
-    while (a[1].answers == 0) {
-        assert_true(sim_step(l->w->sim));
-        awake = awake || sim_is_awake(l->env);
+    struct world *w = l->w;
+    struct ask a = { 0 };
+    for (int seat = 1; seat < 20; seat++) {
+        granted(&a, l, "book 1 ann %c%d", row, seat);
+        ask_free(&a);
     }
-    return awake;
+    sim_run(w->sim, 50);
+    assert_false(sim_is_awake(l->env));
+    unsigned awake = 0;
+    ask(&a, l, "book 1 ann %c20", row);
+    while (a.answers == 0) {
+        assert_true(sim_step(w->sim));
+        for (unsigned i = 0; i < w->count; i++) {
+            awake |= (unsigned)sim_is_awake(w->nodes[i].env) << i;
+        }
+    }
+    assert_int_equal(sim_is_awake(l->env), awake != 0); /* for the client's next request */
+    ask_free(&a);
+    return (unsigned)__builtin_popcount(awake);
 }
 
-/* Polling gains nothing where commits are slow. */
+/* Polling gains nothing where disks are slow. */
 static void test_awake_for_quick_commits_only(void **state)
 {
     (void)state;
-    struct ask a[4] = { 0 };
     struct world *w = three(2);
     struct node *l = world_wait_leader(w);
     sim_set_network(w->sim, &(struct sim_network){ 40, 60, 0, 0 });
     sim_set_job_latency(w->sim, 90, 110);
     sim_run(w->sim, 2000);
-    assert_true(is_awake_for_commit(l, a, 1));
+    for (char row = 'A'; row < 'E'; row++) { /* the journal's average forgets slowly */
+        (void)count_awake(l, row);
+    }
+    assert_in_range(count_awake(l, 'E'), 2, 3);
     sim_set_job_latency(w->sim, 2000, 2000);
-    assert_false(is_awake_for_commit(l, a + 2, 3));
-    over(w, a, 4);
+    assert_int_equal(count_awake(l, 'F'), 0);
+    over(w, NULL, 0);
 }
 
 /* The same id with the same arguments has one effect and the same answer, wherever it is
