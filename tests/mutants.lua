@@ -753,4 +753,52 @@ return {
         from = "        at = now + PACE_LULL_MS < at ? now + PACE_LULL_MS : at;\n", to = "",
         test = "test_cluster_pacing", case = "test_held_entries_leave",
     },
+    {
+        name = "direct-take-ignores-policy", breaks = "a policy's own `book` runs in place of ours",
+        file = "src/policy/engine/loading/command_table.c",
+        from = "own = lua_getfield(L, -1, name) != LUA_TNIL;", to = "own = lua_getfield(L, -1, name) == LUA_TSTRING;",
+        test = "test_direct_take", case = "test_own_command_wins",
+    },
+    {
+        name = "direct-take-keeps-effects", breaks = "a booking that a hook refused is taken back before Lua tries it",
+        file = "src/policy/engine/direct_take.c",
+        from = "    store_tx_undo_to(s, mark);\n", to = "    (void)mark;\n",
+        test = "test_direct_take", case = "test_hooks_and_their_refusals",
+    },
+    {
+        name = "direct-take-any-metadata", breaks = "metadata is an object on either way",
+        file = "src/policy/engine/direct_take.c",
+        from = " && v->text.data[0] == '{'", to = "",
+        test = "test_direct_take", case = "test_default_policy",
+    },
+    {
+        name = "chain-mark-lost", breaks = "what a full bucket has chained is found",
+        file = "src/store/tables/table.c",
+        from = "    b->marks |= mark_of(hash);\n", to = "    b->marks = mark_of(hash);\n",
+        test = "test_table", case = "test_spread",
+    },
+    {
+        name = "home-event-moves", breaks = "a customer's places are counted for each event apart",
+        file = "src/store/records/orders/customers.c",
+        from = "    if (c->home == 0) {", to = "    if (c->home == 0 || c->at_home.booked == 0) {",
+        test = "test_model", case = "test_store_equals_model",
+    },
+    {
+        name = "apply-before-write", breaks = "a commit does not wait for what a follower applies",
+        file = "src/cluster/log/apply.c",
+        from = "may_apply(c) && apply_is_due(c)", to = "may_apply(c)",
+        test = "test_cluster_pacing", case = "test_follower_writes_before_it_applies",
+    },
+    {
+        name = "apply-waits-for-disk", breaks = "a follower's readers do not wait for its slow disk",
+        file = "src/cluster/log/apply_wait.c",
+        from = "        c->env->ops->timer_start(w->timer, APPLY_WAIT_MS);\n", to = "",
+        test = "test_cluster_pacing", case = "test_slow_write_does_not_hold_up_applying",
+    },
+    {
+        name = "polls-for-slow-commits", breaks = "a node polls only where that gains something",
+        file = "src/service/requests/batch.c",
+        from = "s->batches->commit_ns < QUICK_COMMIT_NS", to = "s->batches->commit_ns < 100 * QUICK_COMMIT_NS",
+        test = "test_service", case = "test_awake_for_quick_commits_only",
+    },
 }
