@@ -193,7 +193,8 @@ static void load(struct bench *b, const char *text)
     buf_free(&bundle);
 }
 
-static void bookings(struct bench *b, const char *what, int batches)
+/* `between` stands between the two seats: a blank, or the dots of a range. */
+static void bookings(struct bench *b, const char *what, const char *between, int batches)
 {
     static struct batch batch;
     char line[200];
@@ -201,8 +202,8 @@ static void bookings(struct bench *b, const char *what, int batches)
     for (int k = 0; k < batches; k++) {
         for (int i = 0; i < BATCH; i++) {
             int seat = 1 + i % 50 * 2, row = k % 90 * 2 + i / 50;
-            (void)snprintf(line, sizeof(line), "book big cust%d R%d-%d R%d-%d", k * BATCH + i, row,
-                           seat, row, seat + 1);
+            (void)snprintf(line, sizeof(line), "book big cust%d R%d-%d%sR%d-%d", k * BATCH + i, row,
+                           seat, between, row, seat + 1);
             parse(b, line, &batch.calls[i]);
         }
         us += run_batch(b, &batch, true);
@@ -260,23 +261,24 @@ int main(int argc, char **argv)
         sell_half(&b, "half", 200, 100);
     }
     for (int round = 0; round < rounds; round++) {
-        bookings(&b, "book, 2 seats, default policy", 150);
+        bookings(&b, "book, 2 seats, default policy", " ", 150);
         if (only_book) {
             continue;
         }
+        bookings(&b, "book, 2 seats as a range: the command's Lua runs", "..", 100);
         refusals(&b, "book refused: TAKEN, with an alternative", 10);
         best(&b, "best 4, 20,000 seats half sold", "best half ann 4 --book", 2000);
         best(&b, "best 12, the same", "best half ann 12 --book", 500);
         load(&b, "local rules = require 'usher.rules' return policy { name = 'theatre', rules = { "
                  "rules.max_per_customer(6), rules.no_orphans { aisles = true } } }");
-        bookings(&b, "book, 2 seats, limit and orphan rule", 20);
+        bookings(&b, "book, 2 seats, limit and orphan rule", " ", 20);
         best(&b, "best 4, half sold, limit and orphan rule", "best half ann 4 --book", 500);
         load(&b,
              "local rules = require 'usher.rules' return policy { name = 'fees', rules = { "
              "rules.max_per_customer(6), rules.no_orphans { aisles = true }, "
              "rules.quota { student = 20 } }, charges = { "
              "{ text = 'Fee', per = 'ticket', price = 150 }, { text = 'VAT', percent = 7 } } }");
-        bookings(&b, "book, 2 seats, limit, orphans, quota, two charges", 20);
+        bookings(&b, "book, 2 seats, limit, orphans, quota, two charges", " ", 20);
         load(&b, "return policy { name = 'plain' }");
     }
     policy_answer_free(&b.answer);

@@ -116,10 +116,13 @@ end
 
 --- What a rehearsal costs those who book: beside the same load right before, on the same store.
 local function rehearsal_round(c)
+    -- Enough to rehearse, and so few that no snapshot falls into one load of a pair.
+    lines_of({ cluster.usher, "bench", "--at", c:addresses(), "--clients", "8", "--pipeline", "64",
+        "--requests", "150000", "--seconds", "60", "--json", "--keep" }, function() end)
     for i = 1, 2 do
-        load_cluster(c, CASES[i], ", full store")
+        load_cluster(c, CASES[i], ", used store")
         local stop = rehearse(c)
-        load_cluster(c, CASES[i], ", full store, rehearsing")
+        load_cluster(c, CASES[i], ", used store, rehearsing")
         stop()
     end
 end
@@ -187,13 +190,13 @@ local function usher_round()
         with_cluster(function(c)
             if case[2] == "book" then load_redis(case) end
             load_cluster(c, case)
-            if case[1] == "8 x 64 pipelined" then rehearsal_round(c) end
         end)
         if case[1] == "64 clients" then
             with_cluster(load_http)
             with_cluster(function(c, port) load_http(c, port, "tls") end)
         end
     end
+    with_cluster(rehearsal_round)
     with_cluster(streams_round)
 end
 
@@ -296,7 +299,7 @@ ratio("8 x BATCH of 64 / Redis alone pipelined (aim >= 0.7)", "8 x BATCH of 64 /
 ratio("one client: usher / etcd", "1 client /s", "etcd, 1 clients /s")
 for _, clients in ipairs { "1 client", "64 clients" } do
     for _, what in ipairs { "p50", "p99" } do
-        local name = clients .. ", full store"
+        local name = clients .. ", used store"
         ratio(("%s, %s: while a policy is rehearsed / without (aim <= 1)"):format(clients, what),
             ("%s, rehearsing %s us"):format(name, what), ("%s %s us"):format(name, what))
     end
