@@ -801,4 +801,16 @@ return {
         from = "s->batches->commit_ns < QUICK_COMMIT_NS", to = "s->batches->commit_ns < 100 * QUICK_COMMIT_NS",
         test = "test_service", case = "test_awake_for_quick_commits_only",
     },
+    {
+        name = "newest-key-stays", breaks = "a key that was removed is not found",
+        file = "src/store/records/kv.c",
+        from = "s->kv_newest = there ? n : NULL;", to = "s->kv_newest = n;",
+        test = "test_model", case = "test_store_equals_model",
+    },
+    {
+        name = "keys-sort-by-words", breaks = "keys are in the order of their bytes",
+        file = "src/store/tables/tree.c",
+        from = "return be64toh(word);", to = "return le64toh(word);",
+        test = "test_tree", case = "test_order_is_bytewise",
+    },
 }

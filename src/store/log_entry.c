@@ -124,13 +124,17 @@ static int fill_window(struct effect_window *w, struct error *e)
 static void prefetch_window(const struct store *s, const struct effect_window *w)
 {
     struct prefetch list;
-    list.count = 0;
+    struct span keys[WINDOW_EFFECTS];
+    size_t keys_count = list.count = 0;
     for (size_t i = 0; i < w->count; i++) {
         if (w->effects[i].kind == EFFECT_TAKE) {
             effect_prefetch_take(s, &w->effects[i], &list);
+        } else if (w->effects[i].kind == EFFECT_KV_SET) {
+            keys[keys_count++] = w->effects[i].id;
         }
     }
     prefetch_flush(&list);
+    store_prefetch_keys(s, keys, keys_count);
 }
 
 /* The store refuses only what its leader's store would have refused too, so a refusal here means

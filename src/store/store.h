@@ -223,6 +223,8 @@ const struct order *store_order(const struct store *s, struct span id);
 struct prefetch;
 void store_prefetch_order(const struct store *s, struct span id, struct prefetch *list);
 void store_prefetch_customer(const struct store *s, struct span id, struct prefetch *list);
+/* The same for keys of the policy's data, at once: it pays for several together. */
+void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count);
 /* Places of the customer's live orders at the event; O(1). category -1: all, else
  * a chart category (then O(orders of that customer)). */
 struct customer_use store_customer(const struct store *s, const struct event *ev,

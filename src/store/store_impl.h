@@ -39,6 +39,7 @@ struct store {
     uint32_t events_cap, next_event, events_total;
     uint32_t event_first, event_last;
     struct tree_node *charts, *kv, *blobs;
+    const struct kv_node *kv_newest; /* linked last, and still there; NULL: none */
     uint64_t charts_total, kv_total;
     uint32_t blobs_total;
     struct name **names; /* by id; 0 is none */

@@ -25,11 +25,24 @@ static void add_values(const struct store *s, const struct call *call, const str
     }
 }
 
+/* A policy's charges are kept in a note by the order's id. The compiled-in one has none. */
+static void prefetch_notes(const struct policy *p, const struct store *s, size_t first)
+{
+    char texts[POLICY_LOOK_AHEAD][POLICY_NOTE_KEY_BYTES];
+    struct span keys[POLICY_LOOK_AHEAD];
+    size_t count = 0;
+    for (size_t i = first; p->active.version != 0 && i < p->drawn.count; i++, count++) {
+        keys[count] = policy_note_key(span_make(p->drawn.ids[i], ORDER_ID_BYTES), texts[count]);
+    }
+    store_prefetch_keys(s, keys, count);
+}
+
 void policy_look_ahead(struct policy *p, const struct store *s, const struct call *const *calls,
                        size_t count)
 {
     struct prefetch list;
     const struct event *ev = NULL;
+    size_t drawn = p->drawn.count;
     list.count = 0;
     for (size_t i = 0; i < count; i++) {
         add_values(s, calls[i], &ev, &list);
@@ -40,4 +53,5 @@ void policy_look_ahead(struct policy *p, const struct store *s, const struct cal
         store_prefetch_order(s, span_make(id, ORDER_ID_BYTES), &list);
     }
     prefetch_flush(&list);
+    prefetch_notes(p, s, drawn);
 }

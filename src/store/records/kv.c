@@ -31,6 +31,7 @@ uint64_t kv_hash(const struct kv_node *n)
 
 void kv_link(struct store *s, struct kv_node *n, bool there)
 {
+    s->kv_newest = there ? n : NULL;
     if (there) {
         tree_insert(&s->kv, &n->node);
         s->sum += kv_hash(n);
@@ -56,12 +57,22 @@ static struct span value_of(const struct kv_node *n)
 
 bool store_kv(const struct store *s, struct span key, struct span *value)
 {
-    const struct kv_node *n = (const struct kv_node *)(const void *)tree_find(s->kv, key);
+    const struct kv_node *n = s->kv_newest; /* an answer shows the note that its order just got */
+    if (n == NULL || !span_eq(n->node.key, key)) {
+        n = (const struct kv_node *)(const void *)tree_find(s->kv, key);
+    }
     if (n == NULL) {
         return false;
     }
     *value = value_of(n);
     return true;
+}
+
+void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count)
+{
+    for (size_t i = 0; i < count; i += TREE_FETCH_MAX) {
+        tree_fetch(s->kv, keys + i, count - i < TREE_FETCH_MAX ? count - i : TREE_FETCH_MAX);
+    }
 }
 
 void store_keys(const struct store *s, struct span prefix, struct span after,

@@ -105,6 +105,10 @@ struct tree_node {
 void tree_insert(struct tree_node **root, struct tree_node *n); /* the key must not be there */
 void tree_remove(struct tree_node **root, struct tree_node *n);
 struct tree_node *tree_find(struct tree_node *root, struct span key);
+/* Brings the paths to these keys into the cache. A search waits for memory at each of some twenty
+ * levels; here all go down side by side, and their waits overlap. */
+#define TREE_FETCH_MAX 16
+void tree_fetch(const struct tree_node *root, const struct span *keys, size_t count);
 /* Smallest node with a key > after, or >= when `equal`; NULL at the end. */
 struct tree_node *tree_after(struct tree_node *root, struct span after, bool equal);
 int span_order(struct span a, struct span b);

@@ -3,14 +3,33 @@
  * The rank of a node is the hash of its key, so the shape depends on the keys alone
  * and nothing is stored for balance. Depth is logarithmic for keys not crafted
  * against XXH3. No memory is taken: nodes are embedded in their objects. */
+#include <endian.h>
 #include <string.h>
 
 #include "store/tables/tables.h"
 
+/* A node, and the beginning of the key that its object keeps behind it. */
+#define NODE_BYTES_FETCHED 64
+
+/* Eight bytes as a number that sorts as they do. */
+static uint64_t sorting_word(const char *text)
+{
+    uint64_t word;
+    memcpy(&word, text, sizeof word);
+    return be64toh(word);
+}
+
+/* Keys are short and a search compares twenty of them: calling memcmp was half of its time. */
 int span_order(struct span a, struct span b)
 {
-    size_t n = a.len < b.len ? a.len : b.len;
-    int c = n == 0 ? 0 : memcmp(a.data, b.data, n);
+    size_t n = a.len < b.len ? a.len : b.len, at = 0;
+    for (; at + sizeof(uint64_t) <= n; at += sizeof(uint64_t)) {
+        uint64_t x = sorting_word(a.data + at), y = sorting_word(b.data + at);
+        if (x != y) {
+            return (x > y) - (x < y);
+        }
+    }
+    int c = at == n ? 0 : memcmp(a.data + at, b.data + at, n - at);
     return c != 0 ? c : (a.len > b.len) - (a.len < b.len);
 }
 
@@ -75,6 +94,38 @@ struct tree_node *tree_find(struct tree_node *root, struct span key)
         root = c < 0 ? root->right : root->left;
     }
     return NULL;
+}
+
+void tree_fetch(const struct tree_node *root, const struct span *keys, size_t count)
+{
+    struct {
+        const struct tree_node *at;
+        struct span key;
+    } paths[TREE_FETCH_MAX];
+    struct prefetch list;
+    ASSERT(count <= TREE_FETCH_MAX);
+    list.count = 0;
+    for (size_t i = 0; i < count; i++) {
+        paths[i].at = root;
+        paths[i].key = keys[i];
+    }
+    while (root != NULL && count > 1) {
+        size_t kept = 0;
+        for (size_t i = 0; i < count; i++) {
+            const struct tree_node *at = paths[i].at;
+            int c = span_order(at->key, paths[i].key);
+            const struct tree_node *const children[] = { at->left, at->right };
+            at = children[c < 0]; /* nothing could predict a branch */
+            if (c != 0 && at != NULL) {
+                prefetch_add(&list, at);
+                prefetch_add(&list, (const void *)((uintptr_t)at + NODE_BYTES_FETCHED - 1));
+                paths[kept].key = paths[i].key;
+                paths[kept++].at = at;
+            }
+        }
+        prefetch_flush(&list);
+        count = kept;
+    }
 }
 
 struct tree_node *tree_after(struct tree_node *root, struct span after, bool equal)

@@ -1,0 +1,70 @@
+/* The order of keys, and going down the tree with several at once. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "store/tables/tables.h"
+
+#define KEYS          400
+#define KEY_BYTES_MAX 26
+
+static char texts[KEYS][KEY_BYTES_MAX];
+
+/* Of every length, mostly equal, with bytes on either side of the sign. */
+static struct span make_key(uint32_t n)
+{
+    static const char bytes[] = { 0, 'a', 0x7f, (char)0x80, (char)0xff };
+    for (uint32_t i = 0; i < KEY_BYTES_MAX; i++) {
+        uint64_t r = hash_mix(n, i) % (12 * sizeof bytes);
+        texts[n][i] = bytes[r < sizeof bytes ? r : 1];
+    }
+    return span_make(texts[n], n % (KEY_BYTES_MAX + 1));
+}
+
+static int sign(int c) { return (c > 0) - (c < 0); }
+
+/* Snapshots and `keys` have the order of memcmp, a prefix first. */
+static void test_order_is_bytewise(void **state)
+{
+    (void)state;
+    for (uint32_t i = 0; i < KEYS * KEYS; i++) {
+        struct span a = make_key(i / KEYS), b = make_key(i % KEYS);
+        int c = memcmp(a.data, b.data, a.len < b.len ? a.len : b.len);
+        assert_int_equal(sign(span_order(a, b)), sign(c != 0 ? c : (int)a.len - (int)b.len));
+    }
+}
+
+/* It ends at an empty tree, at leaves and at keys that are there, and changes nothing. */
+static void test_fetch_changes_nothing(void **state)
+{
+    (void)state;
+    static struct tree_node nodes[KEYS], before[KEYS];
+    struct span keys[KEYS];
+    struct tree_node *root = NULL;
+    for (uint32_t n = 0; n < KEYS; n++) {
+        keys[n] = make_key(n);
+    }
+    for (uint32_t n = 0; n + TREE_FETCH_MAX < KEYS; n++) {
+        memcpy(before, nodes, sizeof nodes);
+        tree_fetch(root, keys + (n < 8 ? 0 : n - 8), (n + 2) % (TREE_FETCH_MAX + 1));
+        assert_memory_equal(before, nodes, sizeof nodes);
+        if (tree_find(root, keys[n]) == NULL) {
+            nodes[n].key = keys[n];
+            tree_insert(&root, &nodes[n]);
+            assert_ptr_equal(tree_find(root, keys[n]), &nodes[n]);
+        }
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_order_is_bytewise),
+        cmocka_unit_test(test_fetch_changes_nothing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
