@@ -98,12 +98,28 @@ local function load_cluster(c, case, suffix)
     end)
 end
 
+--- The folder of a policy with these members.
+local function write_policy(c, name, members)
+    local dir = c.dir .. "/" .. name
+    os.execute("mkdir -p '" .. dir .. "'")
+    cluster.write(dir .. "/policy.lua",
+        ('local rules = require "usher.rules" return policy { name = %q, %s }'):format(name, members))
+    return dir
+end
+
+--- The default policy runs no Lua for a booking, a venue's does; and each order keeps its fee.
+local function venue_round(c)
+    local status, out, err = c:run("policy", "deploy", write_policy(c, "venue", [[
+        rules = { rules.max_per_customer(6) }, price = rules.price_zones { default = 2500 },
+        charges = { { text = "Fee", per = "ticket", price = 150 } }]]))
+    assert(status == 0, out .. err)
+    load_cluster(c, CASES[2], ", limit, price and fee")
+    load_cluster(c, CASES[5], ", limit, price and fee")
+end
+
 --- Rehearses 100,000 of the recorded bookings until the function that it returns is called.
 local function rehearse(c)
-    local dir = c.dir .. "/candidate"
-    os.execute("mkdir -p '" .. dir .. "'")
-    cluster.write(dir .. "/policy.lua", [[local rules = require "usher.rules"
-        return policy { name = "candidate", rules = { rules.max_per_customer(4), rules.no_orphans() } }]])
+    local dir = write_policy(c, "candidate", "rules = { rules.max_per_customer(4), rules.no_orphans() }")
     local rehearsal = process.start({ cluster.usher, "--at", c:addresses(), "policy", "rehearse", dir, "--last",
         "100000" }, { out = dir .. "/report" })
     return function()
@@ -196,6 +212,7 @@ local function usher_round()
             with_cluster(function(c, port) load_http(c, port, "tls") end)
         end
     end
+    with_cluster(venue_round)
     with_cluster(rehearsal_round)
     with_cluster(streams_round)
 end
