@@ -35,6 +35,7 @@ void env_uv_awake_open(struct env_uv *u)
 
 void env_uv_awake_close(struct env_uv *u)
 {
+    u->awake.until_ns = 0; /* the turn that closes it must not start it again */
     uv_close((uv_handle_t *)&u->awake.idle, env_uv_handle_closed);
 }
 

@@ -56,6 +56,28 @@ static void test_crowded_machine(void **state)
     assert_int_equal(a->until_ns, MINUTE + 1001 * MS);
 }
 
+static void free_env(void *fixture)
+{
+    struct fixture *f = fixture;
+    env_uv_free(f->env);
+    f->env = NULL;
+}
+
+/* A node ends at the end of a turn, right behind its last write. */
+static void test_freed_while_awake(void **state)
+{
+    struct fixture *f = *state;
+    awake_of(f)->not_before_ns = 0;
+    ops->stay_awake(f->env, ops->mono_ns(f->env) + MINUTE);
+    env_uv_when_idle(f->env, free_env, f);
+    (void)uv_run(&f->loop, UV_RUN_NOWAIT);
+    struct env *next = NULL;
+    struct error e = { 0 };
+    assert_int_equal(env_uv_new(&f->loop, &next, &e), 0);
+    f->env = next;
+    assert_true(would_sleep(f));
+}
+
 static void test_switched_off(void **state)
 {
     struct fixture *f = *state;
@@ -76,6 +98,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_polls_until_the_time, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_crowded_machine, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_freed_while_awake, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_switched_off, setup_switched_off, loop_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
