@@ -1,6 +1,7 @@
 /* What the next calls will look up. In a large store a booking waits for memory three times: for
  * its seat's label, its customer, and the id of its order. The first two stand in the call. The id
- * is random, so it can be drawn before it is needed. */
+ * is random, so it can be drawn before it is needed. Under a policy with charges the order's
+ * note is a fourth wait, and the longest. */
 #include "base/prefetch.h"
 #include "policy/vm/vm.h"
 

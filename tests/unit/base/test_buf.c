@@ -129,12 +129,30 @@ static void test_no_memory(void **state)
     assert_int_equal(mem_test_live(), 0);
 }
 
+/* A copy has no spare room, and a failure is not lost on the way. */
+static void test_copy(void **state)
+{
+    (void)state;
+    struct buf b = BUF_INIT;
+    buf_put_str(&b, "seat");
+    struct buf copy = buf_copy(&b);
+    assert_true(span_is(buf_span(&copy), "seat") && copy.data != b.data && !copy.failed);
+    assert_int_equal(copy.cap, 4);
+    buf_free(&copy);
+    mem_test_fail_at(1);
+    assert_true(buf_copy(&b).failed);
+    mem_test_fail_at(0);
+    b.failed = true;
+    assert_true(buf_copy(&b).failed);
+    buf_free(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_round_trip),    cmocka_unit_test(test_truncated),
-        cmocka_unit_test(test_varint_bounds), cmocka_unit_test(test_long_length),
-        cmocka_unit_test(test_no_memory),
+        cmocka_unit_test(test_copy),        cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_truncated),   cmocka_unit_test(test_varint_bounds),
+        cmocka_unit_test(test_long_length), cmocka_unit_test(test_no_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
