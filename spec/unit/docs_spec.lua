@@ -1,5 +1,5 @@
 -- docs/rules.md is made from the annotations, and those name what is there.
-local docs = dofile ".ci/docs.lua"
+local docs = dofile ".ci/docs/lua_api.lua"
 
 local read = require("spec.support.files").read
 
