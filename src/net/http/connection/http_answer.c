@@ -71,19 +71,35 @@ static const char *date_now(struct http *h)
 
 void answer_header(struct http_exchange *x, const char *name, const char *fmt, ...)
 {
-    char value[1024];
-    va_list args;
+    struct buf *b = &x->headers;
+    va_list args, again;
     va_start(args, fmt);
-    int n = vsnprintf(value, sizeof value, fmt, args);
-    va_end(args);
-    for (int i = 0; i < n && i < (int)sizeof value; i++) {
-        if ((unsigned char)value[i] < 0x20 || value[i] == 0x7f) {
-            return; /* it would end the header */
+    va_copy(again, args);
+    int len = vsnprintf(NULL, 0, fmt, args);
+    buf_put_str(b, name);
+    buf_put_str(b, ": ");
+    if (len >= 0 && buf_reserve(b, (size_t)len + 1)) {
+        uint8_t *value = b->data + b->len;
+        (void)vsnprintf((char *)value, (size_t)len + 1, fmt, again);
+        for (int i = 0; i < len; i++) {
+            if (value[i] < 0x20 || value[i] == 0x7f) {
+                value[i] = ' '; /* a line break would start another header (RFC 9110, 5.5) */
+            }
         }
+        b->len += (size_t)len;
+    } else {
+        b->failed = true;
     }
-    if (n >= 0 && n < (int)sizeof value) {
-        buf_printf(&x->headers, "%s: %s\r\n", name, value);
-    }
+    buf_put_str(b, "\r\n");
+    va_end(again);
+    va_end(args);
+}
+
+/* A response that lacks one of its headers must not be sent, so the connection fails instead. */
+static void put_headers(struct buf *b, struct http_exchange *x)
+{
+    x->conn->out.failed = x->conn->out.failed || x->headers.failed;
+    buf_put(b, x->headers.data, x->headers.len);
 }
 
 /* Its answer is the last of the connection. */
@@ -111,7 +127,7 @@ void answer_body(struct http_exchange *x, int status, const char *type, struct s
         json_put_int(b, (int64_t)body.len);
     }
     buf_put_str(b, "\r\n");
-    buf_put(b, x->headers.data, x->headers.len);
+    put_headers(b, x);
     buf_put_str(b, is_last(x) ? "Connection: close\r\n\r\n" : "\r\n");
     if (!span_is(x->in.method, "HEAD")) {
         buf_put(b, body.data, body.len);
@@ -124,7 +140,7 @@ void answer_stream(struct http_exchange *x, const char *type)
     struct buf *b = exchange_out(x);
     buf_printf(b, "HTTP/1.1 200 OK\r\nDate: %s\r\nContent-Type: %s\r\n", date_now(x->conn->server),
                type);
-    buf_put(b, x->headers.data, x->headers.len);
+    put_headers(b, x);
     buf_put_str(b, "X-Content-Type-Options: nosniff\r\nConnection: close\r\n\r\n");
 }
 

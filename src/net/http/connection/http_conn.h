@@ -143,6 +143,7 @@ void exchanges_written(struct http_conn *c);
 void exchange_ask(struct http_exchange *x, exchange_answer_fn answered);
 
 /* http_answer.c: whole answers. They end the exchange. */
+/* Adds a header of any length to the coming response. Control bytes in the value become spaces. */
 void answer_header(struct http_exchange *x, const char *name, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void answer_body(struct http_exchange *x, int status, const char *type, struct span body);
