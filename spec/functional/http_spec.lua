@@ -215,11 +215,11 @@ describe("HTTP", function()
             return out .. err
         end
         for given, wanted in pairs {
-            ['{ listen = "8000" }'] = "default.web.listen: `8000` is no address",
+            ['{ listen = "8000" }'] = "default.web.listen: `8000` is not a valid address",
             ['{ names = { "a" } }'] = "default.web.listen: is missing",
-            ['{ listn = "localhost:8000" }'] = "default.web.listn: is no known key; did you mean `listen`?",
-            ['{ listen = "a:1", origins = { "https://a/" } }'] = "default.web.origins[1]: `https://a/` is no origin",
-            ['{ listen = "a:1", names = { "a:80" } }'] = "default.web.names[1]: `a:80` is no host name",
+            ['{ listn = "localhost:8000" }'] = "default.web.listn: unknown key; did you mean `listen`?",
+            ['{ listen = "a:1", origins = { "https://a/" } }'] = "default.web.origins[1]: `https://a/` is not a valid origin",
+            ['{ listen = "a:1", names = { "a:80" } }'] = "default.web.names[1]: `a:80` is not a valid host name",
             ['"localhost:8000"'] = "default.web: must be a table",
         } do
             local said = check(given)

@@ -5,7 +5,7 @@
 #include <uv.h>
 
 #include "base/env.h"
-#include "script/config_outgoing.h"
+#include "script/config.h"
 #include "script/script.h"
 #include "service/service.h"
 

@@ -384,7 +384,7 @@ static int start_cluster(struct node *n, struct error *e)
         .address = n->o->address,
         .nodes = (const char *const *)config->nodes,
         .secret = config->secret != NULL ? span_of(config->secret) : span_make("", 0),
-        .election_timeout_ms = config->election_timeout_ms,
+        .election_timeout_ms = (unsigned)config->election_timeout_ms,
         .found = n->o->found,
         .version = version_number(n->o->version),
         .snapshot_bytes = config->snapshot_bytes,

@@ -1,8 +1,11 @@
-/* config.lua: profiles of clusters, read by nodes and by clients.
+/* Loads a profile from the configuration file, for nodes and for clients.
  *
- * The file is Lua and runs in a state of its own, with a budget: it can compute its
- * profiles and read the environment (`env`), and nothing else. Checking is Lua too
- * (lua/node/config.lua); this file carries the result into C. */
+ * The file is Lua. It runs in its own state with limits on instructions and memory, and can only
+ * compute and read environment variables. The keys, with their meanings and defaults, are declared
+ * in lua/node/config_keys.lua.
+ *
+ * In the structs below, a string is NULL if its key is absent. A list of strings is never NULL and
+ * ends with a NULL entry. struct config owns everything that it points to. */
 #ifndef USHER_SCRIPT_CONFIG_H
 #define USHER_SCRIPT_CONFIG_H
 
@@ -12,77 +15,92 @@
 
 #include "base/buf.h"
 #include "base/error.h"
-#include "script/config_outgoing.h"
 
 struct config_user {
     char *name, *password;
-    int access;          /* enum access_level */
-    char **roles;        /* NULL-ended */
-    uint64_t resends_ms; /* equal words on a new connection within it are one request; 0: never */
+    int access; /* An enum access_level. */
+    char **roles;
+    uint64_t resends_ms; /* 0 if resent commands are not detected. */
 };
 
-/* What guests of the page find. */
 struct config_shop {
-    enum { SHOP_UNSAID /* open where there are no users */, SHOP_OPEN, SHOP_CLOSED } state;
-    char *name, *logo, *imprint, *time_zone; /* NULL when not given */
-    char **languages;                        /* NULL-ended */
+    /* If the profile does not set `shop`, the shop is open only on a node without users. */
+    enum { SHOP_UNSAID, SHOP_OPEN, SHOP_CLOSED } state;
+    char *name, *logo, *imprint, *time_zone;
+    char **languages;
 };
 
-/* The listener for HTTP. */
 struct config_web {
-    char *listen;            /* "localhost:8000", NULL: none */
-    char **names, **origins; /* NULL-ended */
-    char *files;             /* a folder that stands in front of the page's own files, or NULL */
-    char **embed;            /* sites that may have the shop in a frame; NULL-ended */
+    char *listen; /* NULL if the node does not serve HTTP. */
+    char *url;    /* The public URL. It may have a path, and has no trailing slash. */
+    char **names, **origins;
+    char *files;
+    char **embed;
     struct config_shop shop;
-    char *checkout; /* where buyers pay, or NULL */
-    char **proxies; /* IP addresses that tell whom they speak for; NULL-ended */
+    char *checkout;
+    char **proxies; /* IP addresses and CIDR ranges. */
 };
 
-/* Whose connections may do without TLS where there is TLS: those from this machine, all, none. */
+/* Which clients may connect without TLS when TLS is enabled. */
 enum plain_from { PLAIN_FROM_HERE, PLAIN_FROM_ALL, PLAIN_FROM_NOBODY };
 
-/* TLS for clients. */
 struct config_tls {
     bool on;
-    char *certificate, *key; /* PEM files; NULL: the cluster makes its own */
-    char *authority;         /* PEM file with which clients of this profile check them, or NULL */
+    char *certificate, *key; /* PEM files, or NULL if the cluster generates its own certificate. */
+    char *authority;
     enum plain_from plain;
 };
 
+/* A URL that scripts may request. */
+struct config_address {
+    char *url, *ca;
+};
+
+struct config_webhook {
+    char *name, *url, *ca;
+    char **secrets, **events; /* Each list has at least one entry. */
+};
+
+/* The other hosts that a node may contact. */
+struct config_outgoing {
+    struct config_address *addresses;
+    size_t addresses_count;
+    struct config_webhook *webhooks; /* Sorted by name. */
+    size_t webhooks_count;
+};
+
 struct config {
-    char *file;    /* path that was read */
-    char *profile; /* name */
-    char **nodes;  /* addresses, NULL-ended, at least one */
-    size_t nodes_count;
-    char *data, *policy, *lua, *secret; /* NULL when not given */
-    char **scripts;                     /* NULL-ended */
-    struct config_user *users;
+    char *file;    /* The path that was read. */
+    char *profile; /* The profile's name. */
+    char **nodes;
+    size_t nodes_count; /* At least 1. */
+    char *data, *policy, *lua, *secret;
+    char **scripts;
+    struct config_user *users; /* Sorted by name. */
     size_t users_count;
     struct config_web web;
     struct config_tls tls;
     struct config_outgoing outgoing;
-    unsigned election_timeout_ms; /* 0: the default */
-    uint64_t snapshot_bytes;      /* 0: the default */
-    uint64_t script_memory_bytes; /* of one script; 0: the default */
-    uint64_t script_instructions; /* of one script; 0: the default */
-    uint64_t script_file_bytes;   /* append() rotates after it; 0: the default */
-    struct buf json;              /* the profile in long form, without secrets */
-    uint64_t alike_hash;          /* of what has to be the same on every node */
+    uint64_t election_timeout_ms;
+    uint64_t snapshot_bytes; /* 0 if the threshold follows the size of the last snapshot. */
+    uint64_t script_memory_bytes, script_instructions, script_file_bytes;
+    struct buf json;     /* The profile in long form, without secrets. */
+    uint64_t alike_hash; /* A hash of the settings that must be the same on all nodes. */
 };
 
-/* As a file's name: the profile that stands for a file where there is none. */
+/* The file name of the built-in profile, which is used if there is no configuration file. */
 #define CONFIG_BUILT_IN "(built in)"
 
-/* Reads `file` (NULL: ./config.lua, then the installed one, then the built-in) and takes `profile`
- * (NULL: "default"). ERR_NOTFOUND, ERR_IO or ERR_BADARG with the file, the full path of the key,
- * what is wrong and the nearest valid name. */
+/* Loads `profile` (NULL means "default") from `file`. If `file` is NULL, it tries ./config.lua,
+ * then the installed file, then the built-in profile. Returns 0, ERR_NOTFOUND, ERR_IO or
+ * ERR_BADARG. The message names the file and the key. After success, call config_free(). */
 int config_load(const char *file, const char *profile, struct config *out, struct error *e);
+/* Like config_load(), but adds `port_shift` to the ports of all nodes and of the HTTP listener, so
+ * that a second cluster can run on the same machine. */
+int config_load_shifted(const char *file, const char *profile, unsigned port_shift,
+                        struct config *out, struct error *e);
 void config_free(struct config *c);
-/* Adds to the ports of all nodes and of the HTTP listener, for a second cluster on a machine.
- * ERR_BADARG: there is no such port; then nothing changes. */
-int config_shift_ports(struct config *c, unsigned by, struct error *e);
-/* True unless both users and a secret protect the node: it talks to loopback only. */
+/* Returns true if the node must accept only local connections: it lacks users or a secret. */
 bool config_loopback_only(const struct config *c);
 
 #endif

@@ -9,7 +9,7 @@
 #include "cluster/cluster.h"
 #include "net/outgoing/http_client.h"
 #include "net/webhooks/backlog.h"
-#include "script/config_outgoing.h"
+#include "script/config.h"
 
 struct webhook;
 

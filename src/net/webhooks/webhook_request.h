@@ -3,7 +3,7 @@
 #define USHER_NET_WEBHOOK_REQUEST_H
 
 #include "net/outgoing/http_client.h"
-#include "script/config_outgoing.h"
+#include "script/config.h"
 
 struct webhook_request {
     const struct config_webhook *config;

@@ -8,7 +8,7 @@
 #define USHER_NET_WEBHOOKS_H
 
 #include "net/outgoing/http_client.h"
-#include "script/config_outgoing.h"
+#include "script/config.h"
 #include "service/service.h"
 
 struct webhooks;

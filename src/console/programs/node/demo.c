@@ -121,10 +121,14 @@ static int choose_ports(struct demo *d, struct error *e)
         if (!is_on_loopback(d->config.nodes[0])) {
             break;
         }
-        if (config_shift_ports(&d->config, DEMO_PORT_STEP, e) != 0) {
+        struct config shifted;
+        d->shift += DEMO_PORT_STEP;
+        if (config_load_shifted(d->config.file, d->profile, d->shift, &shifted, e) != 0) {
             return e->code;
         }
-        d->shift += DEMO_PORT_STEP;
+        config_free(&d->config);
+        d->config = shifted;
+        d->profile = d->config.profile;
     }
     error_set(e, ERR_CONFLICT, "%s is taken by another program", first);
     error_hint(e, "stop it, or name a profile with free ports: usher demo --config PROFILE");

@@ -140,12 +140,7 @@ static bool find_node(const struct program_options *o, int64_t fallback, struct 
             usage_error("node", "--shift-ports takes a number from 0 to 65535, not ", o->shift);
         return false;
     }
-    if (config_load(o->file, o->profile, config, &e) != 0) {
-        *status = program_fail(&e);
-        return false;
-    }
-    if (shift != 0 && config_shift_ports(config, (unsigned)shift, &e) != 0) {
-        config_free(config);
+    if (config_load_shifted(o->file, o->profile, (unsigned)shift, config, &e) != 0) {
         *status = program_fail(&e);
         return false;
     }

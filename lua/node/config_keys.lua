@@ -1,0 +1,200 @@
+--- Every key of a configuration profile. Validation, defaults, `config show` and the configuration reference are
+--- derived from this list. A key that C code reads also needs a row in src/script/config_fields.c.
+---
+--- Nodes compare a hash of the `shared` keys as `config show` prints them, also with nodes of earlier releases.
+--- Do not reorder those keys or change how they are shown.
+local types = require "node.config_types"
+
+local fail = types.fail
+
+local address = types.text("address", function(text)
+    local port = tonumber(text:match "^%[[%x:%.%%%w]+%]:(%d+)$" or text:match "^[%w%.%-_]+:(%d+)$")
+    return port and port >= 1 and port <= 65535
+end, "write host:port, for example localhost:6000")
+
+local origin = types.text("origin", "^https?://[%w%.%-_%[%]:]+$",
+    "write https://shop.example, without a trailing slash")
+
+local outgoing_url = types.text("URL", function(text)
+    return text:find "^https?://[^%s/@]+$" or text:find "^https?://[^%s/@]+/[^%s]*$"
+end, "write https://hooks.example")
+
+local public_url = types.with_short_form("URL",
+    types.text("public URL", function(text)
+        local path = text:match "^https?://[%w%.%-_%[%]:]+(.*)$"
+        return path and path:gsub("/[%w%-_~%%][%w%.%-_~%%]*", "") == ""
+    end, "write https://tickets.example or https://theatre.example/tickets"),
+    function(path, value) return (types.expect(path, value, "string"):gsub("/$", "")) end)
+
+local ip_range = types.text("IP address or range", function(text)
+    local ip, bits = text:match "^(.*)/(%d%d?%d?)$"
+    ip, bits = ip or text, tonumber(bits or 0)
+    return ip:find "^%d+%.%d+%.%d+%.%d+$" and bits <= 32 or ip:find "^%x*:[%x:%.]+$" and bits <= 128
+end, "write 10.0.0.7 or 10.0.0.0/24")
+
+-- The page's content security policy allows images from its own host only.
+local image = types.text("image path", function(text) return text:find "^/[^/]" or text:find "^data:image/" end,
+    "write /page/logo.svg and put the file into the `web.files` folder")
+
+local resend_window = {
+    name = "duration, 1 ms to 60 s",
+    check = function(path, value)
+        local number, unit = types.expect(path, value, "string"):match "^(%d+)(m?s)$"
+        local ms = tonumber(number or 0) * (unit == "s" and 1000.0 or 1.0)
+        if ms < 1 or ms > 60000 then
+            fail(path, "must be a duration of up to one minute, such as \"10s\", not \"%s\"", value)
+        end
+        return math.tointeger(ms)
+    end,
+}
+
+-- The format is that of Standard Webhooks. The error message must not repeat the value.
+local webhook_secret = {
+    name = "string",
+    check = function(path, value)
+        local text, pad = types.expect(path, value, "string"):match "^whsec_([%w+/]+)(=*)$"
+        local bytes = text and #pad < 3 and (#text + #pad) % 4 == 0 and (#text + #pad) // 4 * 3 - #pad or 0
+        if bytes < 24 or bytes > 64 then
+            fail(path, "is not a valid secret; generate one with: echo whsec_$(head -c 32 /dev/urandom | base64)")
+        end
+        return value
+    end,
+}
+
+local WEBHOOK_EVENTS = { "held", "booked", "released", "expired", "cancelled", "moved", "changed", "served", "event" }
+
+local shop = types.with_short_form("boolean or table", types.record {
+    { "name", types.string, help = "The venue's name, shown at the top of the shop." },
+    { "logo", image, help = "The logo, as a path on this host (`\"/page/logo.svg\"`) or a `data:image/` URL." },
+    { "imprint", types.string, help = "The URL of the venue's legal notice, linked from the shop." },
+    { "time_zone", types.string, help = "The IANA time zone in which the pages show events that have no `zone`." },
+    { "languages", types.list(types.text("language tag", "^%l%l%l?[%w-]*$", "write en or pt-BR")),
+        default_text = "all shipped languages", help = "The languages that the shop offers." },
+}, function(path, value)
+    if type(value) == "boolean" then return value and {} end
+    if type(value) ~= "table" then fail(path, "must be true, false or a table, not a %s", type(value)) end
+    return value
+end)
+
+local web = types.record {
+    { "listen", address, required = '"localhost:8000"',
+        help = "The address of the HTTP listener. Nodes on the same machine use consecutive ports." },
+    { "url", public_url,
+        help = "The URL at which buyers reach the shop, including any sub-path. QR codes and links use it." },
+    { "names", types.list(types.text("host name", "^[%w%.%-_]+$", "write tickets.example, without a port")),
+        help = "Host names accepted in the `Host` header, in addition to IP addresses, `localhost` and the hosts "
+            .. "in `nodes`. Other names get status 421." },
+    { "origins", types.list(origin), help = "Other sites whose pages may call the API. They get CORS headers." },
+    { "files", types.string,
+        help = "A folder whose files override or add to the built-in files under `/page/`.",
+        reload = "An edited file is served at the next page load." },
+    { "embed", types.list(origin), help = "Sites that may show the shop in a frame. The staff page is never framed." },
+    { "shop", shop, default_text = "open only if the profile has no `users`",
+        help = "`true` opens the shop to guests and `false` closes it. A table opens it and sets its appearance." },
+    { "checkout", types.text("URL", "^https?://[%w%.%-_%[%]:]+[%w/%.%-_~?&=%%+]*$", "write https://shop.example/pay"),
+        help = "The page of your own server where buyers pay. Guests can then only hold seats, and your server "
+            .. "confirms the order." },
+    { "proxies", types.list(ip_range),
+        help = "The reverse proxies whose `X-Forwarded-*` headers are trusted, as addresses or CIDR ranges." },
+}
+
+local tls = types.with_short_form("`\"auto\"` or table", types.record {
+    { "certificate", types.string, default_text = "generated by the cluster",
+        help = "A PEM file with your certificate, followed by any intermediate certificates." },
+    { "key", types.string, default_text = "the `certificate` file", help = "A PEM file with the private key." },
+    { "authority", types.string, default_text = "the system's certificate authorities",
+        help = "A PEM file that the `usher` client uses to verify your certificate." },
+    { "plain", types.choice("setting", { "here", "all", "nobody" }), default = "here", show_default = true,
+        help = "Which clients may connect without TLS. `\"here\"` means those on the node's machine." },
+}, function(path, value)
+    if value == "auto" then return {} end
+    if type(value) ~= "table" then fail(path, 'must be "auto" or { certificate = "FILE", key = "FILE" }') end
+    if value.key and not value.certificate then fail(path .. ".certificate", "is missing; `key` requires it") end
+    local long = { key = value.certificate }
+    for name, item in pairs(value) do long[name] = item end
+    return long
+end)
+
+local user = types.record {
+    { "password", types.string, required = 'env "SOME_VARIABLE"', show = false,
+        help = "The password as plain text, or the hash that `usher config password` prints." },
+    { "access", types.choice("access level", { "public", "client", "operator", "admin" }), default = "client",
+        show_default = true, help = "The user's access level. Each level includes the ones before it." },
+    { "roles", types.list(types.string), help = "Role names that a policy's rules can check." },
+    { "resends", resend_window, shown_as = "resends_ms",
+        help = "For Redis libraries that resend a command after reconnecting: an identical command on a new "
+            .. "connection within this time, such as `\"10s\"`, counts as the same request." },
+}
+
+local CA = { "ca", types.string, show = false, default_text = "the system's certificate authorities",
+    help = "A PEM file with the certificate authority that is trusted for this URL." }
+
+local outgoing = types.with_short_form("URL or table", types.record {
+    { "url", outgoing_url, required = '"https://hooks.example"', help = "An origin or a URL prefix." },
+    CA,
+}, function(path, value) return type(value) == "string" and { url = outgoing_url.check(path, value) } or value end)
+
+local webhook = types.record {
+    { "url", outgoing_url, required = '"https://shop.example/usher"', help = "The URL that receives the messages." },
+    CA,
+    { "secret", types.with_short_form("string or list", types.list(webhook_secret, { nonempty = true }),
+        function(path, value) return type(value) == "table" and value or { webhook_secret.check(path, value) } end),
+        required = 'env "SOME_VARIABLE"', show = false,
+        help = "The signing secret: `whsec_` followed by 24 to 64 bytes in base64. With a list, each message is "
+            .. "signed with every secret, so that you can rotate them." },
+    { "events", types.list(types.choice("webhook event", WEBHOOK_EVENTS), { nonempty = true }),
+        default = WEBHOOK_EVENTS, default_text = "all", show_default = true, help = "The events to deliver." },
+}
+
+local function unless_empty(t) return t and next(t) and t or nil end
+
+---@type ConfigKey[]
+return {
+    { "extends", types.string, show = false,
+        help = "The name of another profile. Its top-level keys apply wherever this profile has none." },
+    { "nodes", types.list(address, { nonempty = true, unique = true }), required = '{ "localhost:6000" }',
+        help = "The nodes, as `\"host:port\"` or `\"[IPv6]:port\"`. `--id N` selects one, counting from 0. The "
+            .. "first one bootstraps a new cluster.",
+        reload = "The list defines the members only at the first start. Use `add-node` and `remove-node` after that." },
+    { "data", types.string, default_text = "`\"data\"`",
+        help = "The parent of the data directories. A node stores its data in `DATA/PROFILE/ADDRESS`." },
+    { "web", web, help = "Enables HTTP: the API, the shop and the staff page." },
+    { "tls", tls, help = "Enables TLS for clients. With `\"auto\"`, the cluster derives its own certificate "
+        .. "authority from `secret`, which must then have at least 24 characters." },
+    { "policy", types.string, shared = true, default_text = "the default policy",
+        help = "The first policy of a new cluster: a Lua file, or a folder with `policy.lua`.",
+        reload = "Use `usher policy deploy` to change the policy of an existing cluster." },
+    { "lua", types.string, shared = true,
+        help = "A folder laid out like the project's `lua/`. Its files replace the built-in rules, `usher.*` modules "
+            .. "and transaction commands. Every `book` and `hold` then runs its Lua, which costs about 2 µs more." },
+    { "scripts", types.list(types.string), shared = true, help = "Lua files with hooks, timers and node commands.",
+        reload = "`scripts reload` or SIGHUP reloads the files. A change to the list needs a restart." },
+    { "election_timeout_ms", types.integer(50, 60000), shared = true, default = 500, show_default = true,
+        help = "How long a follower waits for the leader before it starts an election. The heartbeat interval is a "
+            .. "tenth of it." },
+    { "snapshot_bytes", types.integer(1 << 16, 1 << 40), shared = true,
+        default_text = "64 MiB or the size of the last snapshot, whichever is larger",
+        help = "The number of log bytes after which a node writes a snapshot." },
+    { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
+        default_text = "128 MiB", help = "The memory limit of one script." },
+    { "script_instructions", types.integer(1000000, 1 << 50), shared = true, default = 2000000000,
+        help = "The limit on Lua instructions for one script. The default allows about half a minute of computing." },
+    { "script_file_bytes", types.integer(4096, 1 << 40), shared = true, default = 64 << 20, default_text = "64 MiB",
+        help = "The size at which `append` starts a new file." },
+    { "secret", types.string, shared = true, show = function(value) return value ~= nil end,
+        help = "The shared secret with which nodes authenticate each other and encrypt their traffic. Unless both "
+            .. "`secret` and `users` are set, a node accepts connections from its own machine only." },
+    { "users", types.map(user, function() return true end, "a user needs a name: write name = { ... }"),
+        shared = true, show = function(value) return value or {} end,
+        help = "The users who can log in. Without users, local clients have `admin` access." },
+    { "outgoing", types.list(outgoing), shared = true,
+        help = "The URLs that scripts may request with `http{}`.",
+        show = function(list)
+            local urls = {}
+            for i, entry in ipairs(list or {}) do urls[i] = entry.url end
+            return unless_empty(urls)
+        end },
+    { "webhooks", types.map(webhook, function(name) return name:find "^[%w_-]+$" and #name <= 32 end,
+        "a webhook needs a name of up to 32 letters, digits, `_` and `-`: write shop = { ... }"),
+        shared = true, show = unless_empty, help = "The servers that are notified about orders and events." },
+}

@@ -1,0 +1,246 @@
+--- The value types of configuration keys. A type validates a value and converts it to its long form.
+--- The keys themselves are declared in node/config_keys.lua.
+local did_you_mean = require "engine.did_you_mean"
+
+local M = {}
+
+---@class ConfigType
+---@field name string The type's description in the reference.
+---@field check fun(path: string, value: any): any Returns the long form, or raises an error through `M.fail`.
+---@field kind? "record"|"list"|"map"
+---@field keys? ConfigKey[] The keys of a record.
+---@field item? ConfigType The type of the items of a list or map.
+
+---@class ConfigKey
+---@field [1] string The key's name.
+---@field [2] ConfigType
+---@field help string
+---@field default? any The value that the node uses if the key is absent.
+---@field default_text? string Describes the default in the reference.
+---@field required? string Makes the key mandatory. The text is an example value for the error message.
+---@field shared? boolean The value must be the same on all nodes, and `doctor` compares it.
+---@field reload? string How a change takes effect without a restart, if it can.
+---@field show? false|fun(value: any): any Hides the value from `config show`, or converts it.
+---@field show_default? boolean `config show` prints the default if the key is absent.
+---@field shown_as? string The name in `config show`, if it differs.
+
+--- Raises a configuration error for the key at `path`.
+---@param path string
+---@param text string A format string.
+function M.fail(path, text, ...) error({ path = path, message = text:format(...) }, 0) end
+local fail = M.fail
+
+--- Returns the keys of a table in sorted order, so that errors and output are reproducible.
+---@param t table
+---@return any[]
+function M.sorted_keys(t)
+    local keys = {}
+    for k in pairs(t) do keys[#keys + 1] = k end
+    table.sort(keys, function(a, b) return tostring(a) < tostring(b) end)
+    return keys
+end
+
+--- Returns the end of a message about an unknown name: the closest valid name, or all of them.
+---@param word any
+---@param names string[]
+---@return string
+function M.suggestion(word, names)
+    local set = {}
+    for _, name in ipairs(names) do set[name] = true end
+    local nearest = did_you_mean.nearest(tostring(word), set)
+    if nearest then return ("; did you mean `%s`?"):format(nearest) end
+    return "; use one of: " .. table.concat(names, ", ")
+end
+
+--- Returns `value` if it has the Lua type `kind`.
+---@param path string
+---@param value any
+---@param kind string
+---@return any
+function M.expect(path, value, kind)
+    if type(value) ~= kind then fail(path, "must be a %s, not a %s", kind, type(value)) end
+    return value
+end
+local expect = M.expect
+
+-- `env "NAME"` returns a placeholder if the variable is not set, and so does any concatenation with it. Types skip
+-- placeholders, because a missing variable is an error only in the profile that is in use.
+local Unset = {}
+
+---@param name string The name of the environment variable.
+---@return table placeholder
+function M.unset(name) return setmetatable({ name = name }, Unset) end
+
+---@param value any
+---@return boolean
+function M.is_unset(value) return getmetatable(value) == Unset end
+
+function Unset.__concat(a, b) return M.is_unset(a) and a or b end
+
+local function check(value_type, path, value)
+    if M.is_unset(value) then return value end
+    return value_type.check(path, value)
+end
+
+---@type ConfigType
+M.string = {
+    name = "string",
+    check = function(path, value)
+        if expect(path, value, "string") == "" then fail(path, "must not be empty") end
+        return value
+    end,
+}
+
+--- Returns a string type that accepts what `valid` accepts.
+---@param name string A noun, such as "origin".
+---@param valid string|fun(text: string): any A Lua pattern or a predicate.
+---@param advice string Tells the user what to write instead.
+---@return ConfigType
+function M.text(name, valid, advice)
+    return {
+        name = name,
+        check = function(path, value)
+            expect(path, value, "string")
+            local ok = type(valid) == "string" and value:find(valid) or type(valid) == "function" and valid(value)
+            if not ok then fail(path, "`%s` is not a valid %s; %s", value, name, advice) end
+            return value
+        end,
+    }
+end
+
+--- Returns an integer type with inclusive bounds.
+---@param low integer
+---@param high integer
+---@return ConfigType
+function M.integer(low, high)
+    return {
+        name = ("integer, %d to %d"):format(low, high),
+        check = function(path, value)
+            local n = math.type(value) and math.tointeger(value)
+            if not n then fail(path, "must be an integer, not a %s", math.type(value) or type(value)) end
+            if n < low or n > high then fail(path, "must be between %d and %d, not %d", low, high, n) end
+            return n
+        end,
+    }
+end
+
+--- Returns a type that accepts one of the given strings.
+---@param noun string What the strings are, for error messages.
+---@param names string[]
+---@return ConfigType
+function M.choice(noun, names)
+    return {
+        name = '`"' .. table.concat(names, '"`, `"') .. '"`',
+        check = function(path, value)
+            expect(path, value, "string")
+            for _, name in ipairs(names) do
+                if name == value then return value end
+            end
+            fail(path, "`%s` is not a valid %s%s", value, noun, M.suggestion(value, names))
+        end,
+    }
+end
+
+--- Returns a list type.
+---@param item ConfigType
+---@param options? { nonempty?: boolean, unique?: boolean }
+---@return ConfigType
+function M.list(item, options)
+    options = options or {}
+    return {
+        name = "list (" .. item.name .. ")", kind = "list", item = item,
+        check = function(path, value)
+            if #M.sorted_keys(expect(path, value, "table")) ~= #value then fail(path, "must be a plain list") end
+            if options.nonempty and #value == 0 then fail(path, "must have at least one entry") end
+            local out, seen = {}, {}
+            for i, entry in ipairs(value) do
+                local here = ("%s[%d]"):format(path, i)
+                out[i] = check(item, here, entry)
+                if options.unique and seen[entry] then
+                    fail(here, "`%s` is listed twice (also at [%d])", entry, seen[entry])
+                end
+                seen[entry] = i
+            end
+            return out
+        end,
+    }
+end
+
+--- Returns the type of a table from names to items.
+---@param item ConfigType
+---@param valid_name fun(name: string): any
+---@param advice string The error message for an invalid name.
+---@return ConfigType
+function M.map(item, valid_name, advice)
+    return {
+        name = "table of named entries", kind = "map", item = item,
+        check = function(path, value)
+            local out = {}
+            for _, name in ipairs(M.sorted_keys(expect(path, value, "table"))) do
+                local here = ("%s.%s"):format(path, tostring(name))
+                if type(name) ~= "string" or not valid_name(name) then fail(here, "%s", advice) end
+                out[name] = check(item, here, value[name])
+            end
+            return out
+        end,
+    }
+end
+
+--- Raises an error if `record` lacks one of the required `keys`.
+---@param path string
+---@param record table
+---@param keys ConfigKey[]
+function M.check_required(path, record, keys)
+    for _, key in ipairs(keys) do
+        if key.required and record[key[1]] == nil then
+            fail(path .. "." .. key[1], "is missing; write %s = %s", key[1], key.required)
+        end
+    end
+end
+
+--- Validates the keys that `value` has, and returns them in long form.
+---@param path string
+---@param value any
+---@param keys ConfigKey[]
+---@return table
+function M.check_keys(path, value, keys)
+    local types, out = {}, {}
+    for _, key in ipairs(keys) do types[key[1]] = key[2] end
+    for _, name in ipairs(M.sorted_keys(expect(path, value, "table"))) do
+        local here = ("%s.%s"):format(path, tostring(name))
+        if not types[name] then fail(here, "unknown key%s", M.suggestion(name, M.sorted_keys(types))) end
+        out[name] = check(types[name], here, value[name])
+    end
+    return out
+end
+
+--- Returns the type of a table with fixed keys.
+---@param keys ConfigKey[]
+---@return ConfigType
+function M.record(keys)
+    return {
+        name = "table", kind = "record", keys = keys,
+        check = function(path, value)
+            local out = M.check_keys(path, value, keys)
+            M.check_required(path, out, keys)
+            return out
+        end,
+    }
+end
+
+--- Returns a type that accepts short forms in addition to those of `base`.
+---@param name string
+---@param base ConfigType
+---@param expand fun(path: string, value: any): any Converts a value for `base`. A result of false is kept as it is.
+---@return ConfigType
+function M.with_short_form(name, base, expand)
+    return {
+        name = name, kind = base.kind, keys = base.keys, item = base.item,
+        check = function(path, value)
+            local long = expand(path, value)
+            return long and base.check(path, long)
+        end,
+    }
+end
+
+return M

@@ -1,0 +1,38 @@
+--- The configuration keys that put a node behind a reverse proxy.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local json = require "cjson"
+local process = require "spec.support.process"
+
+describe("the profile", function()
+    local dir
+    setup(function() dir = cluster.directory() end)
+    teardown(function() os.execute("rm -rf '" .. dir .. "'") end)
+
+    local function show_web(keys)
+        files.write(dir .. "/config.lua",
+            ('return { default = { nodes = { "a:1" }, web = { listen = "a:2", %s } } }'):format(keys))
+        local status, out, err = process.run { cluster.usher, "config", "show", "--file", dir .. "/config.lua",
+            "-w", "json" }
+        return status == 0 and json.decode(out).web, err
+    end
+
+    it("accepts a public URL with or without a path, and removes a trailing slash", function()
+        assert.equal("https://a.example", show_web 'url = "https://a.example/"'.url)
+        assert.equal("http://a.example:81/x/y-1", show_web 'url = "http://a.example:81/x/y-1/"'.url)
+    end)
+
+    it("rejects a public URL with a query, credentials or dot segments", function()
+        for _, url in ipairs { "a.example", "https://a/?x", "https://u@a", "https://a/../x", "https://a//x" } do
+            local web, err = show_web(("url = %q"):format(url))
+            assert.is_false(web, url)
+            assert.matches("default.web.url", err, 1, true)
+        end
+    end)
+
+    it("accepts address ranges for proxies, with a prefix length that fits", function()
+        assert.same({ "10.0.0.0/8", "fd00::/64" }, show_web 'proxies = { "10.0.0.0/8", "fd00::/64" }'.proxies)
+        assert.is_false((show_web 'proxies = { "10.0.0.0/33" }'))
+        assert.is_false((show_web 'proxies = { "fd00::/129" }'))
+    end)
+end)

@@ -1,0 +1,211 @@
+/* Copies a validated profile from Lua into struct config, and frees it again. Each key has one row
+ * below. Types, defaults and help texts are declared in lua/node/config_keys.lua. */
+#include "script/config_fields.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/mem.h"
+
+enum field_kind {
+    FIELD_STRING,  /* char *, NULL if the key is absent. */
+    FIELD_STRINGS, /* char **, NULL-terminated, empty if the key is absent. */
+    FIELD_U64,     /* uint64_t, 0 if the key is absent. */
+    FIELD_CHOICE,  /* An enum: the position of the value in `names`. */
+    FIELD_PRESENT, /* bool: whether the key is set. */
+    FIELD_SWITCH,  /* An enum: 0 if the key is absent, 1 if it is on, 2 if it is false. */
+    FIELD_RECORDS, /* An array of structs that `fields` describes. */
+};
+
+struct config_field {
+    const char *path; /* The key, with dots between nested tables. NULL ends a table of rows. */
+    size_t offset;
+    size_t count_offset; /* The size_t member that receives a list's length, or 0 if none. */
+    const char *const *names;
+    const struct config_field *fields;
+    size_t record_bytes;
+    enum field_kind kind;
+};
+
+#define FIELD(type, key, field_kind, member)                                                       \
+    .path = (key), .kind = FIELD_##field_kind, .offset = offsetof(struct type, member)
+#define RECORDS(key, member, type, rows)                                                           \
+    FIELD(config, key, RECORDS, member), .count_offset = offsetof(struct config, member##_count),  \
+                                         .fields = (rows), .record_bytes = sizeof(struct type)
+
+/* These lists are in the order of enum access_level and enum plain_from. */
+static const char *const access_names[] = { "public", "client", "operator", "admin", NULL };
+static const char *const plain_names[] = { "here", "all", "nobody", NULL };
+
+static const struct config_field user_fields[] = {
+    { FIELD(config_user, "name", STRING, name) },
+    { FIELD(config_user, "password", STRING, password) },
+    { FIELD(config_user, "access", CHOICE, access), .names = access_names },
+    { FIELD(config_user, "roles", STRINGS, roles) },
+    { FIELD(config_user, "resends", U64, resends_ms) },
+    { 0 },
+};
+
+static const struct config_field address_fields[] = {
+    { FIELD(config_address, "url", STRING, url) },
+    { FIELD(config_address, "ca", STRING, ca) },
+    { 0 },
+};
+
+static const struct config_field webhook_fields[] = {
+    { FIELD(config_webhook, "name", STRING, name) },
+    { FIELD(config_webhook, "url", STRING, url) },
+    { FIELD(config_webhook, "ca", STRING, ca) },
+    { FIELD(config_webhook, "secret", STRINGS, secrets) },
+    { FIELD(config_webhook, "events", STRINGS, events) },
+    { 0 },
+};
+
+static const struct config_field profile_fields[] = {
+    { FIELD(config, "file", STRING, file) },
+    { FIELD(config, "profile", STRING, profile) },
+    { FIELD(config, "nodes", STRINGS, nodes),
+      .count_offset = offsetof(struct config, nodes_count) },
+    { FIELD(config, "data", STRING, data) },
+    { FIELD(config, "policy", STRING, policy) },
+    { FIELD(config, "lua", STRING, lua) },
+    { FIELD(config, "secret", STRING, secret) },
+    { FIELD(config, "scripts", STRINGS, scripts) },
+    { FIELD(config, "election_timeout_ms", U64, election_timeout_ms) },
+    { FIELD(config, "snapshot_bytes", U64, snapshot_bytes) },
+    { FIELD(config, "script_memory_bytes", U64, script_memory_bytes) },
+    { FIELD(config, "script_instructions", U64, script_instructions) },
+    { FIELD(config, "script_file_bytes", U64, script_file_bytes) },
+    { FIELD(config, "web.listen", STRING, web.listen) },
+    { FIELD(config, "web.url", STRING, web.url) },
+    { FIELD(config, "web.names", STRINGS, web.names) },
+    { FIELD(config, "web.origins", STRINGS, web.origins) },
+    { FIELD(config, "web.files", STRING, web.files) },
+    { FIELD(config, "web.embed", STRINGS, web.embed) },
+    { FIELD(config, "web.checkout", STRING, web.checkout) },
+    { FIELD(config, "web.proxies", STRINGS, web.proxies) },
+    { FIELD(config, "web.shop", SWITCH, web.shop.state) },
+    { FIELD(config, "web.shop.name", STRING, web.shop.name) },
+    { FIELD(config, "web.shop.logo", STRING, web.shop.logo) },
+    { FIELD(config, "web.shop.imprint", STRING, web.shop.imprint) },
+    { FIELD(config, "web.shop.time_zone", STRING, web.shop.time_zone) },
+    { FIELD(config, "web.shop.languages", STRINGS, web.shop.languages) },
+    { FIELD(config, "tls", PRESENT, tls.on) },
+    { FIELD(config, "tls.certificate", STRING, tls.certificate) },
+    { FIELD(config, "tls.key", STRING, tls.key) },
+    { FIELD(config, "tls.authority", STRING, tls.authority) },
+    { FIELD(config, "tls.plain", CHOICE, tls.plain), .names = plain_names },
+    { RECORDS("users", users, config_user, user_fields) },
+    { RECORDS("outgoing", outgoing.addresses, config_address, address_fields) },
+    { RECORDS("webhooks", outgoing.webhooks, config_webhook, webhook_fields) },
+    { 0 },
+};
+
+/* Pushes the value at `path` in the table on top of the stack, or nil. [-0, +1] MAY_RAISE */
+static void push_path(lua_State *L, const char *path)
+{
+    lua_pushvalue(L, -1);
+    while (*path != 0) {
+        size_t len = strcspn(path, ".");
+        if (lua_istable(L, -1)) {
+            lua_pushlstring(L, path, len);
+            lua_rawget(L, -2);
+        } else {
+            lua_pushnil(L);
+        }
+        lua_remove(L, -2);
+        path += len + (path[len] == '.');
+    }
+}
+
+/* Returns a copy of the string on top of the stack, or NULL if that value is nil. */
+static char *copy_string(lua_State *L)
+{
+    size_t len;
+    const char *text = lua_tolstring(L, -1, &len);
+    return text != NULL ? memcpy(mem_must_alloc(len + 1), text, len + 1) : NULL;
+}
+
+static int choice_index(const char *const *names, const char *value)
+{
+    int i = 0;
+    while (value != NULL && strcmp(names[i], value) != 0) {
+        i++;
+        ASSERT(names[i] != NULL);
+    }
+    return i;
+}
+
+static void copy_record(lua_State *L, const struct config_field *fields, char *record);
+
+/* Copies the list on top of the stack. The array is zeroed and attached to the record before it is
+ * filled, so that it can be freed if Lua raises an error. [-0, +0] MAY_RAISE */
+static void copy_list(lua_State *L, const struct config_field *field, char *record)
+{
+    size_t count = lua_istable(L, -1) ? (size_t)lua_rawlen(L, -1) : 0;
+    size_t item_bytes = field->kind == FIELD_RECORDS ? field->record_bytes : sizeof(char *);
+    char *items = memset(mem_must_alloc((count + 1) * item_bytes), 0, (count + 1) * item_bytes);
+    memcpy(record + field->offset, (void *)&items, sizeof items);
+    if (field->count_offset != 0) {
+        memcpy(record + field->count_offset, &count, sizeof count);
+    }
+    for (size_t i = 0; i < count; i++) {
+        lua_rawgeti(L, -1, (lua_Integer)i + 1);
+        if (field->kind == FIELD_RECORDS) {
+            copy_record(L, field->fields, items + i * item_bytes);
+        } else {
+            ((char **)items)[i] = copy_string(L);
+        }
+        lua_pop(L, 1);
+    }
+}
+
+/* Copies the keys of the table on top of the stack into `record`. [-0, +0] MAY_RAISE */
+static void copy_record(lua_State *L, const struct config_field *fields, char *record)
+{
+    for (const struct config_field *field = fields; field->path != NULL; field++) {
+        void *member = record + field->offset;
+        push_path(L, field->path);
+        switch (field->kind) {
+        case FIELD_STRING: *(char **)member = copy_string(L); break;
+        case FIELD_U64: *(uint64_t *)member = (uint64_t)lua_tointeger(L, -1); break;
+        case FIELD_CHOICE: *(int *)member = choice_index(field->names, lua_tostring(L, -1)); break;
+        case FIELD_PRESENT: *(bool *)member = !lua_isnil(L, -1); break;
+        case FIELD_SWITCH: *(int *)member = lua_isnil(L, -1) ? 0 : 2 - lua_toboolean(L, -1); break;
+        case FIELD_STRINGS:
+        case FIELD_RECORDS: copy_list(L, field, record); break;
+        }
+        lua_pop(L, 1);
+    }
+}
+
+/* Frees the strings and lists that `record` points to. */
+static void free_record(const struct config_field *fields, char *record)
+{
+    for (const struct config_field *field = fields; field->path != NULL; field++) {
+        if (field->kind != FIELD_STRING && field->kind != FIELD_STRINGS &&
+            field->kind != FIELD_RECORDS) {
+            continue;
+        }
+        char *block;
+        memcpy((void *)&block, record + field->offset, sizeof block);
+        if (field->kind == FIELD_RECORDS) {
+            for (size_t i = 0; i < *(size_t *)(record + field->count_offset); i++) {
+                free_record(field->fields, block + i * field->record_bytes);
+            }
+        } else if (field->kind == FIELD_STRINGS && block != NULL) {
+            for (char **item = (char **)block; *item != NULL; item++) {
+                mem_free(*item);
+            }
+        }
+        mem_free(block);
+    }
+}
+
+void config_fields_copy(lua_State *L, struct config *out)
+{
+    copy_record(L, profile_fields, (char *)out);
+}
+
+void config_fields_free(struct config *c) { free_record(profile_fields, (char *)c); }
