@@ -1,6 +1,6 @@
 # Usher: one static library per module; the link lines are the architecture.
 cmake_minimum_required(VERSION 3.25)
-project(usher VERSION 0.1.0 LANGUAGES C)
+project(usher VERSION 0.3.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)
@@ -285,7 +285,7 @@ install(FILES include/usher/usher.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/ushe
 install(FILES ${PROJECT_BINARY_DIR}/libusher.a DESTINATION ${CMAKE_INSTALL_LIBDIR})
 install(FILES ${PROJECT_BINARY_DIR}/usher.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 include(CMakePackageConfigHelpers)
-write_basic_package_version_file(usher-config-version.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(usher-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES contrib/package/usher-config.cmake ${PROJECT_BINARY_DIR}/usher-config-version.cmake
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/usher)
 

@@ -47,7 +47,7 @@ struct usher_options {
 };
 
 /* Of this header; usher_version() is that of the library. */
-#define USHER_VERSION "0.1.0"
+#define USHER_VERSION "0.3.0"
 const char *usher_version(void);
 
 /* Reads the configuration; nothing is opened yet. NULL: `error` says why. */

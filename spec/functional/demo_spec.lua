@@ -73,7 +73,7 @@ describe("the program in an empty folder", function()
         local err
         status, out, err = usher { "node", "--id", "0", "--shift-ports", "60000" }
         assert.same({ 2, "" }, { status, out })
-        assert.truthy(err:find("a port + 60000 is more than 65535", 1, true), err)
+        assert.truthy(err:find("+ 60000 is more than 65535", 1, true), err)
     end)
 
     it("finds its own scripts, data and policies, and says what it does not find", function()

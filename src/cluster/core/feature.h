@@ -2,7 +2,7 @@
  *
  *   level  since
  *   1      0.1.0: the first format
- *   2      after 0.1.0: effects chart remove, event rechart, give
+ *   2      0.2.0: effects chart remove, event rechart, give
  *
  * A release that changes one of them adds a row, raises FEATURE_LEVEL, and writes the new
  * form only where cluster_feature_level() has reached it. So during a rolling upgrade the
