@@ -297,7 +297,7 @@ enable_testing()
 set(SLOW_TESTS test_founding test_store_size spec/functional/embed_build spec/functional/churn
     spec/functional/quorum spec/functional/disk spec/functional/follow spec/functional/clients_table
     spec/functional/webhooks_failover spec/functional/webhooks_manual spec/page/embed spec/page/large
-    spec/page/views spec/page/staff_views)
+    spec/page/views spec/page/staff_views spec/functional/cut_off)
 
 if(CMOCKA_FOUND)
   add_library(test_cases OBJECT tests/lib/case_filter.c)

@@ -11,7 +11,8 @@ local M = {}
 --- Opens a stream at 127.0.0.1:port. nil and why when it is not answered with 200; `last` is sent as
 --- Last-Event-ID.
 ---@param last string?
-function M.open(port, path, last)
+---@param method string? GET by default
+function M.open(port, path, last, method)
     local tcp = assert(socket.tcp())
     tcp:settimeout(5)
     local ok, why = tcp:connect("127.0.0.1", port)
@@ -20,7 +21,7 @@ function M.open(port, path, last)
         return nil, why
     end
     tcp:setoption("tcp-nodelay", true)
-    tcp:send(("GET %s HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n%s\r\n"):format(path,
+    tcp:send(("%s %s HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n%s\r\n"):format(method or "GET", path,
         last and "Last-Event-ID: " .. last .. "\r\n" or ""))
     local self = setmetatable({ tcp = tcp, buffer = "", headers = {}, comments = 0, last = last }, Stream)
     local status = self:line(10)

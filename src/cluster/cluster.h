@@ -155,6 +155,10 @@ bool cluster_leader_deaf(struct cluster *c);
 /* 0 when local reads may be answered here (a commit index learned from a leader in this
  * run has been applied), else ERR_NOTREADY / quarantined text. */
 int cluster_local_ready(const struct cluster *c, struct error *e);
+/* Checks that the local state follows the cluster's. Returns ERR_NOTREADY if local reads are not
+ * served, or if the node is cut off: for longer than an election takes, it has had no leader, has
+ * not been heard by the leader, or has not kept up with it. */
+int cluster_check_current(struct cluster *c, struct error *e);
 /* cb once the store holds index (for --min-index); ERR_UNKNOWN after timeout_ms. */
 void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, cluster_read_cb cb,
                         void *arg);

@@ -42,6 +42,9 @@ static void answer_surface(struct pending *p, const struct answer *a)
     if (p->service->answered_index < a->index) {
         p->service->answered_index = a->index;
     }
+    if (p->is_admin && p->service->admin_index < a->index) {
+        p->service->admin_index = a->index;
+    }
     r->cb(r, a);
 }
 
@@ -97,6 +100,7 @@ static int accept_request(struct pending *p, struct error *e)
     int rc = check_role(p->service, def, e);
     if (rc == 0) {
         p->is_read = def->read != READ_NONE;
+        p->is_admin = def->access == ACCESS_ADMIN;
         pending_route(p);
     }
     return rc;
@@ -294,5 +298,15 @@ void service_counters(const struct service *s, struct service_counters *out)
     out->queue = pending_count(s);
 }
 
+int service_check_current(struct service *s, struct error *e)
+{
+    if (is_outside_cluster(s)) {
+        error_no_leader(s, e);
+        return e->code;
+    }
+    return cluster_check_current(s->cluster, e);
+}
+
+uint64_t service_admin_index(const struct service *s) { return s->admin_index; }
 struct cluster *service_cluster(struct service *s) { return s->cluster; }
 struct registry *service_registry(struct service *s) { return s->registry; }

@@ -93,6 +93,11 @@ struct service_counters {
 /* Fills in policy_state and policy_place. */
 void service_vitals(const struct service *s, struct cluster_vitals *v);
 void service_counters(const struct service *s, struct service_counters *out);
+/* As cluster_check_current(), and ERR_NOTREADY while the service has no cluster. */
+int service_check_current(struct service *s, struct error *e);
+/* Returns the newest log index in this node's responses to admin commands, such as `key revoke`.
+ * A follower relays a response before it has applied that index. */
+uint64_t service_admin_index(const struct service *s);
 struct cluster *service_cluster(struct service *s);
 struct registry *service_registry(struct service *s);
 

@@ -45,6 +45,7 @@ struct service {
     bool closing; /* nothing is accepted any more */
 
     uint64_t answered_index; /* the newest that an answer of this node has named */
+    uint64_t admin_index;    /* the same, for admin commands only */
 
     struct pending_list queue;  /* to be decided by the leader, or sent to it */
     struct pending_list reads;  /* to be read in the next window */

@@ -22,9 +22,15 @@
 #include "cluster/health/health_room.h"
 #include "cluster/health/leader_disk.h"
 #include "cluster/log/quarantine.h"
+#include "cluster/raft/caught_up.h"
 #include "cluster/raft/raft_append.h"
 
 #define WORDS (sizeof(struct cluster_vitals) / sizeof(uint64_t))
+
+/* A node counts as cut off after this time plus this many election timeouts. An election takes up
+ * to two timeouts, and a split vote adds one more. */
+#define CUT_OFF_MS        2000
+#define CUT_OFF_ELECTIONS 3
 
 static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
 {
@@ -64,6 +70,9 @@ void vitals_tick(struct cluster *c)
     uint64_t words[WORDS];
     bool due = room->vitals_sent_ms == 0 || now_ms(c) - room->vitals_sent_ms >= c->tell_ms ||
                room->vitals.draining != cluster_draining(c); /* the others should know at once */
+    if (cluster_leads(c) && c->ready) {
+        caught_up_by_leading(c);
+    }
     if (!has_cluster(c) || !due) {
         return;
     }
@@ -117,6 +126,25 @@ bool cluster_leader_deaf(struct cluster *c)
     const char *leader = leader_address(c);
     const struct cluster_peer *p = leader[0] != '\0' ? peer_find(c, leader) : NULL;
     return p != NULL && peer_is_deaf(p);
+}
+
+int cluster_check_current(struct cluster *c, struct error *e)
+{
+    int rc = cluster_local_ready(c, e);
+    if (rc != 0 || (cluster_leads(c) && c->ready)) { /* a leader that is cut off steps down */
+        return rc;
+    }
+    if (caught_up_age_ms(c) > CUT_OFF_MS + (uint64_t)CUT_OFF_ELECTIONS * c->election_ms) {
+        rc = error_set(e, ERR_NOTREADY, "this node has been out of step with a leader for %llu s",
+                       (unsigned long long)caught_up_age_ms(c) / 1000);
+    } else if (cluster_leader_deaf(c)) {
+        rc = error_set(e, ERR_NOTREADY, "the leader, %s, does not hear this node",
+                       leader_address(c));
+    }
+    if (rc != 0) {
+        error_hint(e, "use another node");
+    }
+    return rc;
 }
 
 void vitals_on_frame(struct cluster *c, struct cluster_peer *p, struct reader *r)

@@ -5,8 +5,14 @@
 
 void caught_up_told(struct cluster *c, uint64_t term, uint64_t commit)
 {
-    c->raft_room->told_commit_term = term;
-    c->raft_room->told_commit = commit;
+    struct raft_room *room = c->raft_room;
+    room->told_commit_term = term;
+    room->told_commit = commit;
+    if (term == raft_current_term(&c->raft) && c->applied >= room->goal_index) {
+        room->current_ms = room->goal_ms;
+        room->goal_index = commit;
+        room->goal_ms = now_ms(c);
+    }
     caught_up_look(c);
 }
 
@@ -27,9 +33,22 @@ void caught_up_by_leading(struct cluster *c)
         room->learned = true;
         room->learned_index = c->applied;
     }
+    room->goal_index = c->applied;
+    room->current_ms = room->goal_ms = now_ms(c);
 }
 
 void caught_up_forget(struct cluster *c) { c->raft_room->learned = false; }
+
+uint64_t caught_up_age_ms(const struct cluster *c)
+{
+    const struct raft_room *room = c->raft_room;
+    uint64_t at = c->applied >= room->goal_index ? room->goal_ms : room->current_ms;
+    /* A busy leader sends signs of life without a commit index. */
+    if (c->applied >= room->told_commit && room->leader_heard_ms > at) {
+        at = room->leader_heard_ms;
+    }
+    return now_ms(c) - at;
+}
 
 bool has_caught_up(const struct cluster *c)
 {

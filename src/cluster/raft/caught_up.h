@@ -17,5 +17,7 @@ void caught_up_look(struct cluster *c);
 void caught_up_by_leading(struct cluster *c);
 void caught_up_forget(struct cluster *c);
 bool has_caught_up(const struct cluster *c);
+/* Returns the milliseconds since this node last knew that it had applied everything committed. */
+uint64_t caught_up_age_ms(const struct cluster *c);
 
 #endif

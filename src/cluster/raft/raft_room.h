@@ -70,6 +70,8 @@ struct raft_room {
     bool learned; /* a leader told a commit index of its own term in this run */
     uint64_t learned_index;
     uint64_t told_commit, told_commit_term; /* the newest that any leader told */
+    uint64_t current_ms;          /* everything committed at this time is applied; 0: never */
+    uint64_t goal_index, goal_ms; /* once this commit index is applied, current_ms is goal_ms */
 };
 
 #endif

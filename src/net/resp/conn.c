@@ -331,6 +331,14 @@ static bool overdue(struct resp_conn *c, uint64_t now)
     return stalled(c, now) || unused(c, now) || (c->linger_ms != 0 && now >= c->linger_ms);
 }
 
+/* A node that is starting is not cut off: its subscribers get all changes once it catches up. */
+static bool is_cut_off(const struct resp *r)
+{
+    struct cluster *c = service_cluster(r->o.service);
+    struct error e;
+    return c != NULL && cluster_local_ready(c, &e) == 0 && cluster_check_current(c, &e) != 0;
+}
+
 static void on_sweep(uv_timer_t *t)
 {
     struct resp *r = t->data;
@@ -338,11 +346,15 @@ static void on_sweep(uv_timer_t *t)
     r->commands_last_s = r->commands - r->commands_counted;
     r->commands_counted = r->commands;
     sentinel_sweep(r);
+    bool cut_off = is_cut_off(r);
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
         if (!c->closing && overdue(c, now)) {
             resp_conn_kill(c);
         } else if (c->partial_ms != 0 && now >= c->partial_ms + PARTIAL_MS) {
             parse_late(c);
+        } else if (cut_off && !c->closing && push_follows_event(c)) {
+            push_free(c);
+            resp_conn_end(c);
         } else {
             push_resume(c);
         }

@@ -223,6 +223,7 @@ void auth_forget(struct resp_conn *c); /* it dies while a password of it is bein
 /* push.c */
 void push_free(struct resp_conn *c);   /* ends every subscription */
 void push_resume(struct resp_conn *c); /* once a second: what had to wait may go on */
+bool push_follows_event(const struct resp_conn *c);
 void push_publish(struct resp *r, const char *channel, struct span text); /* to its subscribers */
 bool push_event(struct span channel, struct span *event);                 /* of `event:ID` */
 

@@ -79,6 +79,7 @@ struct pending {
     bool wrote;            /* FLIGHT: it is in the group's entry */
     bool maybe;            /* its outcome may already be in a log */
     bool is_read;          /* a transaction command that never writes */
+    bool is_admin;         /* of a surface: its command needs admin access */
     bool proved;           /* a linearizable read whose leadership is proved */
     bool sent;             /* FORWARDED: a frame left with it */
     bool waits_for_others; /* INDEX: only another session of this node was told of that index */

@@ -2,7 +2,8 @@
  * for taking the store back to that state and forth again costs what the entries in flight cost.
  * Their answers are gathered and leave after it.
  *
- *   local         this node's committed state, once it is known to be of this run
+ *   local         this node's committed state, once it is known to be of this run; NOTFOUND makes
+ *                 it a linearizable read, unless --local was given
  *   --min-index   waits for that index first. So does a local read whose session was told of a
  * later one (a follower passes an answer on before it learns of the commit): a session reads its
  * own writes and never goes back in time (Terry et al., Session Guarantees for Weakly Consistent
@@ -90,15 +91,6 @@ static void on_index_reached(void *arg, int status)
     pending_free(p);
 }
 
-static void evaluate_read(struct service *s, struct window *w, struct pending *p)
-{
-    open_window(w);
-    policy_evaluate(s->policy, w->store, &p->call, &p->user, store_time_ms(w->store),
-                    store_index(w->store), &s->windows->answer);
-    pending_move(p, PENDING_FLIGHT);
-    answer_group_add(w->answers, p, &s->windows->answer);
-}
-
 static void refuse_read(struct window *w, struct pending *p, const struct error *e)
 {
     pending_move(p, PENDING_FLIGHT);
@@ -121,6 +113,31 @@ static void read_linearizable(struct service *s, struct window *w, struct pendin
         pending_move(p, PENDING_QUEUED);
         pending_push(&s->queue, p);
     }
+}
+
+/* What this node does not find may be newer than its state, so the leader has to confirm that. */
+static void confirm_missing(struct service *s, struct window *w, struct pending *p)
+{
+    struct error e;
+    if (cluster_check_current(s->cluster, &e) != 0) {
+        refuse_read(w, p, &e);
+    } else {
+        p->call.read = READ_LINEARIZABLE;
+        read_linearizable(s, w, p);
+    }
+}
+
+static void evaluate_read(struct service *s, struct window *w, struct pending *p)
+{
+    open_window(w);
+    policy_evaluate(s->policy, w->store, &p->call, &p->user, store_time_ms(w->store),
+                    store_index(w->store), &s->windows->answer);
+    if (s->windows->answer.code == ERR_NOTFOUND && !p->proved && !p->call.any_age) {
+        confirm_missing(s, w, p);
+        return;
+    }
+    pending_move(p, PENDING_FLIGHT);
+    answer_group_add(w->answers, p, &s->windows->answer);
 }
 
 /* What the answer must not be older than. With --local any age will do. */

@@ -49,6 +49,8 @@ void monitoring_ready(struct http_exchange *x)
             put_reason(&reasons, e.message);
         } else if (st.leader[0] == 0) {
             put_reason(&reasons, "no leader: no majority of voters answers");
+        } else if (cluster_check_current(c, &e) != 0) {
+            put_reason(&reasons, e.message);
         }
         if (cluster_draining(c)) {
             put_reason(&reasons, "this node is draining before a restart");

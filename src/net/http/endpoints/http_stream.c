@@ -7,7 +7,8 @@
  *
  * Who sends Last-Event-ID, or `after` in the address, is told what came behind that index; anybody
  * else begins with the answer of `seats`. A browser that gets an error gives up for good, so only
- * what will not pass is answered with one: a node that is starting keeps the stream open.
+ * what will not pass is answered with one. A node that is starting or cut off sends no data. It
+ * ends the stream instead, so that the client reconnects, possibly to another node.
  *
  * A change makes streams ready. They are written to a few per turn of the loop, so that ten
  * thousand of them do not hold up a booking; what changes meanwhile leaves with the same write. One
@@ -26,13 +27,16 @@
 
 /* The state of an event is there within milliseconds; when it is not, the client is told that the
  * stream is open. */
-#define BEGIN_MS 2000
+#define BEGIN_MS     2000
+/* Interval of heartbeat events. A page can take a few missing ones as a dead stream. */
+#define HEARTBEAT_MS 5000
 
 struct http_stream {
     struct http_stream *next, *prev; /* while ready */
     struct http_exchange *exchange;
     struct event_reader *reader;
     uint64_t said_ms; /* when something was written */
+    bool heartbeat;   /* the client wants events instead of comments: scripts cannot see those */
     bool full;        /* it had no room for all there may be */
     bool ready, begun /* its head is written */;
 };
@@ -90,6 +94,8 @@ static void wrote(struct http_stream *s)
     http_conn_touch(s->exchange->conn);
 }
 
+static bool is_head(const struct http_exchange *x) { return span_is(x->in.method, "HEAD"); }
+
 /* Each client waits a time of its own, or all would come back at once after a restart. */
 static void begin_stream(struct http_stream *s)
 {
@@ -97,8 +103,12 @@ static void begin_stream(struct http_stream *s)
     if (!s->begun) {
         s->begun = true;
         answer_header(x, "Cache-Control", "no-store");
+        answer_header(x, "X-Accel-Buffering", "no"); /* nginx would hold the events back */
         answer_stream(x, "text/event-stream");
-        buf_printf(exchange_out(x), "retry: %u\n\n", 1000 + (unsigned)(x->conn->id * 977 % 2000));
+        if (!is_head(x)) {
+            buf_printf(exchange_out(x), "retry: %u\n\n",
+                       1000 + (unsigned)(x->conn->id * 977 % 2000));
+        }
         wrote(s);
     }
 }
@@ -163,21 +173,34 @@ static bool serve(struct http_stream *s)
     struct http_exchange *x = s->exchange;
     struct event_news_item item;
     enum event_news news = NEWS_LATER;
+    struct error e;
     bool wrote_any = !s->begun;
+    if (service_check_current(x->conn->server->o.service, &e) != 0) {
+        if (is_head(x)) {
+            fail(s, &e);
+        } else if (s->begun) {
+            http_stream_end(x);
+        } /* else the node has BEGIN_MS to catch up */
+        return true;
+    }
     while (has_room(x) && (news = event_reader_take(s->reader, &item)) > NEWS_LATER) {
         wrote_any = true;
         if (news == NEWS_FAILED) {
             fail(s, item.error);
             return true;
         }
-        put_news(s, &item);
-        if (news == NEWS_REMOVED) {
+        if (!is_head(x)) {
+            put_news(s, &item);
+        }
+        if (news == NEWS_REMOVED || is_head(x)) {
             http_stream_end(x);
             return true;
         }
     }
     s->full = !has_room(x);
-    if (news == NEWS_NONE) {
+    if (news == NEWS_NONE && is_head(x)) {
+        http_stream_end(x);
+    } else if (news == NEWS_NONE) {
         begin_stream(s);
     }
     return wrote_any;
@@ -209,11 +232,12 @@ void http_stream_drained(struct http_exchange *x)
 void http_stream_tick(struct http_exchange *x, uint64_t now)
 {
     struct http_stream *s = x->stream;
-    if (now >= s->said_ms + BEGIN_MS) {
+    if (now >= s->said_ms + BEGIN_MS && !is_head(x)) {
         begin_stream(s);
     }
-    if (now >= s->said_ms + HTTP_COMMENT_MS && has_room(x)) {
-        buf_put_str(exchange_out(x), ":\n\n");
+    if (s->begun && now >= s->said_ms + (s->heartbeat ? HEARTBEAT_MS : HTTP_COMMENT_MS) &&
+        has_room(x)) {
+        buf_put_str(exchange_out(x), s->heartbeat ? "event: heartbeat\ndata: {}\n\n" : ":\n\n");
         wrote(s);
     }
     make_ready(s);
@@ -248,17 +272,34 @@ void http_streams_free(struct http *h)
     }
 }
 
-/* Where it goes on: the header is newer than the address. False: it was answered. */
-static bool read_after(struct http_exchange *x, uint64_t *after)
+/* Reads the query. Last-Event-ID is newer than `after` and replaces it. Returns false after it has
+ * responded with an error. */
+static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *heartbeat)
 {
     struct span word = http_request_field(&x->in, "last-event-id", 0), query = x->in.query;
+    bool resumes = word.len > 0, has_index = resumes;
     int64_t index;
-    *after = EVENT_READER_NEW;
-    if (word.len == 0 && query.len == 0) {
-        return true;
+    while (query.len > 0) {
+        const char *end = memchr(query.data, '&', query.len);
+        struct span pair =
+            span_make(query.data, end != NULL ? (size_t)(end - query.data) : query.len);
+        if (pair.len >= 6 && memcmp(pair.data, "after=", 6) == 0) {
+            word = resumes ? word : span_make(pair.data + 6, pair.len - 6);
+            has_index = true;
+        } else if (span_is(pair, "heartbeat=true") || span_is(pair, "heartbeat=false")) {
+            *heartbeat = span_is(pair, "heartbeat=true");
+        } else if (!resumes) { /* an error would make a browser that reconnects give up */
+            answer_fail(x, 0, ERR_BADARG, "use after=INDEX and heartbeat=true",
+                        "a stream does not support the parameter '%.*s'",
+                        SPAN_ARG(text_beginning(pair, 60)));
+            return false;
+        }
+        size_t used = pair.len + (end != NULL);
+        query = span_make(query.data + used, query.len - used);
     }
-    if (word.len == 0 && query.len > 6 && memcmp(query.data, "after=", 6) == 0) {
-        word = span_make(query.data + 6, query.len - 6);
+    *after = EVENT_READER_NEW;
+    if (!has_index) {
+        return true;
     }
     if (!text_int64(word, &index) || index < 0) {
         answer_fail(x, 0, ERR_BADARG,
@@ -274,15 +315,12 @@ void http_stream_open(struct http_exchange *x, struct span event)
 {
     struct http *h = x->conn->server;
     uint64_t after;
+    bool heartbeat = false;
     if (!text_is_id(event)) {
         answer_fail(x, 0, ERR_BADARG, "", "this is no event's id");
         return;
     }
-    if (!read_after(x, &after)) {
-        return;
-    }
-    if (span_is(x->in.method, "HEAD")) {
-        answer_body(x, 200, "text/event-stream", span_make("", 0));
+    if (!read_parameters(x, &after, &heartbeat)) {
         return;
     }
     struct http_stream *s = streams_of(h) != NULL ? mem_zalloc(sizeof *s) : NULL;
@@ -295,6 +333,7 @@ void http_stream_open(struct http_exchange *x, struct span event)
         return;
     }
     s->exchange = x;
+    s->heartbeat = heartbeat;
     s->said_ms = now_ms(h);
     x->stream = s;
     x->conn->ending = true; /* it is the last answer of its connection */

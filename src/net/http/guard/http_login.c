@@ -4,7 +4,8 @@
  * read. AUTH_FAILURES_MAX wrong ones end it.
  *
  * Keys are values of the store (lua/commands/key.lua), found by the hash of what the client sends:
- * a revoked one is refused by every node that has applied that. */
+ * a revoked one is refused by every node that has applied that. Before a node rejects a key, it
+ * catches up with the leader, because the key may be new. If it cannot, it responds with 503. */
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <stdio.h>
@@ -24,7 +25,7 @@ struct login_job {
     struct http *server;
     struct http_conn *conn; /* NULL: it has died */
     bool right;
-    struct buf name, password;
+    struct buf name, password; /* for an API key, `name` is its place in the store */
 };
 
 static struct span view(const struct buf *b)
@@ -54,6 +55,31 @@ static void wrong(struct http_exchange *x)
     answer_fail(x, 401, ERR_NOAUTH, "", "wrong user name or password, or no such key");
 }
 
+/* Continues a connection whose login had to wait. Without a user, the request fails: with `e` if
+ * that is given, else as a wrong login. */
+static void resume_request(struct http_conn *c, const struct policy_user *user,
+                           const struct error *e)
+{
+    static const struct error stopping = { .code = ERR_NOTREADY,
+                                           .message = "this node is stopping; nothing was done" };
+    struct http_exchange *x = c->reading;
+    bool more_comes = x->in.has_body || x->in.last;
+    c->login = NULL;
+    e = c->server->draining ? &stopping : e;
+    if (e != NULL) {
+        answer_problem(x, 0, e, SPAN_EMPTY);
+        exchange_refused(c, more_comes);
+    } else if (user == NULL) {
+        wrong(x);
+        exchange_refused(c, more_comes);
+    } else {
+        x->user = *user;
+        c->failures = 0;
+        c->head_ms = 0;
+    }
+    http_conn_touch(c);
+}
+
 /* ---- Slow passwords ----------------------------------------------------------------------- */
 
 static void job_run(struct env_job *work)
@@ -71,21 +97,9 @@ static void job_finish(struct login_job *j, const struct policy_user *user)
         h->login_last = NULL;
     }
     job_free(j);
-    if (c == NULL) {
-        return;
+    if (c != NULL) {
+        resume_request(c, user, NULL);
     }
-    struct http_exchange *x = c->reading;
-    c->login = NULL;
-    if (user != NULL) {
-        x->user = *user;
-        c->failures = 0;
-        c->head_ms = 0;
-    } else {
-        bool more_comes = x->in.has_body || x->in.last;
-        wrong(x);
-        exchange_refused(c, more_comes);
-    }
-    http_conn_touch(c);
 }
 
 static void job_next(struct http *h);
@@ -240,19 +254,58 @@ static bool read_key_value(struct http_exchange *x, struct span value)
     return len > 0 && access >= 0;
 }
 
+/* Makes the owner of the key at `place` the request's user, if the local store has that key. */
+static bool find_key(struct http_exchange *x, struct span place)
+{
+    const struct http_options *o = &x->conn->server->o;
+    struct span value;
+    if (store_kv(cluster_store(service_cluster(o->service)), place, &value) &&
+        read_key_value(x, value)) {
+        return true;
+    }
+    x->user = (struct policy_user){ .name = span_of(""), .access = ACCESS_PUBLIC };
+    return false;
+}
+
+static void on_caught_up(void *arg, int status, uint64_t index)
+{
+    static const struct error no_leader = { .code = ERR_NOTREADY,
+                                            .message = "this node cannot check the key now",
+                                            .hint = "try again, or use another node" };
+    struct login_job *j = arg;
+    struct http_conn *c = j->conn; /* without it, the server may be gone too */
+    (void)index;
+    if (c != NULL && status != 0) {
+        resume_request(c, NULL, &no_leader);
+    } else if (c != NULL) {
+        resume_request(c, find_key(c->reading, view(&j->name)) ? &c->reading->user : NULL, NULL);
+    }
+    job_free(j);
+}
+
 static bool check_bearer(struct http_exchange *x, struct span key)
 {
-    struct cluster *c = service_cluster(x->conn->server->o.service);
+    struct service *s = x->conn->server->o.service;
+    struct cluster *c = service_cluster(s);
     char place[sizeof KEY_PREFIX + SHA256_HEX_BYTES] = KEY_PREFIX;
-    struct span value;
+    struct error e;
     hash_sha256_hex(key.data, key.len, place + sizeof KEY_PREFIX - 1);
-    if (c != NULL && store_kv(cluster_store(c), span_of(place), &value) &&
-        read_key_value(x, value)) {
+    bool current = service_check_current(s, &e) == 0;
+    bool readable = current || (c != NULL && cluster_local_ready(c, &e) == 0);
+    if (readable && store_index(cluster_store(c)) >= service_admin_index(s) &&
+        find_key(x, span_of(place))) {
         x->conn->failures = 0;
         return true;
     }
-    x->user = access_anonymous(x->conn->server->o.access);
-    wrong(x);
+    if (!current) {
+        answer_problem(x, 0, &e, SPAN_EMPTY);
+        return false;
+    }
+    struct login_job *j = mem_must_alloc(sizeof *j);
+    *j = (struct login_job){ .conn = x->conn };
+    buf_put_str(&j->name, place);
+    x->conn->login = j;
+    cluster_read_index(c, on_caught_up, j);
     return false;
 }
 

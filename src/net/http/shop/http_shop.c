@@ -19,7 +19,7 @@ static const struct shop_row rows[] = {
     { "GET", "/shop/events/*", shop_event, "event", " min_index ", ACCESS_PUBLIC, 0 },
     { "GET", "/shop/events/*/seats", shop_read, "seats", " min_index ", ACCESS_PUBLIC, 0 },
     { "GET", "/shop/events/*/layout", shop_layout, NULL, "", ACCESS_PUBLIC, 0 },
-    { "GET", "/shop/events/*/stream", shop_stream, NULL, " after ", ACCESS_PUBLIC, 0 },
+    { "GET", "/shop/events/*/stream", shop_stream, NULL, " after heartbeat ", ACCESS_PUBLIC, 0 },
     { "GET", "/shop/orders", shop_orders, "orders", " after min_index ", ACCESS_OPERATOR,
       SHOP_CUSTOMER },
     { "GET", "/shop/orders/*", shop_order, "order", "", ACCESS_CLIENT, 0 },
@@ -76,7 +76,12 @@ void shop_answer(struct http_exchange *x)
         return;
     }
     const struct shop_row *row = shop_begin(x) ? find_row(x) : NULL;
-    if (row != NULL) { /* else it was answered, and x is gone */
+    struct error e;
+    /* The settings stay available: they name the other nodes, and do not depend on the state. */
+    if (row != NULL && row->run != shop_settings &&
+        service_check_current(x->conn->server->o.service, &e) != 0) {
+        answer_problem(x, 0, &e, SPAN_EMPTY);
+    } else if (row != NULL) { /* else it was answered, and x is gone */
         x->shop->row = row;
         x->user = (struct policy_user){ .name = span_of("guest"), .access = ACCESS_PUBLIC };
         x->shop->row->run(x);

@@ -98,16 +98,23 @@ static void layout_made(struct http_work *w, struct http_exchange *x)
     }
 }
 
-void shop_layout(struct http_exchange *x)
+static void event_found(struct http_exchange *x, const struct answer *a)
 {
     struct http *h = x->conn->server;
     struct cluster *c = service_cluster(h->o.service);
     struct span id = buf_span(&x->shop->part);
-    const struct event *event = c != NULL ? store_event(cluster_store(c), id) : NULL;
     char tag[ANSWER_TAG_BYTES];
+    if (a->code != 0) {
+        answer_problem(x, 0, a->error, a->fields);
+        return;
+    }
+    if (c == NULL || store_index(cluster_store(c)) < a->index) {
+        exchange_ask(x, event_found); /* the leader responded; this read waits for its index */
+        return;
+    }
+    const struct event *event = store_event(cluster_store(c), id);
     if (event == NULL) {
-        answer_fail(x, 0, ERR_NOTFOUND, "", "there is no event '%.*s'",
-                    (int)(id.len < 60 ? id.len : 60), id.data);
+        answer_fail(x, 0, ERR_NOTFOUND, "", "there is no event '%.*s'", SPAN_ARG(id));
         return;
     }
     struct span encoded = chart_encoded(event->chart);
@@ -128,4 +135,13 @@ void shop_layout(struct http_exchange *x)
         buf_put(&w->in, encoded.data, encoded.len);
         http_work_start(w);
     }
+}
+
+/* The `event` command runs first, so that a layout is as fresh as any other read. */
+void shop_layout(struct http_exchange *x)
+{
+    word_put(&x->words, span_of("event"));
+    word_put(&x->words, span_of("--"));
+    word_put(&x->words, buf_span(&x->shop->part));
+    exchange_ask(x, event_found);
 }

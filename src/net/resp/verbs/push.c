@@ -10,7 +10,8 @@
  *
  * How it fails: another subscriber that does not read is cut off at PUSH_BYTES_MAX: it must come
  * back and read `seats` anew. So is everybody whose node took over a snapshot, for then changes
- * went by that nobody here has seen. */
+ * went by that nobody here has seen. A node that is cut off disconnects its subscribers, so that
+ * they do not take its silence for the absence of changes. */
 #include <stdio.h>
 #include <string.h>
 
@@ -114,6 +115,15 @@ void push_resume(struct resp_conn *c)
             }
         }
     }
+}
+
+bool push_follows_event(const struct resp_conn *c)
+{
+    const struct subscription *s = c->subs;
+    while (s != NULL && s->watch == NULL && s->reader == NULL) {
+        s = s->next;
+    }
+    return s != NULL;
 }
 
 static struct subscription **find(struct resp_conn *c, struct span channel)

@@ -22,15 +22,15 @@ static bool endpoint_of(const char *address, struct endpoint *out)
     return address_split(address, out->host, sizeof out->host, out->port) != 0;
 }
 
-static bool serves(const struct cluster *cluster, const struct cluster_status *st)
+static bool serves(struct cluster *cluster, const struct cluster_status *st)
 {
     struct error e;
-    return st->leader[0] != 0 && cluster_local_ready(cluster, &e) == 0 &&
+    return st->leader[0] != 0 && cluster_check_current(cluster, &e) == 0 &&
            !cluster_draining(cluster);
 }
 
 /* The address that clients are to use; "" when no node serves. */
-static const char *master(const struct cluster *cluster, const struct cluster_status *st)
+static const char *master(struct cluster *cluster, const struct cluster_status *st)
 {
     if (serves(cluster, st)) {
         return st->address;
