@@ -37,6 +37,8 @@ pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(QRENCODE REQUIRED IMPORTED_TARGET libqrencode)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
+pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
+pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing>=2.2)
 find_library(AIO aio REQUIRED) # it has no .pc file
@@ -119,7 +121,8 @@ endfunction()
 
 usher_module(base EXTRA ${USHER_EMBED} LINK PkgConfig::XXHASH PkgConfig::CRYPTO Threads::Threads)
 usher_module(store LINK usher_base)
-usher_module(sandbox LINK usher_base PkgConfig::LUA m)
+usher_module(sandbox LINK usher_base PkgConfig::LUA PkgConfig::ZLIB PkgConfig::EXPAT
+             PkgConfig::UTF8PROC m)
 usher_module(command LINK usher_sandbox)
 usher_module(policy LINK usher_store usher_command PkgConfig::CJSON PkgConfig::CRYPTO)
 
@@ -138,7 +141,8 @@ if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
   target_include_directories(usher_train PRIVATE src)
   target_link_options(usher_train PRIVATE -fprofile-generate)
   target_link_libraries(usher_train PRIVATE PkgConfig::LUA PkgConfig::CJSON PkgConfig::CRYPTO
-                        PkgConfig::XXHASH Threads::Threads m)
+                        PkgConfig::XXHASH PkgConfig::ZLIB PkgConfig::EXPAT PkgConfig::UTF8PROC
+                        Threads::Threads m)
   add_custom_command(
     OUTPUT ${profile}.done
     COMMAND ${CMAKE_COMMAND} -E rm -rf ${profile}
@@ -220,7 +224,8 @@ target_include_directories(usher_house PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(usher_house PRIVATE -O2 -fno-sanitize=all)
 target_link_options(usher_house PRIVATE -fno-sanitize=all)
 target_include_directories(usher_house SYSTEM PRIVATE ${LUA_INCLUDE_DIRS})
-target_link_libraries(usher_house PRIVATE PkgConfig::CRYPTO PkgConfig::XXHASH Threads::Threads m)
+target_link_libraries(usher_house PRIVATE PkgConfig::CRYPTO PkgConfig::XXHASH PkgConfig::ZLIB
+                      PkgConfig::EXPAT ${UTF8PROC_LINK_LIBRARIES} Threads::Threads m)
 
 # ---- Embedding: include/usher/usher.h ------------------------------------------
 add_executable(usher-embed-example tests/embed/example.c)
@@ -266,6 +271,7 @@ target_include_directories(usher_shared SYSTEM PRIVATE ${RAFT_INCLUDE_DIRS} ${LU
 target_link_libraries(usher_shared PRIVATE aio ${RAFT_LINK_LIBRARIES} ${LUA_LINK_LIBRARIES}
                       ${CJSON_LINK_LIBRARIES} ${QRENCODE_LINK_LIBRARIES} PkgConfig::UV
                       PkgConfig::SSL PkgConfig::CURL ${URING_LINK_LIBRARIES}
+                      PkgConfig::EXPAT ${UTF8PROC_LINK_LIBRARIES}
                       PkgConfig::ZLIB PkgConfig::CRYPTO PkgConfig::XXHASH Threads::Threads m)
 install(TARGETS usher_shared LIBRARY OPTIONAL)
 
@@ -274,7 +280,7 @@ prefix=${pcfiledir}/../..
 Name: usher
 Description: Seat reservation node, to be embedded
 Version: @PROJECT_VERSION@
-Requires: raft >= 0.22, raft < 0.23, libuv, lua5.4, lua5.4-cjson, libssl, libcrypto, libcurl, libqrencode, zlib, libxxhash, liburing
+Requires: raft >= 0.22, raft < 0.23, libuv, lua5.4, lua5.4-cjson, libssl, libcrypto, libcurl, libqrencode, zlib, expat, libutf8proc, libxxhash, liburing
 Libs: -L${prefix}/@CMAKE_INSTALL_LIBDIR@ -lusher -laio -lm -pthread
 Cflags: -I${prefix}/@CMAKE_INSTALL_INCLUDEDIR@
 ]])

@@ -83,7 +83,9 @@ local outside = {
     ["xxhash"] = { base = true },
     ["curl"] = { net = true },
     ["qrencode"] = { net = true },
-    ["zlib"] = { net = true },
+    ["zlib"] = { sandbox = true, net = true },
+    ["expat"] = { sandbox = true },
+    ["utf8proc"] = { sandbox = true },
     ["liburing"] = { env_uv = true },
     ["libaio"] = { env_uv = true },
 }

@@ -18,6 +18,7 @@
 
 #include "base/address.h"
 #include "base/assert.h"
+#include "base/base64.h"
 #include "base/embed.h"
 #include "base/limits.h"
 #include "base/mem.h"
@@ -71,6 +72,35 @@ void client_addresses_free(char **list)
 
 bool client_names_file(const char *arg) { return arg[0] == '@' && arg[1] != 0 && arg[1] != '@'; }
 
+/* Whether the bytes are a spreadsheet program's own format. That includes the compound files of
+ * .xls and of encrypted workbooks, which the plan reader rejects with an explanation. */
+static bool is_workbook(struct span bytes)
+{
+    if (bytes.len < 4) {
+        return false;
+    }
+    if (memcmp(bytes.data, "PK\x03\x04", 4) != 0) {
+        return memcmp(bytes.data, "\xd0\xcf\x11\xe0", 4) == 0;
+    }
+    return memmem(bytes.data, bytes.len, "xl/", 3) != NULL ||
+           memmem(bytes.data, bytes.len, "content.xml", 11) != NULL;
+}
+
+int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
+                     struct error *e)
+{
+    int code = text_read(in, name, legacy, out, e);
+    if (code != 0 || legacy != TEXT_REFUSE_LEGACY || !is_workbook(buf_span(out))) {
+        return code;
+    }
+    struct buf url = BUF_INIT;
+    buf_put_str(&url, "data:application/octet-stream;base64,");
+    base64_put(&url, buf_span(out));
+    buf_free(out);
+    *out = url;
+    return url.failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
+}
+
 int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e)
 {
     if (!client_names_file(arg)) {
@@ -84,7 +114,7 @@ int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, s
         buf_put(out, own->text, own->len);
         return 0;
     }
-    int code = text_read(in, arg + 1, legacy, out, e);
+    int code = client_read_file(in, arg + 1, legacy, out, e);
     if (!found) {
         error_hint(e, "an argument that starts with @ names a file; write @@ for a plain @");
     }

@@ -93,6 +93,10 @@ char **client_addresses(const char *text);
 void client_addresses_free(char **list);
 /* Whether it is an `@FILE`. */
 bool client_names_file(const char *arg);
+/* Reads a file like text_read(). Command arguments must be UTF-8, so with TEXT_REFUSE_LEGACY a
+ * workbook (.xlsx, .ods) becomes a base64 `data:` URL, which the plan reader accepts. */
+int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
+                     struct error *e);
 /* `@FILE` -> the file's text, `@@x` -> "@x", anything else as it is. */
 int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e);
 

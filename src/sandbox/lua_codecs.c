@@ -1,0 +1,317 @@
+/* Binds the libraries that decode seating plans. See lua_codecs.h.
+ *
+ * Malformed input is reported through return values and never raises an error. All work is charged
+ * to the sandbox's budget. Lua is never called from inside a library, so a Lua error cannot skip a
+ * library's cleanup. */
+#include "sandbox/lua_codecs.h"
+
+#include <expat.h>
+#include <lauxlib.h>
+#include <string.h>
+#include <utf8proc.h>
+#define ZLIB_CONST
+#include <zlib.h>
+
+#include "base/base64.h"
+#include "base/limits.h"
+#include "sandbox/sandbox.h"
+
+/* Normalisation is quadratic in a run of combining marks, and no name is this long. */
+#define UNICODE_TEXT_BYTES_MAX 1024
+/* expat gets this much input at a time. */
+#define XML_CHUNK_BYTES        16384
+/* These limits are far above what any spreadsheet program writes. */
+#define XML_DEPTH_MAX          256
+#define XML_NAMES_MAX          4096
+#define XML_TAG_BYTES_MAX      (256 * 1024)
+
+static void charge(lua_State *L, size_t instructions)
+{
+    if (sandbox_guards(L)) {
+        sandbox_charge(L, instructions);
+    }
+}
+
+/* ---- Unicode ---- */
+
+/* Returns argument 1 as utf8proc maps it with `options`, or unchanged if it is invalid or long. */
+static int map_unicode(lua_State *L, utf8proc_option_t options)
+{
+    utf8proc_int32_t points[4 * UNICODE_TEXT_BYTES_MAX + 1];
+    const utf8proc_ssize_t capacity = sizeof points / sizeof points[0] - 1;
+    size_t len;
+    const char *text = luaL_checklstring(L, 1, &len);
+    lua_settop(L, 1);
+    if (len > UNICODE_TEXT_BYTES_MAX) {
+        return 1;
+    }
+    charge(L, len);
+    utf8proc_ssize_t n = utf8proc_decompose((const utf8proc_uint8_t *)text, (utf8proc_ssize_t)len,
+                                            points, capacity, options);
+    n = n >= 0 && n <= capacity ? utf8proc_reencode(points, n, options) : -1;
+    if (n >= 0) {
+        lua_pushlstring(L, (const char *)points, (size_t)n);
+    }
+    return 1;
+}
+
+static int codec_nfc(lua_State *L) { return map_unicode(L, UTF8PROC_STABLE | UTF8PROC_COMPOSE); }
+
+static int codec_fold(lua_State *L)
+{
+    return map_unicode(L, UTF8PROC_COMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD |
+                              UTF8PROC_STRIPMARK | UTF8PROC_IGNORE);
+}
+
+/* ---- Bytes ---- */
+
+static int codec_base64(lua_State *L)
+{
+    luaL_Buffer result;
+    struct span text;
+    text.data = luaL_checklstring(L, 1, &text.len);
+    charge(L, text.len / 16);
+    /* Lua owns this memory. It is large enough for the result, so `out` never grows. */
+    struct buf out = { .cap = text.len / 4 * 3 };
+    out.data = (uint8_t *)luaL_buffinitsize(L, &result, out.cap);
+    if (!base64_read(&out, text)) {
+        return 0;
+    }
+    luaL_pushresultsize(&result, out.len);
+    return 1;
+}
+
+static int codec_inflate(lua_State *L)
+{
+    luaL_Buffer result;
+    size_t len;
+    const char *packed = luaL_checklstring(L, 1, &len);
+    lua_Integer size = luaL_checkinteger(L, 2);
+    luaL_argcheck(L, len <= SANDBOX_BLOCK_BYTES_MAX, 1, "too long");
+    luaL_argcheck(L, size >= 0 && size <= SANDBOX_BLOCK_BYTES_MAX, 2, "out of range");
+    charge(L, (len + (size_t)size) / 64);
+    z_stream z = { .next_in = (const Bytef *)packed,
+                   .avail_in = (uInt)len,
+                   .next_out = (Bytef *)luaL_buffinitsize(L, &result, (size_t)size),
+                   .avail_out = (uInt)size };
+    if (inflateInit2(&z, -MAX_WBITS) != Z_OK) { /* A negative window size selects raw DEFLATE. */
+        return luaL_error(L, "not enough memory");
+    }
+    bool complete = inflate(&z, Z_FINISH) == Z_STREAM_END && z.avail_out == 0;
+    (void)inflateEnd(&z);
+    if (!complete) {
+        return 0;
+    }
+    luaL_pushresultsize(&result, (size_t)size);
+    return 1;
+}
+
+static int codec_crc32(lua_State *L)
+{
+    size_t len;
+    const char *bytes = luaL_checklstring(L, 1, &len);
+    charge(L, len / 64);
+    lua_pushinteger(L, (lua_Integer)crc32_z(0, (const Bytef *)bytes, len));
+    return 1;
+}
+
+/* ---- XML ----
+ *
+ * expat's handlers append events to a buffer, and the iterator hands them to Lua one by one.
+ * expat's own memory is outside the sandbox's cap, so the scanner limits everything that makes it
+ * grow: nesting, the number of distinct names, the length of a tag, and DTDs. */
+
+enum xml_event { XML_EVENT_OPEN, XML_EVENT_CLOSE, XML_EVENT_TEXT };
+enum { UP_SCANNER = 1, UP_DOCUMENT, UP_NAMES }; /* the iterator's upvalues */
+
+struct xml_scanner {
+    XML_Parser parser; /* NULL after the last chunk */
+    struct buf events;
+    struct reader unread; /* the part of `events` that Lua has not seen */
+    size_t offset;        /* bytes of the document given to expat */
+    size_t quiet_bytes;   /* bytes given to expat since the last event */
+    unsigned depth, names;
+    const char *failure; /* static text, or NULL */
+};
+
+static void xml_fail(struct xml_scanner *s, const char *why)
+{
+    s->failure = why;
+    (void)XML_StopParser(s->parser, XML_FALSE);
+}
+
+static void on_open(void *arg, const XML_Char *name, const XML_Char **attributes)
+{
+    struct xml_scanner *s = arg;
+    if (++s->depth > XML_DEPTH_MAX) {
+        xml_fail(s, "elements are nested too deeply");
+    }
+    buf_put_u8(&s->events, XML_EVENT_OPEN);
+    buf_put_span(&s->events, span_of(name));
+    buf_put_varint(&s->events, (uint64_t)XML_GetSpecifiedAttributeCount(s->parser) / 2);
+    for (; *attributes != NULL; attributes++) {
+        buf_put_span(&s->events, span_of(*attributes));
+    }
+}
+
+static void on_close(void *arg, const XML_Char *name)
+{
+    struct xml_scanner *s = arg;
+    s->depth--;
+    buf_put_u8(&s->events, XML_EVENT_CLOSE);
+    buf_put_span(&s->events, span_of(name));
+}
+
+static void on_text(void *arg, const XML_Char *text, int len)
+{
+    struct xml_scanner *s = arg;
+    buf_put_u8(&s->events, XML_EVENT_TEXT);
+    buf_put_bytes(&s->events, text, (size_t)len);
+}
+
+static void on_doctype(void *arg, const XML_Char *name, const XML_Char *system_id,
+                       const XML_Char *public_id, int has_subset)
+{
+    (void)name, (void)system_id, (void)public_id, (void)has_subset;
+    xml_fail(arg, "document type declarations are not supported");
+}
+
+static void xml_stop(struct xml_scanner *s)
+{
+    XML_ParserFree(s->parser);
+    s->parser = NULL;
+}
+
+static int xml_gc(lua_State *L)
+{
+    struct xml_scanner *s = lua_touserdata(L, 1);
+    xml_stop(s);
+    buf_free(&s->events);
+    return 0;
+}
+
+/* Parses the next chunk of the document and replaces the buffered events. */
+static void xml_feed(struct xml_scanner *s, struct span document)
+{
+    size_t left = document.len - s->offset, n = left < XML_CHUNK_BYTES ? left : XML_CHUNK_BYTES;
+    buf_clear(&s->events);
+    if (XML_Parse(s->parser, document.data + s->offset, (int)n, n == left) != XML_STATUS_OK &&
+        s->failure == NULL) {
+        s->failure = XML_ErrorString(XML_GetErrorCode(s->parser));
+    }
+    s->offset += n;
+    s->quiet_bytes = s->events.len > 0 ? 0 : s->quiet_bytes + n;
+    if (s->events.failed) {
+        s->failure = "out of memory";
+    } else if (s->quiet_bytes > XML_TAG_BYTES_MAX) {
+        s->failure = "a tag is too long";
+    }
+    if (n == left || s->failure != NULL) {
+        xml_stop(s);
+    }
+    reader_init(&s->unread, buf_span(&s->events).data, s->events.len);
+}
+
+/* Pushes the next buffered name without its namespace prefix. Namespace declarations keep theirs,
+ * so that xmlns:r does not hide an attribute named r. [-0, +1] */
+static void push_name(lua_State *L, struct xml_scanner *s)
+{
+    struct span name = reader_bytes(&s->unread);
+    lua_pushlstring(L, name.data, name.len);
+    if (lua_rawget(L, lua_upvalueindex(UP_NAMES)) != LUA_TNIL) {
+        return;
+    }
+    lua_pop(L, 1);
+    if (++s->names > XML_NAMES_MAX) {
+        s->failure = "there are too many different names";
+    }
+    const char *colon = memchr(name.data, ':', name.len);
+    size_t prefix = colon != NULL ? (size_t)(colon - name.data) + 1 : 0;
+    prefix = span_is(span_make(name.data, prefix), "xmlns:") ? 0 : prefix;
+    lua_pushlstring(L, name.data + prefix, name.len - prefix);
+    lua_pushlstring(L, name.data, name.len);
+    lua_pushvalue(L, -2);
+    lua_rawset(L, lua_upvalueindex(UP_NAMES));
+}
+
+static void push_text(lua_State *L, struct xml_scanner *s)
+{
+    struct span text = reader_bytes(&s->unread);
+    lua_pushlstring(L, text.data, text.len);
+}
+
+static int xml_next(lua_State *L)
+{
+    struct xml_scanner *s = lua_touserdata(L, lua_upvalueindex(UP_SCANNER));
+    while (reader_left(&s->unread) == 0 && s->parser != NULL && s->failure == NULL) {
+        struct span document;
+        document.data = lua_tolstring(L, lua_upvalueindex(UP_DOCUMENT), &document.len);
+        charge(L, XML_CHUNK_BYTES / 16);
+        xml_feed(s, document);
+    }
+    if (s->failure != NULL) {
+        lua_pushliteral(L, "error");
+        lua_pushstring(L, s->failure);
+        return 2;
+    }
+    if (reader_left(&s->unread) == 0) {
+        return 0;
+    }
+    uint8_t kind = reader_u8(&s->unread);
+    if (kind == XML_EVENT_TEXT) {
+        lua_pushliteral(L, "text");
+        push_text(L, s);
+        return 2;
+    }
+    lua_pushstring(L, kind == XML_EVENT_OPEN ? "open" : "close");
+    push_name(L, s);
+    if (kind == XML_EVENT_CLOSE) {
+        return 2;
+    }
+    int count = (int)reader_varint(&s->unread);
+    lua_createtable(L, 0, count);
+    for (int i = 0; i < count; i++) {
+        push_name(L, s);
+        push_text(L, s);
+        lua_rawset(L, -3);
+    }
+    return 3;
+}
+
+static int codec_xml(lua_State *L)
+{
+    luaL_checktype(L, 1, LUA_TSTRING);
+    struct xml_scanner *s = lua_newuserdatauv(L, sizeof *s, 0);
+    memset(s, 0, sizeof *s);
+    reader_init(&s->unread, "", 0);
+    lua_createtable(L, 0, 1);
+    lua_pushcfunction(L, xml_gc);
+    lua_setfield(L, -2, "__gc");
+    lua_setmetatable(L, -2);
+    s->parser = XML_ParserCreate(NULL);
+    if (s->parser == NULL) {
+        return luaL_error(L, "not enough memory");
+    }
+    XML_SetUserData(s->parser, s);
+    XML_SetElementHandler(s->parser, on_open, on_close);
+    XML_SetCharacterDataHandler(s->parser, on_text);
+    XML_SetStartDoctypeDeclHandler(s->parser, on_doctype);
+    lua_pushvalue(L, 1);
+    lua_newtable(L);
+    lua_pushcclosure(L, xml_next, 3);
+    return 1;
+}
+
+void lua_codecs_open(lua_State *L)
+{
+    static const luaL_Reg functions[] = {
+        { "nfc", codec_nfc },
+        { "fold", codec_fold },
+        { "base64", codec_base64 },
+        { "inflate", codec_inflate },
+        { "crc32", codec_crc32 },
+        { "xml", codec_xml },
+        { NULL, NULL },
+    };
+    luaL_newlib(L, functions);
+}

@@ -1,0 +1,11 @@
+/* The Lua module `engine.codecs`: Unicode normalisation (utf8proc), base64, DEFLATE (zlib) and a
+ * streaming XML scanner (expat). lua/engine/codecs.lua documents each function. */
+#ifndef USHER_SANDBOX_LUA_CODECS_H
+#define USHER_SANDBOX_LUA_CODECS_H
+
+#include <lua.h>
+
+/* Pushes the module's table. It works in a sandbox and in a plain Lua state. [-0, +1] MAY_RAISE */
+void lua_codecs_open(lua_State *L);
+
+#endif
