@@ -143,23 +143,42 @@ end
 return {
     command {
         name = "admit", group = "orders", kind = "transaction", access = "operator",
-        summary = "Let a booked order in at the door, each ticket once", example = "admit 7H2K A1 A2 --door north",
-        args = { { "order", "order" },
-            { "seats", "seat", many = true, optional = true, help = "only these; else all of the order" } },
+        since = "0.2.0", response = "Admission",
+        summary = "Check in the tickets of a booked order",
+        example = "admit 7H2K A1 A2 --door north",
+        description = [[Records that ticket holders have entered. Each ticket is admitted only once, whichever door and
+            node it is presented to. A second attempt fails and reports when and where the ticket was first used.]],
+        args = {
+            { "order", "order", help = "the order's ID" },
+            { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" },
+        },
         options = {
-            { "event", "event", meta = "E", help = "which one, where the order is for several" },
-            { "door", "string", meta = "NAME", help = "told to whoever comes with the same ticket again" },
-            { "undo", "bool", help = "take a mistake back: the ticket is good again" },
+            { "event", "event", meta = "E", help = "the event, if the order spans several" },
+            { "door", "string", meta = "NAME", help = "the name of the entrance, up to 64 bytes" },
+            { "undo", "bool", help = "undo the check-in, so that the tickets are valid again" },
+        },
+        errors = {
+            BADARG = "The order spans several events and none is specified, or the door name is invalid.",
+            NOTFOUND = "The order does not exist, or it does not include the seat or the event.",
+            EXPIRED = "The order is a hold that has expired.",
+            CONFLICT = "A ticket was already admitted, or the order is not booked.",
         },
         run = admit,
         again = function(tx, req) return shown(tx, req.order, event_of(req), admissions().read(tx, req.order)) end,
     },
     command {
         name = "admissions", group = "orders", kind = "transaction", access = "operator", read = "local",
-        summary = "List who was let in to an event", example = "admissions 1",
-        args = { { "event", "event" } },
-        options = { { "order", "order", help = "only this one, also who is not in yet" },
-            { "after", "string", meta = "ORDER", help = "go on behind this one" } },
+        since = "0.2.0", response = "Admissions",
+        summary = "List the check-ins of an event",
+        example = "admissions 1",
+        description = [[Lists the booked orders of an event that have at least one admitted ticket, in the order in
+            which they were sold.]],
+        args = { { "event", "event", help = "the event's ID" } },
+        options = {
+            { "order", "order", help = "only this order, even if none of its tickets is admitted" },
+            { "after", "string", meta = "ORDER", help = "continue the list after this order" },
+        },
+        errors = { NOTFOUND = "The event or the order does not exist." },
         run = list_admitted,
     },
 }

@@ -5,14 +5,22 @@ local function answer(req, status)
     return { event = req.event.id, status = status, seats = seats, reason = req.reason }
 end
 
-local ARGS = { { "event", "event" }, { "seats", "seat", many = true } }
+local ARGS = {
+    { "event", "event", help = "the event's ID" },
+    { "seats", "seat", many = true, help = "the seats, such as A1 or A1..A8" },
+}
 
 return {
     command {
         name = "block", group = "events", kind = "transaction", access = "operator",
-        summary = "Take free seats out of the sale", example = "block 1 A1 A2 --reason broken",
+        since = "0.1.0", response = "Blocked",
+        summary = "Withhold free seats from sale",
+        example = "block 1 A1 A2 --reason broken",
+        description = [[Blocks seats at one event, for example for a camera or because they are broken. Blocked seats
+            cannot be held or booked until they are unblocked.]],
         args = ARGS,
-        options = { { "reason", "string", meta = "T", help = "shown to operators" } },
+        options = { { "reason", "string", meta = "T", help = "why the seats are blocked; shown to operators" } },
+        errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = "A seat is held or booked." },
         run = function(tx, req)
             tx:block(req.seats, req.reason)
             return answer(req, "blocked")
@@ -21,9 +29,16 @@ return {
     },
     command {
         name = "unblock", group = "events", kind = "transaction", access = "operator",
-        summary = "Put blocked seats back into the sale", example = "unblock 1 A1 A2",
+        since = "0.1.0", response = "Blocked",
+        summary = "Put blocked seats back on sale",
+        example = "unblock 1 A1 A2",
+        description = [[Makes blocked seats free again. If the event has a waiting list, they are offered to it
+            first.]],
         args = ARGS,
-        options = { { "reason", "string", meta = "T", help = "for the log only" } },
+        options = {
+            { "reason", "string", meta = "T", help = "why the seats are unblocked; only recorded in the log" },
+        },
+        errors = { NOTFOUND = "The event or a seat does not exist.", CONFLICT = "A seat is not blocked." },
         run = function(tx, req)
             tx:unblock(req.seats)
             return answer(req, "free")

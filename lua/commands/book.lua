@@ -253,10 +253,18 @@ local function confirm(tx, req)
     return answer
 end
 
-local CODE = { "code", "string", many = true, meta = "C", help = "a code that opens a sale" }
-local METADATA = { "metadata", "json", help = "a note kept with the order, given back byte for byte" }
-local MERGE = { "merge", "json", help = "change these members of the note and keep the others; null removes one" }
-local TTL = { "ttl", "duration", help = "how long the hold lasts, else as the policy says" }
+local EVENT = { "event", "event", help = "the event's ID" }
+local ORDER = { "order", "order", help = "the order's ID" }
+local CUSTOMER = { "customer", "customer", help = "the customer's ID, which you choose" }
+local SEATS = { "seats", "seat", many = true, help = "the seats, such as A1, A1..A8, FLOOR*3 or A1=child" }
+local CODE = { "code", "string", many = true, meta = "C",
+    help = "a presale, discount or other code that the policy checks" }
+local METADATA = { "metadata", "json", help = "a JSON object that is stored with the order and returned unchanged" }
+local TTL = { "ttl", "duration", help = "how long the hold lasts; defaults to the policy's `hold_ttl`" }
+
+local LIMIT = "The request exceeds a limit of the policy."
+local DENIED = "A rule rejects the request, or the event is closed."
+local TAKEN = "A seat is not free, or an area is full. The error suggests alternatives if there are any."
 
 local function object_metadata(run)
     return function(tx, req)
@@ -268,47 +276,120 @@ end
 return {
     command {
         name = "hold", group = "orders", kind = "transaction", access = "client",
-        summary = "Hold seats for a customer, for a while", example = "hold 1 ann A1 A2 --ttl 10m",
-        args = { { "event", "event" }, { "customer", "customer" },
-            { "seats", "seat", many = true, help = "such as A1, A1..A8, FLOOR*3, A1=child" } },
+        since = "0.1.0", response = "Order",
+        summary = "Hold seats for a customer for a limited time",
+        example = "hold 1 ann A1 A2 --ttl 10m",
+        description = [[Reserves seats while the customer pays. Either all seats are held or none is. The hold expires
+            automatically unless `confirm` turns it into a booking. A hold that spans several events lasts for the
+            shortest `hold_ttl` among them.
+
+            If the customer already holds exactly these seats with these ticket types, the command returns that order
+            with `"already": true`.]],
+        args = { EVENT, CUSTOMER, SEATS },
         options = { TTL, CODE, METADATA },
+        errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = TAKEN, LIMIT = LIMIT, DENIED = DENIED },
         run = object_metadata(hold),
     },
     command {
         name = "book", group = "orders", kind = "transaction", access = "client",
-        summary = "Book seats at once", example = "book 1 ann A1 A2",
-        args = { { "event", "event" }, { "customer", "customer" },
-            { "seats", "seat", many = true, help = "such as A1, A1..A8, FLOOR*3, A1=child" } },
+        since = "0.1.0", response = "Order",
+        summary = "Book seats immediately, without a hold",
+        example = "book 1 ann A1 A2",
+        description = [[Books seats in one step, for example at the box office. Either all seats are booked or none is.
+
+            If the customer has already booked exactly these seats with these ticket types, the command returns that
+            order with `"already": true`.]],
+        args = { EVENT, CUSTOMER, SEATS },
         options = { CODE, METADATA },
+        errors = { NOTFOUND = "The event or a seat does not exist.", TAKEN = TAKEN, LIMIT = LIMIT, DENIED = DENIED },
         run = object_metadata(book),
     },
     command {
         name = "best", group = "orders", kind = "transaction", access = "client",
-        summary = "Hold or book the best seats that are free", example = "best 1 ann 4 --category stalls",
-        args = { { "events", "string", meta = "EVENT[,EVENT...]", help = "the same seats on all of them" },
-            { "customer", "customer" }, { "count", "int" },
+        since = "0.1.0", response = "Order",
+        summary = "Hold or book the best available seats",
+        example = "best 1 ann 4 --category stalls",
+        description = [[Finds the best block of adjacent free seats that the policy's rules allow, and holds it. Blocks
+            that leave no single empty seat come first, and the policy's `best` setting ranks them. If there is no such
+            block, the command uses places in a general admission area.
+
+            Ticket types add to the count: `best 1 ann 2 1=child` asks for three seats, one of them for a child.]],
+        args = {
+            { "events", "string", meta = "EVENT[,EVENT...]",
+                help = "the event; with several, the same seats are taken at each" },
+            CUSTOMER,
+            { "count", "int", help = "the number of seats without a ticket type" },
             { "tickets", "string", many = true, optional = true, meta = "N=TYPE",
-                help = "and so many with a ticket type" } },
-        options = { { "category", "category", meta = "C" }, TTL,
-            { "book", "bool", help = "book at once" },
-            { "split", "bool", help = "in parts, if there is no room for all together" }, CODE, METADATA },
+                help = "further seats with a ticket type, such as 1=child" },
+        },
+        options = {
+            { "category", "category", meta = "C", help = "only seats of this category" },
+            TTL,
+            { "book", "bool", help = "book the seats instead of holding them" },
+            { "split", "bool", help = "split the party if it cannot sit together" },
+            CODE,
+            METADATA,
+        },
+        errors = {
+            BADARG = "The count is less than 1, an event is listed twice, or both `--ttl` and `--book` are given.",
+            NOTFOUND = "An event or the category does not exist.",
+            TAKEN = "There are not enough adjacent free seats.",
+            LIMIT = LIMIT,
+            DENIED = DENIED,
+        },
         run = object_metadata(best),
     },
     command {
         name = "extend", group = "orders", kind = "transaction", access = "client",
-        summary = "Give a hold more time, from now", example = "extend 7H2K --ttl 5m",
-        args = { { "order", "order" } },
+        since = "0.1.0", response = "Order",
+        summary = "Extend a hold",
+        example = "extend 7H2K --ttl 5m",
+        description = [[Extends a hold. The new expiry is counted from now. It is never earlier than the current expiry,
+            and never later than `hold_max` after the hold was created. Returns the order, with `"already": true` if it
+            already lasts longer.]],
+        args = { ORDER },
         options = { TTL },
+        errors = {
+            NOTFOUND = "The order does not exist.",
+            LIMIT = "The hold cannot last any longer.",
+            DENIED = "A rule rejects the extension.",
+            EXPIRED = "The hold has expired.",
+            CONFLICT = "The order is booked, released or cancelled.",
+        },
         run = extend,
     },
     command {
         name = "confirm", group = "orders", kind = "transaction", access = "client",
-        summary = "Turn a hold into a booking, or several at once", example = "confirm 7H2K",
-        args = { { "order", "order" },
+        since = "0.1.0", response = "Confirmed",
+        summary = "Turn one or more holds into bookings",
+        example = "confirm 7H2K",
+        description = [[Books the seats of a hold, usually after the customer has paid. With several orders, either all
+            are booked or none is, and `--price` is their total. Confirming an order that is already booked returns it
+            with `"already": true`.
+
+            An expired hold can be confirmed only if the policy sets `late_confirm`. That counts as a new sale: the
+            seats must still be free, the rules are checked again, and any codes must be given again.]],
+        args = {
+            ORDER,
             { "others", "order", many = true, optional = true, meta = "ORDER",
-                help = "booked together or not at all" } },
-        options = { CODE, METADATA, MERGE, -- the code is for a late confirm, which is judged like a new sale
-            { "price", "money", meta = "P", help = "what was charged: refused when the order costs another sum" } },
+                help = "further orders to confirm in the same transaction" },
+        },
+        options = {
+            CODE,
+            METADATA,
+            { "merge", "json", help = "change only these fields of the metadata; null removes a field" },
+            { "price", "money", meta = "P",
+                help = "the amount that was charged; fails if the order costs a different amount" },
+        },
+        errors = {
+            BADARG = "An order is listed twice, or both `--metadata` and `--merge` are given.",
+            NOTFOUND = "An order does not exist.",
+            TAKEN = "The hold has expired and another customer has one of its seats.",
+            LIMIT = LIMIT,
+            DENIED = "A rule rejects the confirmation.",
+            EXPIRED = "The hold has expired.",
+            CONFLICT = "The order has ended, the price differs from `--price`, or the currencies differ.",
+        },
         run = object_metadata(confirm),
         again = function(_, req) return #(req.others or {}) > 0 and basket(req) or req.order end,
     },

@@ -36,14 +36,18 @@ end
 return {
     command {
         name = "add-chart", group = "events", kind = "transaction", access = "operator",
-        summary = "Add the seating chart of a house",
-        example = [[add-chart hall '[{"row":"A","seats":10},{"row":"B","seats":12}]']],
+        since = "0.1.0", response = "Chart",
+        summary = "Add a seating chart",
+        example = [[add-chart studio '[{"row":"A","seats":10},{"row":"B","seats":12}]']],
+        description = [[Stores the seating chart of a venue, which any number of events can then use. To check a plan
+            without storing it, use `--dry-run` or `usher plan check FILE`.]],
         args = {
-            { "id", "string", help = "the new chart's name" },
+            { "id", "string", help = "the new chart's ID" },
             { "plan", "json", or_text = true, meta = "PLAN|@FILE",
-                help = "JSON, a spreadsheet's table, or lines such as A 1-24" },
+                help = "the seating plan: JSON, CSV, or lines such as A 1-24" },
         },
-        options = { { "full", "bool", help = "answer with every seat; with --dry-run nothing is added" } },
+        options = { { "full", "bool", help = "include every seat in the response" } },
+        errors = { BADARG = "The plan cannot be read.", CONFLICT = "A chart with this ID already exists." },
         run = function(tx, req)
             local house = plan.parse(req.plan)
             tx:chart_put(req.id, house)
@@ -56,16 +60,31 @@ return {
     },
     command {
         name = "chart", group = "events", kind = "transaction", access = "operator", read = "local",
-        summary = "Write a chart as a file that add-chart takes", example = "chart hall --form csv",
-        args = { { "chart", "chart" } },
-        options = { { "form", { "json", "csv", "ranges" }, default = "json",
-            help = "every seat as JSON, a spreadsheet's table, or lines such as A: 1-24" } },
+        since = "0.2.0", response = "Plan|string",
+        summary = "Export a seating chart",
+        example = "chart hall --form csv",
+        description = [[Returns a chart in a form that `add-chart` accepts. The forms `csv` and `ranges` are returned as
+            a string. The form `ranges` has only sections, rows, seat numbers and aisles.]],
+        args = { { "chart", "chart", help = "the chart's ID" } },
+        options = {
+            { "form", { "json", "csv", "ranges" }, default = "json",
+                help = "the format: JSON, CSV, or lines such as A: 1-24" },
+        },
+        errors = {
+            NOTFOUND = "The chart does not exist.",
+            CONFLICT = "The chart has areas or unnumbered seats, so it cannot be written as ranges.",
+        },
         run = chart,
     },
     command {
         name = "remove-chart", group = "events", kind = "transaction", access = "operator",
-        summary = "Remove a chart that no event uses", example = "remove-chart hall",
-        args = { { "chart", "chart" } },
+        since = "0.2.0", response = "ChartRemoved",
+        summary = "Remove a seating chart that no event uses",
+        example = "remove-chart studio",
+        description = [[Deletes a chart. First remove the events that use it, or give them another chart with
+            `set-event`.]],
+        args = { { "chart", "chart", help = "the chart's ID" } },
+        errors = { NOTFOUND = "The chart does not exist.", CONFLICT = "An event uses the chart." },
         run = function(tx, req)
             for _, event in ipairs(tx:events(nil, helpers.LIST_MAX)) do
                 if event.chart == req.chart then
@@ -79,8 +98,11 @@ return {
     },
     command {
         name = "charts", group = "events", kind = "transaction", access = "operator", read = "local",
-        summary = "List the seating charts", example = "charts",
-        options = { { "after", "string", meta = "CHART", help = "go on behind this one" } },
+        since = "0.1.0", response = "Charts",
+        summary = "List the seating charts",
+        example = "charts",
+        description = [[Lists all charts with their numbers of seats, rows and areas.]],
+        options = { { "after", "string", meta = "CHART", help = "continue the list after this chart" } },
         run = charts,
     },
 }

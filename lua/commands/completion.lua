@@ -12,10 +12,17 @@ end
 
 return command {
     name = "complete-argument", group = "session", kind = "transaction", access = "public", read = "local",
-    summary = "What the `complete` of an argument of a policy's command gives, as Tab asks it",
-    example = "complete-argument upgrade category st",
-    args = { { "name", "string", meta = "COMMAND", help = "a command that the caller may run" },
+    since = "0.1.0", response = "string[]",
+    summary = "List the completions for an argument of a policy's command",
+    example = "complete-argument hold event 1",
+    description = [[Calls the `complete` function of an argument and returns the candidates that start with the prefix.
+        The console uses it for Tab completion, and it helps to debug such a function. The list is empty if the argument
+        has no `complete` function.]],
+    args = {
+        { "name", "string", meta = "COMMAND", help = "the command's name" },
         { "argument", "string", help = "the name of one of its arguments or options" },
-        { "prefix", "string", default = "", help = "what the words begin with" } },
+        { "prefix", "string", default = "", help = "the text typed so far" },
+    },
+    errors = { NOTFOUND = "The policy has no such command.", NOPERM = "The user may not run that command." },
     run = complete,
 }

@@ -205,7 +205,9 @@ local function event(tx, req)
     }
 end
 
-local ATTRIBUTES = { "attributes", "json", help = "a JSON object, given back byte for byte" }
+local EVENT = { "event", "event", help = "the event's ID" }
+local ATTRIBUTES = { "attributes", "json",
+    help = "a JSON object that describes the event, such as its title and start" }
 
 --- Labels of what one customer has of an event, as JSON; whose seats are whose is for operators.
 local function own_seats(tx, req)
@@ -226,76 +228,133 @@ end
 return {
     command {
         name = "add-event", group = "events", kind = "transaction", access = "operator",
+        since = "0.1.0", response = "Event",
         summary = "Add an event and open it for sale",
-        example = "add-event 1 hall --attributes '{\"title\":\"Dune\"}'",
+        example = [[add-event 2 hall --attributes '{"title":"Dune"}']],
+        description = [[Creates an event with all seats free. If a seating plan is given instead of a chart's ID, the
+            plan is stored as a new chart that is named after the event.
+
+            Rules and pages read the event's start time from the attribute `start`, so it must be a valid time.]],
         args = {
-            { "id", "string", help = "the new event's id" },
+            { "id", "string", help = "the new event's ID" },
             { "chart", "string", meta = "CHART|PLAN|@FILE",
-                help = "a chart's id, or the plan itself as add-chart takes it" },
+                help = "a chart's ID, or a seating plan as for `add-chart`" },
         },
         options = {
             ATTRIBUTES,
-            { "rules", "string", meta = "R", help = "a ruleset of the policy" },
-            { "currency", "string", meta = "C", help = "ISO 4217, else that of the first order" },
+            { "rules", "string", meta = "R", help = "the name of one of the policy's rulesets" },
+            { "currency", "string", meta = "C",
+                help = "an ISO 4217 code; defaults to the currency of the first order" },
+        },
+        errors = {
+            BADARG = "The plan cannot be read, or an attribute or the currency is invalid.",
+            NOTFOUND = "The chart or the ruleset does not exist.",
+            CONFLICT = "An event with this ID already exists.",
         },
         run = add_event,
         again = function(tx, req) return tx:event(req.id) end,
     },
     command {
         name = "set-event", group = "events", kind = "transaction", access = "operator",
-        summary = "Change an event's attributes, rules or chart",
-        example = "set-event 1 --rules matinee",
-        args = { { "event", "event" } },
+        since = "0.1.0", response = "Event|ChartChange",
+        summary = "Change the attributes, ruleset or chart of an event",
+        example = [[set-event 1 --merge '{"title":"Arrival"}']],
+        description = [[Changes an event, even while it is on sale. When the chart changes, every order keeps its seats,
+            which are matched by alias or label. With `--chart` and `--dry-run`, the response lists the seats that would
+            be moved, renamed or lost.]],
+        args = { EVENT },
         options = {
             ATTRIBUTES,
-            { "merge", "json", help = "change these attributes and keep the others; null removes one" },
-            { "rules", "string", meta = "R", help = "a ruleset of the policy; \"\" for the policy's own rules" },
-            { "chart", "chart", meta = "C", help = "another chart; who has a seat keeps it, and --dry-run tells" },
+            { "merge", "json", help = "change only these attributes; null removes an attribute" },
+            { "rules", "string", meta = "R",
+                help = "one of the policy's rulesets, or an empty string for its main rules" },
+            { "chart", "chart", meta = "C", help = "the new chart's ID" },
+        },
+        errors = {
+            BADARG = "No option is given, both `--attributes` and `--merge` are, or an attribute is invalid.",
+            NOTFOUND = "The event, the chart or the ruleset does not exist.",
+            CONFLICT = "The new chart lacks a seat that is held, booked or blocked.",
         },
         run = set_event,
         again = function(_, req) return req.event end,
     },
     command {
         name = "open-event", group = "events", kind = "transaction", access = "operator",
-        summary = "Open an event for sale", example = "open-event 1",
-        args = { { "event", "event" } },
+        since = "0.1.0", response = "Event",
+        summary = "Open an event for sale",
+        example = "open-event 1",
+        description = [[Resumes the sale of a closed event. It has no effect on an event that is already open.]],
+        args = { EVENT },
+        errors = { NOTFOUND = "The event does not exist." },
         run = set_open(true),
         again = function(_, req) return req.event end,
     },
     command {
         name = "close-event", group = "events", kind = "transaction", access = "operator",
-        summary = "Stop the sale: nothing new is taken, holds may still be confirmed",
+        since = "0.1.0", response = "Event",
+        summary = "Stop selling an event",
         example = "close-event 1",
-        args = { { "event", "event" } },
+        description = [[Rejects new holds and bookings, and moves from other events. Existing holds can still be
+            confirmed, and existing orders can still move to other seats of the event.]],
+        args = { EVENT },
+        errors = { NOTFOUND = "The event does not exist." },
         run = set_open(false),
         again = function(_, req) return req.event end,
     },
     command {
         name = "remove-event", group = "events", kind = "transaction", access = "operator",
-        summary = "Remove an event that has no live orders", example = "remove-event 1",
-        args = { { "event", "event" } },
-        options = { { "cancel-orders", "bool", help = "cancel what is held and booked first" } },
+        since = "0.1.0", response = "EventRemoved",
+        summary = "Remove an event that has no active orders",
+        example = "remove-event 1",
+        description = [[Deletes an event with its waiting list and its queue. With `--cancel-orders`, an order that
+            spans several events keeps its seats at the others.
+
+            A very long waiting list or queue is deleted in parts. In that case the event is closed and the response has
+            `"removed": false`. Repeat the command until it is true.]],
+        args = { EVENT },
+        options = { { "cancel-orders", "bool", help = "first cancel all held and booked orders" } },
+        errors = {
+            NOTFOUND = "The event does not exist.",
+            CONFLICT = "The event has held or booked orders, and `--cancel-orders` is not given.",
+        },
         run = remove_event,
     },
     command {
         name = "events", group = "events", kind = "transaction", access = "public", read = "local",
-        summary = "List the events", example = "events",
-        options = { { "after", "string", meta = "EVENT", help = "go on behind this one" } },
+        since = "0.1.0", response = "Events",
+        summary = "List the events",
+        example = "events",
+        description = [[Lists all events, open and closed, with their attributes and seat counts.]],
+        options = { { "after", "string", meta = "EVENT", help = "continue the list after this event" } },
         run = events,
     },
     command {
         name = "event", group = "events", kind = "transaction", access = "public", read = "local",
-        summary = "Show one event", example = "event 1",
-        args = { { "event", "event" } },
+        since = "0.1.0", response = "Event",
+        summary = "Show an event",
+        example = "event 1",
+        description = [[Returns one event. In addition to the fields that `events` lists, the response has the event's
+            categories and general admission areas.]],
+        args = { EVENT },
+        errors = { NOTFOUND = "The event does not exist." },
         run = event,
     },
     command {
         name = "seats", group = "events", kind = "transaction", access = "public", read = "local",
-        summary = "Show which seats of an event are taken", example = "seats 1 --full",
-        args = { { "event", "event" } },
+        since = "0.1.0", response = "Seats",
+        summary = "Show which seats of an event are taken",
+        example = "seats 1 --full",
+        description = [[Returns the status of every seat that is not free. With `--full` it also returns every seat row
+            by row, which the console draws as a map. To follow later changes, subscribe with the `index` of the
+            response.]],
+        args = { EVENT },
         options = {
-            { "full", "bool", help = "every seat, row by row" },
-            { "customer", "customer", meta = "C", help = "mark what this customer has (operators)" },
+            { "full", "bool", help = "include every seat, row by row" },
+            { "customer", "customer", meta = "C", help = "also list this customer's seats; needs operator access" },
+        },
+        errors = {
+            NOTFOUND = "The event does not exist.",
+            NOPERM = "A user below the operator level gave `--customer`.",
         },
         run = function(tx, req) return tx:seats_view(req.event, req.full or false, own_seats(tx, req)) end,
     },

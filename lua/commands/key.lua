@@ -54,12 +54,23 @@ end
 return {
     command {
         name = "key", group = "cluster", kind = "transaction", access = "admin",
-        summary = "Make, list and revoke keys for programs that speak HTTP", example = "key create shop",
+        since = "0.2.0", response = "Key|Key[]|KeyRevoked",
+        summary = "Create, list and revoke API keys",
+        example = "key create shop",
+        description = [[Manages the keys that HTTP clients send as `Authorization: Bearer KEY`. A key is shown only
+            once, when it is created. Usher stores only its hash. Revoking a key takes effect on every node.]],
         args = {
-            { "action", "one_of", choices = { "create", "list", "revoke" }, default = "list" },
-            { "name", "customer", optional = true, help = "whose key it is: an id of your own choice" },
+            { "action", "one_of", choices = { "create", "list", "revoke" }, default = "list", help = "what to do" },
+            { "name", "customer", optional = true, help = "the key's name, which you choose" },
         },
-        options = { { "access", "one_of", choices = LEVELS, help = "what it may do, else client" } },
+        options = {
+            { "access", "one_of", choices = LEVELS, help = "the access level of a new key; defaults to client" },
+        },
+        errors = {
+            BADARG = "`create` or `revoke` is used without a name.",
+            NOTFOUND = "There is no key with this name to revoke.",
+            CONFLICT = "A key with this name already exists.",
+        },
         run = function(tx, req) return actions[req.action](tx, req) end,
         again = function(tx, req) -- the secret is told once
             if req.action == "list" then return actions.list(tx) end

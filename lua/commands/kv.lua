@@ -40,25 +40,41 @@ end
 
 return {
     command {
-        name = "get", group = "values", kind = "transaction", access = "operator",
-        read = "linearizable", summary = "Show a value that the policy keeps", example = "get presale",
-        args = { { "key", "string", help = "a key of the policy's own data" } },
+        name = "get", group = "values", kind = "transaction", access = "operator", read = "linearizable",
+        since = "0.1.0", response = "Value",
+        summary = "Read a value from the policy's key-value store",
+        example = "get presale",
+        description = [[Returns a value that was stored by `set`, or by the policy with `tx:set`.]],
+        args = { { "key", "string", help = "the key, up to 512 bytes" } },
+        errors = {
+            BADARG = "The key is empty, too long or contains control characters.",
+            NOTFOUND = "No value is stored under this key.",
+        },
         run = get,
     },
     command {
         name = "set", group = "values", kind = "transaction", access = "operator",
-        summary = "Keep a value for the policy; without a value, drop it",
-        example = "set presale '{\"codes\":[\"FAN\"]}'",
-        args = { { "key", "string", help = "a key of the policy's own data" },
-            { "value", "string", optional = true, help = "JSON, or a plain word" } },
+        since = "0.1.0", response = "Value",
+        summary = "Store or delete a value in the policy's key-value store",
+        example = [[set presale '{"codes":["FAN"]}']],
+        description = [[Stores a value that the policy can read with `tx:get`, so that settings can change without a
+            deployment. Without a value, or with `null`, it deletes the key.]],
+        args = {
+            { "key", "string", help = "the key, up to 512 bytes" },
+            { "value", "string", optional = true, help = "JSON, or plain text that is stored as a string" },
+        },
+        errors = { BADARG = "The key is invalid, or the value is malformed JSON." },
         run = set,
         again = function(tx, req) return { key = req.key, value = tx:get(req.key) } end,
     },
     command {
         name = "keys", group = "values", kind = "transaction", access = "operator", read = "local",
-        summary = "List the keys that begin with a prefix", example = "keys pre",
-        args = { { "prefix", "string", default = "", help = "what the keys begin with" } },
-        options = { { "after", "string", meta = "KEY", help = "go on behind this one" } },
+        since = "0.1.0", response = "(string|More)[]",
+        summary = "List the keys in the policy's key-value store",
+        example = "keys pre",
+        description = [[Lists the keys that start with a prefix, in sorted order.]],
+        args = { { "prefix", "string", default = "", help = "only keys that start with this text" } },
+        options = { { "after", "string", meta = "KEY", help = "continue the list after this key" } },
         run = keys,
     },
 }

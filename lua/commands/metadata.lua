@@ -4,10 +4,22 @@ local helpers = require "engine.order_helpers"
 return {
     command {
         name = "set-order", group = "orders", kind = "transaction", access = "client",
-        summary = "Change the note kept with an order", example = [[set-order 7H2K --metadata '{"name":"Ann"}']],
-        args = { { "order", "order" } },
-        options = { { "metadata", "json", help = "in place of the note that it has" },
-            { "merge", "json", help = "change these members of it and keep the others; null removes one" } },
+        since = "0.2.0", response = "Order",
+        summary = "Change the metadata of an order",
+        example = [[set-order 7H2K --metadata '{"name":"Ann"}']],
+        description = [[Replaces or updates the JSON object that is stored with a held or booked order. A shop can use
+            it to add the customer's name after the seats are held.]],
+        args = { { "order", "order", help = "the order's ID" } },
+        options = {
+            { "metadata", "json", help = "a JSON object that replaces the metadata" },
+            { "merge", "json", help = "change only these fields of the metadata; null removes a field" },
+        },
+        errors = {
+            BADARG = "Neither or both of `--metadata` and `--merge` are given, or the value is not an object.",
+            NOTFOUND = "The order does not exist.",
+            EXPIRED = "The hold has expired.",
+            CONFLICT = "The order was released or cancelled.",
+        },
         run = function(tx, req)
             local metadata = helpers.metadata_of(req.order, req)
             if not metadata then

@@ -156,43 +156,118 @@ local function give(tx, req)
     return tx:give(req.order, req.customer)
 end
 
-local CODE = { "code", "string", many = true, meta = "C", help = "a code that opens a sale" }
+local ORDER = { "order", "order", help = "the order's ID" }
+local CODE = { "code", "string", many = true, meta = "C",
+    help = "a presale, discount or other code that the policy checks" }
+
+local LIMIT = "The result would exceed a limit of the policy."
+local DENIED = "A rule rejects the change."
+local EXPIRED = "The hold has expired."
+local ENDED = "The order was released or cancelled."
 
 return {
     command {
         name = "move", group = "orders", kind = "transaction", access = "client",
-        summary = "Move an order from seats to other seats", example = "move 7H2K A1 B1",
-        args = { { "order", "order" }, { "seats", "seat", many = true, pairs = true, meta = "FROM TO" } },
+        since = "0.1.0", response = "Order",
+        summary = "Move an order to other seats",
+        example = "move 7H2K A1 B1",
+        description = [[Replaces seats of a held or booked order in one step. Seats are given in pairs, and a seat may
+            be the target of one pair and the source of another. Ticket types and check-ins move with the seats. The
+            order is priced again.]],
+        args = {
+            ORDER,
+            { "seats", "seat", many = true, pairs = true, meta = "FROM TO",
+                help = "pairs of a current seat and its replacement" },
+        },
         options = { CODE },
+        errors = {
+            BADARG = "The seats are not in pairs, or the two sides of a pair differ in size.",
+            NOTFOUND = "The order or a seat does not exist, or a source seat is not part of the order.",
+            TAKEN = "A target seat is not free.",
+            LIMIT = LIMIT,
+            DENIED = DENIED,
+            EXPIRED = EXPIRED,
+            CONFLICT = ENDED,
+        },
         run = move,
     },
     command {
         name = "set-seats", group = "orders", kind = "transaction", access = "client",
-        summary = "Give a hold these seats and ticket types in place of its own",
+        since = "0.2.0", response = "Order",
+        summary = "Replace the seats and ticket types of a hold",
         example = "set-seats 7H2K A1 A2=child",
-        args = { { "order", "order" }, { "seats", "seat", many = true, help = "all that it has afterwards" } },
-        options = { CODE, { "add", "bool", help = "beside those that it has" } },
+        description = [[Changes a hold while the customer is still choosing. The hold can grow, shrink or change its
+            ticket types. It keeps its ID and its expiry.]],
+        args = { ORDER, { "seats", "seat", many = true, help = "all seats that the hold should have afterwards" } },
+        options = { CODE, { "add", "bool", help = "add the seats to the hold instead of replacing its seats" } },
+        errors = {
+            NOTFOUND = "The order or a seat does not exist.",
+            TAKEN = "A new seat is not free. The error suggests alternatives if there are any.",
+            LIMIT = LIMIT,
+            DENIED = DENIED,
+            EXPIRED = EXPIRED,
+            CONFLICT = "The order is booked, released or cancelled.",
+        },
         run = set_seats,
     },
     command {
         name = "swap", group = "orders", kind = "transaction", access = "client",
-        summary = "Exchange two seats of two orders", example = "swap 7H2K A1 9X3M B1",
-        args = { { "order", "order" }, { "seat", "seat" },
-            { "other", "order", meta = "ORDER" }, { "other_seat", "seat", meta = "SEAT" } },
+        since = "0.1.0", response = "OrderPair",
+        summary = "Exchange a seat between two orders",
+        example = "swap 7H2K A1 9X3M B1",
+        description = [[Gives each order the other's seat in one step, and returns both orders. A hold cannot receive a
+            seat from an older hold, because that would restart the seat's hold time.]],
+        args = {
+            ORDER,
+            { "seat", "seat", help = "a seat of the first order" },
+            { "other", "order", meta = "ORDER", help = "the second order's ID" },
+            { "other_seat", "seat", meta = "SEAT", help = "a seat of the second order" },
+        },
         options = { CODE },
+        errors = {
+            BADARG = "Both orders are the same.",
+            NOTFOUND = "An order does not exist, or a seat is not part of its order.",
+            LIMIT = LIMIT,
+            DENIED = DENIED,
+            EXPIRED = EXPIRED,
+            CONFLICT = ENDED,
+        },
         run = swap,
     },
     command {
         name = "split", group = "orders", kind = "transaction", access = "client",
-        summary = "Make some seats of an order an order of their own", example = "split 7H2K A2",
-        args = { { "order", "order" }, { "seats", "seat", many = true } },
+        since = "0.1.0", response = "OrderPair",
+        summary = "Split seats off into a new order",
+        example = "split 7H2K A2",
+        description = [[Moves some seats of an order into a new order with the same customer and status. Returns the
+            original order first and the new order second.]],
+        args = { ORDER, { "seats", "seat", many = true, help = "the seats of the new order" } },
+        errors = {
+            BADARG = "No seat would remain in the original order.",
+            NOTFOUND = "The order does not exist, or a seat is not part of it.",
+            DENIED = DENIED,
+            EXPIRED = EXPIRED,
+            CONFLICT = ENDED,
+        },
         run = split,
     },
     command {
         name = "give", group = "orders", kind = "transaction", access = "client",
-        summary = "Give an order to another customer", example = "give 7H2K bob",
-        args = { { "order", "order" }, { "customer", "customer" } },
+        since = "0.2.0", response = "Order",
+        summary = "Transfer an order to another customer",
+        example = "give 7H2K bob",
+        description = [[Changes the customer of an order, for example when a guest creates an account or a ticket is
+            resold. The policy's limits apply to the new customer. To transfer only some seats, `split` the order first.
+            If the order already belongs to that customer, it is returned with `"already": true`.]],
+        args = { ORDER, { "customer", "customer", help = "the new customer's ID" } },
         options = { CODE },
+        errors = {
+            NOTFOUND = "The order does not exist.",
+            LIMIT = LIMIT,
+            DENIED = DENIED,
+            EXPIRED = EXPIRED,
+            CONFLICT = ENDED,
+        },
         run = give,
     },
 }

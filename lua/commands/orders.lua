@@ -110,49 +110,77 @@ local function forget(tx, req)
     return { forgotten = true, customer = replacement }
 end
 
-local EVENT = { "event", "event", meta = "E" }
-local STATUS = { "status", { "live", "held", "booked", "released", "cancelled", "expired" }, meta = "S" }
-local SINCE = { "since", "time", meta = "T", help = "changed at this time or later" }
-local LIMIT = { "limit", "int", help = "at most so many, up to 1000" }
-local AFTER = { "after", "string", meta = "ORDER", help = "go on behind this one" }
+local ORDER = { "order", "order", help = "the order's ID" }
+local EVENT = { "event", "event", meta = "E", help = "only orders for this event" }
+local STATUS = { "status", { "live", "held", "booked", "released", "cancelled", "expired" }, meta = "S",
+    help = "only orders with this status; `live` means held or booked" }
+local SINCE = { "since", "time", meta = "T", help = "only orders that changed at or after this time" }
+local LIMIT = { "limit", "int", help = "the maximum number of orders, from 1 to 1000" }
+local AFTER = { "after", "string", meta = "ORDER", help = "continue the list after this order" }
 
 return {
     command {
-        name = "order", group = "orders", kind = "transaction", access = "client",
-        read = "linearizable", summary = "Show one order", example = "order 7H2K",
-        args = { { "order", "order" } },
+        name = "order", group = "orders", kind = "transaction", access = "client", read = "linearizable",
+        since = "0.1.0", response = "Order",
+        summary = "Show an order",
+        example = "order 7H2K",
+        description = [[Returns one order with its seats and prices. Orders that have ended remain available for 30
+            days.]],
+        args = { ORDER },
+        errors = { NOTFOUND = "The order does not exist." },
         run = function(_, req) return req.order end,
     },
     command {
         name = "orders", group = "orders", kind = "transaction", access = "operator", read = "local",
-        summary = "List orders, oldest first", example = "orders --customer ann --status live",
+        since = "0.1.0", response = "Orders",
+        summary = "List orders, oldest first",
+        example = "orders --customer ann --status live",
+        description = [[Lists the orders of all customers. An order is listed only if it matches every filter that is
+            given.]],
         options = {
-            { "customer", "customer", meta = "C" }, EVENT, STATUS, SINCE, LIMIT, AFTER,
+            { "customer", "customer", meta = "C", help = "only orders of this customer" },
+            EVENT, STATUS, SINCE, LIMIT, AFTER,
         },
+        errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event does not exist." },
         run = orders,
     },
     command {
         name = "my-orders", group = "orders", kind = "transaction", access = "client", read = "local",
-        summary = "List a customer's orders, oldest first", example = "my-orders ann --status booked",
-        args = { { "customer", "customer" } },
+        since = "0.2.0", response = "Orders",
+        summary = "List a customer's orders, oldest first",
+        example = "my-orders ann --status booked",
+        description = [[Lists the orders of one customer. Unlike `orders`, it needs only client access, so a shop can
+            use it for a customer's account page.]],
+        args = { { "customer", "customer", help = "the customer's ID" } },
         options = { EVENT, STATUS, SINCE, LIMIT, AFTER },
+        errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event does not exist." },
         run = function(tx, req)
             req.mine = true
             return orders(tx, req)
         end,
     },
     command {
-        name = "explain", group = "orders", kind = "transaction", access = "client",
-        read = "linearizable", summary = "Tell which policy and rules granted an order",
+        name = "explain", group = "orders", kind = "transaction", access = "client", read = "linearizable",
+        since = "0.1.0", response = "Explanation",
+        summary = "Show which policy and rules allowed an order",
         example = "explain 7H2K",
-        args = { { "order", "order" } },
+        description = [[Shows which policy version granted the order its seats, which version was active at its last
+            change, and which rules apply to its events now. To find out why a request was rejected, repeat it with
+            `--dry-run` instead.]],
+        args = { ORDER },
+        errors = { NOTFOUND = "The order does not exist." },
         run = explain,
     },
     command {
         name = "forget", group = "orders", kind = "transaction", access = "operator",
-        summary = "Replace a customer's id everywhere and drop the notes kept with the orders",
+        since = "0.1.0", response = "Forgotten",
+        summary = "Anonymize a customer",
         example = "forget ann",
-        args = { { "customer", "customer" } },
+        description = [[Replaces the customer's ID with a random one in all orders, deletes the metadata of those
+            orders, and removes the customer from all waiting lists and queues. The orders keep their seats. The
+            policy's `forget` hook does the same for the policy's own data. This cannot be undone.]],
+        args = { { "customer", "customer", help = "the customer's ID" } },
+        errors = { NOTFOUND = "Nothing is stored about this customer." },
         run = forget,
     },
 }

@@ -151,9 +151,12 @@ local function described(tx, version, extra)
     return answer(tx, version, extra)
 end
 
--- The default behaviour as files to copy from. They require our modules by the names that every
--- version knows, so that a copy also loads on a node that has not been upgraded yet. A file that had
--- another name is there under both: whoever asks may know it by the old one.
+-- Releases before 0.3.0 reject these keys of a definition, so copies leave them out.
+local REFERENCE_KEYS = { '\n +since = "[^\n]*', "\n +description = %b[],", "\n +errors = %b{}," }
+
+-- Returns the default policy and the built-in commands as files that a policy can copy. A copy must also load on a
+-- node that has not been upgraded yet, so it requires our modules by the names that every release knows. A file
+-- that was renamed is included under both names.
 local function default_files(tx)
     local former, files = {}, {}
     for old, new in pairs(require "engine.former_names") do former[new] = old end
@@ -162,6 +165,7 @@ local function default_files(tx)
             local old = former["engine/" .. module]
             return old and ('require "%s"'):format(old:gsub("/", "."))
         end)
+        for _, pattern in ipairs(REFERENCE_KEYS) do text = text:gsub(pattern, "") end
         files[name] = text
         local old = former["commands/" .. name:gsub("%.lua$", "")]
         if old then files[old:match "[^/]*$" .. ".lua"] = text end
@@ -196,32 +200,60 @@ local function policies(tx, req)
     return list
 end
 
-local EXPECT = { "expect", "int", meta = "N", help = "refuse (CONFLICT) unless version N is the newest" }
-local AUTHOR = { "author", "string", meta = "WHO", help = "for the record, where users have no names" }
+local EXPECT = { "expect", "int", meta = "N", help = "fail unless version N is the newest" }
+local AUTHOR = { "author", "string", meta = "WHO",
+    help = "the name to record as the author if the profile has no users" }
 
 return {
     command {
         name = "deploy-policy", group = "policy", kind = "transaction", access = "admin",
-        summary = "Make a bundle the active policy; `policy deploy PATH` tests it first",
-        example = "deploy-policy '{\"policy.lua\":\"return policy{}\"}' --expect 3",
-        args = { { "source", "string", meta = "BUNDLE|TEXT",
-            help = "{\"policy.lua\": text, ...}, or the text of a lone policy.lua" } },
+        since = "0.1.0", response = "PolicyVersion",
+        summary = "Make a policy bundle the active policy",
+        example = [[deploy-policy '{"policy.lua":"return policy{}"}' --expect 0]],
+        description = [[Stores a bundle as a new policy version. It applies to all requests after the log entry that
+            deploys it. If the bundle equals the newest version, nothing changes and the response has `"already": true`.
+
+            This command is meant for programs. From a shell, prefer `usher policy deploy PATH`, which runs the policy's
+            specs first.]],
+        args = {
+            { "source", "string", meta = "BUNDLE|TEXT",
+                help = "a JSON object that maps file names to their text, or the text of a single policy.lua" },
+        },
         options = { EXPECT, AUTHOR },
+        errors = {
+            BADARG = "The bundle is malformed or does not load.",
+            CONFLICT = "The newest version is not the expected one, or the bundle lacks a ruleset that an event uses.",
+        },
         run = deploy,
         again = deploy_again,
     },
     command {
         name = "rollback-policy", group = "policy", kind = "transaction", access = "admin",
-        summary = "Make an old policy active again, as a new version", example = "rollback-policy 3",
-        args = { { "version", "int", optional = true, help = "default: the one before" } },
+        since = "0.1.0", response = "PolicyVersion",
+        summary = "Restore an earlier policy as a new version",
+        example = "rollback-policy 1",
+        description = [[Deploys the files of an earlier version again, under a new version number. Without a version it
+            undoes the most recent deployment that has not been undone yet, so repeated rollbacks go further back.
+            Version 0 is the default policy.]],
+        args = { { "version", "int", optional = true, help = "the version to restore; defaults to the previous one" } },
         options = { EXPECT, AUTHOR },
+        errors = {
+            NOTFOUND = "There is no earlier version, or that version is no longer stored.",
+            CONFLICT = "The newest version is not the expected one, or the policy lacks a ruleset that an event uses.",
+        },
         run = rollback,
         again = rollback_again,
     },
     command {
         name = "policies", group = "policy", kind = "transaction", access = "admin", read = "linearizable",
-        summary = "The kept versions of the policy, or one with its files", example = "policies 3",
-        args = { { "version", "int", optional = true } },
+        since = "0.1.0", response = "PolicyListEntry[]|PolicyFiles",
+        summary = "List the stored policy versions, or show the files of one",
+        example = "policies 1",
+        description = [[Without an argument, lists the last 16 policy versions, newest first. With a version, returns
+            its files. Version 0 is the default policy, together with the source of the built-in commands for a policy
+            to copy.]],
+        args = { { "version", "int", optional = true, help = "the version whose files to show" } },
+        errors = { NOTFOUND = "That version is not stored." },
         run = policies,
     },
 }

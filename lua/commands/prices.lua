@@ -39,8 +39,14 @@ end
 return {
     command {
         name = "prices", group = "events", kind = "transaction", access = "public", read = "local",
-        summary = "Show what seats cost: categories, ticket types, charges", example = "prices 1",
-        args = { { "event", "event" } },
+        since = "0.2.0", response = "Prices",
+        summary = "Show the price list of an event",
+        example = "prices 1",
+        description = [[Lists the price of one ticket for each seat category and ticket type, and the fees and taxes
+            that apply. These are the prices for a guest without a code. For the exact price of a particular order, use
+            `hold` with `--dry-run`.]],
+        args = { { "event", "event", help = "the event's ID" } },
+        errors = { NOTFOUND = "The event does not exist." },
         run = function(tx, req)
             local event, null = req.event, tx:raw "null"
             local settings = tx:settings(event)

@@ -58,26 +58,58 @@ local function cancel_seat(tx, req)
         #order.seats > 1 and { seat } or nil)
 end
 
-local SEATS = { "seats", "seat", many = true, optional = true, help = "only these; else all" }
+local ORDER = { "order", "order", help = "the order's ID" }
+local SEATS = { "seats", "seat", many = true, optional = true, help = "only these seats; defaults to all" }
 
 return {
     command {
         name = "release", group = "orders", kind = "transaction", access = "client",
-        summary = "Give a hold back, or some of its seats", example = "release 7H2K",
-        args = { { "order", "order" }, SEATS },
+        since = "0.1.0", response = "Order",
+        summary = "Release a hold, or some of its seats",
+        example = "release 7H2K",
+        description = [[Frees held seats before the hold expires. If only some seats are released, the response is the
+            order with its remaining seats. Releasing an order again returns it with `"already": true`. Use `cancel` for
+            a booked order.]],
+        args = { ORDER, SEATS },
+        errors = {
+            NOTFOUND = "The order does not exist, or a seat is not part of it.",
+            EXPIRED = "The hold has expired.",
+            CONFLICT = "The order is booked or cancelled.",
+        },
         run = function(tx, req) return finish(tx, req.order, "released", req.seats) end,
     },
     command {
         name = "cancel", group = "orders", kind = "transaction", access = "client",
-        summary = "Cancel an order, held or booked, or some of its seats", example = "cancel 7H2K A2",
-        args = { { "order", "order" }, SEATS },
+        since = "0.1.0", response = "Order",
+        summary = "Cancel an order, or some of its seats",
+        example = "cancel 7H2K A2",
+        description = [[Cancels a held or booked order and frees its seats. If only some seats are cancelled, the
+            response is the order with its remaining seats. For a booking, `refunds` in the response shows the amount to
+            refund. Cancelling an order again returns it with `"already": true`.]],
+        args = { ORDER, SEATS },
+        errors = {
+            NOTFOUND = "The order does not exist, or a seat is not part of it.",
+            DENIED = "The policy's `cancel` hook rejects the request.",
+            EXPIRED = "The hold has expired.",
+            CONFLICT = "The order was released.",
+        },
         run = function(tx, req) return finish(tx, req.order, "cancelled", req.seats) end,
     },
     command {
         name = "cancel-seat", group = "orders", kind = "transaction", access = "client",
-        summary = "Cancel whatever is on a seat", example = "cancel-seat 1 A1 --customer ann",
-        args = { { "event", "event" }, { "seat", "seat" } },
-        options = { { "customer", "customer", meta = "C", help = "only if it is theirs" } },
+        since = "0.1.0", response = "Order",
+        summary = "Free a seat without knowing its order",
+        example = "cancel-seat 1 A1 --customer ann",
+        description = [[Removes one seat from the order that has it, and returns that order. A held seat is released and
+            a booked seat is cancelled. Users below the operator level must name the customer.]],
+        args = { { "event", "event", help = "the event's ID" }, { "seat", "seat", help = "the seat, such as A1" } },
+        options = { { "customer", "customer", meta = "C", help = "fail unless the seat belongs to this customer" } },
+        errors = {
+            BADARG = "The seat is a place in a general admission area. Use `cancel` instead.",
+            NOTFOUND = "The event or the seat does not exist.",
+            CONFLICT = "The seat is free or blocked.",
+            NOPERM = "The seat belongs to another customer, or a client omitted `--customer`.",
+        },
         run = cancel_seat,
     },
 }

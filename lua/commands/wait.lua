@@ -111,28 +111,62 @@ end
 return {
     command {
         name = "wait", group = "orders", kind = "transaction", access = "client",
-        summary = "Wait for seats: the first in line who fits gets a hold when some come free",
+        since = "0.1.0", response = "Wait|Order",
+        summary = "Join the waiting list of an event",
         example = "wait 1 ann 2 --category stalls",
-        args = { { "event", "event" }, { "customer", "customer" }, { "count", "int" },
+        description = [[Puts a customer on the waiting list. When seats become free, the first customer in line whose
+            party fits gets a hold that lasts for the policy's `wait_ttl`. If seats are available immediately, the
+            response is that hold instead of a position in line.
+
+            To poll, repeat the request with the same `--request` ID. The response is the current position, and later
+            the order with `"waiting": false`.]],
+        args = {
+            { "event", "event", help = "the event's ID" },
+            { "customer", "customer", help = "the customer's ID, which you choose" },
+            { "count", "int", help = "the number of seats without a ticket type" },
             { "tickets", "string", many = true, optional = true, meta = "N=TYPE",
-                help = "and so many with a ticket type" } },
-        options = { { "category", "category", meta = "C" },
-            { "code", "string", many = true, meta = "C", help = "a code that opens a sale" } },
+                help = "further seats with a ticket type, such as 1=child" },
+        },
+        options = {
+            { "category", "category", meta = "C", help = "only seats of this category" },
+            { "code", "string", many = true, meta = "C",
+                help = "a presale, discount or other code that the policy checks" },
+        },
+        errors = {
+            BADARG = "The count is less than 1, or more than the event's capacity.",
+            NOTFOUND = "The event or the category does not exist.",
+            DENIED = "A rule does not let the customer join.",
+            CONFLICT = "The event is closed, or the customer is already waiting for different seats.",
+        },
         run = wait,
         again = wait_again,
     },
     command {
         name = "waits", group = "orders", kind = "transaction", access = "operator", read = "local",
-        summary = "List who waits for seats of an event, first in line first", example = "waits 1",
-        args = { { "event", "event" } },
-        options = { { "customer", "customer", meta = "C", help = "only this one" },
-            { "after", "int", meta = "N", help = "go on behind this place in line" } },
+        since = "0.1.0", response = "Waits",
+        summary = "List the waiting list of an event",
+        example = "waits 1",
+        description = [[Lists the waiting customers, starting with the first in line.]],
+        args = { { "event", "event", help = "the event's ID" } },
+        options = {
+            { "customer", "customer", meta = "C", help = "only this customer" },
+            { "after", "int", meta = "N", help = "continue the list after this position in line" },
+        },
+        errors = { NOTFOUND = "The event does not exist." },
         run = waits,
     },
     command {
         name = "unwait", group = "orders", kind = "transaction", access = "client",
-        summary = "Leave the waiting list of an event", example = "unwait 1 ann",
-        args = { { "event", "event" }, { "customer", "customer" } },
+        since = "0.1.0", response = "Wait",
+        summary = "Leave the waiting list of an event",
+        example = "unwait 1 ann",
+        description = [[Removes a customer from the waiting list. A hold that the customer has already received is not
+            affected.]],
+        args = {
+            { "event", "event", help = "the event's ID" },
+            { "customer", "customer", help = "the customer's ID" },
+        },
+        errors = { NOTFOUND = "The event does not exist, or the customer is not on its waiting list." },
         run = unwait,
     },
 }

@@ -18,7 +18,7 @@ local function attributes(event)
     return type(value) == "table" and value or {}
 end
 
-local SHOWTIME = { "showtime", "event", help = "id of the showtime",
+local SHOWTIME = { "showtime", "event", help = "the showtime's ID",
     complete = function(_, prefix) return showtime_ids(prefix) end }
 
 --- Calls a command that writes, under the request id of the command that calls it: sent again, it has
@@ -107,57 +107,95 @@ local function get_node_status()
     return out
 end
 
-local COUNT = { "count", "int", default = "20", help = "how many of the newest entries" }
+local COUNT = { "count", "int", default = "20", help = "the number of entries" }
 
 local function classic(definition)
-    definition.kind, definition.group = "node", "classic"
+    definition.kind, definition.group, definition.since = "node", "classic", "0.1.0"
     return command(definition)
 end
 
 return {
     classic {
-        name = "add-showtime", access = "operator", summary = "Adds a showtime: an event (see add-event)",
-        example = "add-showtime 42 theater-1 Metropolis 2026-05-01T20:00",
-        args = { { "showtime", "string", help = "id of the new showtime" },
-            { "theater", "string", help = "its chart, or rows such as [{\"row\":\"A\",\"seats\":10}]" },
-            { "movie", "string", optional = true, help = "title" },
-            { "time", "string", optional = true, help = "when" } },
+        name = "add-showtime", access = "operator", response = "string",
+        summary = "Add a showtime (see add-event)",
+        example = "add-showtime 42 hall Metropolis 2026-05-01T20:00",
+        description = "Adds an event with the attributes `title` and `time`, and returns a confirmation message.",
+        args = {
+            { "showtime", "string", help = "the new showtime's ID" },
+            { "theater", "string", help = [=[a chart's ID, or rows such as [{"row":"A","seats":10}]]=] },
+            { "movie", "string", optional = true, help = "the movie's title" },
+            { "time", "string", optional = true, help = "the time of the showing, as free text" },
+        },
+        errors = { NOTFOUND = "The chart does not exist.", CONFLICT = "An event with this ID already exists." },
         run = add_showtime,
     },
     classic {
-        name = "remove-showtime", access = "operator", summary = "Removes a showtime that nobody has seats of",
-        example = "remove-showtime 42", args = { SHOWTIME }, run = remove_showtime,
+        name = "remove-showtime", access = "operator", response = "string",
+        summary = "Remove a showtime that has no reservations (see remove-event)",
+        example = "remove-showtime 1",
+        description = "Removes an event, and returns a confirmation message.",
+        args = { SHOWTIME },
+        errors = { NOTFOUND = "The event does not exist.", CONFLICT = "The event has held or booked orders." },
+        run = remove_showtime,
     },
     classic {
-        name = "get-showtimes", access = "public", summary = "All showtimes with their free and reserved seats",
-        example = "get-showtimes", args = {}, run = get_showtimes,
+        name = "get-showtimes", access = "public", response = "Showtime[]",
+        summary = "List the showtimes with their seat counts (see events)",
+        example = "get-showtimes",
+        description = "Lists all events. Held and booked seats both count as reserved.",
+        run = get_showtimes,
     },
     classic {
-        name = "reserve-seat", access = "client",
-        summary = "Reserves seats of a showtime for a user, at once (see book)",
+        name = "reserve-seat", access = "client", response = "string",
+        summary = "Book seats of a showtime for a user (see book)",
         example = "reserve-seat 1 ann A1",
-        args = { SHOWTIME, { "user", "customer", help = "who gets the seat" },
-            { "seats", "string", many = true, meta = "SEAT", help = "such as A1" } },
+        description = "Books seats immediately, and returns a message that includes the order's ID.",
+        args = {
+            SHOWTIME,
+            { "user", "customer", help = "the customer's ID" },
+            { "seats", "string", many = true, meta = "SEAT", help = "the seats, such as A1" },
+        },
+        errors = {
+            NOTFOUND = "The event or a seat does not exist.",
+            TAKEN = "A seat is not free.",
+            LIMIT = "The request exceeds a limit of the policy.",
+            DENIED = "A rule rejects the request, or the event is closed.",
+        },
         run = reserve_seat,
     },
     classic {
-        name = "get-state", access = "public", summary = "What is taken, of one showtime or all",
+        name = "get-state", access = "public", response = "ShowtimeState[]",
+        summary = "Show the taken seats of one or all showtimes (see seats)",
         example = "get-state 1",
-        args = { { "showtime", "event", optional = true, help = "id of the showtime",
+        description = "Returns one row for each event, with every seat that is not free.",
+        args = { { "showtime", "event", optional = true, help = "the showtime's ID; defaults to all showtimes",
             complete = function(_, prefix) return showtime_ids(prefix) end } },
+        errors = { NOTFOUND = "The event does not exist." },
         run = get_state,
     },
     classic {
-        name = "get-logs", access = "operator", summary = "The newest log entries in words (see log)",
+        name = "get-logs", access = "operator", response = "string",
+        summary = "Show the newest log entries as text (see log)",
         example = "get-logs 5",
-        args = { COUNT }, run = get_logs,
+        description = "Returns one line for each transaction in the newest entries of the replicated log.",
+        args = { COUNT },
+        errors = { BADARG = "The count is not between 1 and 1000." },
+        run = get_logs,
     },
     classic {
-        name = "get-raw-logs", access = "operator", summary = "The newest log entries with all their fields",
-        example = "get-raw-logs 5", args = { COUNT }, run = get_raw_logs,
+        name = "get-raw-logs", access = "operator", response = "(LogEntry|More)[]",
+        summary = "Show the newest log entries with all fields (see log)",
+        example = "get-raw-logs 5",
+        description = "Returns the same rows as `log --limit COUNT`.",
+        args = { COUNT },
+        errors = { BADARG = "The count is not between 1 and 1000." },
+        run = get_raw_logs,
     },
     classic {
-        name = "get-node-status", access = "operator", summary = "Status of the node that is asked, in the older names",
-        example = "get-node-status", args = {}, run = get_node_status,
+        name = "get-node-status", access = "operator", response = "ClassicStatus",
+        summary = "Show this node's status with the classic field names (see status)",
+        example = "get-node-status",
+        description = "Returns the status of the node that receives the command, as the older console named it.",
+        run = get_node_status,
     },
 }

@@ -526,6 +526,11 @@ function Tx:seats_view(event, full) end
 ---@field read? "local"|"linearizable" it only looks
 ---@field summary? string one line for `help`
 ---@field example? string
+---@field description? string The full description, for `help` and OpenAPI. An empty line separates paragraphs.
+---@field response? string The type of the response, for OpenAPI, such as "Order" or "Seat[]". Defaults to that of the built-in command that this one replaces.
+---@field errors? table<string, string> For each error code, when the command returns it.
+---@field since? string The version of Usher that introduced a built-in command. Omit it in your own commands.
+---@field console_only? boolean Whether the command needs a terminal. OpenAPI omits such commands.
 ---@field args? ArgumentSpec[]
 ---@field options? ArgumentSpec[]|table<string, table> `--name`; a list keeps its order
 ---@field run fun(tx: Tx, req: Request): any the answer, or an error

@@ -63,6 +63,23 @@ describe("the default commands as files to copy", function()
         assert.truthy(n > 10, n)
     end)
 
+    it("use only the keys that the first release accepts in a definition", function()
+        local known, count = {}, 0
+        for key in ("name aliases group kind access summary example args options read run again"):gmatch "%S+" do
+            known[key] = true
+        end
+        local function check(definition)
+            for key in pairs(definition) do assert.is_true(known[key], definition.name .. ": " .. key) end
+            count = count + 1
+        end
+        local function stub() return {} end
+        for file, text in pairs(answer.files) do
+            local globals = setmetatable({ command = check, policy = stub, require = stub }, { __index = _G })
+            assert(load(text, file, "t", globals))()
+        end
+        assert.truthy(count > 40, count)
+    end)
+
     it("are there under the names they had, too", function()
         for old, new in pairs { take = "book", give = "release", change = "move" } do
             assert.truthy(answer.files[new .. ".lua"])

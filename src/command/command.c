@@ -42,18 +42,18 @@ const char *arg_type_name(int type)
 const char *arg_type_help(int type)
 {
     switch (type) {
-    case ARG_INT: return "a whole number";
+    case ARG_INT: return "an integer";
     case ARG_JSON: return "JSON text";
-    case ARG_DURATION: return "seconds, or such as 90s, 15m, 2h";
-    case ARG_TIME: return "such as 2026-05-01T10:00, or ms since 1970";
-    case ARG_MONEY: return "in minor units, such as cents";
-    case ARG_EVENT: return "its id, as `events` lists it";
-    case ARG_SEAT: return "such as A1, A1..A8, FLOOR*3";
-    case ARG_ORDER: return "its id, as `hold` or `book` gave it";
-    case ARG_CHART: return "its id, as add-chart was given it";
-    case ARG_CUSTOMER: return "for whom: an id of your own choice";
-    case ARG_CATEGORY: return "of seats, as `event` lists them";
-    case ARG_NODE: return "host:port, as `nodes` shows it";
+    case ARG_DURATION: return "a number of seconds, or a duration such as 90s, 15m or 2h";
+    case ARG_TIME: return "a time such as 2026-05-01T10:00, or milliseconds since 1970";
+    case ARG_MONEY: return "an amount in minor units, such as cents";
+    case ARG_EVENT: return "the event's ID";
+    case ARG_SEAT: return "a seat, such as A1, A1..A8 or FLOOR*3";
+    case ARG_ORDER: return "the order's ID";
+    case ARG_CHART: return "the chart's ID";
+    case ARG_CUSTOMER: return "the customer's ID, which you choose";
+    case ARG_CATEGORY: return "a seat category, as listed by `event`";
+    case ARG_NODE: return "host:port, as listed by `nodes`";
     default: return NULL;
     }
 }
@@ -107,6 +107,12 @@ void command_def_free(struct command_def *def)
     mem_free(def->group);
     mem_free(def->summary);
     mem_free(def->example);
+    mem_free(def->since);
+    mem_free(def->description);
+    mem_free(def->response);
+    for (int code = 0; code < ERR_COUNT_; code++) {
+        mem_free(def->errors[code]);
+    }
     free_list(def->aliases);
     mem_free(def);
 }
@@ -298,11 +304,10 @@ static void put_arg(struct buf *out, const struct arg_def *a)
     buf_put_u8(out, '}');
 }
 
-void command_json(const struct command_def *def, struct buf *out)
+static void put_brief_fields(struct buf *out, const struct command_def *def)
 {
     struct buf usage = BUF_INIT;
     command_usage(def, &usage);
-    buf_put_u8(out, '{');
     json_field_string(out, "name", span_of(def->name));
     put_list(out, "aliases", def->aliases);
     json_field_string(out, "kind", span_of(def->kind == COMMAND_NODE ? "node" : "transaction"));
@@ -319,6 +324,44 @@ void command_json(const struct command_def *def, struct buf *out)
     for (size_t i = 0; i < def->args_count; i++) {
         put_arg(out, &def->args[i]);
     }
-    buf_put_str(out, "]}");
+    buf_put_u8(out, ']');
     buf_free(&usage);
+}
+
+void command_brief_json(const struct command_def *def, struct buf *out)
+{
+    buf_put_u8(out, '{');
+    put_brief_fields(out, def);
+    buf_put_u8(out, '}');
+}
+
+static void put_optional(struct buf *out, const char *key, const char *text)
+{
+    if (text != NULL) {
+        json_field_string(out, key, span_of(text));
+    }
+}
+
+static void put_errors(struct buf *out, const struct command_def *def)
+{
+    json_put_key(out, "errors");
+    buf_put_u8(out, '{');
+    for (int code = 1; code < ERR_COUNT_; code++) {
+        put_optional(out, error_wire(code), def->errors[code]);
+    }
+    buf_put_u8(out, '}');
+}
+
+void command_json(const struct command_def *def, struct buf *out)
+{
+    buf_put_u8(out, '{');
+    put_brief_fields(out, def);
+    put_optional(out, "since", def->since);
+    put_optional(out, "description", def->description);
+    put_optional(out, "response", def->response);
+    put_errors(out, def);
+    if (def->console_only) {
+        json_field_bool(out, "console_only", true);
+    }
+    buf_put_u8(out, '}');
 }

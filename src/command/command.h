@@ -59,6 +59,12 @@ struct arg_def {
 struct command_def {
     char *name, *group, *summary, *example;
     char **aliases; /* NULL-ended */
+    /* For help, OpenAPI and the manual. Each of these may be NULL. */
+    char *since;              /* The version of Usher that introduced the command. */
+    char *description;        /* Paragraphs, separated by empty lines. */
+    char *response;           /* A type expression; see lua/node/api/schema.lua. */
+    char *errors[ERR_COUNT_]; /* For each error code, when the command returns it. */
+    bool console_only;        /* The command needs a terminal, so OpenAPI omits it. */
     int kind, access, read;
     struct arg_def *args; /* positionals first, then options */
     size_t args_count;
@@ -101,6 +107,9 @@ bool command_names_request(struct span word);
 void command_usage(const struct command_def *def, struct buf *out);
 /* Definition as a JSON object (help, completion, docs, OpenAPI). */
 void command_json(const struct command_def *def, struct buf *out);
+/* Like command_json(), but without the description, the response and the errors. It is for callers
+ * that read a definition once per call. */
+void command_brief_json(const struct command_def *def, struct buf *out);
 
 /* One request in normal form. Positional and option values as text, checked for
  * form (int, duration, id ...) but not yet resolved against the store. All memory

@@ -273,9 +273,11 @@ static char *text_or(lua_State *L, const char *name, const char *otherwise)
 
 static void read_strings(lua_State *L, struct command_def *def)
 {
-    static const char *const keys[] = { "name",    "aliases", "group", "kind",    "access",
-                                        "summary", "example", "args",  "options", "read",
-                                        "run",     "again",   NULL };
+    static const char *const keys[] = { "name",         "aliases",     "group",    "kind",
+                                        "access",       "summary",     "example",  "args",
+                                        "options",      "read",        "run",      "again",
+                                        "since",        "description", "response", "errors",
+                                        "console_only", NULL };
     def->name = text_member(L, 1, "name");
     if (read_complete(L, 1, "")) {
         luaL_error(L, "unknown key 'complete': an argument has it, "
@@ -294,6 +296,78 @@ static void read_strings(lua_State *L, struct command_def *def)
     lua_pop(L, 1);
 }
 
+/* Removes the line breaks and the indentation of a Lua long string, in place. An empty line still
+ * separates paragraphs. */
+static void unwrap_lines(char *text)
+{
+    char *to = text;
+    for (const char *from = text; *from != 0;) {
+        size_t blanks = strspn(from, " \t\r\n"), breaks = 0;
+        for (size_t i = 0; i < blanks; i++) {
+            breaks += from[i] == '\n';
+        }
+        from += blanks;
+        if (blanks == 0) {
+            *to++ = *from++;
+        } else if (to > text && *from != 0) {
+            const char *gap = breaks > 1 ? "\n\n" : " ";
+            while (*gap != 0) {
+                *to++ = *gap++;
+            }
+        }
+    }
+    *to = 0;
+}
+
+/* Reads errors = { TAKEN = "A seat is not free.", ... } from the table on top of the stack. */
+static void read_errors(lua_State *L, struct command_def *def)
+{
+    static const char expected[] = "'errors' must be a table such as { TAKEN = \"...\" }";
+    int table = lua_gettop(L);
+    if (!lua_istable(L, table)) {
+        luaL_error(L, "%s", expected);
+    }
+    lua_pushnil(L);
+    for (; lua_next(L, table); lua_pop(L, 1)) {
+        if (lua_type(L, -2) != LUA_TSTRING || lua_type(L, -1) != LUA_TSTRING) {
+            luaL_error(L, "%s", expected);
+        }
+        size_t len;
+        const char *name = lua_tolstring(L, -2, &len);
+        int code = error_from_wire(name, len);
+        if (code == 0) {
+            luaL_error(L, "errors: '%s' is not an error code", name);
+        }
+        def->errors[code] = copy_text(L, -1);
+    }
+}
+
+/* Reads the keys that help, OpenAPI and the manual are generated from. */
+static void read_reference(lua_State *L, struct command_def *def)
+{
+    def->since = text_member(L, 1, "since");
+    def->response = text_member(L, 1, "response");
+    def->console_only = flag_member(L, 1, "console_only");
+    def->description = text_member(L, 1, "description");
+    if (def->description != NULL) {
+        unwrap_lines(def->description);
+    }
+    if (lua_getfield(L, 1, "errors") != LUA_TNIL) {
+        read_errors(L, def);
+    }
+    lua_pop(L, 1);
+}
+
+/* The arguments were read into an array of ARGS_MAX elements. This frees the unused ones. */
+static void shrink_args(struct command_def *def)
+{
+    size_t count = def->args_count > 0 ? def->args_count : 1;
+    struct arg_def *args = mem_realloc(def->args, count * sizeof *args);
+    if (args != NULL) {
+        def->args = args;
+    }
+}
+
 /* [table, (struct reading *)] */
 static int read_protected(lua_State *L)
 {
@@ -302,6 +376,7 @@ static int read_protected(lua_State *L)
     lua_settop(L, 1);
     luaL_checktype(L, 1, LUA_TTABLE);
     read_strings(L, def);
+    read_reference(L, def);
     def->kind = word_member(L, 1, "kind", kind_parse, r->kind);
     if (def->kind != r->kind) {
         return luaL_error(L, "this place takes commands of kind '%s' only",
@@ -328,6 +403,7 @@ static int read_protected(lua_State *L)
     } else if (!lua_isnil(L, -1)) {
         return luaL_error(L, "'options' must be a table");
     }
+    shrink_args(def);
     return 0;
 }
 

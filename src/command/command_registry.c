@@ -37,28 +37,9 @@ struct registry {
     uint64_t changes;
 };
 
-/* spec/released/own_commands_spec.lua fails when one is missing here. */
-static const struct {
-    const char *name;
-    int kind;
-} later_commands[] = {
-    { "admissions", COMMAND_TRANSACTION }, { "admit", COMMAND_TRANSACTION },
-    { "chart", COMMAND_TRANSACTION },      { "give", COMMAND_TRANSACTION },
-    { "key", COMMAND_TRANSACTION },        { "my-orders", COMMAND_TRANSACTION },
-    { "prices", COMMAND_TRANSACTION },     { "remove-chart", COMMAND_TRANSACTION },
-    { "set-order", COMMAND_TRANSACTION },  { "set-seats", COMMAND_TRANSACTION },
-    { "webhooks", COMMAND_NODE },
-};
-
-static bool yields(const struct command_def *def)
-{
-    for (size_t i = 0; i < sizeof later_commands / sizeof later_commands[0]; i++) {
-        if (def->kind == later_commands[i].kind && strcmp(def->name, later_commands[i].name) == 0) {
-            return def->aliases == NULL || def->aliases[0] == NULL; /* ours have none */
-        }
-    }
-    return false;
-}
+/* Users could not take the names of the first release's commands, but they may have taken the name
+ * of any later command before it existed. */
+#define FIRST_RELEASE "0.1.0"
 
 struct registry *registry_new(void) { return mem_zalloc(sizeof(struct registry)); }
 
@@ -100,10 +81,21 @@ const struct command_def *registry_find(const struct registry *r, struct span na
     return NULL;
 }
 
+/* Returns the position of the definition with the name and the kind of `def`, or r->count. */
+static size_t position_of(const struct registry *r, const struct command_def *def)
+{
+    size_t at = 0;
+    while (at < r->count &&
+           (r->defs[at].def->kind != def->kind || strcmp(r->defs[at].def->name, def->name) != 0)) {
+        at++;
+    }
+    return at;
+}
+
 const struct command_def *registry_owner(const struct registry *r, struct span name)
 {
     const struct command_def *def = registry_find(r, name);
-    return def != NULL && !yields(def) ? def : NULL;
+    return def != NULL && !r->defs[position_of(r, def)].yields ? def : NULL;
 }
 
 static void slot_put(struct registry *r, const char *name, const struct command_def *def)
@@ -151,7 +143,9 @@ static void show_unless_taken(struct registry *r, struct registered *one)
     r->shown++;
     slot_put(r, def->name, def);
     for (char **a = def->aliases; a != NULL && *a != NULL; a++) {
-        slot_put(r, *a, def);
+        if (registry_find(r, span_of(*a)) == NULL) {
+            slot_put(r, *a, def);
+        }
     }
 }
 
@@ -205,18 +199,33 @@ static int check_names(const struct registry *r, const struct command_def *def, 
     return 0;
 }
 
-/* Of the definition that `def` replaces; r->count where there is none. */
-static size_t place_of(const struct registry *r, const struct command_def *def)
+/* Returns whether `def` gives up its names to other commands. `replaced` may be NULL. A copy of a
+ * built-in command in a policy has no `since`, so it behaves like the command that it replaces.
+ * Aliases of its own show that the user wants these names. */
+static bool yields(const struct command_def *def, const struct registered *replaced)
 {
-    size_t at = 0;
-    while (at < r->count &&
-           (r->defs[at].def->kind != def->kind || strcmp(r->defs[at].def->name, def->name) != 0)) {
-        at++;
+    if (def->since != NULL) {
+        return strcmp(def->since, FIRST_RELEASE) != 0;
     }
-    return at;
+    return replaced != NULL && replaced->yields && names_of(def) == 1;
 }
 
-static bool make_room(struct registry *r)
+/* Frees `old`. A replacement without a response type inherits that of `old`, so that the OpenAPI
+ * document stays typed when a policy holds copies of built-in commands. Returns false if there is
+ * no memory; then nothing has changed. */
+static bool retire(struct command_def *old, struct command_def *replacement)
+{
+    if (replacement->response == NULL && old->response != NULL) {
+        replacement->response = mem_strndup(old->response, strlen(old->response));
+        if (replacement->response == NULL) {
+            return false;
+        }
+    }
+    command_def_free(old);
+    return true;
+}
+
+static bool reserve_entry(struct registry *r)
 {
     if (r->count < r->cap) {
         return true;
@@ -234,9 +243,13 @@ static bool make_room(struct registry *r)
 int registry_add(struct registry *r, struct command_def *def, struct error *e)
 {
     int rc = command_def_check(def, e);
-    if (rc == 0 && !yields(def)) {
-        rc = check_names(r, def, e);
+    if (rc != 0) {
+        return rc;
     }
+    size_t at = position_of(r, def);
+    bool replaces = at < r->count;
+    struct registered entry = { .def = def, .yields = yields(def, replaces ? &r->defs[at] : NULL) };
+    rc = entry.yields ? 0 : check_names(r, def, e);
     if (rc != 0) {
         return rc;
     }
@@ -245,17 +258,12 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
         names += names_of(r->defs[i].def);
     }
     struct registry_slot *slots = slots_new(names, &slots_count);
-    if (slots == NULL || !make_room(r)) {
+    if (slots == NULL || !reserve_entry(r) || (replaces && !retire(r->defs[at].def, def))) {
         mem_free(slots);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    size_t at = place_of(r, def);
-    if (at < r->count) {
-        command_def_free(r->defs[at].def);
-    } else {
-        r->count++;
-    }
-    r->defs[at] = (struct registered){ .def = def, .yields = yields(def) };
+    r->count += !replaces;
+    r->defs[at] = entry;
     mem_free(r->slots);
     r->slots = slots;
     r->slots_count = slots_count;

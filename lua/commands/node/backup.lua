@@ -6,14 +6,25 @@ local node = ...
 return {
     command {
         name = "backup", kind = "node", group = "cluster", access = "admin",
-        summary = "Writes everything up to now into one file, from any node, while serving",
+        since = "0.1.0", response = "Backup",
+        summary = "Write a backup of the cluster's data to a file",
         example = "backup monday.usher",
-        args = { { "file", "string", meta = "FILE",
-            help = "a new file; over RESP and in scripts a plain name below backups/ of the node's data" } },
+        description = [[Writes one file with everything that was acknowledged before the command started. Any node can
+            do this while it serves requests. An existing file is never overwritten. `usher restore` creates a new
+            cluster from the file.
+
+            On the command line and in the console, the file is written on your machine. Over HTTP or RESP and from
+            scripts, it is written to `backups/` in the node's data directory.]],
+        args = { { "file", "string", meta = "FILE", help = "the name of a new file" } },
         options = {
-            { "stale", "bool", help = "what this node has, without asking a leader" },
+            { "stale", "bool", help = "back up this node's data without checking with the leader that it is current" },
             { "keep", "int", meta = "N",
-                help = "over RESP and in scripts: of the files whose names differ in digits alone the last N stay" },
+                help = "on the node, keep only the last N backups whose names differ only in digits" },
+        },
+        errors = {
+            BADARG = "The file name or `--keep` is invalid.",
+            CONFLICT = "The file already exists.",
+            NOQUORUM = "No majority of the voters is reachable, and `--stale` is not given.",
         },
         run = function(ctx, req)
             if req.keep and (req.keep < 1 or req.keep > 100000) then return nil, "--keep is 1 to 100000", "BADARG" end
@@ -25,9 +36,11 @@ return {
     },
     command {
         name = "snapshot", kind = "node", group = "cluster", access = "admin",
-        summary = "Writes a snapshot on the node that is asked, so that its log gets short",
+        since = "0.1.0", response = "Snapshot",
+        summary = "Write a snapshot on this node",
         example = "snapshot",
-        args = {},
+        description = [[Writes the node's state to a snapshot, so that the node can delete older log entries. Nodes also
+            do this automatically.]],
         run = function()
             local done, message, code, hint = node.snapshot()
             if not done then return nil, message, code, hint end

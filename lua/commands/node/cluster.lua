@@ -55,9 +55,14 @@ end
 return {
     command {
         name = "status", kind = "node", group = "cluster", access = "operator",
-        summary = "State of the node that is asked, or of all nodes", example = "status --cluster",
-        args = {},
-        options = { { "cluster", "bool", help = "one row for each member, as it has last told this node" } },
+        since = "0.1.0", response = "Status|MemberStatus[]",
+        summary = "Show the status of this node or of all nodes",
+        example = "status --cluster",
+        description = [[Shows the role, log position, version and active policy of the node that receives the command.
+            It works without a majority.]],
+        options = {
+            { "cluster", "bool", help = "list every member, with the status that it last reported to this node" },
+        },
         run = function(_, req)
             if req.cluster then return overview() end
             return status()
@@ -65,8 +70,10 @@ return {
     },
     command {
         name = "nodes", kind = "node", group = "cluster", access = "operator",
-        summary = "Members of the cluster, as the node that is asked sees them", example = "nodes",
-        args = {},
+        since = "0.1.0", response = "Nodes",
+        summary = "List the members of the cluster",
+        example = "nodes",
+        description = [[Lists the members as this node sees them, and whether it can reach each one.]],
         run = function()
             local list = json.list()
             for _, member in ipairs(node.members()) do
@@ -82,8 +89,12 @@ return {
     },
     command {
         name = "leader", kind = "node", group = "cluster", access = "operator",
-        summary = "Address of the leader", example = "leader",
-        args = {},
+        since = "0.1.0", response = "Leader",
+        summary = "Show the address of the leader",
+        example = "leader",
+        description = [[Returns the leader that this node currently knows. Clients do not need it, because every node
+            forwards requests to the leader.]],
+        errors = { NOQUORUM = "There is no leader at the moment." },
         run = function()
             local s = node.status()
             if s.leader == "" then
@@ -95,16 +106,21 @@ return {
     },
     command {
         name = "is-leader", kind = "node", group = "cluster", access = "operator",
-        summary = "Whether the node that is asked leads", example = "is-leader",
-        args = {},
+        since = "0.1.0", response = "boolean",
+        summary = "Show whether this node is the leader",
+        example = "is-leader",
+        description = [[Returns true if the node that receives the command is the leader, and false otherwise.]],
         run = function() return node.status().role == "leader" end,
     },
     command {
         name = "health", kind = "node", group = "cluster", access = "operator",
-        summary = "Whether the cluster takes writes: commits a probe, and shows who answers how fast",
+        since = "0.1.0", response = "Health",
+        summary = "Check that the cluster accepts writes",
         example = "health",
-        args = {},
-        options = { { "timeout", "duration", default = "5", help = "how long the probe may take" } },
+        description = [[Commits an empty log entry and reports how long that took, which members are reachable, and how
+            many more may fail. For a more thorough check with advice, use `doctor`.]],
+        options = { { "timeout", "duration", default = "5", help = "how long to wait for the commit" } },
+        errors = { NOQUORUM = "The entry could not be committed in time." },
         run = function(_, req)
             local took, message, code, hint = probe(req.timeout)
             if not took then return nil, message, code, hint end

@@ -303,7 +303,11 @@ end
 
 return command {
     name = "complete", kind = "node", group = "session", access = "public",
-    summary = "What may stand at the end of a line, as Tab shows it", example = "complete 'hold 1 ann A'",
+    since = "0.1.0", response = "Completions",
+    summary = "List the completions for a console line",
+    example = "complete 'hold 1 ann A'",
+    description = [[Returns what the console offers when you press Tab: commands, options, events, seats, orders and so
+        on. It only offers what the user is allowed to see.]],
     args = { { "line", "string", help = "the line up to the cursor" } },
     run = function(_, req) return complete(req.line) end,
 }

@@ -307,8 +307,14 @@ end
 return {
     command {
         name = "doctor", kind = "node", group = "cluster", access = "operator",
-        summary = "Checks the cluster from the node that is asked, with advice", example = "doctor",
-        args = {},
+        since = "0.1.0", response = "Check[]",
+        summary = "Check the cluster for problems and suggest fixes",
+        example = "doctor",
+        description = [[Checks the quorum, the leader, replication lag, disks, clocks, state digests, versions,
+            profiles, the policy, scripts, webhooks and the age of the last backup. Scripts can add their own checks
+            with `check(name, fn)`.
+
+            `usher doctor` exits with status 1 if a check reports an error, and with 0 if there are only warnings.]],
         run = function()
             local status, members, rows = node.status(), node.members(), json.list()
             if #members == 0 then

@@ -12,19 +12,45 @@ local function argument_lines(definition)
     return table.concat(lines, "\n")
 end
 
--- Options of every command of a kind.
+-- Describes the options that every command of this kind accepts.
 local function common_options(definition)
     if definition.kind == "node" then return nil end
     if definition.read then
-        return "every read also takes --linearizable, --min-index N (of an answer), --local (of any age)"
+        return "Every read also accepts --linearizable, --min-index N and --local."
     end
-    return "every transaction also takes --request ID (repeated, it has one effect), --dry-run (no effect)"
+    return "Every write also accepts --request ID (makes retries safe) and --dry-run (changes nothing)."
+end
+
+local TEXT_WIDTH = 78
+
+-- Breaks each paragraph of a text into lines of at most TEXT_WIDTH bytes.
+local function wrap(text)
+    return (text:gsub("[^\n]+", function(paragraph)
+        local lines = {}
+        for word in paragraph:gmatch "%S+" do
+            if #lines > 0 and #lines[#lines] + 1 + #word <= TEXT_WIDTH then
+                lines[#lines] = lines[#lines] .. " " .. word
+            else
+                lines[#lines + 1] = word
+            end
+        end
+        return table.concat(lines, "\n")
+    end))
+end
+
+local function error_lines(definition)
+    local lines = {}
+    for code, text in pairs(definition.errors) do lines[#lines + 1] = ("  %-9s %s"):format(code, text) end
+    table.sort(lines)
+    return #lines > 0 and "errors:\n" .. table.concat(lines, "\n") or nil
 end
 
 local function help_one(definition)
     local parts = { definition.usage, definition.summary }
     if #definition.args > 0 then parts[#parts + 1] = argument_lines(definition) end
+    if definition.description then parts[#parts + 1] = "\n" .. wrap(definition.description) .. "\n" end
     parts[#parts + 1] = common_options(definition)
+    parts[#parts + 1] = error_lines(definition)
     parts[#parts + 1] = "access: " .. definition.access
     if definition.example then parts[#parts + 1] = "example: " .. definition.example end
     return table.concat(parts, "\n")
@@ -64,40 +90,40 @@ local function help_all()
     for _, group in ipairs(names) do
         lines[#lines + 1] = ("%-10s %s"):format(group, table.concat(groups[group], " "))
     end
-    lines[#lines + 1] = "`help COMMAND` or `help GROUP` says more, `help console` has the keys."
-    lines[#lines + 1] = "Any other line is Lua: `help lua`. Programs such as node, bench and check: `usher --help`."
+    lines[#lines + 1] = "Use `help COMMAND` or `help GROUP` for details, and `help console` for the keyboard shortcuts."
+    lines[#lines + 1] = "Any other line is Lua: see `help lua`. For node, bench and so on, see `usher --help`."
     return table.concat(lines, "\n")
 end
 
 -- What is no command and yet looked for.
 local TOPICS = {
     console = [[
-Tab                  completes what is typed
-Up, Down             earlier lines; PageUp, PageDown: those with what is typed; Ctrl-R searches them
-Home, End            the ends of the line; Ctrl-Left and Ctrl-Right go word by word
-Ctrl-W, Ctrl-U       delete the word before the cursor, the whole line
-Ctrl-C               drops the line; ends what runs
-Ctrl-D, exit         leave the console, never the node
-COMMAND ?            its help
-@FILE                as an argument: the file's text; @@ is a plain @
-= EXPRESSION         the value of some Lua (`help lua`); _ is the last answer
-history [N]          the last lines
-set output FORMAT    table, json, lua or csv
+Tab                  complete the current word
+Up, Down             browse the history; PageUp, PageDown: only matching lines; Ctrl-R: search it
+Home, End            move to the start or end of the line; Ctrl-Left, Ctrl-Right: move by word
+Ctrl-W, Ctrl-U       delete the previous word, or the whole line
+Ctrl-C               discard the line, or stop the running statement
+Ctrl-D, exit         leave the console; the node keeps running
+COMMAND ?            show the command's help
+@FILE                use the file's text as an argument; write @@ for a literal @
+= EXPRESSION         evaluate Lua (see `help lua`); _ is the last result
+history [N]          show the last lines
+set output FORMAT    choose table, json, lua or csv
 run SCRIPT [ARG...], backup FILE, policy deploy|test|check|diff PATH
-                     work with files of this machine]],
+                     these use files on your machine]],
     lua = [[
 usher.hold { event = "1", customer = "ann", seats = { "A1" } }
-                     any command, with - as _; its answer is a table, a refusal nil, message, code
+                     call a command (write _ for -); returns the response, or nil, message, code
 usher.call(NAME, WORD...)
-                     the same by words
+                     call a command with its arguments as on the command line
 usher.each("orders", { event = "1" })
-                     walks a list: for order in usher.each(...) do ... end
+                     iterate over a list of any length: for order in usher.each(...) do ... end
 print(...), show(value), exit(status)
-                     output; arg[1] ... are a script's arguments
+                     print text, print a table, or exit; a script's arguments are arg[1], ...
 json.encode, json.decode, time, date, now, sleep
-                     values, moments, waiting
+                     JSON, dates and waiting
 on, every, check, append, log.info, command
-                     in scripts of a node: hooks, timers, checks, files, the log, own commands]],
+                     for node scripts: hooks, timers, checks, files, logging and new commands]],
 }
 
 --- How many letters two words differ in; words far apart count as 99.
@@ -154,9 +180,15 @@ end
 
 return command {
     name = "help", kind = "node", group = "session", access = "public",
-    summary = "Commands, one command, or the commands of a group", example = "help hold",
-    args = { { "topic", "string", optional = true, complete = complete,
-        help = "a command, a group, `console` or `lua`" } },
+    since = "0.1.0", response = "string",
+    summary = "Show help for a command or a topic",
+    example = "help hold",
+    description = [[Without an argument, lists all commands by group, including those of the policy and of node scripts.
+        `usher help` also works without a running node, and then shows the built-in commands.]],
+    args = {
+        { "topic", "string", optional = true, complete = complete, help = "a command, a group, `console` or `lua`" },
+    },
+    errors = { NOTFOUND = "There is no such command, group or topic." },
     run = function(_, req)
         if not req.topic then return help_all() end
         local definition = node.command(req.topic:lower())

@@ -7,14 +7,22 @@ end
 return {
     command {
         name = "history", kind = "node", group = "session", access = "public",
-        summary = "What was typed before, over sessions; Ctrl-R searches it", example = "history 20",
-        args = { { "count", "int", optional = true, help = "only so many, the newest" } },
+        since = "0.1.0", console_only = true,
+        summary = "Show the console's history",
+        example = "history 20",
+        description = [[Lists the lines that were typed in this and earlier console sessions. Press Ctrl-R to search
+            them.]],
+        args = { { "count", "int", optional = true, help = "show only this many of the newest lines" } },
+        errors = { BADARG = "The command was sent to a node instead of typed in a console." },
         run = own("history", "type it in a terminal"),
     },
     command {
         name = "exit", aliases = { "quit" }, kind = "node", group = "session", access = "public",
-        summary = "Leave the console; the node goes on", example = "exit",
-        args = {},
+        since = "0.1.0", console_only = true,
+        summary = "Leave the console",
+        example = "exit",
+        description = [[Closes the console. The node keeps running.]],
+        errors = { BADARG = "The command was sent to a node instead of typed in a console." },
         run = own("exit", "it leaves `usher console`"),
     },
 }

@@ -122,11 +122,23 @@ end
 
 return command {
     name = "log", kind = "node", group = "cluster", access = "operator",
-    summary = "Entries of the replicated log, decoded: index, term, time, user, what", example = "log 7..12",
-    args = { { "range", "string", optional = true, meta = "FROM..TO", help = "an index or a range; else the newest" } },
+    since = "0.1.0", response = "(LogEntry|More)[]",
+    summary = "Show entries of the replicated log",
+    example = "log --limit 5",
+    description = [[Decodes this node's log, with one row for each transaction. The values of `--code` are hidden.
+        Entries that a snapshot has replaced are no longer available. `--follow` works only in the console and on the
+        command line.]],
+    args = {
+        { "range", "string", optional = true, meta = "FROM..TO",
+            help = "an index, or a range such as 7..12, 7.. or ..12; defaults to the newest entries" },
+    },
     options = {
-        { "limit", "int", meta = "N", help = "how many without a range, 20 if not given" },
-        { "follow", "bool", help = "go on with what commits, until Ctrl-C" },
+        { "limit", "int", meta = "N", help = "the number of entries if no range is given; defaults to 20" },
+        { "follow", "bool", help = "keep printing new entries until Ctrl-C" },
+    },
+    errors = {
+        BADARG = "The range or `--limit` is invalid, or `--follow` is used over HTTP or RESP.",
+        NOTFOUND = "The entries are not committed yet, or a snapshot has replaced them.",
     },
     run = log,
 }

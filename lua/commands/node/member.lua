@@ -161,16 +161,22 @@ local function complete_member()
     return list
 end
 
-local timeout_help = "how long to wait"
+local TIMEOUT_HELP = "how long to wait for the change"
+local DRY_RUN = { "dry-run", "bool", help = "only show the voters and the quorum before and after the change" }
 
 local add = command {
     name = "add-node", kind = "node", group = "cluster", access = "admin",
-    summary = "Adds a node to the cluster: it catches up, then it votes",
+    since = "0.1.0", response = "MemberChange|QuorumForecast[]",
+    summary = "Add a node to the cluster",
     example = "add-node localhost:6003",
-    args = { { "address", "node", meta = "ADDR", help = "host:port of the new node; it may be started afterwards" } },
-    options = {
-        { "timeout", "duration", default = "60", help = timeout_help },
-        { "dry-run", "bool", help = "show voters and quorum before and after, change nothing" },
+    description = [[Adds a node as a learner, waits until it has caught up, and then makes it a voter. The new node can
+        be started before or after the command. If the timeout passes or you press Ctrl-C, the change is undone.]],
+    args = { { "address", "node", meta = "ADDR", help = "host:port of the new node" } },
+    options = { { "timeout", "duration", default = "60", help = TIMEOUT_HELP }, DRY_RUN },
+    errors = {
+        BADARG = "An address is not of the form host:port.",
+        CONFLICT = "The node is already a member, or belongs to another cluster.",
+        NOQUORUM = "No majority of the voters is reachable.",
     },
     run = function(ctx, req)
         local ok, wrong = check_address(req.address)
@@ -197,15 +203,25 @@ local add = command {
 
 local remove = command {
     name = "remove-node", kind = "node", group = "cluster", access = "admin",
-    summary = "Removes a node from the cluster; a leader hands over first",
+    since = "0.1.0", response = "MemberChange|QuorumForecast[]",
+    summary = "Remove a node from the cluster",
     example = "remove-node localhost:6003",
+    description = [[Removes a member. If it is the leader, it transfers leadership first. Afterwards, stop the node and
+        remove it from the profile. The last voter can never be removed.]],
     args = {
-        { "address", "node", meta = "ADDR", help = "the member, as `nodes` shows it", complete = complete_member },
+        { "address", "node", meta = "ADDR", complete = complete_member,
+            help = "the member's address, as listed by `nodes`" },
     },
     options = {
-        { "timeout", "duration", default = "15", help = timeout_help },
-        { "force", "bool", help = "even if too few reachable voters would remain" },
-        { "dry-run", "bool", help = "show voters and quorum before and after, change nothing" },
+        { "timeout", "duration", default = "15", help = TIMEOUT_HELP },
+        { "force", "bool", help = "proceed even if too few reachable voters would remain" },
+        DRY_RUN,
+    },
+    errors = {
+        BADARG = "An address is not of the form host:port.",
+        NOTFOUND = "The node is not a member.",
+        CONFLICT = "It is the last voter, or too few reachable voters would remain.",
+        NOQUORUM = "No majority of the voters is reachable.",
     },
     run = function(ctx, req)
         local ok, wrong = check_address(req.address)
@@ -231,16 +247,26 @@ local remove = command {
 
 local replace = command {
     name = "replace-node", kind = "node", group = "cluster", access = "admin",
-    summary = "Puts a new node in the place of an old one; the same address twice after its disk was emptied",
+    since = "0.1.0", response = "MemberChange|QuorumForecast[]",
+    summary = "Replace a member with a new node",
     example = "replace-node localhost:6002 localhost:6003",
+    description = [[Adds a new node and removes an old one. If a node has lost its data directory, start it empty and
+        give its address twice.]],
     args = {
-        { "old", "node", meta = "OLD", help = "the member to go, as `nodes` shows it", complete = complete_member },
-        { "new", "node", meta = "NEW", help = "host:port of the new node; OLD again when its disk was emptied" },
+        { "old", "node", meta = "OLD", complete = complete_member,
+            help = "the old member's address, as listed by `nodes`" },
+        { "new", "node", meta = "NEW", help = "host:port of the new node" },
     },
     options = {
-        { "timeout", "duration", default = "75", help = timeout_help },
-        { "force", "bool", help = "even if too few reachable voters would remain for a while" },
-        { "dry-run", "bool", help = "show voters and quorum before and after, change nothing" },
+        { "timeout", "duration", default = "75", help = TIMEOUT_HELP },
+        { "force", "bool", help = "proceed even if too few reachable voters would remain" },
+        DRY_RUN,
+    },
+    errors = {
+        BADARG = "An address is not of the form host:port.",
+        NOTFOUND = "The old node is not a member.",
+        CONFLICT = "The new node cannot join, or too few reachable voters would remain.",
+        NOQUORUM = "No majority of the voters is reachable.",
     },
     run = function(ctx, req)
         for _, address in ipairs { req.old, req.new } do
@@ -279,13 +305,20 @@ end
 
 local transfer = command {
     name = "transfer-leader", kind = "node", group = "cluster", access = "admin",
-    summary = "Hands leadership to another voter, the most advanced one if none is named",
+    since = "0.1.0", response = "LeaderTransfer",
+    summary = "Transfer leadership to another voter",
     example = "transfer-leader localhost:6001",
+    description = [[Makes another voter the leader. Requests that are waiting continue at the new leader.]],
     args = {
-        { "address", "node", optional = true, meta = "ADDR", help = "the voter that shall lead",
-            complete = complete_member },
+        { "address", "node", optional = true, meta = "ADDR", complete = complete_member,
+            help = "the new leader; defaults to the voter with the most recent log" },
     },
-    options = { { "timeout", "duration", default = "10", help = timeout_help } },
+    options = { { "timeout", "duration", default = "10", help = TIMEOUT_HELP } },
+    errors = {
+        BADARG = "An address is not of the form host:port.",
+        NOTFOUND = "The node is not a member.",
+        NOQUORUM = "No majority of the voters is reachable.",
+    },
     run = function(ctx, req)
         local from = node.status().leader
         if req.address then
@@ -307,10 +340,17 @@ local transfer = command {
 
 local drain = command {
     name = "drain", kind = "node", group = "cluster", access = "admin",
-    summary = "Before a restart: the node that is asked hands leadership over and takes no new work",
+    since = "0.1.0", response = "Drain",
+    summary = "Prepare this node for a restart",
     example = "drain",
-    args = { { "state", "one_of", choices = { "on", "off" }, default = "on", help = "off: it takes work again" } },
-    options = { { "timeout", "duration", default = "10", help = timeout_help } },
+    description = [[Makes the node transfer leadership, stop accepting new work and report that it is not ready. It
+        stays drained until it restarts or receives `drain off`. If no other voter can lead, the node remains the leader
+        and the response says so.]],
+    args = {
+        { "state", "one_of", choices = { "on", "off" }, default = "on",
+            help = "`on` to drain the node, `off` to resume" },
+    },
+    options = { { "timeout", "duration", default = "10", help = TIMEOUT_HELP } },
     run = function(ctx, req)
         if req.state == "off" then
             node.drain(false)

@@ -7,8 +7,12 @@ local function plain(word) return (word:find("%s") or word == "") and "'" .. wor
 
 return command {
     name = "monitor", kind = "node", group = "cluster", access = "operator",
-    summary = "Requests as they arrive at the node that is asked, until Ctrl-C", example = "monitor",
-    args = {},
+    since = "0.1.0", console_only = true,
+    summary = "Print requests as they arrive at this node",
+    example = "monitor",
+    description = [[Prints the time, client, user and text of each request until you press Ctrl-C. The values of
+        `--code` are hidden.]],
+    errors = { BADARG = "The command was sent over HTTP or RESP, which cannot stream its output." },
     run = function(ctx)
         if not ctx.streams then
             return nil, "monitor shows what comes: this answer would never end", "BADARG",

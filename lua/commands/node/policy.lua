@@ -304,20 +304,34 @@ end
 
 return command {
     name = "policy", kind = "node", group = "policy", access = "admin",
-    summary = "The policy's life: look, compare, deploy, go back",
+    since = "0.1.0", response = "PolicyListEntry[]|PolicyVersion|PolicyCheck|Rehearsal|string",
+    summary = "Test, deploy, compare and roll back policies",
     example = "policy list",
+    description = [[Manages the cluster's policy. `list` lists the stored versions, `show` prints the files of one, and
+        `diff` compares two. `check` compiles a policy, and `test` runs its specs. `rehearse` replays recent requests
+        against a policy and reports what would change. `deploy` activates a policy, and `rollback` restores an earlier
+        one.
+
+        On the command line and in the console, a bundle is the path of a Lua file or a folder. Over HTTP or RESP and
+        from scripts, it is a JSON object that maps file names to their text, and `test` is not available.]],
     args = {
-        { "verb", { "list", "show", "check", "test", "diff", "deploy", "rollback", "rehearse" }, meta = "VERB" },
+        { "verb", { "list", "show", "check", "test", "diff", "deploy", "rollback", "rehearse" }, meta = "VERB",
+            help = "what to do" },
         { "words", "string", many = true, optional = true, meta = "BUNDLE|VERSION",
-            help = "a path for the program, JSON {file: text} over RESP" },
+            help = "a bundle or version numbers, depending on the verb" },
     },
     options = {
-        { "expect", "int", meta = "N", help = "deploy, rollback: only over version N" },
-        { "author", "string", meta = "WHO", help = "for the record, where users have no names" },
-        { "no-test", "bool", help = "deploy PATH: without running the specs" },
-        { "only", "string", meta = "FILE", help = "show: this file alone" },
-        { "last", "int", meta = "N", help = "rehearse: the last N requests (1000)" },
-        { "since", "string", meta = "T", help = "rehearse: requests from then on; 15m: of the last 15 minutes" },
+        { "expect", "int", meta = "N", help = "for deploy and rollback: fail unless version N is the newest" },
+        { "author", "string", meta = "WHO", help = "the name to record as the author if the profile has no users" },
+        { "no-test", "bool", help = "for deploy: skip the specs and the rehearsal" },
+        { "only", "string", meta = "FILE", help = "for show: print only this file" },
+        { "last", "int", meta = "N", help = "for rehearse: replay the last N requests; defaults to 1000" },
+        { "since", "string", meta = "T", help = "for rehearse: replay the requests since this time, such as 15m" },
+    },
+    errors = {
+        BADARG = "The arguments do not fit the verb, or the policy does not load.",
+        NOTFOUND = "The version or the file is not stored.",
+        CONFLICT = "The newest version is not the expected one, or the policy lacks a ruleset that an event uses.",
     },
     run = function(ctx, req)
         req.words = req.words or {}

@@ -28,9 +28,16 @@ end
 return {
     command {
         name = "scripts", kind = "node", group = "scripts", access = "operator",
-        summary = "Node scripts of the node that is asked; `hooks` lists their handlers, `reload` reads them anew",
+        since = "0.1.0", response = "Script[]|Hook[]",
+        summary = "List or reload the scripts of this node",
         example = "scripts reload",
-        args = { { "action", "one_of", choices = { "list", "hooks", "reload" }, default = "list" } },
+        description = [[`list` shows the node scripts with their state and errors. `hooks` shows their hooks and timers.
+            `reload` reads all scripts from disk again and then lists them. If any script fails to load, all scripts
+            keep running unchanged.]],
+        args = {
+            { "action", "one_of", choices = { "list", "hooks", "reload" }, default = "list", help = "what to do" },
+        },
+        errors = { BADARG = "A script fails to load." },
         run = function(ctx, req)
             if req.action == "hooks" then
                 return hooks(), { columns = { "hook", "where", "at", "calls", "errors", "missed", "queued",
@@ -52,16 +59,23 @@ return {
     },
     command {
         name = "ps", kind = "node", group = "scripts", access = "operator",
-        summary = "Scripts and statements at work on the node that is asked", example = "ps",
-        args = {},
+        since = "0.1.0", response = "Task[]",
+        summary = "List the scripts and statements running on this node",
+        example = "ps",
+        description = [[Lists the running tasks: scripts, console statements, node commands and hooks that are currently
+            busy.]],
         run = function()
             return node.tasks(), { columns = { "id", "name", "user", "state", "age_ms", "instructions", "memory" } }
         end,
     },
     command {
         name = "kill", kind = "node", group = "scripts", access = "operator",
-        summary = "Ends a script or statement by its number in `ps`", example = "kill 7",
-        args = { { "id", "int", help = "as `ps` shows it" } },
+        since = "0.1.0", response = "Killed",
+        summary = "Stop a running script or statement",
+        example = "kill 7",
+        description = [[Stops a task on this node. Commands that the task has already completed are not undone.]],
+        args = { { "id", "int", help = "the task's ID, as listed by `ps`" } },
+        errors = { NOTFOUND = "No task with this ID is running on this node." },
         run = function(_, req)
             if node.kill(req.id) then return { killed = req.id } end
             return nil, ("nothing with the number %d is at work here; see `ps`"):format(req.id), "NOTFOUND"

@@ -4,20 +4,28 @@ local node = ...
 return {
     command {
         name = "whoami", kind = "node", group = "session", access = "public",
-        summary = "The user of this connection, its access level and roles", example = "whoami",
-        args = {},
+        since = "0.1.0", response = "User",
+        summary = "Show the current user",
+        example = "whoami",
+        description = [[Returns the name, access level and roles of the user who sends the command.]],
         run = function(ctx) return ctx.user end,
     },
     command {
         name = "config", kind = "node", group = "session", access = "operator",
-        summary = "The profile that the node runs with, without its secrets", example = "config",
-        args = {},
+        since = "0.1.0", response = "Profile",
+        summary = "Show the profile that this node runs with",
+        example = "config",
+        description = [[Returns the node's configuration, including default values. Passwords and secrets are left
+            out.]],
         run = function() return node.config() end,
     },
     command {
         name = "commands", kind = "node", group = "session", access = "public",
-        summary = "Definition of every command, for programs", example = "commands",
-        args = {},
+        since = "0.1.0", response = "Command[]",
+        summary = "List the definitions of all commands",
+        example = "commands",
+        description = [[Returns every command with its arguments, including the commands of the policy and of node
+            scripts. It is meant for programs; people can use `help`.]],
         run = function() return node.commands() end,
     },
 }

@@ -74,9 +74,18 @@ end
 
 return command {
     name = "watch", kind = "node", group = "events", access = "public",
-    summary = "Seats as they change: the map of one event, or the changes of all as lines",
+    since = "0.1.0", console_only = true,
+    summary = "Show seats as they change",
     example = "watch 1",
-    args = { { "event", "event", optional = true, help = "its map; without it, changes of all events" } },
-    options = { { "after", "int", meta = "INDEX", help = "of all events, from behind this log index" } },
+    description = [[With an event, draws its seat map and updates it until you press Ctrl-C. Without one, prints a line
+        for each change at any event. It shows only seats and their status, never customers or orders.
+
+        Programs can use `SUBSCRIBE event:ID` over RESP, or `GET /v1/events/ID/stream` over HTTP.]],
+    args = { { "event", "event", optional = true, help = "the event whose map to show; defaults to all events" } },
+    options = { { "after", "int", meta = "INDEX", help = "without an event: start after this log index" } },
+    errors = {
+        BADARG = "Both an event and `--after` are given, or the command was sent over HTTP or RESP.",
+        NOTFOUND = "The event does not exist, or was removed.",
+    },
     run = watch,
 }

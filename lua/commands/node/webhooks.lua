@@ -49,11 +49,18 @@ end
 
 return command {
     name = "webhooks", kind = "node", group = "scripts", access = "operator",
-    summary = "What the profile's webhooks have not taken yet, since when and why",
+    since = "0.2.0", response = "Webhook[]|Webhook|WebhookTest",
+    summary = "Show, retry or test webhook deliveries",
     example = "webhooks --retry shop",
-    args = {}, options = {
-        { "retry", "string", meta = "NAME", help = "send what waits now, also after 410" },
-        { "test", "string", meta = "NAME", help = "send a message of the type `test` from this node" },
+    description = [[Lists the profile's webhooks, how many messages are waiting for each, and the result of the last
+        attempt. Any node can become the sender, so run `--test` against each node.]],
+    options = {
+        { "retry", "string", meta = "NAME", help = "send the waiting messages now, even if the receiver returned 410" },
+        { "test", "string", meta = "NAME", help = "send a message of type `test` from this node" },
+    },
+    errors = {
+        NOTFOUND = "The profile has no webhook with this name.",
+        NOTREADY = "The receiver did not accept the test message.",
     },
     run = function(_, req)
         local list = node.webhooks()

@@ -305,7 +305,10 @@ static int host_define(lua_State *L)
     if (def == NULL) {
         return 0;
     }
-    script_push_definition(L, def);
+    struct buf *json = &script_vm(L)->scratch;
+    buf_clear(json);
+    command_brief_json(def, json); /* Every call of a command from a script comes here. */
+    lua_json_decode(L, buf_span(json));
     return 1;
 }
 

@@ -577,6 +577,40 @@ static void test_registry(void **state)
     assert_non_null(registry_find(registry, span_of("status")));
 }
 
+static struct command_def *make_later(const char *name, const char *aliases)
+{
+    struct command_def *def = make(name, COMMAND_TRANSACTION, READ_NONE, NULL, 0);
+    def->since = dup("0.3.0");
+    def->response = dup("Order");
+    mem_free(def->aliases);
+    def->aliases = list(aliases);
+    return def;
+}
+
+static void test_later_command_yields_name_and_alias(void **state)
+{
+    (void)state;
+    add(make_later("refund", "repay"));
+    add(make("repay", COMMAND_NODE, READ_NONE, NULL, 0));
+    assert_int_equal(registry_find(registry, span_of("repay"))->kind, COMMAND_NODE);
+    assert_int_equal(registry_find(registry, span_of("refund"))->kind, COMMAND_TRANSACTION);
+    add(make("refund", COMMAND_NODE, READ_NONE, NULL, 0));
+    assert_int_equal(registry_find(registry, span_of("refund"))->kind, COMMAND_NODE);
+    registry_remove_kind(registry, COMMAND_NODE);
+    assert_string_equal(registry_find(registry, span_of("repay"))->name, "refund");
+}
+
+static void test_copy_of_later_command_yields_and_stays_typed(void **state)
+{
+    (void)state;
+    add(make_later("refund", NULL));
+    add(make("refund", COMMAND_TRANSACTION, READ_NONE, NULL, 0));
+    assert_string_equal(registry_find(registry, span_of("refund"))->response, "Order");
+    assert_null(registry_owner(registry, span_of("refund")));
+    add(make("refund", COMMAND_NODE, READ_NONE, NULL, 0));
+    assert_int_equal(registry_find(registry, span_of("refund"))->kind, COMMAND_NODE);
+}
+
 /* A definition is replaced by a later one of its kind, and never steals a name. */
 static void test_registry_names(void **state)
 {
@@ -673,9 +707,9 @@ static void test_json(void **state)
         "\"access\":\"client\",\"read\":\"local\",\"summary\":\"a test's own\","
         "\"usage\":\"seats EVENT [--full]\",\"example\":\"seats\",\"args\":[{\"name\":\"event\","
         "\"type\":\"event\",\"option\":false,\"required\":true,\"many\":false,\"value\":\"EVENT\","
-        "\"help\":\"its id, as `events` lists it\"},"
+        "\"help\":\"the event's ID\"},"
         "{\"name\":\"full\",\"type\":\"bool\",\"option\":true,\"required\":false,\"many\":false,"
-        "\"value\":\"FULL\"}]}");
+        "\"value\":\"FULL\"}],\"errors\":{}}");
     buf_free(&b);
     assert_int_equal(arg_type_parse(span_of("one_of")), ARG_ONE_OF);
     assert_int_equal(arg_type_parse(span_of("many")), -1);
@@ -706,17 +740,29 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
-        T(test_values),          T(test_defaults),
-        T(test_numbers),         T(test_times),
-        T(test_refusals),        T(test_common_options),
-        T(test_digest),          T(test_argv),
-        T(test_limits),          T(test_no_memory),
-        T(test_reuse),           T(test_seat_words),
-        T(test_seat_json),       T(test_seat_plain),
-        T(test_registry),        T(test_registry_names),
-        T(test_bad_definitions), T(test_registry_no_memory),
-        T(test_usage),           T(test_json),
+        T(test_values),
+        T(test_defaults),
+        T(test_numbers),
+        T(test_times),
+        T(test_refusals),
+        T(test_common_options),
+        T(test_digest),
+        T(test_argv),
+        T(test_limits),
+        T(test_no_memory),
+        T(test_reuse),
+        T(test_seat_words),
+        T(test_seat_json),
+        T(test_seat_plain),
+        T(test_registry),
+        T(test_registry_names),
+        T(test_bad_definitions),
+        T(test_registry_no_memory),
+        T(test_usage),
+        T(test_json),
         T(test_speed),
+        T(test_later_command_yields_name_and_alias),
+        T(test_copy_of_later_command_yields_and_stays_typed),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
