@@ -51,15 +51,15 @@ describe("the programs of a client", function()
 
     it("tells in help what every command of the kind takes, who may call it and what may be chosen", function()
         local _, hold = usher { "help", "hold" }
-        assert.truthy(hold:find("\nevery transaction also takes %-%-request ID .*%-%-dry%-run"), hold)
+        assert.truthy(hold:find("\nEvery write also accepts %-%-request ID .*%-%-dry%-run"), hold)
         assert.truthy(hold:find("\naccess: client\n", 1, true), hold)
         local _, seats = usher { "help", "seats" }
-        assert.truthy(seats:find("\nevery read also takes --linearizable, --min-index N", 1, true), seats)
+        assert.truthy(seats:find("\nEvery read also accepts --linearizable, --min-index N", 1, true), seats)
         assert.truthy(seats:find("\naccess: public\n", 1, true), seats)
         local _, orders = usher { "help", "orders" }
         assert.truthy(orders:find("%-%-status +one_of +live, held, booked,"), orders)
         local _, status = usher { "help", "status" }
-        assert.is_nil(status:find("also takes", 1, true), status)
+        assert.is_nil(status:find("also accepts", 1, true), status)
     end)
 
     it("keeps globals for the session, joins the lines of a statement, and reads its own writes", function()

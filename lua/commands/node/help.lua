@@ -6,8 +6,9 @@ local function argument_lines(definition)
     for _, argument in ipairs(definition.args) do width = math.max(width, #argument.name) end
     for _, argument in ipairs(definition.args) do
         local name = (argument.option and "--" or "") .. argument.name
-        lines[#lines + 1] = ("  %-" .. width + 2 .. "s  %-9s %s"):format(name, argument.type,
-            argument.help or table.concat(argument.choices or {}, ", "))
+        local about = { argument.choices and table.concat(argument.choices, ", ") }
+        about[#about + 1] = argument.help
+        lines[#lines + 1] = ("  %-" .. width + 2 .. "s  %-9s %s"):format(name, argument.type, table.concat(about, ": "))
     end
     return table.concat(lines, "\n")
 end
