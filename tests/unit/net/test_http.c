@@ -331,7 +331,8 @@ static void test_login(void **state)
                        wrong[i]);
         EXPECT(h, text, "401 Unauthorized", "WWW-Authenticate: Basic", "NOAUTH");
     }
-    EXPECT(h, ASK("/v1/tell", "Authorization: Bearer usher_x\r\n"), "401 ", "WWW-Authenticate");
+    /* This node has no cluster, so it cannot know whether the key exists. */
+    EXPECT(h, ASK("/v1/tell", "Authorization: Bearer usher_x\r\n"), "503 ", "NOTREADY");
 }
 
 /* Time passes: a head that does not end, a connection that asks nothing. */
