@@ -1,0 +1,42 @@
+-- Generates the configuration reference from the declarations in lua/node/config_keys.lua.
+package.path = "lua/?.lua;" .. package.path
+
+local INTRODUCTION = [[
+<!-- Generated from lua/node/config_keys.lua by ./dev docs. Do not edit. -->
+
+# Configuration keys
+
+This page lists every key of a profile in `config.lua`. [Configure a cluster](../guides/configure.md) explains the file
+itself. A node reads its profile when it starts, so a change needs a restart unless the key's entry says otherwise.
+
+]]
+
+local function default_of(key)
+    if key.required then return "Required." end
+    return ("Default: %s."):format(key.default_text or key.default and ("`%q`"):format(key.default) or "not set")
+end
+
+-- Appends the entries of `keys` and of the keys nested in them. `prefix` is the path of their table.
+local function add_entries(out, keys, prefix)
+    for _, key in ipairs(keys) do
+        local path, value_type = prefix .. key[1], key[2]
+        assert(key.help and key.help ~= "", path .. " has no description")
+        local facts = { ("Type: %s."):format(value_type.name), default_of(key) }
+        if key.shared then facts[#facts + 1] = "Must be the same on all nodes." end
+        out[#out + 1] = ("%s `%s`\n\n%s\n\n%s"):format(prefix == "" and "##" or "###", path, table.concat(facts, " "),
+            key.help .. (key.reload and " " .. key.reload or ""))
+        if value_type.keys then add_entries(out, value_type.keys, path .. ".") end
+        if value_type.item and value_type.item.keys then
+            add_entries(out, value_type.item.keys, path .. (value_type.kind == "map" and ".NAME." or "[N]."))
+        end
+    end
+end
+
+return {
+    page = "docs/reference/configuration.md",
+    text = function()
+        local entries = {}
+        add_entries(entries, require "node.config_keys", "")
+        return INTRODUCTION .. table.concat(entries, "\n\n") .. "\n"
+    end,
+}
