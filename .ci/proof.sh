@@ -7,8 +7,8 @@ cmd_proof() {
     step clang-tidy lint_tidy
     say "slow tests"
     step build build asan
-    if git cat-file -e "$RELEASED" 2>/dev/null; then
-        step "the last release" build_released
+    if git cat-file -e "${RELEASES[0]}" 2>/dev/null; then
+        step "released versions" build_released
         run_tests asan -L slow
     else
         say "not checked: spec/released, for which the history is needed (git fetch --unshallow)"
@@ -34,7 +34,17 @@ test_package() { # its program runs, and a C program is built from what it insta
     rm -rf "$root"
     # shellcheck disable=SC2046
     ./dev package && dpkg-deb -x build/package/usher_*.deb "$root" && "$root/usr/bin/usher" version >/dev/null &&
-        cc -o "$root/example" tests/embed/example.c $(pkg-config --cflags --libs "$root/usr/lib/pkgconfig/usher.pc")
+        cc -o "$root/example" tests/embed/example.c $(pkg-config --cflags --libs "$root/usr/lib/pkgconfig/usher.pc") &&
+        package_satisfies 0.1
+}
+
+# package_satisfies VERSION: a project that asks CMake for that earlier version accepts this package.
+package_satisfies() {
+    local project=build/unpacked/find
+    mkdir -p "$project"
+    printf 'cmake_minimum_required(VERSION 3.25)\nproject(find C)\nfind_package(usher %s REQUIRED)\n' "$1" \
+        >"$project/CMakeLists.txt"
+    cmake -S "$project" -B "$project/build" -DCMAKE_PREFIX_PATH="$PWD/build/unpacked/usr" >/dev/null
 }
 
 test_sim() { # bounded simulator run

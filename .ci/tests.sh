@@ -16,14 +16,19 @@ run_tests() {
     [ $((ok + bad)) -gt 0 ] || { echo "no such case" >&2; FAILED=$((FAILED + 1)); }
 }
 
-# The last release, for spec/released: what was written against it, or stored by it, must go on working.
-RELEASED=bb491b8
+# Builds the released versions, 0.1.0 and 0.2.0. spec/released checks that programs written against
+# them, and data stored by them, still work.
+RELEASES=(bb491b8 b86cdf2)
 build_released() {
-    [ ! -f "build/released/$RELEASED" ] || return 0
-    say "building the last release"
-    rm -rf build/released
-    mkdir -p build/released
-    git archive "$RELEASED" | tar -C build/released -x && (cd build/released && build dev usher && touch "$RELEASED")
+    local commit tree
+    for commit in "${RELEASES[@]}"; do
+        tree=build/released/$commit
+        [ ! -f "$tree/built" ] || continue
+        say "building the release at $commit"
+        rm -rf "$tree"
+        mkdir -p "$tree"
+        git archive "$commit" | tar -C "$tree" -x && (cd "$tree" && build dev usher && touch built) || return
+    done
 }
 
 # ---- ./dev t --------------------------------------------------------------------------

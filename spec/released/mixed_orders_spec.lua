@@ -3,7 +3,7 @@
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
-local RELEASED = require("spec.support.released").program
+local RELEASED = require("spec.support.released")[1].program
 
 describe("orders in a cluster of two versions", function()
     local c, bought

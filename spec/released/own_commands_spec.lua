@@ -2,7 +2,7 @@
 --- program has taken for its own since.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
-local released = require "spec.support.released"
+local released = require("spec.support.released")[1]
 
 local function start_released(profile) return cluster.new { n = 1, program = released.program, profile = profile } end
 

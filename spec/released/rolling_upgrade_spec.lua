@@ -1,61 +1,84 @@
---- Nodes of the released program and of this one have links with each other, and the cluster goes on selling
---- while it is upgraded.
+--- A cluster of each released version keeps selling while its nodes are upgraded one at a time.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
+local releases = require "spec.support.released"
 
-local RELEASED = require("spec.support.released").program
+local PROFILE = [[secret = "4f1c9a40b7e2d6538a90c1d7", snapshot_bytes = 70000, outgoing = { "http://localhost:9" }]]
 
-describe("a cluster of the released program", function()
-    local c, seat, booked
-    setup(function()
-        seat, booked = 0, {}
-        c = cluster.new { program = RELEASED, profile = 'secret = "4f1c9a40b7e2d6538a90c1d7"' }
-        c:must(1, "add-event", "1", '[{"row":"A","seats":99}]')
-    end)
-    teardown(function() c:close() end)
-
-    --- Sells a seat through each node that runs.
-    local function sell()
-        for i = 1, 3 do
-            seat = seat + 1
-            process.wait_for("node " .. i .. " sells", 20, function()
-                local reply, why = c:call(i, "book", "1", "ann", "A" .. seat, "--request", "r" .. seat)
-                return reply, why
+for _, release in ipairs(releases) do
+    describe("a cluster of version " .. release.version, function()
+        local c, seat, booked, current_level
+        setup(function()
+            local current = cluster.new { n = 1 }
+            current_level = process.wait_for("a new cluster raises its feature level", 20, function()
+                local level = current:must(1, "status").feature_level
+                return level >= releases[#releases].feature_level and level
             end)
-            booked["A" .. seat] = "booked"
-        end
-    end
+            current:close()
+            seat, booked = 0, {}
+            -- The first release has no `outgoing` key.
+            local profile = release.feature_level > 1 and PROFILE or PROFILE:gsub(", outgoing.*", "")
+            c = cluster.new { program = release.program, profile = profile }
+            c:must(1, "add-event", "1", '[{"row":"A","seats":99}]')
+        end)
+        teardown(function() c:close() end)
 
-    it("sells while its nodes are upgraded one by one", function()
-        sell()
-        for i = 1, 3 do
-            assert.equal(1, c:must(i, "status").feature_level)
+        local function sell_through_each_node()
+            for i = 1, 3 do
+                seat = seat + 1
+                process.wait_for("node " .. i .. " sells", 20, function()
+                    return c:call(i, "book", "1", "ann", "A" .. seat, "--request", "r" .. seat)
+                end)
+                booked["A" .. seat] = "booked"
+            end
+        end
+
+        local function restart(i, program)
             assert.equal(0, c:stop(i))
-            c.nodes[i].program = nil
+            c.nodes[i].program = program
             c:start(i)
-            c:ready()
-            sell()
         end
-        process.wait_for("the new level is on", 20, function()
-            return c:must(1, "status").feature_level > 1
-        end)
-        sell()
-        assert.same(booked, c:must(2, "seats", "1", "--linearizable").taken)
-    end)
 
-    it("lets the released program in no more once all are upgraded", function()
-        assert.equal(0, c:stop(3))
-        c.nodes[3].program = RELEASED
-        c:start(3)
-        process.wait_for("it is told why", 20, function()
-            return c.nodes[3].process:output():find("with a newer usher, as the others have it", 1, true)
+        local function doctor_verdict(i, name)
+            for _, row in ipairs(c:json(i, "doctor") or {}) do
+                if row.check == name then return row.status end
+            end
+        end
+
+        it("keeps selling during the upgrade, and old and new nodes agree on the profile", function()
+            sell_through_each_node()
+            for i = 1, 3 do
+                assert.equal(release.feature_level, c:must(i, "status").feature_level)
+                restart(i, nil)
+                c:ready()
+                sell_through_each_node()
+                if i < 3 then
+                    process.wait_for("an old node reports to the upgraded one", 20, function()
+                        return doctor_verdict(i, "binary") == "warn"
+                    end)
+                    assert.equal("ok", doctor_verdict(i, "profile"))
+                end
+            end
+            process.wait_for("the current feature level is active", 20, function()
+                return c:must(1, "status").feature_level == current_level
+            end)
+            sell_through_each_node()
+            assert.same(booked, c:must(2, "seats", "1", "--linearizable").taken)
         end)
-        local reply = c:call(3, "book", "1", "ann", "A99")
-        assert.is_nil(reply)
-        c.nodes[3].process:kill()
-        c.nodes[3].program = nil
-        c:start(3)
-        c:ready()
-        sell()
+
+        it("lets a node go back to that version only if the feature level has not risen", function()
+            restart(3, release.program)
+            if current_level > release.feature_level then
+                process.wait_for("the old node logs why it cannot join", 20, function()
+                    return c.nodes[3].process:output():find("with a newer usher, as the others have it", 1, true)
+                end)
+                assert.is_nil((c:call(3, "book", "1", "ann", "A99")))
+                c.nodes[3].process:kill()
+                c.nodes[3].program = nil
+                c:start(3)
+            end
+            c:ready()
+            sell_through_each_node()
+        end)
     end)
-end)
+end

@@ -1,6 +1,15 @@
---- The last release, as `./dev t spec/released` and `./dev proof` build it from the history.
-local M = { tree = "build/released", program = "build/released/build/dev/usher" }
+--- The released versions, which `./dev t spec/released` and `./dev proof` build from the Git history.
+--- Each entry has the release's `version`, `feature_level`, source `tree` and executable (`program`).
+local releases = {
+    { version = "0.1.0", commit = "bb491b8", feature_level = 1 },
+    { version = "0.2.0", commit = "b86cdf2", feature_level = 2 },
+}
 
-assert(require("luv").fs_access(M.program, "x"), M.program .. " is missing: run `./dev t spec/released`")
+for _, release in ipairs(releases) do
+    release.tree = "build/released/" .. release.commit
+    release.program = release.tree .. "/build/dev/usher"
+    assert(require("luv").fs_access(release.program, "x"),
+        release.program .. " is missing: run `./dev t spec/released`")
+end
 
-return M
+return releases
