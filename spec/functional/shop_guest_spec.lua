@@ -120,8 +120,6 @@ describe("a guest", function()
             end
             assert.equal(404, (ann.get "nothing"))
             assert.equal(405, (ann.get "hold"))
-            local _, answer = ann.post("hold", { event = "1", seats = { "A15" } }, "-H", "Authorization: Basic YTpi")
-            assert.is_nil(answer.order) -- there are no users to log in as
         end)
 
         it("says who it is before it books", function()

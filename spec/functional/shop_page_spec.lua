@@ -25,7 +25,8 @@ describe("the page", function()
         for path, wanted in pairs { ["/events/1"] = shop, ["/orders/5Y31KG22REDAN"] = shop,
             ["/page/shop.html"] = shop, ["/staff/orders/7"] = staff } do
             local status, text, headers = web:get(1, path)
-            assert.same({ 200, wanted }, { status, text }, path)
+            local function without_depth(html) return (html:gsub('="[%./]*/page/', '="/page/')) end
+            assert.same({ 200, without_depth(wanted) }, { status, without_depth(text) }, path)
             assert.equal("text/html; charset=utf-8", headers["content-type"])
             assert.equal("nosniff", headers["x-content-type-options"])
         end
@@ -50,14 +51,14 @@ describe("the page", function()
     end)
 
     it("sends a file once, and packed to who can unpack it", function()
-        local _, plain, headers = web:get(1, "/")
+        local _, plain, headers = web:get(1, "/embed.js")
         assert.is_nil(headers["content-encoding"])
-        local status, nothing = web:get(1, "/", "-H", "If-None-Match: " .. headers.etag)
+        local status, nothing = web:get(1, "/embed.js", "-H", "If-None-Match: " .. headers.etag)
         assert.same({ 304, "" }, { status, nothing })
-        local _, text, packed = web:get(1, "/", "--compressed")
+        local _, text, packed = web:get(1, "/embed.js", "--compressed")
         assert.same({ "gzip", plain }, { packed["content-encoding"], text })
         assert.truthy(tonumber(packed["content-length"]) < #plain)
-        _, _, packed = web:get(1, "/", "-H", "Accept-Encoding: br, gzip;q=0")
+        _, _, packed = web:get(1, "/embed.js", "-H", "Accept-Encoding: br, gzip;q=0")
         assert.is_nil(packed["content-encoding"])
     end)
 

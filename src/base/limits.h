@@ -237,6 +237,13 @@
 #define AUTH_WAITING_MAX          64
 /* Wrong passwords on one connection. */
 #define AUTH_FAILURES_MAX         5
+/* Failed HTTP logins from one address in this time. It is enough for typing errors. */
+#define AUTH_GUESSES_MAX          10
+#define AUTH_GUESSES_MS           60000
+/* For this long after a login, guesses at other names cannot lock the user out of that address. */
+#define AUTH_KNOWN_MS             ((uint64_t)7 * 24 * 3600 * 1000)
+/* Addresses and known users whose failures are counted, at 40 bytes each. */
+#define AUTH_COUNTERS_MAX         16384
 
 /* ---- TLS (src/net/tls) ---- */
 /* Accepted, in the handshake or silent after it; the oldest goes. Each has some 20 KiB. */

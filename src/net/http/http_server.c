@@ -5,6 +5,9 @@
 #include "net/http/endpoints/http_stream.h"
 #include "net/page/visitors.h"
 
+#define LOG_MODULE "http"
+#include "base/log.h"
+
 #define SWEEP_MS 1000
 
 size_t http_connections(const struct http *h) { return h->count; }
@@ -40,6 +43,8 @@ static void free_server(struct http *h)
     http_page_free(h);
     shop_layouts_free(h);
     visitors_free(h->visitors);
+    mem_free(h->proxies);
+    mem_free(h->throttle);
     buf_free(&h->openapi[0]);
     buf_free(&h->openapi[1]);
     mem_free(h);
@@ -66,22 +71,30 @@ static void on_end(void *arg)
 
 int http_new(const struct http_options *o, struct http **out, struct error *e)
 {
-    int rc = proxies_check(o->web, e);
+    struct proxies *proxies = NULL;
+    int rc = proxies_new(o->web, &proxies, e);
     if (rc != 0) {
         return rc;
     }
     struct http *h = mem_zalloc(sizeof *h);
     if (h != NULL) {
         h->o = *o;
+        h->proxies = proxies;
         h->sweep = o->env->ops->timer_new(o->env, on_sweep, h);
     }
     if (h == NULL || h->sweep == NULL) {
         mem_free(h);
+        mem_free(proxies);
         return error_set(e, ERR_NOMEM, "http: out of memory");
     }
     h->exchange_gone = on_exchange_gone;
     h->end = (struct env_defer){ .cb = on_end, .arg = h };
     o->env->ops->timer_start(h->sweep, SWEEP_MS);
+    if (guard_trusts_local(h)) {
+        log_warn(
+            "without `users`, local HTTP clients are admin: set `web.proxies` or `users` before "
+            "you put a reverse proxy in front");
+    }
     *out = h;
     return 0;
 }

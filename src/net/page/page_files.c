@@ -44,6 +44,13 @@ const char *page_file_type(struct span name)
         { ".jpg", "image/jpeg" },
         { ".webp", "image/webp" },
         { ".ico", "image/x-icon" },
+        { ".jpeg", "image/jpeg" },
+        { ".gif", "image/gif" },
+        { ".avif", "image/avif" },
+        { ".woff2", "font/woff2" },
+        { ".woff", "font/woff" },
+        { ".ttf", "font/ttf" },
+        { ".otf", "font/otf" },
     };
     for (size_t i = 0; i < sizeof types / sizeof types[0] && is_plain(name); i++) {
         size_t n = strlen(types[i].ending);

@@ -16,6 +16,7 @@ static const struct {
 } reasons[] = {
     { 200, "OK" },
     { 204, "No Content" },
+    { 303, "See Other" },
     { 304, "Not Modified" },
     { 400, "Bad Request" },
     { 401, "Unauthorized" },
@@ -109,6 +110,16 @@ static bool is_last(const struct http_exchange *x)
     return x->next == NULL && (c->ending || x->in.last || (c->reading == x && x->in.has_body));
 }
 
+static const char *cache_control(const struct http_exchange *x, int status)
+{
+    static const char *const rules[] = {
+        [CACHE_NOWHERE] = "no-store",
+        [CACHE_PRIVATE] = "private, no-cache",
+        [CACHE_SHARED] = "no-cache",
+    };
+    return rules[status < 400 ? x->cache : CACHE_NOWHERE];
+}
+
 void answer_body(struct http_exchange *x, int status, const char *type, struct span body)
 {
     struct buf *b = exchange_out(x);
@@ -118,6 +129,8 @@ void answer_body(struct http_exchange *x, int status, const char *type, struct s
     buf_put_str(b, reason_of(status));
     buf_put_str(b, "\r\nDate: ");
     buf_put_str(b, date_now(x->conn->server));
+    buf_put_str(b, "\r\nCache-Control: ");
+    buf_put_str(b, cache_control(x, status));
     if (type != NULL) {
         buf_put_str(b, "\r\nX-Content-Type-Options: nosniff\r\nContent-Type: ");
         buf_put_str(b, type);

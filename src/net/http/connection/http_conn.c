@@ -67,7 +67,7 @@ static void head_read(struct http_conn *c)
     struct http_exchange *x = c->reading;
     bool more_comes = x->in.has_body || x->in.last;
     exchange_queue(x);
-    if (!guard_admits(x) || !login_check(x)) {
+    if (!guard_admits(x)) {
         if (c->login == NULL) {
             exchange_refused(c, more_comes);
         }

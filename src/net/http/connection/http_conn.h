@@ -16,6 +16,7 @@
 #include "base/buf.h"
 #include "base/env.h"
 #include "base/limits.h"
+#include "net/http/guard/login_throttle.h"
 #include "net/http/http.h"
 #include "net/http/reading/http_reader.h"
 #include "net/http/reading/word_list.h"
@@ -25,10 +26,18 @@ struct http_stream;
 struct http_streams;
 struct http_work;
 struct kept_page;
+struct proxies;
 struct ready_file;
 struct ready_layouts;
 struct shop_visit;
 struct visitors;
+
+/* Who may store a response. Errors are never stored, whatever the exchange says. */
+enum http_cache {
+    CACHE_NOWHERE, /* the default */
+    CACHE_PRIVATE, /* the client, which must revalidate it */
+    CACHE_SHARED   /* proxies too; only for responses that are the same for everyone */
+};
 
 /* How a service's answer becomes one of HTTP. */
 typedef void (*exchange_answer_fn)(struct http_exchange *x, const struct answer *a);
@@ -45,6 +54,7 @@ struct http_exchange {
     struct buf headers;              /* of the answer, besides those that each has */
     struct buf answer;               /* while not the head */
     size_t held;                     /* bytes of its request, as connection and server count them */
+    enum http_cache cache;
     bool asked, done;
     struct batch_job *batch;    /* http_batch.c */
     struct http_stream *stream; /* http_stream.c: the answer has no end */
@@ -88,6 +98,7 @@ struct http_conn {
     uint64_t id, seen_index; /* request.h: a connection reads its own writes */
     struct login_job *login; /* nothing is read meanwhile */
     unsigned failures;       /* wrong passwords */
+    struct login_attempt attempt; /* of the request that is being read */
     struct http_peer peer;
     bool paused, eof, ending /* once everything is written */, finished /* told so */, closing;
 };
@@ -114,7 +125,10 @@ struct http {
     struct kept_page *kept_pages; /* of lists; the newest first */
     struct visitors *visitors;
     uint64_t shop_holds; /* that guests have asked for */
-    uint64_t proxy_warned_ms;
+    struct proxies *proxies;
+    struct login_throttle *throttle;                /* NULL until the first login */
+    uint64_t failures_second;                       /* in this second, */
+    unsigned failures_logged;                       /* this many failed logins were logged */
     void (*exchange_gone)(struct http_exchange *x); /* it is about to be freed */
     struct env_defer end; /* put off by whoever ends what http_drain() and http_close() wait for */
     bool closing, draining;
@@ -164,19 +178,34 @@ void answer_continue(struct http_exchange *x); /* 100 */
 void put_problem(struct buf *b, int status, const struct error *e, struct span fields);
 int problem_status(const struct error *e, bool has_key);
 
-/* http_guard.c: whether the request may be asked here, before its body is read, and by whom.
- * False: it was answered. */
+/* http_guard.c: decides, before the body is read, whether the request is accepted and sets x->user.
+ * On false it was rejected, or conn->login is checking its password. */
 bool guard_admits(struct http_exchange *x);
-bool guard_proxied(const struct http_exchange *x); /* it came through a proxy that says so */
+/* Returns whether a request from this machine without credentials can be admin. */
+bool guard_trusts_local(const struct http *h);
 
 /* http_login.c: who asks. False: it was answered, or conn->login is with a worker, who goes on. */
 bool login_check(struct http_exchange *x);
 void login_forget(struct http_conn *c); /* it dies while a password of it is being checked */
 
-/* http_proxy.c: who stands behind a proxy that the profile names */
-int proxies_check(const struct config_web *web, struct error *e);
-void proxy_client(const struct http_exchange *x, uint8_t out[16]);
-bool proxy_secure(const struct http_exchange *x); /* the client's own connection is encrypted */
+/* http_proxy.c: the request as the client sent it to a reverse proxy. Returned spans are valid as
+ * long as the exchange. */
+/* Parses `web.proxies` and `web.url`. `web` may be NULL and must outlive *out, which the caller
+ * frees with mem_free(). Returns 0, ERR_BADARG or ERR_NOMEM. */
+int proxies_new(const struct config_web *web, struct proxies **out, struct error *e);
+bool proxy_expected(const struct http *h);               /* the profile has one of these two keys */
+struct span proxy_configured_host(const struct http *h); /* of `web.url`; may be empty */
+bool proxy_detected(const struct http_exchange *x);      /* any proxy, trusted or not */
+void proxy_client(const struct http_exchange *x, uint8_t out[16]); /* the client's IP address */
+bool proxy_secure(const struct http_exchange *x);                  /* the client uses HTTPS */
+struct span proxy_host(const struct http_exchange *x);             /* the public host and port */
+/* Returns what precedes the node's own paths in links, such as "/tickets". It is empty if the node
+ * is at the root or does not know its prefix. */
+struct span proxy_prefix(const struct http_exchange *x);
+/* Removes the path of `web.url` from x->in.path if the proxy has not done so. */
+void proxy_strip_prefix(struct http_exchange *x);
+/* Appends the node's absolute public URL, without a trailing slash. */
+void proxy_put_url(const struct http_exchange *x, struct buf *out);
 
 /* http_work.c. NULL: out of memory, which was answered. */
 struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http_work_done_fn done);
@@ -234,6 +263,8 @@ void ticket_answered(struct http_exchange *x, const struct answer *a);
 
 /* http_page.c */
 void page_answer(struct http_exchange *x, struct span name); /* a file of the page */
+/* Redirects a POST to a page of the shop, such as a payment provider's return, to a GET. */
+void page_redirect(struct http_exchange *x);
 void http_page_free(struct http *h);
 
 /* http_monitoring.c: /livez, /readyz, /metrics */

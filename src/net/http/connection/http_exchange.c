@@ -29,6 +29,7 @@ struct http_exchange *exchange_new(struct http_conn *c)
     if (x != NULL) {
         x->next = NULL;
         x->conn = c;
+        x->cache = CACHE_NOWHERE;
         x->asked = x->done = false;
         x->request.impl = NULL;
     }

@@ -244,8 +244,9 @@ void paging_put_headers(struct http_exchange *x, struct span list, uint64_t inde
     for (size_t i = 0; i < c.after_len; i++) {
         (void)snprintf(id + 2 * i, 3, "%02x", (unsigned char)c.after[i]);
     }
-    answer_header(x, "Link", "<%.*s?" CURSOR_NAME "%016" PRIx64 "%016" PRIx64 "%s>; rel=\"next\"",
-                  SPAN_ARG(x->in.path), c.began, c.index, id);
+    answer_header(x, "Link",
+                  "<%.*s%.*s?" CURSOR_NAME "%016" PRIx64 "%016" PRIx64 "%s>; rel=\"next\"",
+                  SPAN_ARG(proxy_prefix(x)), SPAN_ARG(x->in.path), c.began, c.index, id);
     if (first && !pages_by_itself(x->in.query)) {
         keep_list(x->conn->server, &c);
     }

@@ -20,7 +20,7 @@ void answer_read(struct http_exchange *x, struct span shown, struct span answer,
     char tag[ANSWER_TAG_BYTES];
     struct span same = without_index(shown);
     answer_tag(x, hash64(same.data, same.len), tag);
-    answer_header(x, "Cache-Control", "no-cache");
+    x->cache = CACHE_PRIVATE;
     paging_put_headers(x, answer, index);
     if (!answer_known(x, tag)) {
         answer_json(x, shown);

@@ -61,7 +61,6 @@ void monitoring_ready(struct http_exchange *x)
     buf_printf(&body, "{\"ready\":%s,\"reasons\":", ready ? "true" : "false");
     buf_put(&body, reasons.data, reasons.len);
     buf_put_u8(&body, '}');
-    answer_header(x, "Cache-Control", "no-store");
     answer_body(x, ready ? 200 : 503, "application/json", buf_span(&body));
     buf_free(&reasons);
     buf_free(&body);

@@ -32,9 +32,15 @@ static void put_policy(struct http_exchange *x, struct span name)
     }
     answer_header(x, "Content-Security-Policy",
                   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
-                  "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors %.*s",
+                  "font-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'none'; "
+                  "frame-ancestors %.*s",
                   SPAN_ARG(buf_span(&frames)));
     buf_free(&frames);
+}
+
+static bool is_html(struct span name)
+{
+    return name.len > 5 && memcmp(name.data + name.len - 5, ".html", 5) == 0;
 }
 
 /* The address of an order is its ticket: it goes to no other site and into no cache. */
@@ -43,11 +49,54 @@ static void put_headers(struct http_exchange *x, struct span name)
     bool order = x->in.path.len > 8 && memcmp(x->in.path.data, "/orders/", 8) == 0;
     put_policy(x, name);
     answer_header(x, "Referrer-Policy", order ? "no-referrer" : "same-origin");
-    answer_header(x, "Cache-Control", order ? "no-store" : "no-cache");
+    if (!order) {
+        x->cache = is_html(name) ? CACHE_PRIVATE : CACHE_SHARED;
+    }
     answer_header(x, "Vary", "Accept-Encoding");
 }
 
-static void send_file(struct http_exchange *x, struct span name, struct span text, uint64_t hash,
+/* Appends the URL of the node's root, without the final slash. If the prefix is unknown, the URL is
+ * relative to the request, so that it also works behind a proxy that removes a prefix silently. */
+static void put_root(const struct http_exchange *x, struct buf *out)
+{
+    struct span prefix = proxy_prefix(x);
+    if (prefix.len > 0) {
+        buf_put(out, prefix.data, prefix.len);
+        return;
+    }
+    size_t depth = 0;
+    for (size_t i = 1; i < x->in.path.len; i++) {
+        if (x->in.path.data[i] == '/') {
+            buf_put_str(out, depth++ > 0 ? "/.." : "..");
+        }
+    }
+    buf_put_str(out, depth > 0 ? "" : ".");
+}
+
+void page_redirect(struct http_exchange *x)
+{
+    struct buf root = BUF_INIT;
+    put_root(x, &root);
+    answer_header(x, "Location", "%.*s%.*s", SPAN_ARG(buf_span(&root)), SPAN_ARG(x->in.path));
+    buf_free(&root);
+    answer_body(x, 303, NULL, SPAN_EMPTY);
+}
+
+/* Copies HTML and makes each attribute that starts with /page/ point below the node's root. */
+static void put_html(const struct http_exchange *x, struct span html, struct buf *out)
+{
+    static const char link[] = "=\"/page/";
+    const char *at;
+    while (html.len > 0 && (at = memmem(html.data, html.len, link, sizeof link - 1)) != NULL) {
+        size_t n = (size_t)(at - html.data) + 2;
+        buf_put(out, html.data, n);
+        put_root(x, out);
+        html = span_make(html.data + n, html.len - n);
+    }
+    buf_put(out, html.data, html.len);
+}
+
+static void send_text(struct http_exchange *x, struct span name, struct span text, uint64_t hash,
                       struct span packed)
 {
     char tag[ANSWER_TAG_BYTES];
@@ -64,6 +113,25 @@ static void send_file(struct http_exchange *x, struct span name, struct span tex
         text = packed;
     }
     answer_body(x, 200, page_file_type(name), text);
+}
+
+/* HTML depends on the request, so its precomputed hash and compressed form do not apply. */
+static void send_file(struct http_exchange *x, struct span name, struct span text, uint64_t hash,
+                      struct span packed)
+{
+    if (!is_html(name)) {
+        send_text(x, name, text, hash, packed);
+        return;
+    }
+    struct buf html = BUF_INIT;
+    put_html(x, text, &html);
+    if (html.failed) {
+        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+    } else {
+        text = buf_span(&html);
+        send_text(x, name, text, hash64(text.data, text.len), SPAN_EMPTY);
+    }
+    buf_free(&html);
 }
 
 /* ---- Of the program ------------------------------------------------------------------------- */

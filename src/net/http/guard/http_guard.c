@@ -1,14 +1,14 @@
-/* Who may ask at all. On a node without users whoever is on this machine is its operator; a
- * browser on this machine opens foreign pages, and a reverse proxy on it brings strangers. So:
+/* Decides whether a request is accepted, and as which user, before its body is read.
  *
- *   Host             is an address, localhost or a name of this node: a foreign name that was made
- *                    to point here (DNS rebinding) is none
- *   changing things  takes JSON, which a form of a foreign page cannot send, and comes from a page
- *                    of this node, from one that the profile names, or from no page
- *   a proxy's trace  (Forwarded, X-Forwarded-For, Via, HTTP/1.0), a foreign page: whoever asks is
- *                    nobody until they log in
+ * On a node without users, local clients are admin. A local browser also opens other sites' pages,
+ * and a local reverse proxy forwards strangers, so these rules apply:
  *
- * Nothing here looks at the body. */
+ *   - Host must be an IP address, localhost or a name of this node. This defeats DNS rebinding.
+ *   - A request that changes something must be JSON, which an HTML form cannot send. It must come
+ *     from a page of this node, from an origin in `web.origins`, or from no page.
+ *   - A client is not admin if it came through a proxy or from another site's page.
+ *   - A proxy may leave no trace in a request. So no client is admin once the profile shows that
+ *     the node is public (`web.proxies`, `web.names` or `web.url`). */
 #include <string.h>
 
 #include "base/text.h"
@@ -52,6 +52,13 @@ static bool knows_host(const struct http_exchange *x)
     if (host.len == 0 || is_address(host) || text_ieq(host, span_of("localhost"))) {
         return true;
     }
+    /* A proxy may send the name of its upstream group. Public DNS has no names without a dot. */
+    if (proxy_expected(x->conn->server) && memchr(host.data, '.', host.len) == NULL) {
+        return true;
+    }
+    if (text_ieq(host, without_port(proxy_configured_host(x->conn->server)))) {
+        return true;
+    }
     for (const char *const *name = x->conn->server->o.names; name != NULL && *name != NULL;
          name++) {
         if (text_ieq(host, span_of(*name))) {
@@ -78,8 +85,11 @@ static bool origin_named(const struct http_exchange *x, struct span origin)
 static bool origin_is_own(const struct http_exchange *x, struct span origin)
 {
     const char *host = memmem(origin.data, origin.len, "://", 3);
-    return host != NULL &&
-           text_ieq(span_make(host + 3, origin.len - (size_t)(host + 3 - origin.data)), x->in.host);
+    if (host == NULL) {
+        return false;
+    }
+    struct span name = span_make(host + 3, origin.len - (size_t)(host + 3 - origin.data));
+    return text_ieq(name, x->in.host) || text_ieq(name, proxy_host(x));
 }
 
 /* A page asks that is neither of this node nor unknown to the browser (typed, a bookmark). */
@@ -123,17 +133,43 @@ static bool is_json(struct span type)
     return text_ieq(span_make(type.data, n), span_of("application/json"));
 }
 
+static bool is_at(const struct http_exchange *x, const char *form)
+{
+    struct span parts[PATH_STARS_MAX];
+    return path_fits(form, x->in.path, parts);
+}
+
+/* A POST to a page of the shop only redirects (page_redirect()). */
 static bool changes_things(const struct http_exchange *x)
 {
+    if (is_at(x, "/") || is_at(x, "/events/*") || is_at(x, "/orders/*")) {
+        return false;
+    }
     return !span_is(x->in.method, "GET") && !span_is(x->in.method, "HEAD") &&
            !span_is(x->in.method, "OPTIONS");
 }
 
 /* ---- All of it ---------------------------------------------------------------------------- */
 
-bool guard_proxied(const struct http_exchange *x)
+bool guard_trusts_local(const struct http *h)
 {
-    return has(x, "forwarded") || has(x, "x-forwarded-for") || has(x, "via") || x->in.version_1_0;
+    const struct config_web *web = h->o.web;
+    bool named = web != NULL && web->names != NULL && web->names[0] != NULL;
+    return access_count(h->o.access) == 0 && !named && !proxy_expected(h);
+}
+
+/* An Origin that differs from Host on a same-origin request shows that a proxy rewrote Host. */
+static bool is_local_admin(const struct http_exchange *x)
+{
+    struct span origin = field(x, "origin");
+    return guard_trusts_local(x->conn->server) && x->conn->peer.local && !proxy_detected(x) &&
+           (origin.data == NULL || origin_is_own(x, origin));
+}
+
+/* All other paths are public. They ignore Authorization, which may be meant for a proxy. */
+static bool needs_login(const struct http_exchange *x)
+{
+    return is_at(x, "/v1/**") || is_at(x, "/metrics");
 }
 
 bool guard_admits(struct http_exchange *x)
@@ -141,8 +177,9 @@ bool guard_admits(struct http_exchange *x)
     struct span origin = field(x, "origin");
     const struct http_options *o = &x->conn->server->o;
     bool named = origin.data != NULL && origin_named(x, origin), foreign = is_foreign(x);
+    proxy_strip_prefix(x);
     x->user = access_anonymous(o->access);
-    if (!x->conn->peer.local || foreign || guard_proxied(x)) {
+    if (foreign || !needs_login(x) || !is_local_admin(x)) {
         x->user.access = ACCESS_PUBLIC;
     }
     if (o->origins != NULL && o->origins[0] != NULL) {
@@ -163,7 +200,7 @@ bool guard_admits(struct http_exchange *x)
         answer_fail(x, 415, ERR_BADARG, "curl: --json '{...}'",
                     "a request that changes something has Content-Type: application/json");
     } else {
-        return true;
+        return !needs_login(x) || login_check(x);
     }
     return false;
 }

@@ -1,7 +1,8 @@
 /* Who asks: a user of the profile (Basic) or a key (Bearer). A password in plain text in the
  * profile is checked at once; a slow hash by a worker, one at a time, so that a flood of logins
  * neither stops the loop nor takes the workers away from the disk. Meanwhile the connection is not
- * read. AUTH_FAILURES_MAX wrong ones end it.
+ * read. AUTH_FAILURES_MAX wrong ones end it. Failures are also logged, and throttled by the
+ * client's address (login_throttle.h).
  *
  * Keys are values of the store (lua/commands/key.lua), found by the hash of what the client sends:
  * a revoked one is refused by every node that has applied that. Before a node rejects a key, it
@@ -16,8 +17,13 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
+#include "net/http/guard/ip_address.h"
 
-#define KEY_PREFIX "\1key:"
+#define LOG_MODULE "http"
+#include "base/log.h"
+
+#define LOGGED_PER_SECOND 50 /* failed logins; many addresses together must not fill the disk */
+#define KEY_PREFIX        "\1key:"
 
 struct login_job {
     struct login_job *next;
@@ -48,11 +54,57 @@ static void job_free(struct login_job *j)
     mem_free(j);
 }
 
+/* ---- Failures ----------------------------------------------------------------------------- */
+
+static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->o.env); }
+
+static unsigned seconds_blocked(const struct http_conn *c)
+{
+    return throttle_wait(c->server->throttle, &c->attempt, now_ms(c->server));
+}
+
+/* The name is left out, because people type passwords into that field by mistake. */
+static void log_failure(const struct http_conn *c)
+{
+    struct http *h = c->server;
+    char address[INET6_ADDRSTRLEN];
+    uint64_t second = now_ms(h) / 1000;
+    h->failures_logged = second == h->failures_second ? h->failures_logged + 1 : 1;
+    h->failures_second = second;
+    if (h->failures_logged <= LOGGED_PER_SECOND) {
+        ip_format(c->attempt.address, address);
+        log_warn("failed login from %s: wrong %s%s", address,
+                 c->attempt.key != 0 ? "API key" : "user name or password",
+                 seconds_blocked(c) > 0 ? "; the address is now throttled" : "");
+    }
+}
+
+/* Rejects credentials that are wrong, or that were not checked because the client is throttled. */
 static void wrong(struct http_exchange *x)
 {
     struct http_conn *c = x->conn;
+    unsigned wait = seconds_blocked(c);
     c->ending = c->ending || ++c->failures >= AUTH_FAILURES_MAX;
+    if (wait > 0) {
+        answer_header(x, "Retry-After", "%u", wait);
+        answer_fail(x, 0, ERR_BUSY, "wait, then log in again",
+                    "too many failed logins from this address; try again in %u s", wait);
+        return;
+    }
+    if (throttle_failure(c->server->throttle, &c->attempt, now_ms(c->server))) {
+        log_failure(c);
+    }
     answer_fail(x, 401, ERR_NOAUTH, "", "wrong user name or password, or no such key");
+}
+
+static void logged_in(struct http_exchange *x, const struct policy_user *user)
+{
+    struct http_conn *c = x->conn;
+    x->user = *user;
+    c->failures = 0;
+    if (c->attempt.user != 0) {
+        throttle_success(c->server->throttle, &c->attempt, now_ms(c->server));
+    }
 }
 
 /* Continues a connection whose login had to wait. Without a user, the request fails: with `e` if
@@ -73,8 +125,7 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
         wrong(x);
         exchange_refused(c, more_comes);
     } else {
-        x->user = *user;
-        c->failures = 0;
+        logged_in(x, user);
         c->head_ms = 0;
     }
     http_conn_touch(c);
@@ -124,8 +175,9 @@ static void job_next(struct http *h)
         struct login_job *j = h->login_first;
         struct policy_user user;
         enum access_verdict v =
-            j->conn == NULL ? ACCESS_WRONG
-                            : access_check(h->o.access, view(&j->name), view(&j->password), &user);
+            j->conn == NULL || seconds_blocked(j->conn) > 0
+                ? ACCESS_WRONG
+                : access_check(h->o.access, view(&j->name), view(&j->password), &user);
         if (v == ACCESS_SLOW) {
             h->o.env->ops->job(h->o.env, &j->work);
             return;
@@ -207,16 +259,18 @@ static bool check_basic(struct http_exchange *x, struct span text)
     struct policy_user user;
     enum access_verdict verdict = ACCESS_WRONG;
     if (access_count(h->o.access) == 0) {
-        answer_fail(x, 400, ERR_BADARG, "leave the password away",
-                    "this node has no users: everybody on this machine is admin");
+        answer_fail(x, 400, ERR_BADARG, "send no password, or add `users` to the profile",
+                    "this node has no users");
         return false;
     }
     if (read_basic(text, &name, &password)) {
-        verdict = access_check(h->o.access, view(&name), view(&password), &user);
+        x->conn->attempt.user = hash64(view(&name).data, name.len) | 1;
+        if (seconds_blocked(x->conn) == 0) {
+            verdict = access_check(h->o.access, view(&name), view(&password), &user);
+        }
     }
     if (verdict == ACCESS_RIGHT) {
-        x->user = user;
-        x->conn->failures = 0;
+        logged_in(x, &user);
     } else if (verdict == ACCESS_SLOW) {
         job_start(x, &name, &password);
     } else {
@@ -290,6 +344,7 @@ static bool check_bearer(struct http_exchange *x, struct span key)
     char place[sizeof KEY_PREFIX + SHA256_HEX_BYTES] = KEY_PREFIX;
     struct error e;
     hash_sha256_hex(key.data, key.len, place + sizeof KEY_PREFIX - 1);
+    x->conn->attempt.key = hash64(key.data, key.len) | 1;
     bool current = service_check_current(s, &e) == 0;
     bool readable = current || (c != NULL && cluster_local_ready(c, &e) == 0);
     if (readable && store_index(cluster_store(c)) >= service_admin_index(s) &&
@@ -323,11 +378,29 @@ static struct span credentials(struct span value, const char *scheme)
     return span_make(value.data + n, value.len - n);
 }
 
+/* Returns false when out of memory. */
+static bool begin_attempt(struct http_exchange *x)
+{
+    struct http *h = x->conn->server;
+    if (h->throttle == NULL) {
+        uint64_t seed;
+        h->o.env->ops->random(h->o.env, &seed, sizeof seed);
+        h->throttle = throttle_new(seed);
+    }
+    x->conn->attempt = (struct login_attempt){ 0 };
+    proxy_client(x, x->conn->attempt.address);
+    return h->throttle != NULL;
+}
+
 bool login_check(struct http_exchange *x)
 {
     struct span value = http_request_field(&x->in, "authorization", 0);
     if (value.data == NULL) {
         return true;
+    }
+    if (!begin_attempt(x)) {
+        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+        return false;
     }
     struct span basic = credentials(value, "Basic");
     struct span bearer = credentials(value, "Bearer");

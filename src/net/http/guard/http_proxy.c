@@ -1,123 +1,331 @@
-/* Who stands behind a proxy. Anybody can write X-Forwarded-For, so it is believed only from
- * addresses that the profile names (web.proxies), and of its hops only the last that is no such
- * proxy: the others were told by whoever that is. */
-#include <arpa/inet.h>
-#include <stdio.h>
+/* Reconstructs what the client asked for when a reverse proxy is in between: the client's address,
+ * and the scheme, host and path prefix under which it reaches this node.
+ *
+ * Any client can send forwarding headers, so their values count only when the peer is in
+ * `web.proxies`. Each proxy appends to a header, so lists are read from the right, and reading
+ * stops at the first hop that is not a trusted proxy. `web.url` overrides scheme, host and prefix.
+ */
 #include <string.h>
+#include <strings.h>
 
+#include "base/mem.h"
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
+#include "net/http/guard/ip_address.h"
 
 #define LOG_MODULE "http"
 #include "base/log.h"
 
 #define WARN_MS 3600000
 
-/* "10.0.0.7", "10.0.0.7:4711", "fd00::7" or "[fd00::7]:4711"; IPv4 as ::ffff:10.0.0.7. */
-static bool read_address(struct span text, uint8_t out[16])
+/* ---- The profile ---------------------------------------------------------------------------- */
+
+struct proxies {
+    struct span origin, host, prefix; /* parts of `web.url`; empty without it */
+    struct log_limit untrusted_warning;
+    size_t count;
+    struct ip_range trusted[];
+};
+
+static void split_url(struct proxies *p, const char *url)
 {
-    char host[INET6_ADDRSTRLEN];
-    const char *colon = text.len > 0 ? memchr(text.data, ':', text.len) : NULL;
-    bool one_colon = colon != NULL && colon == memrchr(text.data, ':', text.len);
-    if (text.len > 0 && text.data[0] == '[') {
-        const char *end = memchr(text.data, ']', text.len);
-        text = span_make(text.data + 1, end != NULL ? (size_t)(end - text.data) - 1 : 0);
-    } else if (one_colon) {
-        text.len = (size_t)(colon - text.data);
+    const char *scheme_end = url != NULL ? strstr(url, "://") : NULL;
+    p->origin = p->host = p->prefix = SPAN_EMPTY;
+    if (scheme_end != NULL) {
+        p->host = span_make(scheme_end + 3, strcspn(scheme_end + 3, "/"));
+        p->prefix = span_of(p->host.data + p->host.len);
+        p->origin = span_make(url, (size_t)(p->prefix.data - url));
     }
-    if (text.len == 0 || text.len >= sizeof host) {
-        return false;
-    }
-    memcpy(host, text.data, text.len);
-    host[text.len] = 0;
-    if (inet_pton(AF_INET6, host, out) == 1) {
-        return true;
-    }
-    memset(out, 0, 16);
-    out[10] = out[11] = 0xff;
-    return inet_pton(AF_INET, host, out + 12) == 1;
 }
 
-int proxies_check(const struct config_web *web, struct error *e)
+int proxies_new(const struct config_web *web, struct proxies **out, struct error *e)
 {
-    uint8_t address[16];
-    for (char **one = web != NULL ? web->proxies : NULL; one != NULL && *one != NULL; one++) {
-        if (!read_address(span_of(*one), address)) {
-            return error_set(e, ERR_BADARG, "web.proxies: %s is no IP address", *one);
+    size_t count = 0;
+    while (web != NULL && web->proxies != NULL && web->proxies[count] != NULL) {
+        count++;
+    }
+    struct proxies *p = mem_zalloc(sizeof *p + count * sizeof p->trusted[0]);
+    if (p == NULL) {
+        return error_set(e, ERR_NOMEM, "http: out of memory");
+    }
+    for (; p->count < count; p->count++) {
+        const char *text = web->proxies[p->count];
+        if (!ip_range_parse(span_of(text), &p->trusted[p->count])) {
+            mem_free(p);
+            return error_set(e, ERR_BADARG, "web.proxies: %s is not an IP address or a CIDR range",
+                             text);
         }
     }
+    split_url(p, web != NULL ? web->url : NULL);
+    *out = p;
     return 0;
 }
 
-static bool is_proxy(const struct http *h, const uint8_t address[16])
+static bool is_trusted(const struct proxies *p, const uint8_t address[16])
 {
-    uint8_t one[16];
-    char **p = h->o.web != NULL ? h->o.web->proxies : NULL;
-    for (; p != NULL && *p != NULL; p++) {
-        if (read_address(span_of(*p), one) && memcmp(one, address, 16) == 0) {
+    for (size_t i = 0; i < p->count; i++) {
+        if (ip_range_contains(&p->trusted[i], address)) {
             return true;
         }
     }
     return false;
 }
 
-/* The last hop of the text; what stands before it is left in *text. */
-static struct span take_last(struct span *text)
+static bool peer_is_trusted(const struct http_exchange *x)
 {
-    const char *comma = text->len > 0 ? memrchr(text->data, ',', text->len) : NULL;
-    size_t from = comma != NULL ? (size_t)(comma - text->data) + 1 : 0;
-    struct span hop = span_make(text->data + from, text->len - from);
-    text->len = comma != NULL ? from - 1 : 0;
-    while (hop.len > 0 && (hop.data[0] == ' ' || hop.data[0] == '\t')) {
-        hop = span_make(hop.data + 1, hop.len - 1);
-    }
-    while (hop.len > 0 && (hop.data[hop.len - 1] == ' ' || hop.data[hop.len - 1] == '\t')) {
-        hop.len--;
-    }
-    return hop;
+    return is_trusted(x->conn->server->proxies, x->conn->peer.address);
 }
 
-/* Many guests behind one that is not named would share what one address may have. */
-static void warn_unnamed(struct http *h, const uint8_t address[16])
+bool proxy_expected(const struct http *h)
 {
-    char text[INET6_ADDRSTRLEN] = "";
-    uint64_t now = h->o.env->ops->mono_ms(h->o.env);
-    if (h->proxy_warned_ms == 0 || now >= h->proxy_warned_ms + WARN_MS) {
-        h->proxy_warned_ms = now;
-        (void)inet_ntop(AF_INET6, address, text, sizeof text);
-        log_warn("guests come through a proxy at %s that `web.proxies` does not name: all of them "
-                 "count as one address",
-                 text);
-    }
+    return h->proxies->count > 0 || h->proxies->origin.len > 0;
 }
+
+struct span proxy_configured_host(const struct http *h) { return h->proxies->host; }
+
+/* ---- Forwarding headers --------------------------------------------------------------------- */
+
+static bool starts_with(struct span text, const char *start)
+{
+    size_t n = strlen(start);
+    return text.len >= n && strncasecmp(text.data, start, n) == 0;
+}
+
+static bool is_forwarding_header(struct span name)
+{
+    static const char *const names[] = { "forwarded",       "via",         "x-real-ip",
+                                         "cdn-loop",        "x-client-ip", "true-client-ip",
+                                         "cf-connecting-ip" };
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (text_ieq(name, span_of(names[i]))) {
+            return true;
+        }
+    }
+    return starts_with(name, "x-forwarded") || starts_with(name, "x-original-");
+}
+
+bool proxy_detected(const struct http_exchange *x)
+{
+    for (size_t i = 0; i < x->in.fields_count; i++) {
+        const struct http_field *f = &x->in.fields[i];
+        if (is_forwarding_header(span_make((const char *)x->in.head.data + f->name, f->name_len))) {
+            return true;
+        }
+    }
+    return x->in.version_1_0 || peer_is_trusted(x);
+}
+
+/* Removes the last item from a list and returns it without surrounding blanks. Addresses, hosts and
+ * schemes contain no separators, so quoted strings need no special treatment. */
+static struct span pop_item(struct span *list, char separator)
+{
+    const char *at = list->len > 0 ? memrchr(list->data, separator, list->len) : NULL;
+    size_t from = at != NULL ? (size_t)(at - list->data) + 1 : 0;
+    struct span item = span_make(list->data + from, list->len - from);
+    list->len = at != NULL ? from - 1 : 0;
+    while (item.len > 0 && (item.data[0] == ' ' || item.data[0] == '\t')) {
+        item = span_make(item.data + 1, item.len - 1);
+    }
+    while (item.len > 0 && (item.data[item.len - 1] == ' ' || item.data[item.len - 1] == '\t')) {
+        item.len--;
+    }
+    return item;
+}
+
+/* Iterates over the comma-separated items of a header from right to left, across its lines. */
+struct hops {
+    const struct http_request *request;
+    const char *name;
+    size_t lines; /* not read yet */
+    struct span line;
+};
+
+static struct hops hops_of(const struct http_exchange *x, const char *name)
+{
+    struct hops h = { .request = &x->in, .name = name };
+    while (http_request_field(&x->in, name, h.lines).data != NULL) {
+        h.lines++;
+    }
+    return h;
+}
+
+static bool hops_next(struct hops *h, struct span *item)
+{
+    while (h->line.len == 0) {
+        if (h->lines == 0) {
+            return false;
+        }
+        h->line = http_request_field(h->request, h->name, --h->lines);
+    }
+    *item = pop_item(&h->line, ',');
+    return true;
+}
+
+/* Returns a parameter of one element of Forwarded (RFC 7239), such as
+ * `for="[fd00::7]";proto=https`. `name` includes the equals sign. */
+static struct span parameter(struct span element, const char *name)
+{
+    while (element.len > 0) {
+        struct span pair = pop_item(&element, ';');
+        if (starts_with(pair, name)) {
+            struct span v = span_make(pair.data + strlen(name), pair.len - strlen(name));
+            bool quoted = v.len >= 2 && v.data[0] == '"' && v.data[v.len - 1] == '"';
+            return quoted ? span_make(v.data + 1, v.len - 2) : v;
+        }
+    }
+    return SPAN_EMPTY;
+}
+
+/* What the trusted proxies report about the client. */
+struct forwarding {
+    uint8_t address[16];
+    size_t proxies;      /* trusted proxies that the request has passed */
+    struct span element; /* the outermost one's element of Forwarded, if that header is in use */
+};
+
+/* Only one header names the client. A proxy that sets X-Forwarded-For usually passes on the
+ * client's own Forwarded and X-Real-IP unchanged, so those count only in its absence. */
+static struct forwarding follow_hops(const struct http_exchange *x)
+{
+    const struct proxies *p = x->conn->server->proxies;
+    struct forwarding f = { .element = SPAN_EMPTY };
+    struct hops hops = hops_of(x, "x-forwarded-for");
+    bool standard = hops.lines == 0 && http_request_field(&x->in, "forwarded", 0).data != NULL;
+    if (hops.lines == 0) {
+        hops = hops_of(x, standard ? "forwarded" : "x-real-ip");
+    }
+    memcpy(f.address, x->conn->peer.address, 16);
+    struct span item;
+    while (is_trusted(p, f.address) && hops_next(&hops, &item)) {
+        uint8_t hop[16];
+        f.proxies++;
+        f.element = standard ? item : SPAN_EMPTY;
+        if (!ip_parse(standard ? parameter(item, "for=") : item, hop)) {
+            break; /* The hop is "unknown", so the proxy that reported it stands in for it. */
+        }
+        memcpy(f.address, hop, 16);
+    }
+    return f;
+}
+
+/* Returns what the outermost trusted proxy put into `header`, or else into the parameter `name` of
+ * Forwarded (NULL: there is no such parameter). The result is empty if the peer is not trusted. */
+static struct span forwarded_value(const struct http_exchange *x, const char *header,
+                                   const char *name)
+{
+    if (!peer_is_trusted(x)) {
+        return SPAN_EMPTY;
+    }
+    struct forwarding f = follow_hops(x);
+    struct hops hops = hops_of(x, header);
+    struct span value = name != NULL ? parameter(f.element, name) : SPAN_EMPTY;
+    size_t read = 0;
+    while (hops_next(&hops, &value) && ++read < f.proxies) {
+    }
+    return value;
+}
+
+/* These values end up in HTML, cookies and links, so only plain characters are accepted. */
+static bool is_plain(struct span text, const char *punctuation)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        char c = text.data[i], low = (char)(c | 0x20);
+        if ((low < 'a' || low > 'z') && (c < '0' || c > '9') && strchr(punctuation, c) == NULL) {
+            return false;
+        }
+    }
+    return text.len > 0 && text.len <= UINT8_MAX;
+}
+
+/* ---- The client ----------------------------------------------------------------------------- */
 
 void proxy_client(const struct http_exchange *x, uint8_t out[16])
 {
     struct http *h = x->conn->server;
-    size_t count = 0;
-    struct span list;
-    memcpy(out, x->conn->peer.address, 16);
-    while (http_request_field(&x->in, "x-forwarded-for", count).data != NULL) {
-        count++;
-    }
-    if (count > 0 && !is_proxy(h, out)) {
-        warn_unnamed(h, out);
-    }
-    while (count > 0 && is_proxy(h, out)) {
-        list = http_request_field(&x->in, "x-forwarded-for", --count);
-        while (list.len > 0 && is_proxy(h, out)) {
-            uint8_t hop[16];
-            if (!read_address(take_last(&list), hop)) {
-                return; /* "unknown": the proxy that said so stands for it */
-            }
-            memcpy(out, hop, 16);
-        }
+    memcpy(out, follow_hops(x).address, 16);
+    if (!x->in.version_1_0 && !peer_is_trusted(x) && proxy_detected(x) &&
+        log_allowed(&h->proxies->untrusted_warning, h->o.env->ops->mono_ms(h->o.env), WARN_MS)) {
+        char text[INET6_ADDRSTRLEN];
+        ip_format(out, text);
+        log_warn("requests arrive through a proxy at %s that is not in `web.proxies`, so all its "
+                 "clients share the limits of one address",
+                 text);
     }
 }
 
 bool proxy_secure(const struct http_exchange *x)
 {
-    struct span scheme = http_request_field(&x->in, "x-forwarded-proto", 0);
-    return x->conn->peer.secure ||
-           (is_proxy(x->conn->server, x->conn->peer.address) && text_ieq(scheme, span_of("https")));
+    return x->conn->peer.secure || starts_with(x->conn->server->proxies->origin, "https:") ||
+           text_ieq(forwarded_value(x, "x-forwarded-proto", "proto="), span_of("https"));
+}
+
+struct span proxy_host(const struct http_exchange *x)
+{
+    const struct proxies *p = x->conn->server->proxies;
+    if (p->host.len > 0) {
+        return p->host;
+    }
+    struct span host = forwarded_value(x, "x-forwarded-host", "host=");
+    return is_plain(host, ".-_:[]") ? host : x->in.host;
+}
+
+/* ---- The path prefix ------------------------------------------------------------------------ */
+
+static bool is_below(struct span path, struct span prefix)
+{
+    return path.len >= prefix.len && memcmp(path.data, prefix.data, prefix.len) == 0 &&
+           (path.len == prefix.len || path.data[prefix.len] == '/');
+}
+
+/* Under a prefix such as /shop, the path /shop/events/1 could be the page or the API. The node
+ * leaves such a prefix alone, and the proxy has to remove it. */
+static bool is_ambiguous(struct span prefix)
+{
+    static const char *const own[] = { "/v1", "/shop", "/events", "/orders", "/staff", "/page" };
+    for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
+        if (is_below(prefix, span_of(own[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct span public_prefix(const struct http_exchange *x)
+{
+    const struct proxies *p = x->conn->server->proxies;
+    if (p->origin.len > 0) {
+        return p->prefix;
+    }
+    struct span prefix = forwarded_value(x, "x-forwarded-prefix", NULL);
+    prefix.len -= prefix.len > 0 && prefix.data[prefix.len - 1] == '/';
+    bool valid = is_plain(prefix, "/.-_~%") && prefix.data[0] == '/' &&
+                 memmem(prefix.data, prefix.len, "//", 2) == NULL && prefix.len > 1;
+    return valid ? prefix : SPAN_EMPTY;
+}
+
+struct span proxy_prefix(const struct http_exchange *x)
+{
+    struct span prefix = public_prefix(x);
+    return is_ambiguous(prefix) && !proxy_detected(x) ? SPAN_EMPTY : prefix;
+}
+
+void proxy_strip_prefix(struct http_exchange *x)
+{
+    struct span prefix = x->conn->server->proxies->prefix, path = x->in.path;
+    if (prefix.len > 0 && is_below(path, prefix) && !is_ambiguous(prefix)) {
+        x->in.path = path.len > prefix.len
+                         ? span_make(path.data + prefix.len, path.len - prefix.len)
+                         : span_of("/");
+    }
+}
+
+void proxy_put_url(const struct http_exchange *x, struct buf *out)
+{
+    struct span origin = x->conn->server->proxies->origin;
+    if (origin.len > 0) {
+        buf_printf(out, "%.*s", SPAN_ARG(origin));
+    } else {
+        buf_printf(out, "%s://%.*s", proxy_secure(x) ? "https" : "http", SPAN_ARG(proxy_host(x)));
+    }
+    buf_printf(out, "%.*s", SPAN_ARG(public_prefix(x)));
 }

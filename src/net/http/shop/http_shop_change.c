@@ -141,7 +141,7 @@ static void change_answered(struct http_exchange *x, const struct answer *a)
     bool is_order = a->code == 0 && shown_order_read(a->json, &order);
     shop_settle(x, is_order ? &order : NULL, a->code == 0);
     shop_tell_limits(x, QUOTA_CHANGES, v->has_code ? QUOTA_CODES : QUOTA_SEATS);
-    if (!v->known) {
+    if (!v->known || is_order) { /* The cookie must last as long as the newest ticket. */
         shop_put_cookie(x, &v->guest, false);
     }
     if (a->code != 0) {

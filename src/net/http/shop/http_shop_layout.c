@@ -120,7 +120,7 @@ static void event_found(struct http_exchange *x, const struct answer *a)
     struct span encoded = chart_encoded(event->chart);
     uint64_t hash = hash_of(encoded);
     answer_tag(x, hash, tag);
-    answer_header(x, "Cache-Control", "no-cache");
+    x->cache = CACHE_SHARED;
     answer_header(x, "Vary", "Accept-Encoding");
     if (answer_known(x, tag)) {
         return;

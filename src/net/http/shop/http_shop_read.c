@@ -40,7 +40,8 @@ static const char *own_zone(char out[256])
 /* Where the shop goes on when this node dies; behind a proxy that is the proxy's business. */
 static void put_others(struct buf *b, struct http_exchange *x)
 {
-    const char *const *one = guard_proxied(x) ? NULL : x->conn->server->o.others;
+    const struct http *h = x->conn->server;
+    const char *const *one = proxy_expected(h) || proxy_detected(x) ? NULL : h->o.others;
     json_put_key(b, "nodes");
     buf_put_u8(b, '[');
     for (; one != NULL && *one != NULL; one++) {
@@ -75,13 +76,13 @@ void shop_settings(struct http_exchange *x)
     }
     buf_put_u8(&b, ']');
     put_text(&b, "time_zone", shop->time_zone, own_zone(zone));
-    put_text(&b, "staff", "/staff", NULL);
+    json_put_key(&b, "staff");
+    buf_printf(&b, "\"%.*s/staff\"", SPAN_ARG(proxy_prefix(x)));
     put_others(&b, x);
     buf_put_u8(&b, '}');
     if (!x->shop->known) {
         shop_put_cookie(x, &x->shop->guest, false);
     }
-    answer_header(x, "Cache-Control", "no-store");
     answer_json(x, buf_span(&b));
     buf_free(&b);
 }
@@ -254,7 +255,6 @@ void shop_stream(struct http_exchange *x)
 
 static void put_privacy(struct http_exchange *x)
 {
-    answer_header(x, "Cache-Control", "no-store");
     answer_header(x, "Referrer-Policy", "no-referrer");
 }
 
@@ -298,8 +298,8 @@ void ticket_answered(struct http_exchange *x, const struct answer *a)
         return;
     }
     (void)shown_order_read(a->json, &order);
-    buf_printf(&address, "%s://%.*s/orders/%s", proxy_secure(x) ? "https" : "http",
-               SPAN_ARG(x->in.host), order.order);
+    proxy_put_url(x, &address);
+    buf_printf(&address, "/orders/%s", order.order);
     buf_put_u8(&address, 0);
     if (!address.failed && ticket_code_put(&svg, (const char *)address.data)) {
         answer_body(x, 200, "image/svg+xml", buf_span(&svg));

@@ -16,12 +16,17 @@ bool shop_is_open(const struct http *h)
     return state == SHOP_OPEN || (state == SHOP_UNSAID && access_count(h->o.access) == 0);
 }
 
+/* In a frame of another site, browsers keep only a partitioned cookie, which has to be Secure. */
 void shop_put_cookie(struct http_exchange *x, const struct guest *g, bool framed)
 {
-    bool secure = proxy_secure(x);
-    answer_header(x, "Set-Cookie", GUEST_COOKIE "=%s; Path=/; Max-Age=%d; HttpOnly%s%s", g->token,
-                  COOKIE_S, secure ? "; Secure" : "",
-                  framed && secure ? "; SameSite=None; Partitioned" : "; SameSite=Lax");
+    struct span prefix = proxy_prefix(x);
+    answer_header(
+        x, "Set-Cookie", GUEST_COOKIE "=%s; Path=%.*s; Max-Age=%d; HttpOnly%s; SameSite=%s",
+        g->token, SPAN_ARG(prefix.len > 0 ? prefix : span_of("/")), COOKIE_S,
+        framed || proxy_secure(x) ? "; Secure" : "", framed ? "None; Partitioned" : "Lax");
+    if (x->cache == CACHE_SHARED) {
+        x->cache = CACHE_PRIVATE;
+    }
 }
 
 static bool has_cookie(const struct http_exchange *x, struct guest *out)
@@ -35,16 +40,22 @@ static bool has_cookie(const struct http_exchange *x, struct guest *out)
     return false;
 }
 
-/* With the page, so that two requests at once are not two guests. In a frame of another site only a
- * cookie of that frame comes back. */
+/* The cookie comes with the page, so that two concurrent requests do not create two guests. Only
+ * this request shows that the page is in another site's frame, so that cookie is renewed here. */
 void shop_welcome(struct http_exchange *x)
 {
     struct guest g;
-    struct span site = http_request_field(&x->in, "sec-fetch-site", 0);
-    struct span place = http_request_field(&x->in, "sec-fetch-dest", 0);
-    if (shop_is_open(x->conn->server) && !has_cookie(x, &g)) {
+    bool framed = span_is(http_request_field(&x->in, "sec-fetch-site", 0), "cross-site") &&
+                  span_is(http_request_field(&x->in, "sec-fetch-dest", 0), "iframe");
+    if (!shop_is_open(x->conn->server)) {
+        return;
+    }
+    bool known = has_cookie(x, &g);
+    if (!known) {
         guest_new(x->conn->server->o.env, &g);
-        shop_put_cookie(x, &g, span_is(place, "iframe") && span_is(site, "cross-site"));
+    }
+    if (!known || framed) {
+        shop_put_cookie(x, &g, framed);
     }
 }
 

@@ -1,0 +1,200 @@
+--- What a node must do when a reverse proxy or a shared cache is in front of it. curl plays the proxy.
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local process = require "spec.support.process"
+local stream = require "spec.support.stream"
+
+local CONTACT = { name = "Ann Lee", email = "ann@example.org", consent = true }
+local USERS = 'users = { root = { password = "secret", access = "admin" }, door = { password = "open", access = "operator" } }'
+
+describe("behind a proxy", function()
+    local c, web
+
+    --- Starts one node with event 1. `keys` go into the profile's `web` table and `profile` beside it.
+    local function open(keys, profile)
+        local port = cluster.free_port()
+        web = curl.new(port)
+        c = cluster.new { n = 1, start = false,
+            profile = ('web = { listen = "localhost:%d", %s }, %s'):format(port, keys or "", profile or "") }
+        c:start(1)
+        if profile then
+            process.wait_for("the node is ready", 30, function()
+                local ok, status = pcall(web.get, web, 1, "/readyz")
+                return ok and status == 200
+            end)
+            assert.equal(200, (web:post(1, "/v1/add-event", { id = "1", chart = { { row = "A", seats = 20 } } },
+                "-u", "root:secret")))
+        else
+            c:ready()
+            c:must(1, "add-event", "1", '[{"row":"A","seats":20}]')
+        end
+    end
+    after_each(function() c:close() end)
+
+    local function access(...) return select(2, web:post(1, "/v1/whoami", {}, ...)).access end
+    local function header(name, path, ...) return select(3, web:get(1, path, ...))[name] end
+    local function cookie_of(headers) return headers["set-cookie"]:match("^usher_guest=%x+") end
+
+    describe("a visitor without credentials", function()
+        for _, keys in ipairs { 'proxies = { "10.0.0.7" }', 'names = { "tickets.example" }' } do
+            it("is not admin when the profile has " .. keys, function()
+                open(keys)
+                assert.equal("public", access())
+                assert.equal(401, (web:post(1, "/v1/close-event", { event = "1" })))
+                assert.equal(401, (web:get(1, "/metrics")))
+                local key = c:must(1, "key", "create", "shop", "--access", "client").key
+                assert.equal("client", access("-H", "Authorization: Bearer " .. key))
+            end)
+        end
+
+        it("is not admin when any header shows a proxy", function()
+            open()
+            assert.equal("admin", access())
+            for _, line in ipairs { "X-Forwarded-Proto: https", "X-Forwarded-Host: localhost", "x-forwarded-port: 443",
+                "X-FORWARDED-ANYTHING: 1", "X-Forwarded-Prefix;", "X-Real-IP: 127.0.0.1", "Forwarded: proto=https",
+                "CF-Connecting-IP: 10.0.0.1", "True-Client-IP: 10.0.0.1" } do
+                assert.equal("public", access("-H", line), line)
+            end
+            -- The browser is at another address than the one in Host, so something has rewritten Host.
+            assert.equal("public", access("-H", "Sec-Fetch-Site: same-origin", "-H", "Origin: https://tickets.example"))
+        end)
+
+        it("is the subject of a warning at start-up while an unmarked proxy would make it admin", function()
+            open()
+            assert.matches("warn[^\n]*reverse proxy", c.nodes[1].process:output())
+            c:close()
+            open 'proxies = { "10.0.0.7" }'
+            assert.not_matches("warn[^\n]*reverse proxy", c.nodes[1].process:output())
+        end)
+    end)
+
+    describe("a shared cache", function()
+        it("may not store a response that sets a cookie, is personal or is an error", function()
+            open("shop = true", USERS)
+            local stored = {}
+            local function check(what, _, _, headers)
+                local rule = headers["cache-control"] or ""
+                if not rule:find("private") and not rule:find("no-store", 1, true) then stored[#stored + 1] = what end
+                return headers
+            end
+            local function read(path, ...)
+                local headers = check(path, web:get(1, path, ...))
+                if not headers.etag then return end
+                local status, body, again = web:get(1, path, "-H", "If-None-Match: " .. headers.etag, ...)
+                assert.equal(304, status)
+                check(path .. " (304)", status, body, again)
+            end
+            local status, held, headers = web:post(1, "/shop/hold", { event = "1", seats = { "A1" } })
+            local cookie = cookie_of(check("hold", status, held, headers))
+            for _, path in ipairs { "/", "/events/1", "/orders/" .. held.order, "/page/shop.html", "/shop/settings", "/shop/key",
+                "/shop/orders", "/shop/orders/" .. held.order, "/shop/orders/" .. held.order .. "/ticket.svg",
+                "/shop/orders/NONE", "/shop/events/9/layout", "/page/none.js", "/none", "/v1/orders/" .. held.order } do
+                read(path)
+                read(path, "-b", cookie)
+            end
+            for _, path in ipairs { "/v1/events", "/v1/events/1/seats", "/v1/orders/" .. held.order, "/metrics",
+                "/v1/orders/" .. held.order .. "/ticket.svg" } do
+                read(path, "-u", "root:secret")
+            end
+            check("whoami", web:post(1, "/v1/whoami", {}, "-u", "root:secret"))
+            check("batch", web:post(1, "/v1/batch", { { command = "whoami" } }, "-u", "root:secret"))
+            assert.same({}, stored)
+            assert.equal("no-cache", header("cache-control", "/page/shop/main.js"))
+            assert.equal("no-cache", header("cache-control", "/shop/events/1/layout"))
+        end)
+    end)
+
+    it("streams tell the proxy not to buffer them", function()
+        open()
+        for _, path in ipairs { "/v1/events/1/stream", "/shop/events/1/stream" } do
+            local s = assert(stream.open(web.port, path))
+            s:close()
+            assert.equal("no", s.headers["x-accel-buffering"])
+        end
+    end)
+
+    it("the shop, the pages and the probes ignore the proxy's own Authorization header", function()
+        for _, users in ipairs { false, USERS } do
+            if users then c:close() end
+            open("shop = true", users or nil)
+            for i, value in ipairs { "Basic c3RhZ2luZzpwdw==", "Bearer eyJhbGciOi", "Negotiate YII=" } do
+                local line = "Authorization: " .. value
+                for _, path in ipairs { "/", "/events/1", "/page/shop/main.js", "/embed.js", "/staff", "/shop/settings",
+                    "/shop/events/1/seats", "/livez" } do
+                    assert.equal(200, (web:get(1, path, "-H", line)), path .. " " .. line)
+                end
+                assert.equal(200, (web:post(1, "/shop/hold", { event = "1", seats = { "A" .. i } }, "-H", line)))
+            end
+        end
+    end)
+
+    describe("a buyer", function()
+        it("whom a payment provider returns by POST is redirected and gets no new cookie", function()
+            open()
+            for path, location in pairs { ["/orders/ABC"] = "../orders/ABC", ["/events/1"] = "../events/1", ["/"] = "./" } do
+                local status, _, headers = web:get(1, path .. "?paid=1", "-d", "result=ok", "-H", "Origin: https://pay.example",
+                    "-H", "Sec-Fetch-Site: cross-site")
+                assert.same({ 303, location }, { status, headers.location, headers["set-cookie"] })
+            end
+            assert.equal(403, (web:get(1, "/shop/hold", "-d", "event=1", "-H", "Origin: https://pay.example")))
+        end)
+
+        it("has the cookie renewed with each order, and with each visit to an embedded shop", function()
+            open()
+            local cookie = cookie_of(select(3, web:get(1, "/")))
+            local _, held, headers = web:post(1, "/shop/hold", { event = "1", seats = { "A1" } }, "-b", cookie)
+            assert.matches("^" .. cookie .. "; Path=/; Max%-Age=31536000", headers["set-cookie"] or "")
+            _, _, headers = web:post(1, "/shop/confirm", { order = held.order, contact = CONTACT }, "-b", cookie)
+            assert.equal(cookie, cookie_of(headers))
+            assert.matches("^" .. cookie .. ";.*Partitioned", header("set-cookie", "/events/1", "-b", cookie,
+                "-H", "Sec-Fetch-Site: cross-site", "-H", "Sec-Fetch-Dest: iframe") or "")
+        end)
+    end)
+
+    it("the page keeps its Content-Security-Policy with 30 embedding sites, and may load the venue's fonts", function()
+        local sites, folder = {}, cluster.directory()
+        for i = 1, 30 do sites[i] = ("https://www.partner-theatre-number-%d.example"):format(i) end
+        for _, ending in ipairs { "woff2", "woff", "ttf", "otf" } do cluster.write(folder .. "/house." .. ending, "font") end
+        open(('files = %q, embed = { "%s" }'):format(folder, table.concat(sites, '", "')))
+        local policy = header("content-security-policy", "/events/1")
+        assert.equal("'self' " .. table.concat(sites, " "), policy:match("frame%-ancestors ([^;]*)"))
+        assert.matches("font-src 'self'", policy, 1, true)
+        for _, ending in ipairs { "woff2", "woff", "ttf", "otf" } do
+            assert.equal("font/" .. ending, header("content-type", "/page/house." .. ending))
+        end
+        os.execute("rm -r " .. folder)
+    end)
+
+    describe("wrong passwords", function()
+        local function login(user, address, ...)
+            local status, _, headers = web:post(1, "/v1/whoami", {}, "-u", user, "-H", "X-Forwarded-For: " .. address, ...)
+            return status, headers
+        end
+
+        it("are logged and throttled by the client's address", function()
+            open('proxies = { "127.0.0.1", "::1" }', USERS)
+            local key = select(2, web:post(1, "/v1/key", { action = "create", name = "shop", access = "client" },
+                "-u", "root:secret")).key
+            for i = 1, 10 do assert.equal(401, (login("user" .. i .. ":guess" .. i, "203.0.113.9"))) end
+            local status, headers = login("root:guess", "203.0.113.9")
+            assert.equal(429, status)
+            assert.truthy(tonumber(headers["retry-after"]) >= 1)
+            assert.equal(429, (login("root:secret", "203.0.113.9")), "the response would confirm a guess")
+            assert.equal(200, (login("root:secret", "203.0.113.10")))
+            assert.equal("client", access("-H", "Authorization: Bearer " .. key, "-H", "X-Forwarded-For: 203.0.113.9"))
+            local log = c.nodes[1].process:output()
+            assert.matches("failed login from 203.0.113.9", log, 1, true)
+            assert.not_matches("guess", log)
+        end)
+
+        it("cannot escape through a forged header, and do not lock out other users at the same address", function()
+            open(nil, USERS)
+            assert.equal(200, (login("door:open", "203.0.113.1")))
+            for i = 1, 10 do assert.equal(401, (login("root2:guess", "198.51.100." .. i))) end
+            assert.equal(429, (login("root2:guess", "198.51.100.11")))
+            assert.equal(200, (login("door:open", "203.0.113.1")))
+            for _ = 1, 10 do assert.equal(401, (login("door:guess", "203.0.113.1"))) end
+            assert.equal(429, (login("door:guess", "203.0.113.1")))
+        end)
+    end)
+end)

@@ -1,0 +1,74 @@
+/* See ip_address.h. */
+#include "net/http/guard/ip_address.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+#define V4_PREFIX_BYTES 12
+static const uint8_t v4_prefix[V4_PREFIX_BYTES] = { [10] = 0xff, [11] = 0xff };
+
+bool ip_is_v4(const uint8_t address[16])
+{
+    return memcmp(address, v4_prefix, V4_PREFIX_BYTES) == 0;
+}
+
+/* Returns the number of bits of the form that was written: 32 or 128, or 0 for a malformed one. */
+static unsigned parse_bare(struct span text, uint8_t out[16])
+{
+    char host[INET6_ADDRSTRLEN];
+    if (text.len == 0 || text.len >= sizeof host) {
+        return 0;
+    }
+    memcpy(host, text.data, text.len);
+    host[text.len] = 0;
+    if (inet_pton(AF_INET6, host, out) == 1) {
+        return 128;
+    }
+    memcpy(out, v4_prefix, V4_PREFIX_BYTES);
+    return inet_pton(AF_INET, host, out + V4_PREFIX_BYTES) == 1 ? 32 : 0;
+}
+
+bool ip_parse(struct span text, uint8_t out[16])
+{
+    const char *colon = text.len > 0 ? memchr(text.data, ':', text.len) : NULL;
+    if (text.len > 0 && text.data[0] == '[') {
+        const char *end = memchr(text.data, ']', text.len);
+        text = span_make(text.data + 1, end != NULL ? (size_t)(end - text.data) - 1 : 0);
+    } else if (colon != NULL && colon == memrchr(text.data, ':', text.len)) {
+        text.len = (size_t)(colon - text.data);
+    }
+    return parse_bare(text, out) != 0;
+}
+
+void ip_format(const uint8_t address[16], char out[INET6_ADDRSTRLEN])
+{
+    bool v4 = ip_is_v4(address);
+    (void)inet_ntop(v4 ? AF_INET : AF_INET6, v4 ? address + V4_PREFIX_BYTES : address, out,
+                    INET6_ADDRSTRLEN);
+}
+
+bool ip_range_parse(struct span text, struct ip_range *out)
+{
+    const char *slash = text.len > 0 ? memchr(text.data, '/', text.len) : NULL;
+    size_t len = slash != NULL ? (size_t)(slash - text.data) : text.len;
+    unsigned width = parse_bare(span_make(text.data, len), out->address);
+    int64_t bits = width;
+    if (width == 0 ||
+        (slash != NULL && !text_int64(span_make(slash + 1, text.len - len - 1), &bits)) ||
+        bits < 0 || bits > width) {
+        return false;
+    }
+    out->bits = 128 - width + (unsigned)bits;
+    return true;
+}
+
+bool ip_range_contains(const struct ip_range *range, const uint8_t address[16])
+{
+    unsigned bytes = range->bits / 8, rest = range->bits % 8;
+    if (ip_is_v4(address) && bytes < V4_PREFIX_BYTES) {
+        return false;
+    }
+    return memcmp(range->address, address, bytes) == 0 &&
+           (rest == 0 || (range->address[bytes] ^ address[bytes]) >> (8 - rest) == 0);
+}

@@ -1,0 +1,88 @@
+/* See login_throttle.h. The table is a set-associative cache. */
+#include "net/http/guard/login_throttle.h"
+
+#include "base/hash.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "net/http/guard/ip_address.h"
+
+#define WAYS 4
+
+struct counter {
+    uint64_t id;         /* hash of the network and, for a known user, of the name */
+    uint64_t expires_ms; /* the entry is unused from then on */
+    uint64_t resets_ms;  /* `failures` is 0 from then on */
+    uint64_t last_key;
+    unsigned failures;
+};
+
+struct login_throttle {
+    uint64_t seed;
+    struct counter sets[AUTH_COUNTERS_MAX / WAYS][WAYS];
+};
+
+struct login_throttle *throttle_new(uint64_t seed)
+{
+    struct login_throttle *t = mem_zalloc(sizeof *t);
+    if (t != NULL) {
+        t->seed = seed;
+    }
+    return t;
+}
+
+static uint64_t id_of(const struct login_throttle *t, const uint8_t address[16], uint64_t user)
+{
+    return hash64_seed(address, ip_is_v4(address) ? 16 : 8, t->seed ^ user);
+}
+
+/* Returns the live entry with this ID. If there is none, returns a new one with `add`, else NULL.
+ */
+static struct counter *find(struct login_throttle *t, uint64_t id, bool add, uint64_t now_ms)
+{
+    struct counter *set = t->sets[id % (AUTH_COUNTERS_MAX / WAYS)], *victim = set;
+    for (struct counter *c = set; c < set + WAYS; c++) {
+        if (c->id == id && c->expires_ms > now_ms) {
+            return c;
+        }
+        victim = c->expires_ms < victim->expires_ms ? c : victim;
+    }
+    if (!add) {
+        return NULL;
+    }
+    *victim = (struct counter){ .id = id, .expires_ms = now_ms + AUTH_GUESSES_MS };
+    return victim;
+}
+
+static struct counter *counter_of(struct login_throttle *t, const struct login_attempt *a, bool add,
+                                  uint64_t now_ms)
+{
+    struct counter *own = find(t, id_of(t, a->address, a->user), false, now_ms);
+    return own != NULL ? own : find(t, id_of(t, a->address, 0), add, now_ms);
+}
+
+unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
+{
+    const struct counter *c = counter_of(t, a, false, now_ms);
+    bool blocked = c != NULL && c->resets_ms > now_ms && c->failures >= AUTH_GUESSES_MAX;
+    return blocked ? (unsigned)((c->resets_ms - now_ms + 999) / 1000) : 0;
+}
+
+bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
+{
+    struct counter *c = counter_of(t, a, true, now_ms);
+    if (c->resets_ms <= now_ms) {
+        c->resets_ms = now_ms + AUTH_GUESSES_MS;
+        c->failures = 0;
+    }
+    if (a->key != 0 && a->key == c->last_key) {
+        return false;
+    }
+    c->last_key = a->key;
+    c->failures++;
+    return true;
+}
+
+void throttle_success(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms)
+{
+    find(t, id_of(t, a->address, a->user), true, now_ms)->expires_ms = now_ms + AUTH_KNOWN_MS;
+}

@@ -1,0 +1,35 @@
+/* Limits how fast one client can guess passwords.
+ *
+ * Failures are counted per IPv4 address or IPv6 /64 network. After AUTH_GUESSES_MAX of them, all
+ * passwords from there are rejected unchecked until AUTH_GUESSES_MS after the first.
+ *
+ * Many people can share an address. A user who has logged in from an address before therefore has a
+ * separate counter there, and guesses at other names do not lock that user out.
+ *
+ * The table has a fixed size. When it is full, entries that would expire soonest are replaced. */
+#ifndef USHER_NET_HTTP_LOGIN_THROTTLE_H
+#define USHER_NET_HTTP_LOGIN_THROTTLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct login_attempt {
+    uint8_t address[16];
+    uint64_t user; /* hash of the user name; 0 if there is none */
+    uint64_t key;  /* hash of the API key; 0 if there is none */
+};
+
+struct login_throttle;
+
+/* `seed` must be random, so that clients cannot choose addresses that replace each other. The
+ * caller frees the result with mem_free(). Returns NULL when out of memory. */
+struct login_throttle *throttle_new(uint64_t seed);
+/* Returns the seconds until the attempt may be checked, or 0 if it may be checked now. */
+unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
+/* Counts a failure. A program that repeats one revoked key is not guessing, so that counts only
+ * once. Returns whether the failure was counted. */
+bool throttle_failure(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
+/* Records a correct password. It resets no counter. */
+void throttle_success(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);
+
+#endif
