@@ -1,4 +1,4 @@
-/* See address.h. */
+/* Parses network addresses. */
 #include "base/address.h"
 
 #include <string.h>

@@ -1,7 +1,5 @@
-/* Assertions guard only our own mistakes and stay on in every build.
- *
- * Bytes from the network, from disk and from scripts are never asserted: they
- * return errors. */
+/* Assertions catch our own programming errors, and they stay enabled in release builds. Never
+ * assert on input from the network, the disk or scripts: return an error instead. */
 #ifndef USHER_BASE_ASSERT_H
 #define USHER_BASE_ASSERT_H
 

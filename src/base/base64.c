@@ -1,4 +1,4 @@
-/* See base64.h. */
+/* Encodes and decodes base64. */
 #include "base/base64.h"
 
 #include <string.h>
@@ -25,7 +25,7 @@ void base64_put(struct buf *out, struct span bytes)
 
 bool base64_read(struct buf *out, struct span text)
 {
-    uint8_t values[256]; /* 64: no character of the alphabet */
+    uint8_t values[256]; /* Maps each character to its value. 64 marks an invalid character. */
     memset(values, 64, sizeof values);
     for (uint8_t i = 0; i < 64; i++) {
         values[(uint8_t)alphabet[i]] = i;

@@ -1,4 +1,4 @@
-/* Bytes as text (RFC 4648, with padding). */
+/* Base64 encoding and decoding (RFC 4648, with padding). */
 #ifndef USHER_BASE_BASE64_H
 #define USHER_BASE_BASE64_H
 
@@ -7,7 +7,8 @@
 #include "base/buf.h"
 
 void base64_put(struct buf *out, struct span bytes);
-/* Appends the bytes. False when the text is none, or there is no memory. */
+/* Decodes `text` and appends the bytes to `out`. Returns false if the text is not valid base64 or
+ * memory runs out. */
 bool base64_read(struct buf *out, struct span text);
 
 #endif

@@ -1,4 +1,4 @@
-/* See buf.h. */
+/* Implements the byte buffer, the bounds-checked reader and spans. */
 #include "base/buf.h"
 
 #include <stdarg.h>

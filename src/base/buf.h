@@ -1,10 +1,10 @@
-/* Growing byte buffer and bounds-checked reader: the codec of every format on
- * the wire and on disk. Integers are little-endian; `varint` is unsigned LEB128
- * of at most 10 bytes.
+/* A growing byte buffer and a bounds-checked reader. All network and disk formats are encoded and
+ * decoded with them. Integers are little-endian, and a varint is an unsigned LEB128 of at most 10
+ * bytes.
  *
- * Writing: an allocation failure is remembered in `failed` and later puts do
- * nothing, so a caller checks once at the end. Reading: the first read past the
- * end or malformed varint sets `failed` and later gets return 0/empty. */
+ * Errors are sticky, so a caller checks `failed` once at the end. After an allocation fails,
+ * further writes do nothing. After a read past the end or a malformed varint, further reads return
+ * 0 or an empty span. */
 #ifndef USHER_BASE_BUF_H
 #define USHER_BASE_BUF_H
 
@@ -14,18 +14,18 @@
 #include <string.h>
 
 struct buf {
-    uint8_t *data; /* owned; NULL while empty */
+    uint8_t *data; /* Owned by the buffer. NULL until the first write. */
     size_t len, cap;
     bool failed;
 };
 
-/* A view of bytes that somebody else owns; not NUL-terminated. */
+/* A view of bytes that it does not own. The bytes are not NUL-terminated. */
 struct span {
     const char *data;
     size_t len;
 };
 #define SPAN_EMPTY  ((struct span){ "", 0 })
-/* For "%.*s"; names its argument twice. */
+/* Expands to the two arguments that "%.*s" needs. It evaluates `s` twice. */
 #define SPAN_ARG(s) (int)(s).len, (s).data
 
 #define BUF_INIT                                                                                   \
@@ -34,16 +34,17 @@ struct span {
     }
 
 void buf_init(struct buf *b);
-void buf_free(struct buf *b);  /* and makes it empty again */
-void buf_clear(struct buf *b); /* keeps the memory */
-/* Clears it for the next use; more memory than `kept` bytes is given back. */
+void buf_free(struct buf *b);  /* Frees the memory and leaves an empty buffer. */
+void buf_clear(struct buf *b); /* Empties the buffer but keeps its memory. */
+/* Empties the buffer for reuse, and frees its memory if the capacity exceeds `kept` bytes. */
 void buf_recycle(struct buf *b, size_t kept);
-/* The same bytes with no room to spare; `failed` when b is, or there is no memory. */
+/* Returns a copy without spare capacity. The copy has `failed` set if `b` has, or if memory runs
+ * out. */
 struct buf buf_copy(const struct buf *b);
 bool buf_grow(struct buf *b, size_t more);
 
-/* The usual cases of these stand here: a booking appends and reads some hundred
- * small pieces. */
+/* Ensures capacity for `more` bytes, and returns false if that fails. This and the following fast
+ * paths are inline because one booking writes and reads hundreds of small pieces. */
 static inline bool buf_reserve(struct buf *b, size_t more)
 {
     return (!b->failed && b->cap - b->len >= more) || buf_grow(b, more);
@@ -56,7 +57,7 @@ static inline void buf_put(struct buf *b, const void *data, size_t len)
     }
 }
 void buf_put_str(struct buf *b, const char *s);
-/* What it holds, until it changes. */
+/* Returns a view of the contents, which is valid until the buffer changes. */
 static inline struct span buf_span(const struct buf *b)
 {
     return (struct span){ b->data != NULL ? (const char *)b->data : "", b->len };
@@ -80,8 +81,9 @@ static inline void buf_put_varint(struct buf *b, uint64_t v)
         buf_put_varint_long(b, v);
     }
 }
-void buf_put_svarint(struct buf *b, int64_t v);                  /* zigzag */
-void buf_put_bytes(struct buf *b, const void *data, size_t len); /* varint length first */
+void buf_put_svarint(struct buf *b, int64_t v); /* Uses zigzag encoding. */
+/* Writes a varint length, then the bytes. */
+void buf_put_bytes(struct buf *b, const void *data, size_t len);
 void buf_put_span(struct buf *b, struct span s);
 /* Overwrites 4 bytes at `at`, which must have been written already. */
 void buf_set_u32(struct buf *b, size_t at, uint32_t v);
@@ -102,11 +104,12 @@ static inline uint64_t reader_varint(struct reader *r)
     return !r->failed && r->p < r->end && *r->p < 0x80 ? *r->p++ : reader_varint_long(r);
 }
 int64_t reader_svarint(struct reader *r);
-struct span reader_bytes(struct reader *r);              /* varint length first */
-const uint8_t *reader_raw(struct reader *r, size_t len); /* NULL when short */
+struct span reader_bytes(struct reader *r); /* Reads a varint length, then the bytes. */
+/* Returns NULL if too few bytes are left. */
+const uint8_t *reader_raw(struct reader *r, size_t len);
 size_t reader_left(const struct reader *r);
 
-struct span span_of(const char *s); /* strlen */
+struct span span_of(const char *s); /* `s` must be NUL-terminated. */
 struct span span_make(const char *data, size_t len);
 bool span_eq(struct span a, struct span b);
 bool span_is(struct span a, const char *s);

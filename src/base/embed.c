@@ -12,7 +12,8 @@ const struct embed_file *embed_find(const char *name)
     return NULL;
 }
 
-/* Below lua/, without slashes at the end. */
+/* Advances *path past a leading "./" and "lua/", and returns its length without trailing
+ * slashes. */
 static size_t take_below_lua(const char **path)
 {
     const char *at = strncmp(*path, "./", 2) == 0 ? *path + 2 : *path;

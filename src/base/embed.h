@@ -1,35 +1,36 @@
-/* Lua files compiled into the binary (src/base/embed.cmake makes the tables from lua/).
- * Names are paths below lua/ without the ending: "usher/rules". */
+/* Access to the Lua files that are compiled into the binary. src/base/embed.cmake generates the
+ * tables. A file's name is its path below lua/ without the extension, such as "usher/rules". */
 #ifndef USHER_BASE_EMBED_H
 #define USHER_BASE_EMBED_H
 
 #include <stddef.h>
 
 struct embed_file {
-    const char *name; /* "commands/book" */
-    const char *text; /* NUL-terminated */
+    const char *name; /* For example, "commands/book". */
+    const char *text; /* NUL-terminated. */
     size_t len;
 };
 
-/* A file that had another name once (lua/engine/former_names.lua). */
+/* Maps a file's name in an earlier release to its current name (lua/engine/former_names.lua). */
 struct embed_rename {
     const char *former, *present;
 };
 
-extern const struct embed_file embed_files[];     /* ends with name == NULL; sorted by name */
-extern const struct embed_rename embed_renames[]; /* ends with former == NULL */
+extern const struct embed_file embed_files[]; /* Sorted by name. The last entry's name is NULL. */
+extern const struct embed_rename embed_renames[]; /* The last entry's `former` is NULL. */
 
-const struct embed_file *embed_find(const char *name); /* NULL when absent */
+const struct embed_file *embed_find(const char *name); /* Returns NULL if there is no such file. */
 
-/* The file that a path of the project names ("lua/hooks/mirror.lua"), for programs without their
- * sources; NULL when it is none. A folder: its first file, the others follow in the list. */
+/* These find a built-in file or folder by its path in the source tree, such as
+ * "lua/hooks/mirror.lua", so that an installed binary can use it. They return NULL if it does not
+ * exist. For a folder, the result is its first file, and the others follow in embed_files. */
 const struct embed_file *embed_find_path(const char *path);
 const struct embed_file *embed_find_folder(const char *path, size_t *name_len);
 
-/* The name that the file called `name` has now: `name` itself unless it is a former one. */
+/* Returns the current name of a renamed file, or `name` itself if it was not renamed. */
 const char *embed_present_name(const char *name);
 
-/* The name that the file had before, or NULL. */
+/* Returns the name that the file had in an earlier release, or NULL if it was not renamed. */
 const char *embed_former_name(const char *name);
 
 #endif

@@ -1,14 +1,13 @@
-/* The one table of functions through which the cluster and its disk and network
- * code reach the outside: clock, randomness, timers, worker jobs, files, streams.
+/* The interface through which the cluster reaches the operating system: clocks, random numbers,
+ * timers, background jobs, files and network streams.
  *
- * raftio/env_uv/env_uv.c is the real one (libuv); tests/sim supplies simulated ones and
- * runs whole clusters in one thread from a seed. Nothing in src/raftio,
- * src/cluster or src/service may call time(), open(), uv_*, rand() or the like
- * directly.
+ * raftio/env_uv implements it with libuv. tests/sim simulates it, which lets whole clusters run
+ * deterministically in one thread. Code in src/raftio, src/cluster and src/service must therefore
+ * never call time(), open(), rand(), libuv or similar functions directly.
  *
- * Threads: everything runs on the loop thread except `env_job.run` and the file
- * functions called from it, which run on a worker. File functions may also be
- * called on the loop thread at start-up, before serving. */
+ * Everything runs on the event loop's thread, except `env_job.run` and the file functions that it
+ * calls, which run on a worker thread. At startup, before the node serves requests, file functions
+ * may also be called on the loop's thread. */
 #ifndef USHER_BASE_ENV_H
 #define USHER_BASE_ENV_H
 
@@ -20,49 +19,53 @@
 #include "base/error.h"
 
 struct env;
-struct env_timer;  /* made by timer_new */
-struct env_file;   /* made by file_open */
-struct env_stream; /* a connected byte stream */
+struct env_timer;  /* Created by timer_new(). */
+struct env_file;   /* Created by file_open(). */
+struct env_stream; /* A connected byte stream. */
 
-/* Bytes to be put into a file so that they survive a power loss: what file_write and
- * file_sync do. With file opened with ENV_DIRECT, and at, len and data's address multiples
- * of ENV_BLOCK_BYTES, an implementation may do it without a worker. The caller keeps data. */
+/* Describes a durable write, which is equivalent to file_write() followed by file_sync(). The
+ * implementation may perform it without a worker thread if the file was opened with ENV_DIRECT and
+ * `at`, `len` and the address of `data` are multiples of ENV_BLOCK_BYTES. The caller owns
+ * `data`. */
 struct env_write {
     struct env_file *file;
     uint64_t at;
     const void *data;
     size_t len;
-    int status; /* result: 0 or as file_write and file_sync have it */
+    int status; /* The result: 0, or an error of file_write() or file_sync(). */
     struct error error;
 };
 
 #define ENV_BLOCK_BYTES ((size_t)4096)
 
-/* A blocking job done off the loop. The caller owns it and fills run, done and
- * arg; it must stay alive until done. */
+/* A blocking job that runs on a worker thread. The caller owns it, sets `run`, `done` and `arg`,
+ * and keeps it alive until `done` is called. */
 struct env_job {
-    void (*run)(struct env_job *job);  /* on a worker: may block, no loop calls */
-    void (*done)(struct env_job *job); /* on the loop, exactly once */
+    /* Runs on a worker thread. It may block, but must not use the event loop. */
+    void (*run)(struct env_job *job);
+    void (*done)(struct env_job *job); /* Runs on the event loop, exactly once. */
     void *arg;
-    bool urgent; /* others wait for it: it may have a thread of its own */
-    /* Long, and no request waits for it: it yields to all else. Its run calls rest() often. */
+    bool urgent; /* Requests are waiting for this job, so it may get its own thread. */
+    /* The job is long and no request waits for it, so it has the lowest priority. Its `run` must
+     * call rest() often. */
     bool background;
-    /* NULL, or all that run does is this: file_write, file_sync, and their outcome in
-     * write->status and write->error. Either run is called or the same is done otherwise. */
+    /* If not NULL, `run` does nothing but perform this write and store its result. The
+     * implementation may then perform the write itself instead of calling `run`. */
     struct env_write *write;
-    struct env_job *next; /* the implementation's own, as the rest */
+    struct env_job *next; /* This and the following members belong to the implementation. */
     void *naps;
     void *impl[17];
 };
 
-/* Something to run once at the end of this turn of the loop, after all that arrived in
- * it has been delivered: that is how a turn's requests become one batch and its answers
- * one write. The caller owns it, zeroes it, fills the first three; the rest is ours. */
+/* A callback that runs once at the end of the current event loop iteration, after all input of that
+ * iteration has been delivered. This is how the requests of one iteration become one batch, and
+ * their responses one write. The caller owns the struct, zeroes it, and sets the first three
+ * members. */
 struct env_defer {
     void (*cb)(void *arg);
     void *arg;
-    /* It may wait for the other calls, the turn's sends and the start of its jobs: so disks and
-     * followers work while clients are answered. */
+    /* Allows the callback to run after the other deferred callbacks, the iteration's sends and the
+     * start of its jobs. Disks and followers can then work while clients get their responses. */
     bool late;
     struct env_defer *next;
     bool pending;
@@ -71,20 +74,21 @@ struct env_defer {
 enum env_open {
     ENV_READ = 1,
     ENV_WRITE = 2,
-    ENV_CREATE = 4,    /* make it when absent */
-    ENV_EXCLUSIVE = 8, /* with ENV_CREATE: fail when present */
+    ENV_CREATE = 4,    /* Creates the file if it does not exist. */
+    ENV_EXCLUSIVE = 8, /* With ENV_CREATE, fails if the file exists. */
     ENV_TRUNCATE = 16,
-    ENV_DIRECT = 32, /* for env_write: what has been synced leaves the page cache */
+    ENV_DIRECT = 32, /* For env_write: synced data does not stay in the page cache. */
 };
 
-/* Stream events, all on the loop. `closed` comes exactly once and last; after it
- * the stream is gone. `status` is 0 at end of stream or after stream_close(), else
- * an ERR_ code. */
+/* The callbacks of a stream, which all run on the event loop. `closed` is called exactly once, as
+ * the last one, and the stream is invalid afterwards. Its `status` is 0 at the end of the stream or
+ * after stream_close(), and an error code otherwise. */
 struct env_stream_events {
     void (*data)(void *arg, const uint8_t *bytes, size_t len);
-    void (*drained)(void *arg); /* stream_queued() fell to 0; may be NULL */
+    void (*drained)(void *arg); /* Called when the send queue becomes empty. May be NULL. */
     void (*closed)(void *arg, int status);
-    /* The other side sends nothing more, but still reads. NULL: the stream closes then. */
+    /* Called when the peer has stopped sending but can still receive. If this is NULL, the stream
+     * closes at that point. */
     void (*ended)(void *arg);
 };
 
@@ -92,77 +96,82 @@ typedef void (*env_connect_cb)(void *arg, int status, struct env_stream *stream)
 typedef void (*env_names_cb)(void *arg, const char *name);
 
 struct env_ops {
-    /* Clock. mono never goes back; wall may jump. */
+    /* The monotonic clock never goes backwards. The wall clock may jump. */
     uint64_t (*mono_ms)(struct env *env);
     uint64_t (*mono_ns)(struct env *env);
     uint64_t (*wall_ms)(struct env *env);
-    void (*random)(struct env *env, void *out, size_t len); /* unguessable */
+    void (*random)(struct env *env, void *out, size_t len); /* Cryptographically secure. */
 
-    /* One-shot timers; starting a running one moves it. The callback never runs
-     * inside timer_start. Resolution 1 ms. free also stops. */
+    /* Timers fire once and have a resolution of 1 ms. Starting a running timer reschedules it, and
+     * freeing a timer stops it. The callback never runs from inside timer_start(). */
     struct env_timer *(*timer_new)(struct env *env, void (*cb)(void *arg), void *arg);
     void (*timer_start)(struct env_timer *t, uint64_t after_ms);
     void (*timer_stop)(struct env_timer *t);
     void (*timer_free)(struct env_timer *t);
 
-    /* Runs d->cb at the end of this turn, in the order of the calls; what a callback
-     * defers runs in the same turn, after it. Nothing happens when d is pending. Works
-     * from every callback (I/O, timer, job, deferred) and before the loop runs.
-     * undefer takes it back (no-op when not pending). */
+    /* defer() schedules d->cb for the end of this event loop iteration, unless it is already
+     * pending. Callbacks run in the order of the calls, and those that they defer run in the same
+     * iteration. It may be called from any callback, and before the loop starts. undefer() cancels
+     * a pending callback. */
     void (*defer)(struct env *env, struct env_defer *d);
     void (*undefer)(struct env *env, struct env_defer *d);
-    /* A hint: something is expected before this time of mono_ns, and is worth polling for. Of
-     * several the latest time counts. */
+    /* Hints that an event is expected soon, so the loop should poll instead of sleeping until the
+     * monotonic time `until_ns`. If it is called several times, the latest time applies. */
     void (*stay_awake)(struct env *env, uint64_t until_ns);
 
     /* Jobs run concurrently and finish in any order. */
     void (*job)(struct env *env, struct env_job *job);
-    /* From inside run() of a background job, each few dozen microseconds of its work: sleeps when
-     * it is time to. */
+    /* Pauses a background job if it has run long enough. The job's `run` calls this after every few
+     * dozen microseconds of work. */
     void (*rest)(struct env *env, struct env_job *job);
 
-    /* Files: blocking. All return 0 or ERR_IO, ERR_NOSPACE, ERR_NOTFOUND,
-     * ERR_CONFLICT (exists, or locked by another), ERR_NOPERM, with the path in e->message. What
-     * opens a file or a directory may say ERR_BUSY: no file descriptor is left now. */
+    /* The file functions block. They return 0, ERR_IO, ERR_NOSPACE, ERR_NOTFOUND, ERR_NOPERM or
+     * ERR_CONFLICT (the file exists, or another process has locked it), and the message names the
+     * path. Functions that open a file or directory return ERR_BUSY if no file descriptor is
+     * available. */
     int (*file_open)(struct env *env, const char *path, int flags, struct env_file **out,
                      struct error *e);
     void (*file_close)(struct env_file *f);
     int (*file_read)(struct env_file *f, uint64_t at, void *out, size_t len, size_t *got,
-                     struct error *e); /* short only at end of file */
+                     struct error *e); /* Reads fewer bytes only at the end of the file. */
     int (*file_write)(struct env_file *f, uint64_t at, const void *data, size_t len,
                       struct error *e);
-    int (*file_sync)(struct env_file *f, struct error *e); /* data and needed metadata */
+    /* Syncs the data and the metadata needed to read it. */
+    int (*file_sync)(struct env_file *f, struct error *e);
     int (*file_size)(struct env_file *f, uint64_t *bytes, struct error *e);
     int (*file_truncate)(struct env_file *f, uint64_t bytes, struct error *e);
-    /* Reserves and zero-writes [0, bytes) so that later syncs need no metadata. */
+    /* Allocates and zeroes the first `bytes` bytes, so that later syncs need not write metadata. */
     int (*file_allocate)(struct env_file *f, uint64_t bytes, struct error *e);
-    /* Exclusive lock for this process's lifetime; ERR_CONFLICT when held. */
+    /* Takes an exclusive lock for the life of the process. Returns ERR_CONFLICT if another process
+     * holds it. */
     int (*file_lock)(struct env_file *f, struct error *e);
     int (*rename)(struct env *env, const char *from, const char *to, struct error *e);
     int (*remove)(struct env *env, const char *path,
-                  struct error *e); /* a file or an empty directory */
+                  struct error *e); /* Removes a file or an empty directory. */
     int (*make_dir)(struct env *env, const char *path,
-                    struct error *e); /* and parents; 0 if there */
+                    struct error *e); /* Also creates parents. Succeeds if it exists. */
     int (*sync_dir)(struct env *env, const char *path, struct error *e);
     int (*list_dir)(struct env *env, const char *path, env_names_cb cb, void *arg, struct error *e);
     int (*free_bytes)(struct env *env, const char *path, uint64_t *bytes, struct error *e);
 
-    /* Streams. address: "host:port" or "[v6]:port"; look-up and connect happen off
-     * the loop; cb exactly once, never from inside connect. */
+    /* Connects to "host:port" or "[IPv6]:port" without blocking the loop. `cb` is called exactly
+     * once, and never from inside connect(). */
     void (*connect)(struct env *env, const char *address, env_connect_cb cb, void *arg);
-    /* Must be called once on every new stream before data flows. */
+    /* Sets the callbacks of a new stream. No data is delivered before this call. */
     void (*stream_start)(struct env_stream *s, const struct env_stream_events *events, void *arg);
-    /* Takes ownership of b's memory and empties b; queued and sent in order. */
+    /* Queues the contents of `b` for sending, in order. The stream takes over the memory and leaves
+     * `b` empty. */
     void (*stream_write)(struct env_stream *s, struct buf *b);
-    size_t (*stream_queued)(struct env_stream *s); /* bytes not yet sent */
-    /* Gives the network now what it takes of the queue, for work that keeps the loop for long.
-     * Nothing is called back from inside; what is left, or fails, is the loop's as ever. */
+    size_t (*stream_queued)(struct env_stream *s); /* Returns the number of unsent bytes. */
+    /* Sends as much of the queue as the socket accepts right now, for callers that are about to
+     * occupy the loop for a long time. It runs no callbacks: the loop handles the rest of the queue
+     * and any errors later. */
     void (*stream_push)(struct env_stream *s);
-    /* While paused no data comes: the other side has to wait. */
+    /* Pauses or resumes reading. While the stream is paused, the sender has to wait. */
     void (*stream_pause)(struct env_stream *s, bool paused);
-    /* Nothing more is written: the other side reads the end behind what is queued. */
+    /* Shuts down the sending side once the queued data has been sent. */
     void (*stream_finish)(struct env_stream *s);
-    void (*stream_close)(struct env_stream *s); /* later: closed(arg, 0) */
+    void (*stream_close)(struct env_stream *s); /* Calls closed(arg, 0) later. */
 };
 
 struct env {

@@ -1,5 +1,5 @@
-/* Hashes: XXH3 (Yann Collet, xxHash) for tables, checksums and the digest; SHA-256 where people
- * compare what they have. */
+/* Hash functions. XXH3 (from Yann Collet's xxHash) is used for tables, checksums and the state
+ * digest. SHA-256 is used for hashes that users compare with their own files. */
 #ifndef USHER_BASE_HASH_H
 #define USHER_BASE_HASH_H
 
@@ -8,10 +8,10 @@
 
 uint64_t hash64(const void *data, size_t len);
 uint64_t hash64_seed(const void *data, size_t len, uint64_t seed);
-/* SHA-256 as 64 hex digits and a NUL. */
+/* The size of a SHA-256 hash as 64 hexadecimal digits and a NUL. */
 #define SHA256_HEX_BYTES 65
 void hash_sha256_hex(const void *data, size_t len, char out[SHA256_HEX_BYTES]);
-/* Mixes two words into one (for the digest of small records). */
+/* Combines two 64-bit values into one hash. The state digest uses this for small records. */
 static inline uint64_t hash_mix(uint64_t a, uint64_t b)
 {
     uint64_t x = a ^ (b + 0x9e3779b97f4a7c15ull + (a << 6) + (a >> 2));

@@ -1,11 +1,11 @@
-/* A heap in the caller's array: the item that comes before all others stands at 0.
+/* A min-heap in an array that the caller owns. The first item in the ordering is at index 0.
  *
- * heap_put() is all there is. To add an item, count one more place and put the item into that. To
- * take one out, count one place less and put the last item into the free place (unless it was the
- * last).
+ * heap_put() is the only operation. To add an item, increase the count and put the item into the
+ * new last slot. To remove an item, decrease the count and put the former last item into the freed
+ * slot, unless that was the removed one.
  *
- * Each item has up to four below it: half the levels of a binary heap, and those four are
- * neighbours in memory. Everything is inlined into the caller, so `before` costs no call. */
+ * Each node has four children, which halves the depth of a binary heap and keeps siblings adjacent
+ * in memory. The functions are inlined, so the comparison costs no call. */
 #ifndef USHER_BASE_HEAP_H
 #define USHER_BASE_HEAP_H
 
@@ -18,7 +18,7 @@
 struct heap_rules {
     size_t item_bytes;
     bool (*before)(const void *context, const void *a, const void *b);
-    /* Tells where an item stands now, for owners that take it out later; or NULL. */
+    /* Reports an item's new index, for owners that remove items later. May be NULL. */
     void (*moved)(void *context, const void *item, size_t at);
 };
 
@@ -31,8 +31,8 @@ heap_place(const struct heap_rules *r, void *context, char *place, const void *i
     }
 }
 
-/* Puts *item, which is no part of the array, where it belongs. `items` has `count` places, and the
- * one at `at` is free. */
+/* Inserts *item, which must not point into the array, and restores the heap order. `items` has
+ * `count` slots, and slot `at` is free. */
 static inline __attribute__((always_inline)) void heap_put(const struct heap_rules *r,
                                                            void *context, void *items, size_t count,
                                                            size_t at, const void *item)

@@ -1,4 +1,4 @@
-/* See json.h. */
+/* Writes JSON text into buffers. */
 #include "base/json.h"
 
 #include <string.h>
@@ -21,7 +21,7 @@ static void put_escape(struct buf *b, unsigned char c)
 
 static bool is_plain(unsigned char c) { return c >= 0x20 && c != '"' && c != '\\' && c < 0x7f; }
 
-/* Length of the valid UTF-8 sequence at p, or 0. */
+/* Returns the length of the multi-byte UTF-8 sequence at `p`, or 0 if it is invalid. */
 static size_t utf8_length(const char *p, size_t left)
 {
     for (size_t n = 2; n <= 4 && n <= left; n++) {

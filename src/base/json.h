@@ -1,4 +1,4 @@
-/* JSON output straight into a buffer. Reading is in json_read.h. */
+/* Writes JSON directly into a buffer. json_read.h has the parser. */
 #ifndef USHER_BASE_JSON_H
 #define USHER_BASE_JSON_H
 
@@ -7,14 +7,14 @@
 
 #include "base/buf.h"
 
-/* "text" with JSON escapes. Bytes that are not UTF-8 become U+FFFD. */
+/* Appends `s` as a quoted and escaped JSON string. Invalid UTF-8 bytes become U+FFFD. */
 void json_put_string(struct buf *b, struct span s);
-/* Puts "," first unless the buffer ends in '[' or '{' or ':'. */
+/* Appends a comma, unless the buffer is empty or ends with '[', '{' or ':'. */
 void json_put_comma(struct buf *b);
-/* [,]"key": */
+/* Appends a comma if one is needed, then the quoted key and a colon. */
 void json_put_key(struct buf *b, const char *key);
 void json_put_int(struct buf *b, int64_t v);
-/* Key and value in one call. */
+/* These append a whole object member: a comma if one is needed, the key and the value. */
 void json_field_string(struct buf *b, const char *key, struct span s);
 void json_field_int(struct buf *b, const char *key, int64_t v);
 void json_field_bool(struct buf *b, const char *key, bool v);

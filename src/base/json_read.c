@@ -1,14 +1,13 @@
-/* A strict JSON scanner: see json_read.h.
+/* A strict JSON scanner.
  *
- * State is one small machine: what may come next (a value, a key, a comma or the end)
- * and one bit per open level that says list or object. Every failure goes through
- * fail(), which names the line and the column, because the text was written by a person
- * or by a program that a person is debugging.
+ * Its state is the kind of token that may come next, and one bit per nesting level that
+ * distinguishes objects from arrays. All syntax errors go through scan_fail(), which reports the
+ * line and column.
  *
- * Always true:
- *   1. depth <= JSON_DEPTH_MAX; objects' bits below depth describe the open levels.
- *   2. after JSON_FAILED every call returns JSON_FAILED.
- *   3. p never passes end; `text` lies in the input or in `unescaped`. */
+ * Invariants:
+ *   1. depth <= JSON_DEPTH_MAX, and the bits of `objects` below `depth` describe the open levels.
+ *   2. After JSON_FAILED, every call returns JSON_FAILED.
+ *   3. `p` never passes `end`, and `text` points into the input or into `unescaped`. */
 #include "base/json_read.h"
 
 #include <locale.h>
@@ -94,7 +93,8 @@ static int read_hex4(const char *p, const char *end)
     return v;
 }
 
-/* s->p stands on 'u'. A surrogate pair is one character; half of one is none. */
+/* Decodes a \u escape, with s->p at the 'u'. A surrogate pair yields one character, and an unpaired
+ * surrogate is an error. */
 static bool read_unicode_escape(struct json_scan *s)
 {
     int v = read_hex4(s->p + 1, s->end);
@@ -118,7 +118,7 @@ static bool read_unicode_escape(struct json_scan *s)
     return true;
 }
 
-/* s->p stands behind the backslash. */
+/* Decodes an escape sequence, with s->p just after the backslash. */
 static bool read_escape(struct json_scan *s)
 {
     static const char from[] = "\"\\/bfnrt", to[] = "\"\\/\b\f\n\r\t";
@@ -137,7 +137,7 @@ static bool read_escape(struct json_scan *s)
     return true;
 }
 
-/* s->p stands on the opening quote; fills text. */
+/* Reads a string into s->text, with s->p at the opening quote. */
 static bool read_string(struct json_scan *s)
 {
     const char *run = ++s->p;
@@ -193,7 +193,8 @@ static const char *skip_digits(const char *p, const char *end)
     return p;
 }
 
-/* The program may run under a locale with another decimal mark (libedit asks for it). */
+/* Parses a number in the C locale. libedit sets the user's locale, which may have another decimal
+ * separator. */
 static double to_double(const char *text)
 {
     static locale_t c_locale;
@@ -291,8 +292,8 @@ static bool begins_with(const struct json_scan *s, const char *text)
     return (size_t)(s->end - s->p) >= n && memcmp(s->p, text, n) == 0;
 }
 
-/* What stands where `wanted` is expected, when it is one of the things that editors and people put
- * there; else `wanted`. */
+/* Returns a description of a common mistake at the current position, such as a curly quote or a
+ * comment. If it recognizes none, it returns the generic message `wanted`. */
 static const char *explain_start(const struct json_scan *s, const char *wanted)
 {
     if (begins_with(s, "\xe2\x80\x9c") || begins_with(s, "\xe2\x80\x9d") ||

@@ -1,8 +1,8 @@
-/* Reading JSON text (RFC 8259, strict) without building anything: a pull scanner.
+/* A pull scanner for strict JSON (RFC 8259), which returns tokens and builds no tree.
  *
- * The one reader behind json_check() (attributes and metadata are checked and kept
- * byte for byte), behind json.decode in Lua (lua_json.c) and behind seats given as
- * JSON. It does not recurse and allocates only for strings that contain escapes. */
+ * It is the only JSON parser in the C code: json_check(), json.decode in Lua and the parser for
+ * seat lists all use it. It does not recurse, and it allocates only for floats and for strings that
+ * contain escapes. */
 #ifndef USHER_BASE_JSON_READ_H
 #define USHER_BASE_JSON_READ_H
 
@@ -13,16 +13,16 @@
 #include "base/error.h"
 
 enum json_token {
-    JSON_FAILED, /* `error` is set: BADARG that says what, and at which line and column */
-    JSON_DONE,   /* the one value ended and nothing follows it */
-    JSON_LIST,   /* [ */
+    JSON_FAILED, /* Invalid JSON. `error` describes the problem, with its line and column. */
+    JSON_DONE,   /* The top-level value is complete, and nothing follows it. */
+    JSON_LIST,   /* The start of an array. */
     JSON_LIST_END,
-    JSON_OBJECT, /* { */
+    JSON_OBJECT, /* The start of an object. */
     JSON_OBJECT_END,
-    JSON_KEY,    /* text; its value is the next token */
-    JSON_STRING, /* text */
-    JSON_INT,    /* integer: no fraction, no exponent, fits int64 */
-    JSON_FLOAT,  /* number: finite */
+    JSON_KEY,    /* The key is in `text`, and the next token is its value. */
+    JSON_STRING, /* The value is in `text`. */
+    JSON_INT,    /* A number without fraction or exponent that fits in `integer`. */
+    JSON_FLOAT,  /* Any other finite number. The value is in `number`. */
     JSON_TRUE,
     JSON_FALSE,
     JSON_NULL,
@@ -30,11 +30,11 @@ enum json_token {
 
 struct json_scan {
     const char *start, *p, *end;
-    struct span text; /* valid until the next json_next() */
+    struct span text; /* Valid until the next call of json_next(). */
     int64_t integer;
     double number;
     unsigned depth;
-    uint64_t objects[2]; /* bit d: level d is an object */
+    uint64_t objects[2]; /* Bit d is set if nesting level d is an object. */
     int state;
     struct buf unescaped;
     struct error error;
@@ -43,13 +43,14 @@ struct json_scan {
 void json_scan_init(struct json_scan *s, struct span text);
 void json_scan_free(struct json_scan *s);
 enum json_token json_next(struct json_scan *s);
-/* Reads over the value whose first token was just returned; its text, from there to
- * its end, is `*raw`. False when it failed. */
+/* Skips the rest of the value whose first token, `first`, was just returned. `from` is the position
+ * before that token. Sets *raw to the value's source text, and returns false if it is invalid. */
 bool json_skip(struct json_scan *s, enum json_token first, const char *from, struct span *raw);
 
-/* 0 when `text` is exactly one JSON value: UTF-8, at most JSON_DEPTH_MAX deep, numbers
- * finite; else ERR_BADARG (or NOMEM). Whoever asks keeps the bytes, so a byte order mark, which
- * the scanner reads over, is refused here: text_without_mark() takes it away. */
+/* Returns 0 if `text` is exactly one JSON value in UTF-8, with finite numbers and at most
+ * JSON_DEPTH_MAX levels. Otherwise it returns ERR_BADARG or ERR_NOMEM. Unlike the scanner, it
+ * rejects a byte order mark, because callers store the text as it is. Use text_without_mark()
+ * first. */
 int json_check(struct span text, struct error *e);
 
 #endif

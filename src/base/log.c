@@ -1,4 +1,4 @@
-/* See log.h. */
+/* Formats log lines and writes them to stderr or to a sink. */
 #include "base/log.h"
 
 #include <stdarg.h>

@@ -1,8 +1,9 @@
-/* Log lines: diagnostics on stderr, one line each, never data.
+/* Writes diagnostics to stderr, one line per message, in this format:
  *
- * Form: `2026-11-23T22:19:04.123Z info cluster: text`. Thread-safe (one write
- * per line). Text from outside goes through %s and is made one printable line.
- * No customer, order id or code is ever logged. */
+ *     2026-11-23T22:19:04.123Z info cluster: text
+ *
+ * Logging is thread-safe, because each line is a single write. Control characters become spaces.
+ * Pass untrusted text through %s, and never log a customer, an order ID or a code. */
 #ifndef USHER_BASE_LOG_H
 #define USHER_BASE_LOG_H
 
@@ -11,23 +12,25 @@
 
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR, LOG_NONE };
 
-void log_set_level(enum log_level level); /* default LOG_INFO */
-/* Lines go to this function instead of stderr (tests, the simulator). NULL: to stderr again. */
+void log_set_level(enum log_level level); /* The default is LOG_INFO. */
+/* A sink receives the log lines instead of stderr, in tests and in the simulator. Setting the sink
+ * to NULL restores stderr. */
 typedef void (*log_sink_cb)(void *arg, enum log_level level, const char *module, const char *text);
 void log_set_sink(log_sink_cb cb, void *arg);
 
-/* Says that a prompt stands on the terminal that stderr is. Each log line then first clears its row
- * and is counted, so that the console sees that it must draw the prompt again. */
+/* Declares that the console shows a prompt on the same terminal as stderr. Each log line then
+ * clears the row first and increments log_shared_lines(), so the console knows when to redraw the
+ * prompt. */
 void log_share_terminal(bool on);
 unsigned log_shared_lines(void);
 
-/* Lines begin with their priority for the journal, `<3>` to `<7>` (sd-daemon(3)). */
+/* Prefixes each line with its priority for the systemd journal, `<3>` to `<7>` (sd-daemon(3)). */
 void log_mark_priority(bool on);
 
 void log_write(enum log_level level, const char *module, const char *fmt, ...)
     __attribute__((format(printf, 3, 4), cold));
 
-/* A file's own module name: `#define LOG_MODULE "journal"` before including. */
+/* A file sets its module name by defining LOG_MODULE before it includes this header. */
 #ifndef LOG_MODULE
 #define LOG_MODULE "usher"
 #endif
@@ -36,7 +39,8 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
 #define log_warn(...)  log_write(LOG_WARN, LOG_MODULE, __VA_ARGS__)
 #define log_error(...) log_write(LOG_ERROR, LOG_MODULE, __VA_ARGS__)
 
-/* Lets a repeated line through once per `every_ms`; keep one per call site. */
+/* Rate-limits a repeated log line: log_allowed() returns true once per `every_ms`. Keep one of
+ * these per call site. */
 struct log_limit {
     uint64_t next_ms;
     uint64_t dropped;

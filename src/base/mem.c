@@ -1,4 +1,4 @@
-/* See mem.h. The live counter is atomic: disk jobs run on worker threads. */
+/* Wraps malloc with counters for tests. They are atomic because worker threads allocate too. */
 #include "base/mem.h"
 
 #include <stdatomic.h>

@@ -1,28 +1,28 @@
-/* The one allocator of the program's C code.
+/* The allocator for all of Usher's C code. It wraps malloc, so that tests can count live blocks and
+ * make a chosen allocation fail.
  *
- * In production it is malloc. Tests install hooks that count live blocks and
- * fail the N-th allocation. mem_alloc and friends return NULL on failure and
- * callers return ERR_NOMEM. The mem_must_* forms end the process with a message. They are for
- * places behind the log: what has committed must be applied, so nothing may fail there. */
+ * mem_alloc() and its variants return NULL on failure, and their callers return ERR_NOMEM. The
+ * mem_must_* functions abort the process instead. They are meant for code that applies committed
+ * log entries, which is not allowed to fail. */
 #ifndef USHER_BASE_MEM_H
 #define USHER_BASE_MEM_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-void *mem_alloc(size_t bytes);                       /* NULL on failure; bytes may be 0 */
-void *mem_zalloc(size_t bytes);                      /* zero-filled */
-void *mem_alloc_aligned(size_t align, size_t bytes); /* bytes: a multiple of align */
-void *mem_realloc(void *p, size_t bytes);            /* p may be NULL */
-void mem_free(void *p);                              /* p may be NULL */
-char *mem_strndup(const char *s, size_t len);        /* adds a NUL */
+void *mem_alloc(size_t bytes);                       /* `bytes` may be 0. */
+void *mem_zalloc(size_t bytes);                      /* Fills the block with zeros. */
+void *mem_alloc_aligned(size_t align, size_t bytes); /* `bytes` must be a multiple of `align`. */
+void *mem_realloc(void *p, size_t bytes);            /* `p` may be NULL. */
+void mem_free(void *p);                              /* `p` may be NULL. */
+char *mem_strndup(const char *s, size_t len);        /* Copies `len` bytes and appends a NUL. */
 void *mem_must_alloc(size_t bytes);
 void *mem_must_realloc(void *p, size_t bytes);
 
-/* Test hooks. fail_at: the allocation (counted from 1 after this call) that
- * returns NULL, 0 for none. */
+/* For tests: makes allocation number `fail_at` fail, counting from 1 after this call. 0 disables
+ * the failure. */
 void mem_test_fail_at(uint64_t fail_at);
-uint64_t mem_test_count(void); /* allocations since mem_test_fail_at */
-int64_t mem_test_live(void);   /* blocks alive now */
+uint64_t mem_test_count(void); /* Returns the allocations since mem_test_fail_at(). */
+int64_t mem_test_live(void);   /* Returns the number of blocks not yet freed. */
 
 #endif

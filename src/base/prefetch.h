@@ -1,8 +1,8 @@
-/* Memory that will be wanted soon.
+/* Prefetches memory that will be needed soon.
  *
- * In a large heap the processor stands still at a prefetch until it has looked the page up, which
- * takes as long as the read itself. It looks several up at once when the prefetches stand side by
- * side. So addresses are collected first, and asked for together. */
+ * In a large heap, a prefetch stalls the processor during the page table lookup, which takes as
+ * long as the read itself. Lookups overlap if the prefetch instructions are adjacent, so this
+ * collects addresses and then prefetches them together. */
 #ifndef USHER_BASE_PREFETCH_H
 #define USHER_BASE_PREFETCH_H
 
@@ -10,13 +10,14 @@
 
 #define PREFETCH_LINES 64
 
-/* Only `count` needs to be 0 at first. The addresses are never read through. */
+/* A list of addresses to prefetch. Only `count` must be initialized, to 0. The addresses are never
+ * dereferenced. */
 struct prefetch {
     size_t count;
     const void *lines[PREFETCH_LINES];
 };
 
-/* Asks for what was added, and empties the list. */
+/* Prefetches the collected addresses and empties the list. */
 static inline void prefetch_flush(struct prefetch *list)
 {
     for (size_t i = 0; i < list->count; i++) {

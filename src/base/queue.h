@@ -1,15 +1,15 @@
-/* A first-in first-out queue of structs that are linked through a member of their own. It needs no
- * memory, so adding cannot fail, and a queue of zeros is empty.
+/* An intrusive first-in, first-out queue: items are linked through one of their own members. Adding
+ * an item never allocates, so it cannot fail. A zeroed queue is empty.
  *
  *     struct job { struct job *next; ... };
  *     QUEUE(struct job) jobs = { NULL, NULL };
  *
- *     QUEUE_PUSH(&jobs, job, next);                    behind the last
- *     job = jobs.first; QUEUE_POP(&jobs, next);        takes away the first, which must be there
- *     QUEUE_REMOVE(&jobs, job, next);                  from anywhere; looks at all before it
+ *     QUEUE_PUSH(&jobs, job, next);              appends an item
+ *     job = jobs.first; QUEUE_POP(&jobs, next);  removes the first item, which must exist
+ *     QUEUE_REMOVE(&jobs, job, next);            removes any item, in linear time
  *     for (job = jobs.first; job != NULL; job = job->next) ...
  *
- * A struct may be in several queues through several members. */
+ * An item can be in several queues if it has a link member for each. */
 #ifndef USHER_BASE_QUEUE_H
 #define USHER_BASE_QUEUE_H
 

@@ -1,4 +1,4 @@
-/* See text.h. */
+/* Validates and parses UTF-8 text, IDs, numbers and durations. */
 #include "base/text.h"
 
 #include <string.h>
@@ -77,13 +77,14 @@ struct span text_beginning(struct span s, size_t bytes_max)
         return s;
     }
     size_t n = bytes_max;
-    while (n > 0 && ((unsigned char)s.data[n] & 0xc0) == 0x80) { /* not the first of a character */
+    while (n > 0 && ((unsigned char)s.data[n] & 0xc0) == 0x80) { /* Skip continuation bytes. */
         n--;
     }
     return span_make(s.data, n);
 }
 
-/* Blanks and control characters beyond ASCII that would hide in a printed id. */
+/* Returns true for spaces, control characters and other code points that would be invisible in a
+ * printed ID. */
 static bool is_unprintable(uint32_t cp)
 {
     return cp <= 0x20 || (cp >= 0x7f && cp <= 0xa0) || cp == 0x1680 ||
@@ -92,8 +93,9 @@ static bool is_unprintable(uint32_t cp)
            (cp >= 0xfff0 && cp <= 0xfffb) || (cp & 0xfffe) == 0xfffe;
 }
 
-/* ASCII is nearly all there is, and ids are checked on every booking: the characters that a
- * name may have stand at their own place, blanks where : * = / , and what does not print are. */
+/* A lookup table for the ASCII characters that are allowed in a name, because every booking
+ * validates IDs. An allowed character maps to itself. The characters : * = / , and control
+ * characters map to a space. */
 static const char plain_name[256] = "                                "
                                     " !\"#$%&'() +"
                                     " -. 0123456789 ;< >?"

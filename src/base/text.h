@@ -1,4 +1,4 @@
-/* Text that people type: ids, seat labels, durations, numbers. */
+/* Validates and parses text that users type: IDs, seat labels, durations and numbers. */
 #ifndef USHER_BASE_TEXT_H
 #define USHER_BASE_TEXT_H
 
@@ -8,31 +8,33 @@
 
 #include "base/buf.h"
 
-/* An id has 1 to ID_BYTES_MAX bytes of printable UTF-8 without blanks, control bytes or
- * `: * = / ,`, and does not start with '-'. */
+/* Returns true for a valid ID: 1 to ID_BYTES_MAX bytes of printable UTF-8 that do not start with
+ * '-' and contain no spaces and none of `: * = / ,`. */
 bool text_is_id(struct span s);
-/* The same with at most SEAT_LABEL_BYTES_MAX bytes. */
+/* Returns true for a valid seat label, which is an ID of at most SEAT_LABEL_BYTES_MAX bytes. */
 bool text_is_label(struct span s);
 bool text_is_utf8(struct span s);
-/* The longest beginning of s that is UTF-8. */
+/* Returns the longest prefix of `s` that is valid UTF-8. */
 struct span text_utf8_beginning(struct span s);
-/* Appends one character, at most U+10FFFF, as UTF-8. */
+/* Appends the code point `c`, which must be at most U+10FFFF, as UTF-8. */
 void text_put_character(struct buf *out, uint32_t c);
-/* The longest beginning of s with at most bytes_max bytes that ends between two characters. */
+/* Truncates `s` to at most `bytes_max` bytes without splitting a UTF-8 character. */
 struct span text_beginning(struct span s, size_t bytes_max);
-/* "90", "90s", "15m", "2h", "1d", "250ms" -> milliseconds; plain numbers are
- * seconds. False when malformed, negative or over 10 years. */
+/* Parses a duration such as "250ms", "90s", "15m", "2h" or "1d" into milliseconds. A plain number
+ * means seconds. Returns false if the text is malformed, negative or longer than 10 years. */
 bool text_duration_ms(struct span s, uint64_t *ms);
-bool text_int64(struct span s, int64_t *out); /* decimal, whole text */
-/* Edit distance (Damerau-Levenshtein, restricted) for "did you mean"; anything over `most`
- * when it is more than that, as for texts over TEXT_DISTANCE_MAX bytes. */
+bool text_int64(struct span s, int64_t *out); /* Parses all of `s` as a decimal integer. */
+/* text_distance() returns the case-insensitive edit distance (restricted Damerau-Levenshtein), for
+ * "did you mean" hints. It returns some value above `most` if the distance exceeds `most`, or if a
+ * text is longer than TEXT_DISTANCE_MAX bytes. */
 #define TEXT_DISTANCE_MAX 63
 unsigned text_distance(struct span a, struct span b, unsigned most);
-/* The nearest of `names` (NULL-ended), or NULL when none is near enough to offer. */
+/* Returns the entry of the NULL-terminated list `names` that is closest to `word`, or NULL if none
+ * is close enough to suggest. */
 const char *text_nearest(struct span word, const char *const *names);
-/* Case-insensitive (ASCII) comparison. */
+/* Returns true if the texts are equal, ignoring ASCII case. */
 bool text_ieq(struct span a, struct span b);
-/* 0 to 15, in either letter case; -1 for any other character. */
+/* Returns the value of a hexadecimal digit in either case, or -1 for any other character. */
 int text_hex_digit(char c);
 
 #endif

@@ -1,4 +1,4 @@
-/* See text_decode.h. */
+/* Detects the encoding of a text file and converts it to UTF-8. */
 #include "base/text_decode.h"
 
 #include <errno.h>
@@ -7,7 +7,8 @@
 #include "base/limits.h"
 #include "base/text.h"
 
-/* How a file is written: bytes in a unit, and whether the high one comes first. */
+/* Describes UTF-16 or UTF-32: the sizes of the byte order mark and of a code unit, and the byte
+ * order. */
 struct encoding {
     size_t mark_bytes, unit_bytes;
     bool big_endian;
@@ -17,7 +18,7 @@ struct encoding {
 
 static bool find_mark(const struct buf *b, struct encoding *found)
 {
-    /* UTF-32 first: its mark begins like that of UTF-16. */
+    /* UTF-32 is checked first, because its byte order mark starts like that of UTF-16. */
     static const struct {
         const char *mark;
         struct encoding encoding;
@@ -37,8 +38,8 @@ static bool find_mark(const struct buf *b, struct encoding *found)
     return false;
 }
 
-/* Blanks, digits and signs are in every file. Their UTF-16 has zero bytes, all at even places or
- * all at odd ones. */
+/* Detects UTF-16 without a byte order mark. Every file has some ASCII characters, and in UTF-16
+ * their zero bytes are either all at even offsets or all at odd offsets. */
 static bool guess_utf16(const struct buf *b, struct encoding *found)
 {
     size_t zeros[2] = { 0, 0 };
@@ -63,7 +64,7 @@ static uint32_t read_unit(const uint8_t *p, const struct encoding *en)
 
 static bool is_control(uint32_t c) { return c < 0x20 && c != '\t' && c != '\n' && c != '\r'; }
 
-/* Appends the text as UTF-8. False when it is no text of that encoding. */
+/* Appends the text to `out` as UTF-8. Returns false if it is not valid in the given encoding. */
 static bool convert(const struct buf *b, const struct encoding *en, struct buf *out)
 {
     size_t n = en->unit_bytes;
@@ -89,18 +90,19 @@ static bool convert(const struct buf *b, const struct encoding *en, struct buf *
 
 /* ---- Legacy code pages ---- */
 
-/* What Windows-1252 has where Latin-1 has control characters; 0: nothing. */
+/* The Windows-1252 characters for bytes 0x80 to 0x9f, where it differs from Latin-1. 0 means
+ * unassigned. */
 static const uint16_t windows_1252[32] = {
     0x20ac, 0,      0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
     0x2039, 0x0152, 0,      0x017d, 0,      0,      0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
     0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0,      0x017e, 0x0178,
 };
 
-#define WORD_BYTES 24 /* shown on each side of the byte */
+#define WORD_BYTES 24 /* The context shown on each side of an invalid byte. */
 
 static bool ends_word(uint8_t c) { return c <= ' ' || strchr("\",;:[]{}", c) != NULL; }
 
-/* The word around the byte at `at`, read as Windows-1252. */
+/* Appends the word that contains the byte at offset `at`, decoded as Windows-1252. */
 static void put_word(const struct buf *b, size_t at, struct buf *word)
 {
     size_t from = at, to = at;
@@ -137,7 +139,7 @@ static int refuse_code_page(const struct buf *b, const char *name, struct error 
     return ERR_BADARG;
 }
 
-/* ---- All together ---- */
+/* ---- Public functions ------------------------------------------------------------------------ */
 
 static bool is_binary(const struct buf *b)
 {

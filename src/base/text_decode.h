@@ -1,5 +1,5 @@
-/* Files as people, Windows and spreadsheets save them, brought to UTF-8: every text that comes from
- * a file goes through here once, where it is read. */
+/* Converts text files to UTF-8, as editors, Windows and spreadsheets save them. Every text file
+ * that Usher reads passes through here once. */
 #ifndef USHER_BASE_TEXT_DECODE_H
 #define USHER_BASE_TEXT_DECODE_H
 
@@ -8,29 +8,29 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-/* How bytes that are text, but not UTF-8, are taken. */
+/* How to handle text that is in a legacy code page. */
 enum text_legacy {
-    TEXT_REFUSE_LEGACY, /* BADARG: which code page it is cannot be known */
-    TEXT_KEEP_LEGACY,   /* as they are: sources in Lua have them in comments */
+    TEXT_REFUSE_LEGACY, /* Fail with ERR_BADARG, because the code page cannot be detected. */
+    TEXT_KEEP_LEGACY,   /* Keep the bytes. Lua files may have them in comments. */
 };
 
-/* Makes the bytes of a file UTF-8 text without a byte order mark, in place. UTF-16 is known by its
- * mark, or by the zero bytes that it has where UTF-8 text has none. Bytes with control characters
- * are no text, and stay as they are.
+/* Converts `text` in place to UTF-8 without a byte order mark. UTF-16 is detected by its byte order
+ * mark or by its zero bytes. Data with control characters is treated as binary and left unchanged.
+ * `name` is the file's name for error messages.
  *
- * name  the file, for messages
- * Returns BADARG for text in a legacy code page, with `text` as it was: the error says where the
- * first such byte stands and how to save the file; NOMEM. */
+ * Returns ERR_NOMEM, or ERR_BADARG for a legacy code page. In that case `text` is unchanged, and
+ * the error gives the position of the first invalid byte and explains how to save the file. */
 int text_decode(struct buf *text, const char *name, enum text_legacy legacy, struct error *e);
-/* Appends all that `in` holds, decoded, to the empty `text`, and closes it unless it is stdin.
+/* Reads all of `in` into the empty buffer `text`, decodes it, and closes `in` unless it is stdin.
+ * `in` may be the NULL result of a failed fopen(), which is reported using errno.
  *
- * in  what fopen() returned: NULL is told with errno
- * Returns what text_decode() does, BADARG when it cannot be read, TOOBIG over REQUEST_BYTES_MAX. */
+ * Returns the errors of text_decode(), ERR_BADARG if reading fails, or ERR_TOOBIG if the file
+ * exceeds REQUEST_BYTES_MAX. */
 int text_read(FILE *in, const char *name, enum text_legacy legacy, struct buf *text,
               struct error *e);
-/* "\r\n" -> "\n". */
+/* Replaces each "\r\n" with "\n", in place. */
 void text_unix_lines(struct buf *text);
-/* The text behind a UTF-8 byte order mark, if it begins with one. */
+/* Returns `text` without its leading UTF-8 byte order mark, if it has one. */
 struct span text_without_mark(struct span text);
 
 #endif
