@@ -5,7 +5,8 @@ local process = require "spec.support.process"
 local stream = require "spec.support.stream"
 
 local CONTACT = { name = "Ann Lee", email = "ann@example.org", consent = true }
-local USERS = 'users = { root = { password = "secret", access = "admin" }, door = { password = "open", access = "operator" } }'
+local USERS = 'users = { root = { password = "secret", access = "admin" },'
+    .. ' door = { password = "open", access = "operator" } }'
 
 describe("behind a proxy", function()
     local c, web
@@ -86,9 +87,10 @@ describe("behind a proxy", function()
             end
             local status, held, headers = web:post(1, "/shop/hold", { event = "1", seats = { "A1" } })
             local cookie = cookie_of(check("hold", status, held, headers))
-            for _, path in ipairs { "/", "/events/1", "/orders/" .. held.order, "/page/shop.html", "/shop/settings", "/shop/key",
-                "/shop/orders", "/shop/orders/" .. held.order, "/shop/orders/" .. held.order .. "/ticket.svg",
-                "/shop/orders/NONE", "/shop/events/9/layout", "/page/none.js", "/none", "/v1/orders/" .. held.order } do
+            for _, path in ipairs { "/", "/events/1", "/orders/" .. held.order, "/page/shop.html", "/shop/settings",
+                "/shop/key", "/shop/orders", "/shop/orders/" .. held.order, "/shop/orders/NONE", "/none",
+                "/shop/orders/" .. held.order .. "/ticket.svg", "/shop/events/9/layout", "/page/none.js",
+                "/v1/orders/" .. held.order } do
                 read(path)
                 read(path, "-b", cookie)
             end
@@ -131,9 +133,10 @@ describe("behind a proxy", function()
     describe("a buyer", function()
         it("whom a payment provider returns by POST is redirected and gets no new cookie", function()
             open()
-            for path, location in pairs { ["/orders/ABC"] = "../orders/ABC", ["/events/1"] = "../events/1", ["/"] = "./" } do
-                local status, _, headers = web:get(1, path .. "?paid=1", "-d", "result=ok", "-H", "Origin: https://pay.example",
-                    "-H", "Sec-Fetch-Site: cross-site")
+            local locations = { ["/orders/ABC"] = "../orders/ABC", ["/events/1"] = "../events/1", ["/"] = "./" }
+            for path, location in pairs(locations) do
+                local status, _, headers = web:get(1, path .. "?paid=1", "-d", "result=ok",
+                    "-H", "Origin: https://pay.example", "-H", "Sec-Fetch-Site: cross-site")
                 assert.same({ 303, location }, { status, headers.location, headers["set-cookie"] })
             end
             assert.equal(403, (web:get(1, "/shop/hold", "-d", "event=1", "-H", "Origin: https://pay.example")))
@@ -154,20 +157,21 @@ describe("behind a proxy", function()
     it("the page keeps its Content-Security-Policy with 30 embedding sites, and may load the venue's fonts", function()
         local sites, folder = {}, cluster.directory()
         for i = 1, 30 do sites[i] = ("https://www.partner-theatre-number-%d.example"):format(i) end
-        for _, ending in ipairs { "woff2", "woff", "ttf", "otf" } do cluster.write(folder .. "/house." .. ending, "font") end
+        local fonts = { "woff2", "woff", "ttf", "otf" }
+        for _, ending in ipairs(fonts) do cluster.write(folder .. "/house." .. ending, "font") end
         open(('files = %q, embed = { "%s" }'):format(folder, table.concat(sites, '", "')))
         local policy = header("content-security-policy", "/events/1")
         assert.equal("'self' " .. table.concat(sites, " "), policy:match("frame%-ancestors ([^;]*)"))
         assert.matches("font-src 'self'", policy, 1, true)
-        for _, ending in ipairs { "woff2", "woff", "ttf", "otf" } do
+        for _, ending in ipairs(fonts) do
             assert.equal("font/" .. ending, header("content-type", "/page/house." .. ending))
         end
         os.execute("rm -r " .. folder)
     end)
 
     describe("wrong passwords", function()
-        local function login(user, address, ...)
-            local status, _, headers = web:post(1, "/v1/whoami", {}, "-u", user, "-H", "X-Forwarded-For: " .. address, ...)
+        local function login(user, address)
+            local status, _, headers = web:post(1, "/v1/whoami", {}, "-u", user, "-H", "X-Forwarded-For: " .. address)
             return status, headers
         end
 

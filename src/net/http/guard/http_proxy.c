@@ -177,7 +177,7 @@ static struct span parameter(struct span element, const char *name)
 }
 
 /* What the trusted proxies report about the client. */
-struct forwarding {
+struct proxy_chain {
     uint8_t address[16];
     size_t proxies;      /* trusted proxies that the request has passed */
     struct span element; /* the outermost one's element of Forwarded, if that header is in use */
@@ -185,10 +185,10 @@ struct forwarding {
 
 /* Only one header names the client. A proxy that sets X-Forwarded-For usually passes on the
  * client's own Forwarded and X-Real-IP unchanged, so those count only in its absence. */
-static struct forwarding follow_hops(const struct http_exchange *x)
+static struct proxy_chain follow_hops(const struct http_exchange *x)
 {
     const struct proxies *p = x->conn->server->proxies;
-    struct forwarding f = { .element = SPAN_EMPTY };
+    struct proxy_chain f = { .element = SPAN_EMPTY };
     struct hops hops = hops_of(x, "x-forwarded-for");
     bool standard = hops.lines == 0 && http_request_field(&x->in, "forwarded", 0).data != NULL;
     if (hops.lines == 0) {
@@ -216,7 +216,7 @@ static struct span forwarded_value(const struct http_exchange *x, const char *he
     if (!peer_is_trusted(x)) {
         return SPAN_EMPTY;
     }
-    struct forwarding f = follow_hops(x);
+    struct proxy_chain f = follow_hops(x);
     struct hops hops = hops_of(x, header);
     struct span value = name != NULL ? parameter(f.element, name) : SPAN_EMPTY;
     size_t read = 0;
