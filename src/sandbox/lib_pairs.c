@@ -1,18 +1,17 @@
-/* pairs and next in an order that every process shares.
+/* Implements pairs and next with an iteration order that is the same in every process.
  *
- * Lua's own order over string keys depends on a hash seed made of addresses and time,
- * so a policy that loops over a table could decide differently when a run is replayed
- * from its seed. Here keys come sorted: numbers, strings bytewise, booleans, then
- * objects in the table's own order. A plain list is the common case and costs no
- * sorting: pairs then walks 1..n.
+ * Lua's own order depends on a hash seed derived from addresses and the time, so a policy that
+ * loops over a table could decide differently when a run is replayed. Here, keys are sorted:
+ * numbers, strings (bytewise), booleans, and finally other values in the table's own order. A plain
+ * list needs no sorting, so pairs simply walks from 1 to n.
  *
- * As in Lua, fields may be changed or removed while looping; a removed one is skipped,
- * one that was added is not visited. */
+ * As in standard Lua, a loop may change or remove fields. Removed fields are skipped, and added
+ * fields are not visited. */
 #include <string.h>
 
 #include "sandbox/sandbox.h"
 
-/* Numbers come first, then texts, booleans, and all else. */
+/* Returns the sort rank of a key's type: numbers, strings, booleans, then everything else. */
 static int rank_type(int type)
 {
     switch (type) {
@@ -39,7 +38,8 @@ static int compare_strings(lua_State *L, int a, int b)
     return c != 0 ? c : (alen > blen) - (alen < blen);
 }
 
-/* Two keys on the stack; objects are all equal (the sort is stable). */
+/* Compares the keys at stack indices `a` and `b`. Keys of the last rank compare as equal, so the
+ * stable sort keeps their order. */
 static int compare_keys(lua_State *L, int a, int b)
 {
     int ra = rank_type(lua_type(L, a)), rb = rank_type(lua_type(L, b));
@@ -54,7 +54,7 @@ static int compare_keys(lua_State *L, int a, int b)
     }
 }
 
-/* Counts the keys of the table at `t`; true when they are exactly 1..n. */
+/* Counts the keys of the table at index `t`, and returns true if they are exactly 1 to n. */
 static bool is_list(lua_State *L, int t, lua_Integer *count)
 {
     lua_Integer border = (lua_Integer)lua_rawlen(L, t), n = 0;
@@ -98,8 +98,8 @@ static unsigned log2_of(uint64_t n)
     return bits;
 }
 
-/* Iterator over a list: (t, i) -> i + 1, t[i + 1]; holes are skipped up to the border
- * that was there at the start (upvalue 1). */
+/* The iterator for lists: given (t, i), it returns the next index and its value. It skips holes up
+ * to the length that the list had at the start of the loop (upvalue 1). */
 static int list_step(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -117,7 +117,8 @@ static int list_step(lua_State *L)
     return 1;
 }
 
-/* Iterator over sorted keys: upvalues are the list and the place in it. */
+/* The iterator for other tables. Its upvalues are the sorted list of keys and the current position
+ * in it. */
 static int keys_step(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -165,15 +166,15 @@ int sandbox_pairs(lua_State *L)
     return 3;
 }
 
-/* next(t[, key]): the smallest key after `key`, found by looking at all of them. Objects
- * as keys have no order among themselves: they come last, in the table's own. */
+/* Implements next(t[, key]) by scanning all keys for the smallest one after `key`. Tables,
+ * functions and userdata cannot be compared, so such keys come last, in the table's own order. */
 int sandbox_next(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
     lua_settop(L, 2);
     bool after_object = !lua_isnil(L, 2) && rank_type(lua_type(L, 2)) == 3;
-    bool seen = false; /* the key itself, when it is an object */
-    lua_pushnil(L);    /* 3: the best key so far */
+    bool seen = false; /* Whether the scan has passed `key`, if it is not comparable. */
+    lua_pushnil(L);    /* Index 3 holds the best key so far. */
     uint64_t n = 0;
     lua_pushnil(L);
     while (lua_next(L, 1)) {

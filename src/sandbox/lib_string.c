@@ -1,9 +1,9 @@
-/* The `string` library of the sandbox.
+/* The sandbox's `string` library.
  *
- * Functions that take one pass over their argument are the stock ones (what they
- * allocate is charged by the allocator); find, match, gmatch, gsub run on the bounded
- * matcher, rep is bounded, format takes at most two digits of width and shows no
- * addresses. dump, pack and unpack are not there. */
+ * Functions that make a single pass over their argument are Lua's own, and the allocator charges
+ * for their results. find, match, gmatch and gsub use the bounded pattern matcher. rep limits the
+ * size of its result. format allows at most two digits of width and never prints addresses. dump,
+ * pack and unpack are omitted. */
 #include <lauxlib.h>
 #include <limits.h>
 #include <lualib.h>
@@ -42,7 +42,8 @@ static int s_rep(lua_State *L)
     return 1;
 }
 
-/* 1-based start as scripts give it -> 0-based offset; len + 1 or more: past the end. */
+/* Converts a Lua start position (1-based, or negative from the end) to a 0-based offset. The result
+ * may be past the end of the string. */
 static size_t start_of(lua_Integer at, size_t len)
 {
     if (at > 0) {
@@ -115,7 +116,8 @@ static int find_or_match(lua_State *L, bool find)
 static int s_find(lua_State *L) { return find_or_match(L, true); }
 static int s_match(lua_State *L) { return find_or_match(L, false); }
 
-/* Upvalues: string, pattern, offset to go on from, end of the last match (-1: none). */
+/* The iterator of gmatch. Its upvalues are the string, the pattern, the offset at which to
+ * continue, and the end of the last match (-1 if none). */
 static int gmatch_step(lua_State *L)
 {
     size_t len, plen;
@@ -150,7 +152,7 @@ static int s_gmatch(lua_State *L)
     return 1;
 }
 
-/* Adds a replacement string with its %0..%9 references. */
+/* Appends gsub's replacement string to `b`, expanding %0 to %9. */
 static void add_template(struct pattern *m, luaL_Buffer *b, const char *s, const char *e)
 {
     size_t len;
@@ -176,7 +178,7 @@ static void add_template(struct pattern *m, luaL_Buffer *b, const char *s, const
     }
 }
 
-/* Adds what replaces the match [s, e); true when it differs. */
+/* Appends the replacement for the match from `s` to `e`, according to gsub's third argument. */
 static void add_replacement(struct pattern *m, luaL_Buffer *b, const char *s, const char *e)
 {
     lua_State *L = m->L;
@@ -241,7 +243,7 @@ static int s_gsub(lua_State *L)
     return 2;
 }
 
-/* Checks one conversion; returns its letter and moves *p behind it. */
+/* Validates one format specifier, advances *p past it, and returns its conversion letter. */
 static char conversion(lua_State *L, const char **p)
 {
     const char *s = *p;
@@ -261,7 +263,8 @@ static char conversion(lua_State *L, const char **p)
     return *s;
 }
 
-/* Upvalue 1: the stock format, which then sees only sane conversions and texts. */
+/* Implements string.format. It validates the specifiers and converts %s arguments to strings, then
+ * calls Lua's own format (upvalue 1). */
 static int s_format(lua_State *L)
 {
     size_t len;

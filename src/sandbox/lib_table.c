@@ -1,23 +1,24 @@
-/* The `table` library of the sandbox: raw access, every loop charged.
+/* The sandbox's `table` library.
  *
- * The stock functions run loops in C whose length a script chooses (table.move(t, 1,
- * math.maxinteger, ...), a __len that lies), where no count hook is called. These look
- * at the table itself, never at metamethods, and pay for their work beforehand.
- * table.sort is a stable merge sort: equal elements keep their order in every process,
- * and an inconsistent comparison function cannot break it. */
+ * Lua's own functions run C loops whose length the script controls, for example through
+ * table.move(t, 1, math.maxinteger, ...) or a false __len, and the budget hook cannot interrupt
+ * them. These versions ignore metamethods and charge the budget before they do the work. table.sort
+ * is a stable merge sort, so its result is the same in every process and an inconsistent comparison
+ * function cannot break it. */
 #include <string.h>
 
 #include "base/limits.h"
 #include "sandbox/sandbox.h"
 
-/* The length of a table argument; its border as stored, whatever __len says. */
+/* Returns the raw length of the table argument at `index`, ignoring __len. */
 static lua_Integer list_length(lua_State *L, int index)
 {
     luaL_checktype(L, index, LUA_TTABLE);
     return (lua_Integer)lua_rawlen(L, index);
 }
 
-/* A table that the function may write to. */
+/* Returns the raw length of the table argument at `index`, and raises an error if the table is
+ * read-only. */
 static lua_Integer check_writable(lua_State *L, int index)
 {
     lua_Integer n = list_length(L, index);
@@ -86,14 +87,15 @@ static int t_concat(lua_State *L)
         if (i < last) {
             luaL_addlstring(&b, sep, sep_len);
         } else {
-            break; /* i + 1 could overflow */
+            break; /* Incrementing i could overflow. */
         }
     }
     luaL_pushresult(&b);
     return 1;
 }
 
-/* The number of elements of first..last, at most `max`. */
+/* Returns the number of elements from `first` to `last`, and raises an error if it exceeds
+ * `max`. */
 static uint64_t count_range(lua_State *L, lua_Integer first, lua_Integer last, uint64_t max,
                             const char *what)
 {
@@ -150,7 +152,7 @@ static int t_move(lua_State *L)
     return 1;
 }
 
-/* ---- sort: [1] table, [2] comparison or nil, [3] and [4] scratch ---------------- */
+/* ---- Sorting. Stack: 1 table, 2 comparison or nil, 3 and 4 scratch --------------------------- */
 
 /* Merges the sorted halves [low, mid) and [mid, high) of the list at `from` into `to`. */
 static void merge_halves(lua_State *L, int from, int to, lua_Integer low, lua_Integer mid,
@@ -162,7 +164,7 @@ static void merge_halves(lua_State *L, int from, int to, lua_Integer low, lua_In
         if (a < mid && b < high) {
             lua_rawgeti(L, from, b);
             lua_rawgeti(L, from, a);
-            left = !less(L); /* the right one only when it is truly less */
+            left = !less(L); /* Prefer the left element on ties, for stability. */
             lua_pop(L, 2);
         }
         lua_rawgeti(L, from, left ? a++ : b++);
@@ -190,11 +192,13 @@ void sandbox_merge_sort(lua_State *L, lua_Integer n, sandbox_less less, bool cha
     lua_settop(L, from);
 }
 
-/* By the comparison at 2, or `<`. */
+/* Compares the two values on top of the stack with the function at index 2, or with `<` if that is
+ * nil. */
 static bool value_less(lua_State *L)
 {
     if (lua_isnil(L, 2)) {
-        if (lua_type(L, -1) == LUA_TSTRING) { /* no instruction, so no hook, between two of them */
+        /* The budget hook does not run during a string comparison, so charge for it here. */
+        if (lua_type(L, -1) == LUA_TSTRING) {
             sandbox_charge(L, lua_rawlen(L, -1) / 64);
         }
         return lua_compare(L, -2, -1, LUA_OPLT) != 0;
@@ -216,7 +220,8 @@ int sandbox_sort(lua_State *L)
     }
     luaL_argcheck(L, n < INT32_MAX, 1, "array too big");
     lua_settop(L, 2);
-    lua_createtable(L, (int)n, 0); /* 3: a copy: a comparison may look at the table */
+    /* Sort a copy at index 3, because the comparison function may read the table. */
+    lua_createtable(L, (int)n, 0);
     for (lua_Integer i = 1; i <= n; i++) {
         lua_rawgeti(L, 1, i);
         lua_rawseti(L, 3, i);

@@ -1,12 +1,12 @@
-/* Lua patterns, matched step by step so that the budget can end them.
+/* A matcher for Lua patterns that the budget can interrupt.
  *
- * The stock matcher backtracks in C, where no hook is called: ("a"):rep(30) against
- * ("a*"):rep(30).."b" runs for years. This one has the same language and the same
- * structure (a recursive matcher over the pattern, after Lua's own lstrlib.c, Copyright
- * 1994-2022 Lua.org, PUC-Rio, MIT licence) and pays one instruction for each 4 steps.
+ * Lua's own matcher backtracks in C, where no hook runs: matching ("a"):rep(30) against
+ * ("a*"):rep(30).."b" would take years. This matcher accepts the same patterns and has the same
+ * recursive structure (after Lua's lstrlib.c, Copyright 1994-2022 Lua.org, PUC-Rio, MIT licence),
+ * but it charges one instruction per 4 steps.
  *
- * R1 every loop iteration and every recursion counts a step before it looks further.
- * R2 recursion is at most DEPTH_MAX deep: the C stack is bounded. */
+ * R1 Every loop iteration and every recursive call counts a step before it continues.
+ * R2 Recursion is at most DEPTH_MAX deep, which bounds the C stack. */
 #include "sandbox/lua_pattern.h"
 
 #include <ctype.h>
@@ -19,7 +19,7 @@
 
 #define DEPTH_MAX   200
 #define STEPS_BATCH 64
-#define OPEN        (-1) /* a capture not closed yet */
+#define OPEN        (-1) /* The length of a capture that is not closed yet. */
 #define POSITION    (-2)
 #define ESCAPE      '%'
 
@@ -46,7 +46,7 @@ void pattern_init(struct pattern *m, lua_State *L, const char *src, size_t src_l
 
 static unsigned char byte_of(const char *p) { return (unsigned char)*p; }
 
-/* The end of the single-character class that starts at p. */
+/* Returns the end of the character class that starts at `p`. */
 static const char *class_end(struct pattern *m, const char *p)
 {
     char first = *p++;
@@ -62,7 +62,7 @@ static const char *class_end(struct pattern *m, const char *p)
     if (p < m->pat_end && *p == '^') {
         p++;
     }
-    do { /* a ']' that comes first stands for itself */
+    do { /* A ']' at the start of a set is a literal. */
         charge_step(m);
         if (p >= m->pat_end) {
             luaL_error(m->L, "malformed pattern (missing ']')");
@@ -94,7 +94,7 @@ static bool in_letter_class(int c, int class)
     return isupper(class) ? !in : in;
 }
 
-/* p at '[', end at its ']'. */
+/* Returns true if `c` is in the set that extends from the '[' at `p` to the ']' at `end`. */
 static bool in_set(struct pattern *m, int c, const char *p, const char *end)
 {
     bool yes = true;
@@ -121,7 +121,7 @@ static bool in_set(struct pattern *m, int c, const char *p, const char *end)
     return !yes;
 }
 
-/* Does the class [p, end) match the character at s? */
+/* Returns true if the character at `s` matches the class that extends from `p` to `end`. */
 static bool matches_single(struct pattern *m, const char *s, const char *p, const char *end)
 {
     charge_step(m);
@@ -234,7 +234,7 @@ static const char *back_reference(struct pattern *m, const char *s, int digit)
     return NULL;
 }
 
-/* %f[set]: between a character outside the set and one inside. */
+/* Matches %f[set], the position between a character outside the set and one inside it. */
 static const char *match_frontier(struct pattern *m, const char *s, const char *p)
 {
     if (p >= m->pat_end || *p != '[') {
@@ -246,7 +246,8 @@ static const char *match_frontier(struct pattern *m, const char *s, const char *
     return !in_set(m, before, p, end - 1) && in_set(m, here, p, end - 1) ? match(m, s, end) : NULL;
 }
 
-/* One item of the pattern that is a class with an optional repetition. */
+/* Matches a character class with an optional repetition suffix, and then the rest of the
+ * pattern. */
 static const char *match_repeated(struct pattern *m, const char *s, const char *p)
 {
     const char *end = class_end(m, p);
@@ -262,7 +263,8 @@ static const char *match_repeated(struct pattern *m, const char *s, const char *
     }
 }
 
-/* An item that starts with '%'; falls through to a class for letters. */
+/* Matches an item that starts with '%' (%b, %f, a back reference or a class), and then the rest of
+ * the pattern. */
 static const char *match_escaped(struct pattern *m, const char *s, const char *p)
 {
     char what = p + 1 < m->pat_end ? p[1] : 0;
@@ -299,8 +301,8 @@ static const char *match_item(struct pattern *m, const char *s, const char *p)
     return match_repeated(m, s, p);
 }
 
-/* Plain single characters in a row are taken in a loop, so that the depth limit bounds
- * nesting and repetition, not the pattern's length. */
+/* Matches the pattern `p` at `s`, and returns the end of the match or NULL. Consecutive single
+ * characters are matched in a loop, so the depth limit does not restrict the pattern's length. */
 static const char *match(struct pattern *m, const char *s, const char *p)
 {
     if (++m->depth > DEPTH_MAX) {

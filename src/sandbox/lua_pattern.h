@@ -1,4 +1,4 @@
-/* Lua patterns with a bound on their work (lua_pattern.c). */
+/* A matcher for Lua patterns that charges its work to the sandbox's budget. */
 #ifndef USHER_SANDBOX_LUA_PATTERN_H
 #define USHER_SANDBOX_LUA_PATTERN_H
 
@@ -10,22 +10,24 @@
 struct pattern {
     lua_State *L;
     const char *src, *src_end, *pat_end;
-    int depth; /* of recursion */
+    int depth; /* The current recursion depth. */
     unsigned steps;
-    int level; /* captures, finished or not */
+    int level; /* The number of captures, including unfinished ones. */
     struct {
         const char *start;
-        ptrdiff_t len; /* or one of the marks in lua_pattern.c */
+        ptrdiff_t len; /* The length, or OPEN or POSITION (see lua_pattern.c). */
     } capture[PATTERN_CAPTURES_MAX];
 };
 
 void pattern_init(struct pattern *m, lua_State *L, const char *src, size_t src_len,
                   const char *pat_end);
-/* MAY_RAISE. Matches at `s`: the end of the match, or NULL. Resets the captures. */
+/* Resets the captures and matches `pat` at `s`. Returns the end of the match, or NULL. MAY_RAISE */
 const char *pattern_match(struct pattern *m, const char *s, const char *pat);
-/* MAY_RAISE. Pushes capture i of a match [s, e); with no captures, 0 is the whole. */
+/* Pushes capture `i` of the match from `s` to `e`. If the pattern has no captures, capture 0 is the
+ * whole match. MAY_RAISE */
 void pattern_push(struct pattern *m, int i, const char *s, const char *e);
-/* Pushes all captures (the whole match when there is none, if `whole`); how many. */
+/* Pushes all captures and returns their number. If there are none and `s` is not NULL, it pushes
+ * the whole match. */
 int pattern_push_all(struct pattern *m, const char *s, const char *e);
 
 #endif

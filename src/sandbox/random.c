@@ -1,21 +1,22 @@
-/* Order ids give access to an order, so whoever has seen many of them must not be able
- * to compute the next: a stream cipher, not a statistical generator. From one seed the
- * simulator gets the same ids again. */
+/* Generates random numbers and order IDs. An order ID grants access to its order, so it must not be
+ * predictable from earlier IDs. That requires a stream cipher instead of a statistical generator.
+ * The same seed gives the same IDs, which the simulator relies on. */
 #include "sandbox/random.h"
 
 #include <stdbool.h>
 #include <string.h>
 
-/* ChaCha12: no attack reaches beyond 7 rounds, and an id is made for every booking. */
+/* ChaCha12 is used because every booking needs an ID, and no known attack reaches beyond 7
+ * rounds. */
 #define ROUNDS 12
 
-/* A row of the 4 x 4 state. The columns of a round do not depend on each other: they are computed
- * at once, which makes a block four times as cheap. */
+/* One row of the 4 x 4 cipher state, as a vector. The four columns of a round are independent, so
+ * computing them together is four times as fast. */
 typedef uint32_t lanes __attribute__((vector_size(16)));
 
 static inline lanes rotl(lanes v, int n) { return v << n | v >> (32 - n); }
 
-/* Quarter rounds of all four columns (RFC 8439, 2.1). */
+/* Performs the quarter round on all four columns (RFC 8439, section 2.1). */
 static inline void quarters(lanes x[4])
 {
     x[0] += x[1];
@@ -28,7 +29,7 @@ static inline void quarters(lanes x[4])
     x[1] = rotl(x[1] ^ x[2], 7);
 }
 
-/* Turns the rows so that the diagonals stand in columns, or, the other way round, back. */
+/* Rotates the rows so that the diagonals become columns, or undoes that if `back` is set. */
 static inline void turn_rows(lanes x[4], bool back)
 {
     lanes left1 = __builtin_shufflevector(x[1], x[1], 1, 2, 3, 0);

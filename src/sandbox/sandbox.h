@@ -1,19 +1,19 @@
-/* The sandbox: a Lua 5.4 state in which a script can compute and nothing else.
+/* The sandbox is a Lua 5.4 state in which a script can compute but has no access to the outside.
+ * Both the policy VM and the script VM use it. tests/unit/policy/test_sandbox.c tests the known
+ * ways to escape or stall it.
  *
- * Globals are an allow-list built from scratch; what the C library of Lua would do
- * without a bound (patterns, string.rep, table.move ...) is replaced by versions
- * that charge the script's budget; memory is capped by the allocator. Used by the
- * policy VM and by the node's script VM. docs/engine.md lists what scripts may try;
- * tests/unit/policy/test_sandbox.c has a test for each.
+ * Its globals are an allow-list. Library functions that could run without bound (patterns,
+ * string.rep, table.move and others) are replaced by versions that charge the script's budget. The
+ * allocator enforces a memory limit.
  *
- * Budget recipe: code runs in a host coroutine under a count hook. Over budget, the
- * hook yields and the host never resumes that coroutine (nor resets it: that would
- * run its __close handlers); where it cannot yield (inside a sort or gsub callback)
- * it raises, and re-arms at every instruction until it can.
+ * Code runs in a coroutine with a count hook. When the budget is exhausted, the hook yields and the
+ * host never resumes the coroutine. The host does not reset it either, because that would run its
+ * __close handlers. Where yielding is impossible, as in a callback of sort or gsub, the hook raises
+ * an error at every instruction until it can yield.
  *
- * One instruction may walk through a whole string (a comparison, its conversion to a number,
- * utf8.len), and no hook is called meanwhile: the longer the longest block of memory in use,
- * the fewer instructions lie between two looks at the clock. */
+ * A single instruction can scan a whole string (for example in a comparison or in utf8.len), and
+ * the hook cannot interrupt it. The sandbox therefore checks the budget more often while large
+ * blocks are allocated. */
 #ifndef USHER_SANDBOX_H
 #define USHER_SANDBOX_H
 
@@ -27,95 +27,108 @@
 
 struct sandbox_pool;
 
-#define SANDBOX_QUANTUM     1000 /* instructions between two looks at the budget, at most */
-#define SANDBOX_WHERE_BYTES (LUA_IDSIZE + 16) /* of "FILE:LINE" */
-#define SANDBOX_LONG_SIZES  11 /* of blocks from 64 KiB to SANDBOX_BLOCK_BYTES_MAX, by doubling */
+#define SANDBOX_QUANTUM     1000              /* The most instructions between two budget checks. */
+#define SANDBOX_WHERE_BYTES (LUA_IDSIZE + 16) /* The buffer size for "FILE:LINE". */
+/* The number of size classes for large blocks: the powers of two from 64 KiB to
+ * SANDBOX_BLOCK_BYTES_MAX. */
+#define SANDBOX_LONG_SIZES  11
 
 struct sandbox {
-    lua_State *L; /* main thread: loads code, never runs a script without a budget */
+    lua_State *L; /* The main thread. It loads code, but never runs a script without a budget. */
     size_t memory_bytes, memory_max;
     struct sandbox_pool *pool;
-    uint64_t spent, budget; /* instructions, of the current run */
-    uint64_t cpu_start_ns;  /* 0: not asked for yet */
-    uint64_t cpu_now_ns;    /* at the last look at the budget */
-    uint64_t cpu_ms_max;    /* of one run; 0: SANDBOX_CPU_MS_MAX */
-    uint64_t looked;        /* `spent` at the last look */
-    uint64_t looked_ns;     /* the wall clock then */
-    lua_State *running;     /* the coroutine whose hook is armed, or NULL */
-    int quantum;            /* instructions between two looks, as the blocks in use want it */
-    int quantum_armed;      /* as the hook has it: it takes up a longer one when it is called */
-    uint64_t slice;         /* instructions after which a run yields to be resumed; 0: none */
-    uint64_t slice_ns;      /* ... or this much CPU time */
-    bool sliced;            /* the last yield was the end of a slice */
-    bool over;              /* the current run went over its budget */
-    bool no_memory;         /* the cap was hit in the current run */
-    char where[SANDBOX_WHERE_BYTES]; /* "policy.lua:12" of the overrun */
-    char full[SANDBOX_WHERE_BYTES];  /* the same of the last look with much memory in use, or "" */
-    /* Called every few milliseconds while a run computes, or NULL. Must not enter this state. */
+    uint64_t spent, budget; /* The instructions used and allowed in the current run. */
+    uint64_t cpu_start_ns;  /* CPU time at the run's first budget check, or 0 before that. */
+    uint64_t cpu_now_ns;    /* CPU time at the last budget check. */
+    uint64_t cpu_ms_max;    /* The CPU time limit of a run. 0 means SANDBOX_CPU_MS_MAX. */
+    uint64_t looked;        /* The value of `spent` at the last budget check. */
+    uint64_t looked_ns;     /* Monotonic time at which the CPU clock was last read. */
+    lua_State *running;     /* The coroutine whose hook is armed, or NULL. */
+    int quantum;            /* Instructions between budget checks, given the blocks in use. */
+    /* The interval that the hook currently has. A longer `quantum` takes effect at its next
+     * call. */
+    int quantum_armed;
+    uint64_t slice;    /* A run yields after this many instructions. 0 disables slicing. */
+    uint64_t slice_ns; /* A sliced run also yields after this much CPU time. */
+    bool sliced;       /* Whether the last yield was the end of a slice. */
+    bool over;         /* Whether the current run exceeded its budget. */
+    bool no_memory;    /* Whether the current run hit the memory limit. */
+    char where[SANDBOX_WHERE_BYTES]; /* Where the budget ran out, such as "policy.lua:12". */
+    /* Where the script was at the last budget check with high memory use, or "". */
+    char full[SANDBOX_WHERE_BYTES];
+    /* Called every few milliseconds during a long run. May be NULL. It must not use this Lua
+     * state. */
     void (*busy)(void *arg);
     void *busy_arg;
-    uint64_t busy_ns;                           /* the wall clock when it was called last */
-    int (*random)(lua_State *L, uint64_t *out); /* math.random's source; raises, or 0 */
-    uint32_t long_blocks[SANDBOX_LONG_SIZES];   /* how many there are */
-    int globals;  /* registry reference of the real table of globals */
-    int env_meta; /* registry reference: metatable of every chunk's _ENV */
+    uint64_t busy_ns; /* Monotonic time of the last call of `busy`. */
+    /* The source for math.random. It returns 0 or raises an error. */
+    int (*random)(lua_State *L, uint64_t *out);
+    /* The number of live large blocks in each size class. */
+    uint32_t long_blocks[SANDBOX_LONG_SIZES];
+    int globals;  /* A registry reference to the real table of globals. */
+    int env_meta; /* A registry reference to the metatable of every chunk's _ENV. */
 };
 
-/* Makes the state and its globals. ERR_NOMEM on failure. */
+/* Creates the Lua state and its globals. Returns 0 or ERR_NOMEM. */
 int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e);
 void sandbox_close(struct sandbox *sb);
-/* The sandbox of any thread of its state. */
+/* Returns the sandbox that the Lua thread belongs to. */
 struct sandbox *sandbox_of(lua_State *L);
-bool sandbox_guards(lua_State *L); /* false: a plain Lua state, which has none */
+bool sandbox_guards(lua_State *L); /* Returns false for a Lua state without a sandbox. */
 
-/* Starts the accounting of one run and arms the hook on its coroutine. With sb->slice
- * set, the coroutine also yields (sb->sliced) after that many instructions, as soon as it
- * can, and may be resumed after another sandbox_arm: node scripts run so. */
+/* Starts a run with the given budget and sets the hook on its coroutine. If sb->slice is set, the
+ * coroutine yields with sb->sliced as soon as possible after that many instructions. It can be
+ * resumed after another call of sandbox_arm(), which is how node scripts run. */
 void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget);
 void sandbox_disarm(lua_State *co);
-/* FILE:LINE of the innermost Lua function that runs, "" when there is none. Never raises. */
+/* Writes "FILE:LINE" of the innermost running Lua function, or "" if there is none. It never raises
+ * an error. */
 void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES]);
-/* For the allocator, at any moment: there is a block now that asks for closer looks. */
+/* Shortens the hook's interval if a newly allocated block requires it. The allocator may call this
+ * at any time. */
 void sandbox_look_closer(struct sandbox *sb);
-/* MAY_RAISE: accounts for `n` instructions' worth of work done in C. */
+/* Charges work done in C as `n` instructions, and raises an error if the budget is exhausted.
+ * MAY_RAISE */
 void sandbox_charge(lua_State *L, uint64_t n);
-/* How much of the run's budget is used, in percent: of its instructions or of its time, whichever
- * is more. */
+/* Returns the percentage of the run's budget that is used: of its instructions or of its CPU time,
+ * whichever is higher. */
 unsigned sandbox_used(const struct sandbox *sb);
-/* lua_pcall(L, args, LUA_MULTRET, 0) that also ends, with an error, when `percent` of the whole
- * run's budget are used: what comes behind it has the rest. */
+/* Like lua_pcall(L, args, LUA_MULTRET, 0), but the call also fails once the run has used `percent`
+ * of its budget. The remaining budget is left for the caller. */
 int sandbox_pcall(lua_State *L, int args, unsigned percent);
 
-/* Compiles a text chunk with a read-only _ENV of its own. [-0, +1] on 0: the function;
- * else ERR_BADARG with "file:line: ..." and nothing pushed. Never raises. */
+/* Compiles a text chunk with its own read-only _ENV. On success it pushes the function and returns
+ * 0. Otherwise it pushes nothing and returns ERR_BADARG with "file:line: ...". It never raises an
+ * error. */
 int sandbox_compile(lua_State *L, struct span text, const char *name, struct error *e);
-/* MAY_RAISE. Gives the chunk at `function` a global of its own: pops the value on top. */
+/* Pops a value and sets it as a global that only the chunk at index `function` sees. MAY_RAISE */
 void sandbox_chunk_global(lua_State *L, int function, const char *name);
-/* MAY_RAISE. From here on reading a global that nobody has set raises, with its name. */
+/* Makes reading an undefined global an error that names the global. MAY_RAISE */
 void sandbox_strict(lua_State *L);
-/* MAY_RAISE. Pops a value and makes it the global `name`. [-1, +0] */
+/* Pops a value and sets it as the global `name`. [-1, +0] MAY_RAISE */
 void sandbox_set_global(lua_State *L, const char *name);
-/* MAY_RAISE. Replaces the table on top by a read-only view of it. [-1, +1] */
+/* Replaces the table on top of the stack with a read-only view of it. [-1, +1] MAY_RAISE */
 void sandbox_lock(lua_State *L);
-/* True for such a view (and for a chunk's _ENV); leaves the stack alone. */
+/* Returns true if the value is a read-only view or a chunk's _ENV. [-0, +0] */
 bool sandbox_is_locked(lua_State *L, int index);
-/* MAY_RAISE. Text of any value without addresses. [-0, +1] */
+/* Converts any value to a string like tostring, but without memory addresses. [-0, +1] MAY_RAISE */
 const char *sandbox_tostring(lua_State *L, int index, size_t *len);
 
-/* The replaced libraries (lib_string.c, lib_table.c). [-0, +1] each: the table. */
+/* Each of these pushes the sandbox's version of a library (lib_string.c, lib_table.c). [-0, +1] */
 void sandbox_string_lib(lua_State *L);
 void sandbox_table_lib(lua_State *L);
-int sandbox_random(lua_State *L); /* math.random */
-int sandbox_sort(lua_State *L);   /* table.sort */
-/* Of the two values on top: is the lower one less? [-0, +0] MAY_RAISE */
+int sandbox_random(lua_State *L); /* Implements math.random. */
+int sandbox_sort(lua_State *L);   /* Implements table.sort. */
+/* Returns true if the second value from the top of the stack is less than the top one. [-0, +0]
+ * MAY_RAISE */
 typedef bool (*sandbox_less)(lua_State *L);
-/* Sorts the list 1..n on top, stably; with `charge` each pass costs n instructions.
- * [-1, +1] MAY_RAISE */
+/* Sorts the first `n` elements of the list on top of the stack, stably. If `charge` is set, each
+ * pass costs `n` instructions. [-1, +1] MAY_RAISE */
 void sandbox_merge_sort(lua_State *L, lua_Integer n, sandbox_less less, bool charge);
 int sandbox_pairs(lua_State *L);
 int sandbox_next(lua_State *L);
 
-/* The Lua allocator: pools of small blocks below `memory_max` (sandbox_memory.c). */
+/* The Lua allocator, which pools small blocks and enforces `memory_max` (sandbox_memory.c). */
 struct sandbox_pool *sandbox_pool_new(void);
 void sandbox_pool_free(struct sandbox_pool *pool);
 void *sandbox_alloc(void *sandbox, void *ptr, size_t osize, size_t nsize);

@@ -1,15 +1,16 @@
-/* The allocator under a sandbox.
+/* The sandbox's Lua allocator.
  *
- * Lua allocates many small blocks and tells the size when it frees them, so small
- * ones come from free lists by size class, cut from chunks that live as long as the
- * state; larger ones from mem_alloc. A booking makes about 30 of them: malloc would
- * be a third of its time. Every byte counts against the cap, and every allocation
- * against the run's budget: otherwise a script could spend seconds in a few
- * instructions that concatenate long strings. How long the longest block is tells how soon the
- * budget's hook has to look again (sandbox.h).
+ * Lua allocates many small blocks, about 30 per booking, and malloc would take a third of a
+ * booking's time. Lua passes the size when it frees a block, so small blocks come from free lists
+ * by size class. They are cut from chunks that live as long as the state. Larger blocks come from
+ * mem_alloc().
  *
- * P1 memory_bytes equals the sum of the live blocks' sizes as Lua states them.
- * P2 shrinking never fails (Lua's requirement). */
+ * Every byte counts against the memory limit. Every allocation is also charged to the run's budget,
+ * because a few instructions that concatenate long strings could otherwise take seconds. The size
+ * of the largest block determines how often the budget is checked (see sandbox.h).
+ *
+ * P1 memory_bytes equals the sum of the sizes that Lua requested for the live blocks.
+ * P2 Shrinking a block never fails, as Lua requires. */
 #include <string.h>
 
 #include "base/limits.h"
@@ -17,9 +18,9 @@
 #include "sandbox/sandbox.h"
 
 #define CLASS_BYTES   16
-#define CLASSES       32 /* up to 512 bytes */
+#define CLASSES       32 /* Blocks of up to 512 bytes are pooled. */
 #define CHUNK_BYTES   (64 * 1024)
-#define BYTES_PER_INS 32 /* allocated bytes that cost one instruction */
+#define BYTES_PER_INS 32 /* Allocating this many bytes costs one instruction. */
 #define LONG_BYTES    (64 * 1024)
 #define QUANTUM_MIN   16
 
@@ -31,7 +32,7 @@ struct sandbox_pool {
     void *free[CLASSES + 1];
     struct pool_chunk *chunks;
     char *at;
-    size_t left; /* bytes at `at` */
+    size_t left; /* The unused bytes of the current chunk, starting at `at`. */
 };
 
 struct sandbox_pool *sandbox_pool_new(void) { return mem_zalloc(sizeof(struct sandbox_pool)); }
@@ -98,8 +99,9 @@ static void free_block(struct sandbox *sb, void *ptr, size_t bytes)
     }
 }
 
-/* P2, when there is no memory to move to: the block stays where it is. The rest of a small one
- * becomes a free block of its own; a large one becomes a chunk that this block is cut from. */
+/* Shrinks a block without allocating, so that P2 holds when memory has run out. The tail of a small
+ * block goes to a free list. A large block becomes a pool chunk that contains the shrunken
+ * block. */
 static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox_pool *pool = sb->pool;
@@ -108,7 +110,8 @@ static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t
         small_free(pool, (char *)ptr + kept, class_of(osize) * CLASS_BYTES - kept);
         return ptr;
     }
-    if (osize < CLASS_BYTES + kept) { /* no room for the chunk's head: a few bytes must be there */
+    /* The block must grow by a few bytes to fit the chunk header. */
+    if (osize < CLASS_BYTES + kept) {
         ptr = mem_must_realloc(ptr, CLASS_BYTES + kept);
     }
     struct pool_chunk *chunk = ptr;
@@ -118,7 +121,7 @@ static void *shrink_in_place(struct sandbox *sb, void *ptr, size_t osize, size_t
     return block;
 }
 
-/* Moves a block to its new size when that changes its class. */
+/* Resizes a block, and moves it if its size class changes. */
 static void *resize_block(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     if (is_small(osize) && is_small(nsize) && class_of(osize) == class_of(nsize)) {
@@ -138,10 +141,10 @@ static void *resize_block(struct sandbox *sb, void *ptr, size_t osize, size_t ns
     return block;
 }
 
-/* ---- Long blocks ------------------------------------------------------------------ */
+/* ---- Large blocks ---------------------------------------------------------------------------- */
 
-/* Between two looks some hundred instructions may each walk through the longest block: so many
- * that together they read 64 MiB at most, or QUANTUM_MIN of them. */
+/* Returns the number of instructions between budget checks. Each instruction may scan the largest
+ * block, so the interval is chosen to scan at most 64 MiB, but it is at least QUANTUM_MIN. */
 static int quantum_of(const struct sandbox *sb)
 {
     int longest = SANDBOX_LONG_SIZES - 1;
@@ -152,7 +155,8 @@ static int quantum_of(const struct sandbox *sb)
     return quantum > QUANTUM_MIN ? quantum : QUANTUM_MIN;
 }
 
-/* Long blocks are counted by the power of two of their size. `change` is 1 or -1. */
+/* Adds `change` (1 or -1) to the count of large blocks in the size class of `bytes`, and updates
+ * the interval of budget checks. Small sizes are ignored. */
 static void count_long(struct sandbox *sb, size_t bytes, int change)
 {
     int size = -1;
@@ -165,7 +169,7 @@ static void count_long(struct sandbox *sb, size_t bytes, int change)
     }
 }
 
-/* All sizes and all refusals. */
+/* The general case of sandbox_alloc(): it handles every size and enforces the limits. */
 static void *alloc_any(struct sandbox *sb, void *ptr, size_t osize, size_t nsize)
 {
     if (nsize == 0) {
@@ -195,18 +199,21 @@ static void *alloc_any(struct sandbox *sb, void *ptr, size_t osize, size_t nsize
     return block;
 }
 
-/* The two usual cases stand here: a small block that a free list has, and its end. */
+/* The lua_Alloc function. It handles the two common cases directly: taking a small block from a
+ * free list, and freeing a small block. */
 void *sandbox_alloc(void *arg, void *ptr, size_t osize, size_t nsize)
 {
     struct sandbox *sb = arg;
     if (ptr == NULL) {
-        /* Lua passes the kind of object in osize; nsize 0 is class 0, whose list is empty */
+        /* For a new block, Lua passes the object's type in osize. An nsize of 0 selects class 0,
+         * whose list is always empty. */
         void *block = is_small(nsize) ? sb->pool->free[class_of(nsize)] : NULL;
         if (block == NULL || sb->memory_bytes + nsize > sb->memory_max) {
             return alloc_any(sb, NULL, 0, nsize);
         }
         memcpy(&sb->pool->free[class_of(nsize)], block, sizeof(void *));
-        __builtin_prefetch(sb->pool->free[class_of(nsize)], 1); /* freed long ago, and cold */
+        /* The next free block is probably not in the cache. */
+        __builtin_prefetch(sb->pool->free[class_of(nsize)], 1);
         sb->memory_bytes += nsize;
         sb->spent += nsize / BYTES_PER_INS;
         return block;
