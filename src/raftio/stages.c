@@ -1,16 +1,17 @@
-/* See stages.h. Two clocks are read at each change of stage: the time, and the thread's CPU time,
- * for a busy machine takes the processor away in the middle of any stage. Reading them costs as
- * much as a small stage does, so it is measured once and left out. */
+/* Implements the event loop profiler. Each change of stage reads both the monotonic clock and the
+ * thread's CPU clock, because a busy machine can preempt the thread in the middle of any stage.
+ * Reading the clocks takes as long as a small stage, so that overhead is measured once and
+ * subtracted. */
 #include "raftio/stages.h"
 
 #include <time.h>
 
 struct stage_clock {
-    uint64_t until_ns; /* 0: nobody measures */
+    uint64_t until_ns; /* End of the measurement, or 0 if profiling is off. */
     enum stage now;
-    struct stage_times at;       /* when `now` began */
-    struct stage_times look;     /* what one reading of both clocks takes */
-    uint64_t began_ns, slept_ns; /* slept_ns: of the loop's life */
+    struct stage_times at;       /* Clock values when the current stage began. */
+    struct stage_times look;     /* Cost of reading both clocks once. */
+    uint64_t began_ns, slept_ns; /* slept_ns is the total time that the event loop has slept. */
     struct stage_report sum;
 };
 
@@ -51,7 +52,8 @@ void stage_waited(enum wait w, uint64_t ns, uint64_t count)
     }
 }
 
-/* The shortest of some: the others were interrupted. */
+/* Measures the cost of reading both clocks. Returns the minimum of several samples, because the
+ * longer ones were interrupted. */
 static struct stage_times measure_look(void)
 {
     struct stage_times least = { UINT64_MAX, UINT64_MAX }, before = look();

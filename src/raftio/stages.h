@@ -1,25 +1,26 @@
-/* Where the loop of a node spends its time while somebody measures it (`usher bench --stages`).
+/* A profiler that measures where a node's event loop spends its time (`usher bench --stages`).
  *
- * The clock belongs to the thread, as a node's loop does. A stage lasts until the next one is
- * entered; who leaves goes back to the stage before. While nobody measures, each costs a branch. */
+ * The state is thread-local, because each node's loop runs on one thread. A stage lasts until
+ * another stage is entered, and stage_leave() returns to the previous one. When profiling is off,
+ * each call costs a single branch. */
 #ifndef USHER_RAFTIO_STAGES_H
 #define USHER_RAFTIO_STAGES_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Of a booking on its way through a node. What is in no other stage counts as READ: waking up and
- * reading sockets. */
+/* The stages that a booking passes through in a node. Time that belongs to no other stage, such as
+ * waking up, counts as READ. */
 #define STAGES(X)                                                                                  \
-    X(READ, "read")       /* the loop itself, and the kernel that reads */                         \
-    X(PARSE, "parse")     /* words and frames, until the service or the cluster has them */        \
-    X(POLICY, "policy")   /* the command's Lua, with its effects on the store */                   \
-    X(ENCODE, "encode")   /* the log entry, and the consensus core */                              \
-    X(JOURNAL, "journal") /* its record, and starting the write */                                 \
-    X(SEND, "send")       /* frames to the other nodes */                                          \
-    X(APPLY, "apply")     /* what has committed: effects on followers, watchers */                 \
-    X(ANSWER, "answer")   /* answers to clients */                                                 \
-    X(POLL, "poll")       /* nothing to do, and awake for what is about to come */
+    X(READ, "read")       /* the event loop itself and socket reads */                             \
+    X(PARSE, "parse")     /* parsing client requests and peer frames */                            \
+    X(POLICY, "policy")   /* running the command's Lua and its effects */                          \
+    X(ENCODE, "encode")   /* encoding the log entry, and the Raft core */                          \
+    X(JOURNAL, "journal") /* encoding the record and starting the write */                         \
+    X(SEND, "send")       /* sending frames to other nodes */                                      \
+    X(APPLY, "apply")     /* applying committed entries, notifying watchers */                     \
+    X(ANSWER, "answer")   /* sending responses to clients */                                       \
+    X(POLL, "poll")       /* busy polling for an expected event */
 
 enum stage {
 #define X(name, text) STAGE_##name,
@@ -28,11 +29,11 @@ enum stage {
         STAGE_COUNT
 };
 
-/* Where a booking of the leader waits while nobody works on it. */
+/* The periods in which a booking waits on the leader without being processed. */
 #define WAITS(X)                                                                                   \
-    X(TURN, "turn")         /* from its arrival until it is decided */                             \
-    X(MAJORITY, "majority") /* from the proposal of its entry until that has committed */          \
-    X(DISK, "disk")         /* of that, until this node's own disk has the entry */
+    X(TURN, "turn")         /* from its arrival until it is evaluated */                           \
+    X(MAJORITY, "majority") /* from proposing its entry until the commit */                        \
+    X(DISK, "disk")         /* the part of MAJORITY until the local write is durable */
 
 enum wait {
 #define X(name, text) WAIT_##name,
@@ -50,14 +51,15 @@ struct wait_times {
 };
 
 struct stage_report {
-    uint64_t wall_ns, idle_ns; /* how long it was measured; how long of that the loop slept */
+    /* Length of the measurement, and how much of it the event loop slept. */
+    uint64_t wall_ns, idle_ns;
     struct stage_times stages[STAGE_COUNT];
     struct wait_times waits[WAIT_COUNT];
 };
 
 extern _Thread_local bool stages_measured;
 
-enum stage stage_switch(enum stage to); /* the one before */
+enum stage stage_switch(enum stage to); /* Enters stage `to` and returns the previous stage. */
 
 static inline enum stage stage_enter(enum stage s)
 {
@@ -71,12 +73,14 @@ static inline void stage_leave(enum stage before)
     }
 }
 
-/* `count` requests have waited so long together. */
+/* Records that `count` requests waited for a total of `ns` nanoseconds. */
 void stage_waited(enum wait w, uint64_t ns, uint64_t count);
 
-/* What was measured since the last call. Begins anew with the next turn, for so long. */
+/* Copies the results since the last call to *out. Then starts a new measurement that begins with
+ * the next event loop iteration and lasts `ms` milliseconds. */
 void stages_measure(uint64_t ms, struct stage_report *out);
-/* Of the loop, once a turn and in no stage; slept_ns: how long it has slept in its life. */
+/* Updates the profiler. The event loop calls this once per iteration, outside any stage. slept_ns
+ * is the total time that the loop has slept since it started. */
 void stages_turn(uint64_t slept_ns);
 
 #endif

@@ -1,23 +1,23 @@
-/* The env on libuv: clock, randomness, timers, deferred calls, jobs, and the table
- * itself. Files are in env_uv_file.c, streams in env_uv_stream.h.
+/* Implements the core of the libuv env: clocks, random bytes, timers, deferred calls and the table
+ * of operations.
  *
- * The end of a turn: a prepare handle runs just before the loop would sleep (for what
- * timers and closing handles left behind), a check handle right after it has delivered
- * what woke it. Both read the readable streams, run the deferred calls, flush the written streams,
- * start the jobs (env_uv_job.c), then run the late calls, and again until nothing is left: a turn's
- * requests become one batch, its answers one send.
+ * Work is queued during an event loop iteration and run at its end, so that the requests of one
+ * iteration become one batch and their responses one send. Two libuv handles run the queues. A
+ * check handle runs right after the loop has delivered I/O events. A prepare handle runs just
+ * before the loop would sleep, and picks up what timers and close callbacks have queued. Both read
+ * the readable streams, run the deferred calls, flush the written streams, start the jobs and run
+ * the late deferred calls, and they repeat this until all queues are empty.
  *
- * Timers: uv_timer_start counts from the loop's cached time, which is old when a
- * callback has computed for a while; so the loop's time is updated first. The cached
- * clock may be coarser than ours, so a timer that fires before its due time by our
- * clock goes back to sleep for the rest.
+ * uv_timer_start() counts from the loop's cached time, which is stale after a long callback, so the
+ * cached time is updated first. libuv's clock may also be coarser than ours. A timer that fires
+ * early by our clock is restarted for the remaining time.
  *
- * Handles close asynchronously: timer_free stops at once and frees the memory in the
- * loop's next turn. The env itself lives until its own handles are closed.
+ * libuv closes handles asynchronously. timer_free() stops the timer at once, and its memory is
+ * freed in the next iteration. The env itself lives until its own handles are closed.
  *
  * Invariants
- *   1 a timer's callback never runs before mono_ms() has reached its due time
- *   2 after timer_stop or timer_free returns, the callback does not run */
+ *   1 A timer's callback never runs before mono_ms() has reached its due time.
+ *   2 A timer's callback does not run after timer_stop() or timer_free() has returned. */
 #include "raftio/env_uv/env_uv.h"
 
 #include <time.h>
@@ -51,7 +51,7 @@ static uint64_t wall_ms(struct env *env)
 static void random_bytes(struct env *env, void *out, size_t len)
 {
     (void)env;
-    /* Ids and nonces rest on this: without randomness nothing may go on. */
+    /* IDs and nonces depend on these bytes, so the process must not continue without them. */
     int rc = uv_random(NULL, NULL, out, len, 0, NULL);
     ASSERT(rc == 0);
 }
@@ -107,7 +107,7 @@ static void timer_free(struct env_timer *t)
     }
 }
 
-/* ---- The end of a turn ---- */
+/* ---- The end of an event loop iteration ---- */
 
 static void defer(struct env *env, struct env_defer *d)
 {
@@ -116,7 +116,7 @@ static void defer(struct env *env, struct env_defer *d)
         return;
     }
     if (u->deferred[d->late].first == NULL) {
-        /* A loop with nothing else to do must not end before this has run. */
+        /* Keep an otherwise idle loop alive until the deferred call has run. */
         uv_ref((uv_handle_t *)&u->prepare);
     }
     d->pending = true;
@@ -152,7 +152,7 @@ static void turn_end(struct env_uv *u)
         } else if (u->deferred[true].first == NULL) {
             break;
         } else {
-            /* All of them, so that what they defer is done once for all. */
+            /* Run all late calls together, so that the work they defer is batched too. */
             while (u->deferred[true].first != NULL) {
                 run_deferred(u, u->deferred[true].first);
             }
@@ -171,11 +171,11 @@ static void on_prepare(uv_prepare_t *h)
 
 static void on_check(uv_check_t *h)
 {
-    (void)stage_enter(STAGE_READ); /* it may have polled */
+    (void)stage_enter(STAGE_READ); /* Leave the POLL stage if the loop was polling. */
     turn_end(h->data);
 }
 
-/* ---- The env ---- */
+/* ---- Creating and freeing the env ---- */
 
 static const struct env_ops ops = {
     .mono_ms = mono_ms,
@@ -242,9 +242,9 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
         free_memory(u);
         return error_set(e, ERR_IO, "no descriptor for the event loop's workers");
     }
-    (void)uv_loop_configure(loop, UV_METRICS_IDLE_TIME); /* for stages_turn() */
-    /* These cannot fail: no descriptor is involved. They hold no reference, so that
-     * the loop ends when only they are left. */
+    (void)uv_loop_configure(loop, UV_METRICS_IDLE_TIME); /* stages_turn() needs the idle time. */
+    /* These calls cannot fail, because they need no file descriptor. The handles are unreferenced,
+     * so that they alone do not keep the loop running. */
     int rc = uv_prepare_init(loop, &u->prepare) | uv_prepare_start(&u->prepare, on_prepare) |
              uv_check_init(loop, &u->check) | uv_check_start(&u->check, on_check);
     ASSERT(rc == 0);

@@ -1,4 +1,5 @@
-/* The real env (base/env.h) on libuv: files on the worker pool, TCP, timers. */
+/* The production implementation of base/env.h. It uses libuv for timers, TCP streams and the worker
+ * threads that do file I/O. */
 #ifndef USHER_RAFTIO_ENV_UV_H
 #define USHER_RAFTIO_ENV_UV_H
 
@@ -7,14 +8,15 @@
 #include "base/env.h"
 
 int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e);
-/* cb runs once, at the end of the first turn that leaves no job out: this one if there is none
- * now. One at a time. */
+/* Calls cb once, at the end of the first event loop iteration that leaves no job outstanding. If
+ * there is no job now, that is the current iteration. Only one callback can be registered at a
+ * time. */
 void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg);
-/* Must come after every timer, job, file, connect and stream of it has ended. The loop
- * must run once more (uv_run(loop, UV_RUN_DEFAULT)) before uv_loop_close: handles close
- * on the loop, and the env's memory goes with the last of them. */
+/* Frees the env. All of its timers, jobs, files, connection attempts and streams must be finished
+ * first. Run the loop once more (uv_run(loop, UV_RUN_DEFAULT)) before uv_loop_close(), because
+ * libuv closes handles on the loop and the memory is freed with the last handle. */
 void env_uv_free(struct env *env);
-/* Wraps a connected socket (from the listener). On error the caller still owns fd. */
+/* Wraps an accepted socket in a stream, which then owns fd. On error the caller still owns fd. */
 int env_uv_adopt(struct env *env, int fd, struct env_stream **out, struct error *e);
 
 #endif

@@ -1,12 +1,13 @@
-/* Staying awake: the loop polls for a moment in place of sleeping.
+/* Lets the event loop busy-poll for a moment instead of sleeping, when an event is expected soon.
  *
- * A core that has gone to sleep needs some 30 us to come back, with cold caches, and whoever wakes
- * it pays too. A lone client's commit would wake the leader three times, and a follower
- * twice.
+ * A sleeping core needs about 30 us to wake up, its caches are cold, and the thread that wakes it
+ * loses time too. With a single client, each commit would wake the leader three times and a
+ * follower twice.
  *
- * Between two polls the core is offered to others, so polling takes only time that nobody wants.
- * But a loop that has given way comes back when the other's time slice is over, and one that sleeps
- * at once. So whoever keeps the core for long ends the polling for a while. */
+ * The loop yields the core between polls, so polling only uses otherwise idle time. However, a loop
+ * that has yielded runs again only when the other thread's time slice ends, whereas a sleeping loop
+ * is woken immediately. Polling is therefore suspended for a while whenever another thread keeps
+ * the core for long. */
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,9 +16,11 @@
 #include "raftio/env_uv/env_uv_impl.h"
 #include "raftio/stages.h"
 
-/* Longer than a client or another node on this machine works at a time. */
+/* A yield that takes longer than this means that the CPU is contended. A client or another node on
+ * the same machine does not run this long at a time. */
 #define CROWDED_NS   (UINT64_C(1000) * 1000)
-/* The pause against the time that was lost: one commit in some hundred is late. */
+/* Polling is suspended for this multiple of the time lost in a slow yield, so that only one commit
+ * in several hundred is delayed. */
 #define PAUSE_FACTOR 200
 #define PAUSE_NS_MAX (UINT64_C(1000) * 1000 * 1000)
 
@@ -35,7 +38,8 @@ void env_uv_awake_open(struct env_uv *u)
 
 void env_uv_awake_close(struct env_uv *u)
 {
-    u->awake.until_ns = 0; /* the turn that closes it must not start it again */
+    /* Prevents the current iteration from restarting the closed idle handle. */
+    u->awake.until_ns = 0;
     uv_close((uv_handle_t *)&u->awake.idle, env_uv_handle_closed);
 }
 

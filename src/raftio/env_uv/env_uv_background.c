@@ -1,17 +1,16 @@
-/* Background jobs: long work that no request waits for (a rehearsal), beside a loop that serves.
+/* Runs background jobs: long work that no request waits for, such as a policy rehearsal.
  *
- * Such a job works in bursts and sleeps between them, and the longer the more this process has to
- * do. A low priority alone is not enough: even a thread of the idle class, which lets go of its
- * core for whatever wakes there, keeps that core from taking over what waits for another one, as
- * one that sleeps does (on two cores the slowest hundredth of the bookings took three times as
- * long); and on a machine that is full it never gets on. So the priority is low, but not the
- * lowest.
+ * A background job works in bursts and sleeps between them. The busier the process is, the longer
+ * the job sleeps. A low priority alone is not enough. Even a thread in the idle scheduling class
+ * keeps its core from taking over threads that wait for another core, which a sleeping thread does
+ * not (on two cores, the p99 booking latency tripled). An idle-class thread also starves on a fully
+ * loaded machine. The priority is therefore low, but not the lowest.
  *
- *   burst, nap, burst, nap ...     bursts of 400 us and as long naps on a node at rest,
- *                                  of 100 us and naps of 1600 us on one that serves
+ *   idle node:  work for 400 us, sleep for 400 us
+ *   busy node:  work for 100 us, sleep for 1600 us
  *
- * What there is to do is seen in the CPU time that the other threads took since the last nap's
- * beginning, averaged over some AVERAGE bursts. */
+ * The load is the CPU time that the other threads have used since the start of the previous sleep,
+ * averaged over about AVERAGE bursts. */
 #include <pthread.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -21,7 +20,8 @@
 #include "raftio/env_uv/env_uv_impl.h"
 
 #define NICE      10
-/* Thousandths of a core that the others take: at rest up to here, serving from there. */
+/* Load thresholds, in thousandths of a core used by the other threads. The node counts as idle up
+ * to QUIET_MIL and as busy from BUSY_MIL. */
 #define QUIET_MIL 20
 #define BUSY_MIL  60
 #define AVERAGE   16
@@ -39,7 +39,7 @@ static uint64_t others_ns(void)
     return all > own ? all - own : 0;
 }
 
-/* Measures how busy the other threads were since the last time, in thousandths of a core. */
+/* Adds the CPU use of the other threads since the last measurement to the moving average. */
 static void measure_others(struct env_uv_background *b, uint64_t now_ns)
 {
     uint64_t others = others_ns(), passed = now_ns - b->seen_ns;
@@ -50,7 +50,7 @@ static void measure_others(struct env_uv_background *b, uint64_t now_ns)
     b->seen_ns = now_ns;
 }
 
-/* Nothing is known about the load yet, so the node counts as busy. */
+/* Starts measuring the load. The node counts as busy until the real load is known. */
 static void start_measuring(struct env_uv_background *b)
 {
     b->awake_ns = b->seen_ns = clock_ns(CLOCK_MONOTONIC);
@@ -61,7 +61,8 @@ static void start_measuring(struct env_uv_background *b)
 static void *run_background_thread(void *arg)
 {
     struct env_job *job = arg;
-    (void)setpriority(PRIO_PROCESS, (id_t)syscall(SYS_gettid), NICE); /* of this thread, Linux */
+    /* On Linux, this changes the priority of the calling thread only. */
+    (void)setpriority(PRIO_PROCESS, (id_t)syscall(SYS_gettid), NICE);
     start_measuring(job->naps);
     job->run(job);
     return NULL;
@@ -80,7 +81,7 @@ void env_uv_background_run(struct env_job *job)
     }
 }
 
-/* From `quiet` to `busy`, in proportion to the load. */
+/* Interpolates linearly between the values for an idle and a busy node, according to the load. */
 static uint64_t interpolate(uint64_t quiet, uint64_t busy, uint64_t mil)
 {
     uint64_t all = BUSY_MIL - QUIET_MIL;

@@ -1,6 +1,6 @@
-/* Connections that the libuv env makes. The name is looked up off the loop, then each address is
- * tried in turn with a deadline of its own (an IPv6 address that goes nowhere must not hide a
- * working IPv4 one). */
+/* Opens outgoing TCP connections for the libuv env. The host name is resolved off the event loop.
+ * Then each address is tried in turn with its own timeout, so that an unreachable IPv6 address does
+ * not hide a working IPv4 address. */
 #include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -16,19 +16,20 @@
 
 struct connecting {
     struct env_uv *u;
-    env_connect_cb cb; /* NULL once it was called */
+    env_connect_cb cb; /* NULL after it has been called. */
     void *arg;
     uv_getaddrinfo_t lookup;
-    uv_timer_t timer;           /* deadline of the step under way, or the reporter */
-    struct addrinfo *all, *now; /* addresses; the one to try next */
-    struct env_stream *stream;  /* of the attempt under way */
-    int status;                 /* of the last failure */
+    /* Timeout of the current step. It also reports early errors from the event loop. */
+    uv_timer_t timer;
+    struct addrinfo *all, *now; /* The resolved addresses, and the next one to try. */
+    struct env_stream *stream;  /* Stream of the current attempt. */
+    int status;                 /* Error code of the last failure. */
     bool looking;
     char address[256], host[256], port[ADDRESS_PORT_BYTES];
-    bool fallen_back; /* to address_fallback() */
+    bool fallen_back; /* The host name from address_fallback() has been tried. */
 };
 
-/* Frees c once nothing of libuv points to it any more. */
+/* Frees c, unless a libuv request or handle still points to it. */
 static void connect_release(struct connecting *c);
 
 static void connect_timer_closed(uv_handle_t *h)
@@ -67,7 +68,8 @@ static void attempt_failed(struct connecting *c, int rc)
     log_debug("connect to %s: %s", c->address, uv_strerror(rc));
     c->status = rc == UV_ENOMEM ? ERR_NOMEM : ERR_IO;
     if (c->stream != NULL) {
-        env_uv_stream_end(c->stream, 0); /* never started: frees itself */
+        /* The stream was never started, so it is freed without a callback. */
+        env_uv_stream_end(c->stream, 0);
         c->stream = NULL;
     }
 }
@@ -91,7 +93,7 @@ static void attempt_done(uv_poll_t *h, int status, int events)
     connect_next(c);
 }
 
-/* 0 or libuv's error. */
+/* Starts a non-blocking connect to one address. Returns 0 or a libuv error code. */
 static int attempt_start(struct connecting *c, const struct addrinfo *a)
 {
     int fd = socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -129,7 +131,7 @@ static void connect_deadline(struct connecting *c, uint64_t after_ms)
     ASSERT(rc == 0);
 }
 
-/* Tries the next address, or reports the last failure when there is none. */
+/* Tries the next address, or reports the last failure if no address is left. */
 static void connect_next(struct connecting *c)
 {
     while (c->now != NULL) {
@@ -197,7 +199,8 @@ void env_uv_connect(struct env *env, const char *address, env_connect_cb cb, voi
 
     if (address_split(address, c->host, sizeof c->host, c->port) == 0) {
         c->status = ERR_BADARG;
-        connect_deadline(c, 0); /* reports from the loop, not from in here */
+        /* The callback must run from the event loop, not from inside this call. */
+        connect_deadline(c, 0);
         return;
     }
     rc = start_lookup(c, c->host);

@@ -1,17 +1,19 @@
-/* Files of the libuv env: plain blocking POSIX calls, made on workers.
+/* Implements the file operations of the libuv env as blocking POSIX calls, which run on worker
+ * threads.
  *
- * Every failure names the operation, the path and the system's text. ENOSPC and EDQUOT
- * are ERR_NOSPACE, so that a full disk is told apart from a broken one, and EMFILE and ENFILE
- * are ERR_BUSY and EACCES and EPERM ERR_NOPERM: nothing is wrong with the disk. A call that a
- * signal interrupts is made again; nothing else is.
+ * Every error message names the operation, the path and the system's reason. Errors that do not
+ * indicate a broken disk have their own codes: ENOSPC and EDQUOT become ERR_NOSPACE, EMFILE and
+ * ENFILE become ERR_BUSY, and EACCES and EPERM become ERR_NOPERM. A call is retried only if a
+ * signal interrupted it.
  *
- * A file opened with ENV_DIRECT has a second descriptor, past the page cache, for
- * env_uv_write.c; where the file system has no such thing (-1) it is like any other.
+ * A file opened with ENV_DIRECT has a second descriptor that bypasses the page cache, for
+ * env_uv_write.c. If the file system does not support O_DIRECT, that descriptor is -1 and the file
+ * behaves like any other.
  *
  * Invariants
- *   1 file_write returns 0 only when every byte was taken by the kernel
- *   2 a failed sync is reported as it is: the kernel may have dropped the pages, and
- *     only the caller can decide what that means (the journal stops) */
+ *   1 file_write() returns 0 only if the kernel accepted every byte.
+ *   2 A failed fsync is reported, never retried. The kernel may have dropped the dirty pages,
+ *     and only the caller can decide what to do (the journal stops). */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -26,7 +28,8 @@
 #include "base/mem.h"
 #include "raftio/env_uv/env_uv_impl.h"
 
-/* One write while zeroing. A commit waits behind it: with 1 MiB its p99 is three times as long. */
+/* Size of each write when a file is filled with zeros. A commit may have to wait for one such
+ * write. With 1 MiB, the p99 commit latency is three times as high. */
 #define ZERO_BYTES ((size_t)64 * 1024)
 
 int env_uv_sys_error(struct error *e, const char *what, const char *path, int err)
@@ -94,7 +97,8 @@ int env_uv_file_open(struct env *env, const char *path, int flags, struct env_fi
 void env_uv_file_close(struct env_file *f)
 {
     if (f != NULL) {
-        /* What matters was synced; on Linux the descriptor is gone even on EINTR. */
+        /* Errors are ignored, because important data has already been synced. Linux releases the
+         * descriptor even if close() fails with EINTR. */
         (void)close(f->fd);
         if (f->direct_fd >= 0) {
             (void)close(f->direct_fd);
@@ -154,7 +158,8 @@ int env_uv_file_sync(struct env_file *f, struct error *e)
         return env_uv_sys_error(e, "sync", f->path, errno);
     }
     if (f->direct_fd >= 0 && !atomic_load_explicit(&f->direct_cannot, memory_order_relaxed)) {
-        /* A page in the cache would stand in the way of each later direct write to it. */
+        /* Drop the file's cached pages, because a cached page would make later direct writes to it
+         * fail with EAGAIN. */
         (void)posix_fadvise(f->fd, 0, 0, POSIX_FADV_DONTNEED);
     }
     return 0;
@@ -179,8 +184,8 @@ int env_uv_file_truncate(struct env_file *f, uint64_t bytes, struct error *e)
     return rc == 0 ? 0 : env_uv_sys_error(e, "truncate", f->path, errno);
 }
 
-/* Each piece goes to the disk at once: a heap of dirty pages would make the log's own sync wait
- * behind it. The caller's sync is what counts. */
+/* Writes one block of zeros and pushes it to the disk immediately, because a large backlog of dirty
+ * pages would delay the log's own fsync. The caller must still sync the file. */
 static int write_zeros(struct env_file *f, uint64_t at, const void *zeros, size_t len,
                        struct error *e)
 {
@@ -189,12 +194,14 @@ static int write_zeros(struct env_file *f, uint64_t at, const void *zeros, size_
         if (n == (ssize_t)len) {
             return 0;
         }
-        if (n < 0 && errno != EINVAL && errno != EINTR) { /* EINVAL: not past the page cache */
+        /* EINVAL means that direct I/O is not possible here, so fall back to a buffered write. */
+        if (n < 0 && errno != EINVAL && errno != EINTR) {
             return env_uv_sys_error(e, "write", f->path, errno);
         }
     }
     int rc = env_uv_file_write(f, at, zeros, len, e);
-    /* An error that is told here is not told to the sync again. */
+    /* The kernel reports a writeback error only once, so the later fsync would miss an error that
+     * is ignored here. */
     if (rc == 0 &&
         sync_file_range(f->fd, (off_t)at, (off_t)len,
                         SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) != 0 &&
@@ -206,8 +213,8 @@ static int write_zeros(struct env_file *f, uint64_t at, const void *zeros, size_
 
 int env_uv_file_allocate(struct env_file *f, uint64_t bytes, struct error *e)
 {
-    /* Reserve first: a disk that cannot hold the file says so before any is written. File
-     * systems without reservation are not wrong, only later with the bad news. */
+    /* Reserve the space first, so that a full disk is detected before anything is written. On a
+     * file system that cannot reserve space, one of the writes fails instead. */
     int err;
     do {
         err = posix_fallocate(f->fd, 0, (off_t)bytes);
@@ -272,7 +279,7 @@ int env_uv_sync_dir(struct env *env, const char *path, struct error *e)
     return rc == 0 ? 0 : env_uv_sys_error(e, "sync directory", path, err);
 }
 
-/* Makes path[0..len) and syncs its parent, so that the new name survives. */
+/* Creates the directory path[0..len) and syncs its parent, so that the new name is durable. */
 static int make_one_dir(struct env *env, char *path, size_t len, struct error *e)
 {
     char saved = path[len];

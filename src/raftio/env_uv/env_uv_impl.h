@@ -1,4 +1,4 @@
-/* Shared by the files of the libuv env; nobody else includes it. */
+/* Private declarations shared by the files of the libuv env. */
 #ifndef USHER_RAFTIO_ENV_UV_IMPL_H
 #define USHER_RAFTIO_ENV_UV_IMPL_H
 
@@ -9,34 +9,39 @@
 #include "raftio/env_uv/env_uv.h"
 #include "raftio/env_uv/socket_calls.h"
 
-/* libuv suggests 64 KiB per read; entries come in batches of up to 256 KiB, and one
- * buffer serves all streams of the env, so the larger size is free. */
+/* Size of the read buffer. libuv suggests 64 KiB, but log entries arrive in batches of up to 256
+ * KiB. All streams share one buffer, so the larger size costs little. */
 #define READ_BYTES ((size_t)256 * 1024)
 
-/* Times are those of mono_ns. */
+/* State of busy polling (env_uv_awake.c). Times are on the mono_ns() clock. */
 struct env_uv_awake {
     uv_idle_t idle;
-    uint64_t until_ns;      /* 0: the loop sleeps when it has nothing to do */
-    uint64_t not_before_ns; /* the machine is crowded; UINT64_MAX: it never polls */
+    uint64_t until_ns; /* Poll until this time. If 0, the loop sleeps when it is idle. */
+    /* Polling is suspended until this time because the CPU is contended. UINT64_MAX disables
+     * polling. */
+    uint64_t not_before_ns;
 };
 
 struct env_uv {
-    struct env env; /* first: an env_uv is its env */
+    struct env env; /* Must be first, so that an env pointer can be cast to an env_uv. */
     uv_loop_t *loop;
-    uv_prepare_t prepare;                /* end of a turn: before the loop sleeps ... */
-    uv_check_t check;                    /* ... and after it has delivered what woke it */
-    int handles;                         /* still open: these, `async`, `writes_poll`, `awake` */
-    QUEUE(struct env_defer) deferred[2]; /* by `late` */
-    /* env_uv_receive.c, env_uv_send.c: streams for the end of the turn */
+    uv_prepare_t prepare; /* Runs the queued work before the loop sleeps. */
+    uv_check_t check;     /* Runs the queued work after the loop has delivered I/O events. */
+    /* Number of open libuv handles: `prepare`, `check`, `async`, `writes_poll` and `awake.idle`. */
+    int handles;
+    QUEUE(struct env_defer) deferred[2]; /* Deferred calls, indexed by env_defer.late. */
+    /* Streams to read or flush at the end of the event loop iteration. */
     QUEUE(struct env_stream) readable;
-    QUEUE(struct env_stream) dirty[2]; /* by `outgoing` */
-    char *read_buffer;                 /* READ_BYTES; filled and consumed within env_uv_receive() */
+    /* Streams with data to send, indexed by env_stream.outgoing. */
+    QUEUE(struct env_stream) dirty[2];
+    /* Buffer of READ_BYTES that is filled and consumed within one env_uv_receive() call. */
+    char *read_buffer;
     struct socket_ring *ring;
     struct env_uv_awake awake;
-    /* env_uv_job.c */
-    QUEUE(struct env_job) jobs; /* to be started at the end of the turn */
-    size_t jobs_out;            /* asked for and not done */
-    void (*idle)(void *arg);    /* NULL: nobody waits for jobs_out to become 0 */
+    /* Jobs and the dedicated thread for urgent jobs (env_uv_job.c). */
+    QUEUE(struct env_job) jobs; /* Jobs to start at the end of the event loop iteration. */
+    size_t jobs_out;            /* Number of jobs that were submitted and have not finished. */
+    void (*idle)(void *arg);    /* Callback of env_uv_when_idle(), or NULL. */
     void *idle_arg;
     enum { THREAD_NONE, THREAD_RUNS, THREAD_FAILED } thread_state;
     pthread_t thread;
@@ -45,82 +50,96 @@ struct env_uv {
     _Atomic(struct env_job *) todo, done;
     atomic_bool thread_stop;
     uv_async_t async;
-    /* env_uv_write.c */
+    /* Asynchronous writes (env_uv_write.c). */
     enum { WRITES_NONE, WRITES_READY, WRITES_FAILED } writes_state;
     struct io_context *writes;
-    int writes_fd; /* an eventfd: some have ended */
+    int writes_fd; /* An eventfd that the kernel signals when a write completes. */
     size_t writes_out;
-    uint64_t writes_pause_ns; /* workers write until then */
+    /* Asynchronous writes are suspended until this time, and workers write instead. */
+    uint64_t writes_pause_ns;
     uv_poll_t writes_poll;
 };
 
-/* A file; direct_* are env_uv_write.c's. */
+/* An open file. The direct_* fields support asynchronous writes (env_uv_write.c). */
 struct env_file {
     int fd;
-    int direct_fd;             /* O_DIRECT; -1: none */
-    atomic_bool direct_cannot; /* it was refused: a worker writes */
-    unsigned direct_later;     /* refused so many times in a row, perhaps only now (EAGAIN) */
+    int direct_fd; /* A second descriptor opened with O_DIRECT, or -1. */
+    /* The kernel rejects asynchronous writes to this file, so a worker must do them. */
+    atomic_bool direct_cannot;
+    unsigned direct_later; /* Number of consecutive asynchronous writes that failed with EAGAIN. */
     char path[];
 };
 
-/* env_uv_job.c */
-int env_uv_jobs_open(struct env_uv *u); /* 0 or libuv's error */
+/* ---- Jobs (env_uv_job.c) ---- */
+int env_uv_jobs_open(struct env_uv *u); /* Returns 0 or a libuv error code. */
 void env_uv_jobs_close(struct env_uv *u);
 void env_uv_job(struct env *env, struct env_job *job);
 void env_uv_jobs_start(struct env_uv *u);
-void env_uv_job_finish(struct env_uv *u, struct env_job *job); /* calls done() */
+/* Calls the job's done() callback. */
+void env_uv_job_finish(struct env_uv *u, struct env_job *job);
 void env_uv_job_by_worker(struct env_uv *u, struct env_job *job);
-void env_uv_handle_closed(uv_handle_t *h); /* of all handles in env_uv.handles */
-void env_uv_jobs_idle(struct env_uv *u); /* at the end of a turn: calls `idle` when none is left */
+/* Close callback for every handle counted in env_uv.handles. The last call frees the env. */
+void env_uv_handle_closed(uv_handle_t *h);
+/* Calls the env_uv_when_idle() callback if no job is outstanding. */
+void env_uv_jobs_idle(struct env_uv *u);
 
-/* env_uv_background.c */
-/* The pace of a background job's thread: env_job.naps. */
+/* ---- Background jobs (env_uv_background.c) ---- */
+/* Throttling state of a background job. env_job.naps points to it. */
 struct env_uv_background {
-    uint64_t awake_ns; /* since when it has not slept; monotonic, as seen_ns */
+    uint64_t awake_ns; /* Monotonic time at which the thread last woke up. */
     uint64_t seen_ns, others_ns;
-    uint64_t busy_mil; /* thousandths of a core that the process uses otherwise, averaged */
+    /* Average CPU use of the other threads of the process, in thousandths of a core. */
+    uint64_t busy_mil;
 };
-void env_uv_background_run(struct env_job *job);     /* runs it; a worker waits here for that */
-uint64_t env_uv_background_burst(uint64_t busy_mil); /* ns */
+/* Runs the job on a low-priority thread and blocks until it is finished. */
+void env_uv_background_run(struct env_job *job);
+/* Returns how long a background job may work before it sleeps, in nanoseconds. */
+uint64_t env_uv_background_burst(uint64_t busy_mil);
 uint64_t env_uv_background_nap(uint64_t busy_mil);
 void env_uv_rest(struct env *env, struct env_job *job);
 
-/* env_uv_awake.c */
+/* ---- Busy polling (env_uv_awake.c) ---- */
 void env_uv_awake_open(struct env_uv *u);
 void env_uv_awake_close(struct env_uv *u);
 void env_uv_stay_awake(struct env *env, uint64_t until_ns);
-void env_uv_awake_turn(struct env_uv *u); /* the last thing before the loop would sleep */
-/* Others had the core between these times. */
+/* Starts or stops polling. It is called just before the loop would sleep. */
+void env_uv_awake_turn(struct env_uv *u);
+/* Records that other threads had the core from from_ns to to_ns. Suspends polling if that was
+ * long. */
 void env_uv_awake_gave_way(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns);
 
-/* env_uv_write.c */
-/* Starts job->write; false: it cannot be done so, and a worker must run the job. */
+/* ---- Asynchronous writes (env_uv_write.c) ---- */
+/* Submits job->write to the kernel. Returns false if that is not possible, in which case a worker
+ * must run the job. */
 bool env_uv_write_start(struct env_uv *u, struct env_job *job);
 void env_uv_write_close(struct env_uv *u);
 
-/* env_uv_connect.c */
+/* ---- Outgoing connections (env_uv_connect.c) ---- */
 void env_uv_connect(struct env *env, const char *address, env_connect_cb cb, void *arg);
 
-/* env_uv_stream.c */
+/* ---- Streams (env_uv_stream.c) ---- */
 void env_uv_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg);
 void env_uv_stream_close(struct env_stream *s);
 
-/* env_uv_receive.c */
-/* Reads the first few of `readable`, which is not empty. Their callbacks may do anything. */
+/* ---- Reading streams (env_uv_receive.c) ---- */
+/* Reads a batch of streams from the `readable` queue, which must not be empty. Their callbacks may
+ * call any env function. */
 void env_uv_receive(struct env_uv *u);
 void env_uv_stream_pause(struct env_stream *s, bool paused);
 
-/* env_uv_send.c */
+/* ---- Writing streams (env_uv_send.c) ---- */
 bool env_uv_is_dirty(const struct env_uv *u);
-/* Sends for the first few dirty streams; may call drained, which may do anything. */
+/* Sends the queued data of a batch of dirty streams. It may call their `drained` callbacks, which
+ * may call any env function. */
 void env_uv_flush(struct env_uv *u);
 void env_uv_stream_write(struct env_stream *s, struct buf *b);
 size_t env_uv_stream_queued(struct env_stream *s);
 void env_uv_stream_push(struct env_stream *s);
 void env_uv_stream_finish(struct env_stream *s);
 
-/* env_uv_file.c */
-/* Fills e from the system's error number; returns the code. */
+/* ---- Files (env_uv_file.c) ---- */
+/* Fills e with "cannot WHAT PATH: reason" for the errno value `err` and returns the matching ERR_
+ * code. */
 int env_uv_sys_error(struct error *e, const char *what, const char *path, int err);
 int env_uv_file_open(struct env *env, const char *path, int flags, struct env_file **out,
                      struct error *e);

@@ -1,24 +1,26 @@
-/* Jobs of the libuv env: blocking work off the loop.
+/* Runs the jobs of the libuv env, which do blocking work off the event loop.
  *
- *   env job() -> list -> end of the turn, behind the streams' sends -> worker
+ * Jobs are queued and start at the end of the event loop iteration, after the streams have been
+ * flushed. This way a leader sends a log entry to its followers, which is the slower path, before
+ * it starts writing to its own disk.
  *
- * A job starts after what was written to streams in the same turn has been sent: a leader's
- * entry is on its way to the followers before its own disk is asked, which is the longer way.
+ * A job runs in one of four ways:
+ *   - A single durable write is submitted to the kernel, if possible (env_uv_write.c).
+ *   - An urgent job (the journal's large writes and votes) runs on a dedicated thread. libuv's
+ *     pool threads contend for a mutex, and may all be busy zeroing a segment or resolving a
+ *     name. If the dedicated thread is busy or could not be created, the job goes to the pool.
+ *   - A background job gets a new low-priority thread while a pool thread waits for it
+ *     (env_uv_background.c), because an unprivileged thread cannot raise its priority again.
+ *   - Any other job runs in libuv's thread pool.
  *
- * A job that is one durable write needs no worker where the system writes asynchronously
- * (env_uv_write.c). Workers are libuv's pool, but for one job at a time that is marked urgent
- * (the journal's large writes and votes): that has a thread of its own. The pool's threads meet
- * on a mutex that the woken one finds taken, and may all be busy zeroing a segment or looking up
- * a name; an eventfd has one reader. When it is busy or could not be made, an urgent job goes to
- * the pool as well. A background job's worker waits for a thread that lives as long as the job
- * (env_uv_background.c): none can raise its priority again without privileges.
- *
- *   loop: todo = job, write(wake)     thread: read(wake), run, done = job, uv_async_send
+ * The event loop and the dedicated thread communicate like this:
+ *   loop:    todo = job, write(wake_fd)
+ *   thread:  read(wake_fd), run the job, done = job, uv_async_send()
  *
  * Invariants
- *   1 todo and done are each set by one side and taken by the other, with release/acquire
- *   2 the async handle holds the loop alive exactly while the thread has a job
- *   3 jobs_out counts a job from env_uv_job until just before its done() */
+ *   1 `todo` and `done` are each set by one side and taken by the other, with release/acquire.
+ *   2 The async handle keeps the loop alive exactly while the dedicated thread has a job.
+ *   3 jobs_out counts a job from env_uv_job() until just before its done() callback. */
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
@@ -28,9 +30,9 @@
 #include "base/assert.h"
 #include "raftio/env_uv/env_uv_impl.h"
 
-/* Lies in env_job.impl while the pool has the job. */
+/* A libuv work request. It is stored in env_job.impl while the job is in the thread pool. */
 struct pool_work {
-    uv_work_t uv; /* data: the job */
+    uv_work_t uv; /* uv.data points to the job. */
     struct env_uv *u;
 };
 
@@ -44,7 +46,7 @@ void env_uv_job_finish(struct env_uv *u, struct env_job *job)
     job->done(job);
 }
 
-/* ---- The pool ---- */
+/* ---- libuv's thread pool ---- */
 
 static void pool_run(uv_work_t *work)
 {
@@ -58,7 +60,7 @@ static void pool_run(uv_work_t *work)
 
 static void pool_done(uv_work_t *work, int status)
 {
-    ASSERT(status == 0); /* jobs are never cancelled */
+    ASSERT(status == 0); /* Jobs are never canceled. */
     env_uv_job_finish(((struct pool_work *)(void *)work)->u, work->data);
 }
 
@@ -71,7 +73,7 @@ static void pool_start(struct env_uv *u, struct env_job *job)
     ASSERT(rc == 0);
 }
 
-/* ---- The thread of its own ---- */
+/* ---- The dedicated thread for urgent jobs ---- */
 
 static void *run_urgent_thread(void *arg)
 {
@@ -115,7 +117,8 @@ static void on_async(uv_async_t *h)
     }
 }
 
-/* Signals are the loop thread's. */
+/* Creates the dedicated thread with all signals blocked, so that the event loop's thread handles
+ * them. */
 static int thread_create(struct env_uv *u)
 {
     sigset_t all, before;
@@ -164,13 +167,13 @@ void env_uv_jobs_close(struct env_uv *u)
     }
 }
 
-/* ---- The list ---- */
+/* ---- The job queue ---- */
 
 void env_uv_job(struct env *env, struct env_job *job)
 {
     struct env_uv *u = (struct env_uv *)env;
     if (u->jobs.first == NULL) {
-        /* A loop with nothing else to do must not end before this has started. */
+        /* Keep an otherwise idle loop alive until the job has started. */
         uv_ref((uv_handle_t *)&u->prepare);
     }
     QUEUE_PUSH(&u->jobs, job, next);
@@ -200,7 +203,7 @@ void env_uv_jobs_start(struct env_uv *u)
     }
 }
 
-/* ---- None left ---- */
+/* ---- Waiting for all jobs to finish ---- */
 
 void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg)
 {
@@ -208,7 +211,7 @@ void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg)
     ASSERT(u->idle == NULL);
     u->idle = cb;
     u->idle_arg = arg;
-    uv_ref((uv_handle_t *)&u->prepare); /* a loop with nothing else to do has a turn all the same */
+    uv_ref((uv_handle_t *)&u->prepare); /* Makes even an idle loop run one more iteration. */
 }
 
 void env_uv_jobs_idle(struct env_uv *u)

@@ -1,5 +1,6 @@
-/* Reading streams: when the loop has told which are readable, all at once, each into its share of
- * the env's buffer. Who fills its share is then read alone, with the whole buffer. */
+/* Reads streams. All streams that the event loop reported as readable are read in one batch, each
+ * into an equal share of the env's buffer. A stream that fills its share is then read again on its
+ * own, with the whole buffer. */
 #include <errno.h>
 
 #define LOG_MODULE "net"
@@ -7,7 +8,8 @@
 #include "base/log.h"
 #include "raftio/env_uv/env_uv_stream.h"
 
-/* Of one stream in one turn: the others must not starve. */
+/* Maximum number of reads from one stream per event loop iteration, so that it cannot starve the
+ * others. */
 #define READS_MAX 8
 
 void env_uv_receive_soon(struct env_stream *s)
@@ -47,7 +49,8 @@ static void take_end(struct env_stream *s)
     s->events.ended(s->arg);
 }
 
-/* The callback of a stream before this one may have paused or closed it. */
+/* Delivers the result of one read. The callback of an earlier stream in the same batch may already
+ * have paused or closed this stream. */
 static void take_result(struct env_stream *s, const struct socket_call *call)
 {
     if (s->closing || call->result == -EAGAIN) {
@@ -56,7 +59,8 @@ static void take_result(struct env_stream *s, const struct socket_call *call)
     if (call->result < 0) {
         log_debug("read failed: %s", uv_strerror((int)call->result));
         env_uv_stream_end(s, ERR_IO);
-    } else if (s->paused) { /* an end is read again */
+        /* An end of file is not saved, because the next read reports it again. */
+    } else if (s->paused) {
         buf_put(&s->early, call->data, (size_t)call->result);
         if (s->early.failed) {
             env_uv_stream_end(s, ERR_NOMEM);

@@ -1,6 +1,7 @@
-/* Writing streams. stream_write only queues; what was written in one loop turn leaves when its
- * callbacks have run. So a turn's frames cost one send, and `drained` never comes from inside
- * stream_write. Other nodes get theirs first: a commit does not wait behind answers. */
+/* Writes streams. stream_write() only queues the data, which is sent at the end of the event loop
+ * iteration. All frames of one iteration therefore cost one send, and `drained` is never called
+ * from inside stream_write(). Streams to other nodes are flushed first, so that a commit does not
+ * wait for responses to clients. */
 #include <errno.h>
 
 #define LOG_MODULE "net"
@@ -10,18 +11,18 @@
 #include "raftio/env_uv/env_uv_stream.h"
 #include "raftio/stages.h"
 
-/* Buffers handed to the kernel at once; its own limit (IOV_MAX) is 1024. */
+/* Maximum number of buffers per sendmsg() call. The kernel's limit (IOV_MAX) is 1024. */
 #define FLUSH_BUFFERS 64
 
 struct stream_chunk {
     struct stream_chunk *next;
-    uint8_t *data; /* owned */
+    uint8_t *data; /* Owned by the chunk. */
     size_t len, sent;
 };
 
-/* ---- The queue ---- */
+/* ---- The send queue ---- */
 
-/* `sent` bytes of the queue's front are gone. */
+/* Removes `sent` bytes from the front of the send queue. */
 static void drop_sent_bytes(struct env_stream *s, size_t sent)
 {
     ASSERT(sent <= s->queued);
@@ -46,7 +47,8 @@ void env_uv_send_soon(struct env_stream *s)
     if (!s->full && !s->is_dirty) {
         s->is_dirty = true;
         QUEUE_PUSH(&s->u->dirty[s->outgoing], s, dirty_next);
-        uv_ref((uv_handle_t *)&s->u->prepare); /* a stream that reads nothing keeps no loop */
+        /* Keep the loop alive until the flush, even if the stream is not being read. */
+        uv_ref((uv_handle_t *)&s->u->prepare);
     }
 }
 
@@ -80,9 +82,9 @@ void env_uv_stream_write(struct env_stream *s, struct buf *b)
 
 size_t env_uv_stream_queued(struct env_stream *s) { return s->queued; }
 
-/* ---- Sending: nothing is called back ---- */
+/* ---- Sending (these functions run no callbacks) ---- */
 
-/* As much of the queue as the socket takes. 0 or -errno. */
+/* Sends as much of the queue as the socket accepts. Returns 0 or -errno. */
 static int send_queue(struct env_stream *s)
 {
     while (s->chunks.first != NULL) {
@@ -109,7 +111,8 @@ static int send_queue(struct env_stream *s)
 void env_uv_stream_push(struct env_stream *s)
 {
     if (s->is_dirty) {
-        (void)send_queue(s); /* still dirty: the end of the turn tells what came of it */
+        /* The stream stays dirty, so the flush at the end of the iteration handles any error. */
+        (void)send_queue(s);
     }
 }
 
@@ -130,7 +133,8 @@ void env_uv_stream_finish(struct env_stream *s)
     }
 }
 
-/* result: bytes that are gone and still in the queue, or -errno. */
+/* Updates the stream after a send. `result` is the number of sent bytes that must still be removed
+ * from the queue, or -errno. */
 static void take_result(struct env_stream *s, ssize_t result)
 {
     if (result < 0 && result != -EAGAIN && result != -EINTR && result != -ENOBUFS) {
@@ -144,7 +148,8 @@ static void take_result(struct env_stream *s, ssize_t result)
     env_uv_stream_watch(s);
 }
 
-/* Answers are one chunk as a rule. Those share a system call. */
+/* Sends the queued data of the given streams. A response to a client is usually a single chunk, and
+ * all such streams share one system call. */
 static void send_all(struct env_uv *u, struct env_stream **streams, size_t count)
 {
     struct env_stream *sharing[SOCKET_CALLS_MAX];
@@ -166,7 +171,7 @@ static void send_all(struct env_uv *u, struct env_stream **streams, size_t count
     }
 }
 
-/* ---- The end of a turn ---- */
+/* ---- Flushing at the end of an iteration ---- */
 
 bool env_uv_is_dirty(const struct env_uv *u)
 {
@@ -184,7 +189,8 @@ void env_uv_flush(struct env_uv *u)
         remove_dirty(streams[count]);
     }
     send_all(u, streams, count);
-    for (size_t i = 0; i < count; i++) { /* each callback may write to or close any of them */
+    /* Each callback may write to or close any of the streams. */
+    for (size_t i = 0; i < count; i++) {
         struct env_stream *s = streams[i];
         if (!s->closing && s->queued == 0 && s->events.drained != NULL) {
             s->events.drained(s->arg);

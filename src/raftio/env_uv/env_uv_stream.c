@@ -1,5 +1,6 @@
-/* A stream's life. stream_close gives queued bytes one last non-blocking try (a final error frame
- * usually leaves), then closes. A failed read or write closes with its status. */
+/* Creates, starts and closes streams. stream_close() makes one last non-blocking attempt to send
+ * the queued bytes, so a final error frame usually gets out. A failed read or write closes the
+ * stream with an error status. */
 #include "raftio/env_uv/env_uv_stream.h"
 
 #include <netinet/in.h>
@@ -18,7 +19,8 @@ int env_uv_stream_new(struct env_uv *u, int fd, struct env_stream **out)
         mem_free(s);
         return rc;
     }
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on); /* unless it is no TCP */
+    /* This fails harmlessly if the socket is not TCP. */
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     s->poll.data = s;
     s->fd = fd;
     s->u = u;
@@ -39,7 +41,9 @@ int env_uv_adopt(struct env *env, int fd, struct env_stream **out, struct error 
 static void on_ready(uv_poll_t *h, int status, int events)
 {
     struct env_stream *s = h->data;
-    if (status < 0) { /* what has come before the error is read, and then the calls fail */
+    /* After a socket error, keep polling. Data that arrived before the error is still read, and
+     * then the next read or write reports the error. */
+    if (status < 0) {
         events = s->watched;
         (void)uv_poll_start(h, events, on_ready);
     }

@@ -1,13 +1,14 @@
-/* A stream of the libuv env, for the files that connect, read and write it.
+/* A TCP stream of the libuv env.
  *
- * With many clients most of a request is two system calls. So libuv only tells which sockets are
- * ready, and those of a turn are read together and written together (socket_calls.h).
+ * With many clients, most of the cost of a request is its two system calls. Therefore libuv only
+ * reports which sockets are ready, and all sockets of one event loop iteration are read in one
+ * batch and written in one batch (socket_calls.h).
  *
  * Invariants
- *   1 `closed` comes exactly once, last, and only after stream_start
- *   2 `queued` is the number of bytes accepted and not yet taken by the kernel
- *   3 a stream is in each of the env's queues at most once, and in none once it is closing
- *   4 with bytes queued it is dirty or `full` */
+ *   1 The `closed` callback runs exactly once, as the last one, and only after stream_start().
+ *   2 `queued` is the number of bytes that were written but not yet accepted by the kernel.
+ *   3 A stream is in each of the env's queues at most once, and in none once it is closing.
+ *   4 A stream with queued bytes is either dirty or `full`. */
 #ifndef USHER_RAFTIO_ENV_UV_STREAM_H
 #define USHER_RAFTIO_ENV_UV_STREAM_H
 
@@ -20,18 +21,19 @@ struct env_stream {
     struct env_stream_events events;
     void *arg;
     int fd;
-    int watched;   /* the events that `poll` waits for */
-    int status;    /* what `closed` will say */
-    bool outgoing; /* this node has made it, to another node */
+    int watched;   /* The libuv events that `poll` is waiting for. */
+    int status;    /* The status to pass to the `closed` callback. */
+    bool outgoing; /* This node opened the connection, to another node. */
     bool started, closing;
-    /* env_uv_receive.c */
+    /* State for reading. */
     bool is_readable, paused, ended;
     struct env_stream *readable_next;
-    struct buf early; /* read when the callback of another stream paused this one */
-    /* env_uv_send.c */
+    /* Data that had already been read when another stream's callback paused this stream. */
+    struct buf early;
+    /* State for writing. */
     bool is_dirty;
-    bool full;      /* the socket takes no more for now */
-    bool finishing; /* nothing more is written */
+    bool full;      /* The socket's send buffer is full. */
+    bool finishing; /* stream_finish() was called, so further writes are dropped. */
     struct env_stream *dirty_next;
     QUEUE(struct stream_chunk) chunks;
     size_t queued;
@@ -39,19 +41,20 @@ struct env_stream {
     uv_poll_t poll;
 };
 
-/* env_uv_stream.c */
-/* 0: the stream owns fd. Else libuv's error. */
+/* Creates a stream for fd. Returns 0, after which the stream owns fd, or a libuv error code. */
 int env_uv_stream_new(struct env_uv *u, int fd, struct env_stream **out);
-void env_uv_stream_watch(struct env_stream *s); /* after a change of what it waits for */
-/* Calls nothing back, and the stream's memory stays until the turn is over. */
+/* Updates the events that the stream polls for after its state has changed. */
+void env_uv_stream_watch(struct env_stream *s);
+/* Closes the stream with `status`. No callback runs inside this call, and the stream's memory stays
+ * valid until the end of the event loop iteration. */
 void env_uv_stream_end(struct env_stream *s, int status);
 
-/* env_uv_receive.c */
-void env_uv_receive_soon(struct env_stream *s); /* at the end of this turn */
+/* Queues the stream to be read at the end of this event loop iteration. */
+void env_uv_receive_soon(struct env_stream *s);
 void env_uv_receive_cancel(struct env_stream *s);
 
-/* env_uv_send.c */
+/* Queues the stream to be flushed at the end of this event loop iteration. */
 void env_uv_send_soon(struct env_stream *s);
-void env_uv_send_cancel(struct env_stream *s); /* drops what is queued */
+void env_uv_send_cancel(struct env_stream *s); /* Drops all data that is queued for sending. */
 
 #endif

@@ -1,20 +1,20 @@
-/* Durable writes of the libuv env without a worker: Linux's asynchronous I/O (libaio).
+/* Performs durable writes without a worker thread, using Linux asynchronous I/O (libaio).
  *
- *   jobs start: io_submit(O_DIRECT, RWF_DSYNC, RWF_NOWAIT)      loop
- *      disk: write, flush
- *   eventfd readable: io_getevents -> status, done()            loop
+ *   event loop:  io_submit(O_DIRECT, RWF_DSYNC, RWF_NOWAIT)
+ *   disk:        write and flush, then the kernel signals an eventfd
+ *   event loop:  io_getevents(), set the status, call done()
  *
- * A commit waits for one such write on the way to a majority. By a worker it costs two thread
- * switches, which a machine with few, sleeping cores pays for dearly, and the page cache's work.
+ * Every commit waits for such a write. Using a worker would add the work of the page cache and two
+ * thread switches, which are expensive on a machine with few, sleeping cores.
  *
- * The loop should not block, so the kernel is told to give up instead (RWF_NOWAIT: EAGAIN, for
- * example where the file has no block yet or a page in the cache). Then, and wherever the
- * kernel or the file system cannot do it at all, a worker runs the job as if we were not here.
- * Any other error is the write's result: nothing is tried again.
+ * The event loop must not block, so RWF_NOWAIT makes the kernel return EAGAIN instead of waiting,
+ * for example if the block is not allocated yet or is in the page cache. In that case, and if the
+ * kernel or file system does not support these writes at all, a worker runs the job. Any other
+ * error is the result of the write, which is not retried.
  *
- * What NOWAIT does not cover: a file system that is being frozen (fsfreeze, a volume's snapshot)
- * holds up every submission until it is thawed, and ext4 may have to wait for its own journal
- * to note the file's new time. A submission that took long makes workers write for a while. */
+ * RWF_NOWAIT does not cover everything. A frozen file system (fsfreeze, a volume snapshot) blocks
+ * every submission until it is thawed, and ext4 may wait for its own journal to update the file's
+ * modification time. After a slow submission, workers do the writes for a while. */
 #include <errno.h>
 #include <libaio.h>
 #include <string.h>
@@ -26,17 +26,17 @@
 #include "raftio/env_uv/env_uv_impl.h"
 
 #define WRITES_MAX    8
-/* So many refusals in a row, and no more is asked for this file: XFS refuses whatever changes
- * the file's time. */
+/* After this many consecutive EAGAIN results, asynchronous writes are no longer tried for the file.
+ * XFS, for example, rejects every write that changes the modification time. */
 #define LATER_MAX     8
-/* Longer than a submission takes that did not wait for something; and how long workers write
- * after one that did. */
+/* A submission that takes longer than SLOW_NS must have blocked. Workers then do the writes for
+ * SLOW_PAUSE_NS. */
 #define SLOW_NS       (UINT64_C(10) * 1000000)
 #define SLOW_PAUSE_NS (UINT64_C(1000) * 1000000)
 
-/* Lies in env_job.impl while the kernel has the job. */
+/* A libaio request. It is stored in env_job.impl while the kernel performs the write. */
 struct async_write {
-    struct iocb cb; /* data: the job */
+    struct iocb cb; /* cb.data points to the job. */
     struct iovec part;
 };
 
@@ -48,7 +48,8 @@ static bool is_aligned(const struct env_write *w)
     return ((w->at | w->len | (uintptr_t)w->data) & (ENV_BLOCK_BYTES - 1)) == 0;
 }
 
-/* True when the kernel only refused to do it this way: a worker can do it. */
+/* Returns true if `err` only means that the kernel cannot do this write asynchronously, so a worker
+ * should do it. Disables asynchronous writes for the file if the problem is permanent. */
 static bool is_refusal(struct env_file *f, int err)
 {
     if (err == EAGAIN && ++f->direct_later < LATER_MAX) {
@@ -84,12 +85,12 @@ static void on_writes(uv_poll_t *poll, int status, int events)
     (void)status;
     (void)events;
     if (read(u->writes_fd, &count, sizeof count) < 0) {
-        return; /* EAGAIN: others have been here */
+        return; /* EAGAIN: the completions have already been handled. */
     }
     int n = io_getevents(u->writes, 0, WRITES_MAX, done, &now);
     ASSERT(n >= 0 || n == -EINTR);
     if (n == -EINTR) {
-        uint64_t again = 1; /* come back for them */
+        uint64_t again = 1; /* Signal the eventfd again to retry in the next iteration. */
         ssize_t put = write(u->writes_fd, &again, sizeof again);
         ASSERT(put == (ssize_t)sizeof again);
         return;

@@ -1,5 +1,6 @@
-/* See socket_calls.h. With MSG_DONTWAIT the kernel ends each call while it takes it, so the ring is
- * empty between two runs and never holds a buffer or a socket. */
+/* Batches socket reads and writes with io_uring. Because of MSG_DONTWAIT, the kernel completes each
+ * call during submission. The ring is therefore empty between batches and never holds on to a
+ * buffer or a socket. */
 #include "raftio/env_uv/socket_calls.h"
 
 #include <errno.h>
@@ -13,7 +14,7 @@
 #define LOG_MODULE "net"
 #include "base/log.h"
 
-/* A node that never has so many at once never opens a ring. */
+/* Smaller batches use plain system calls, so a lightly loaded node never opens a ring. */
 #define RING_CALLS_MIN 3
 
 struct socket_ring {
@@ -71,7 +72,8 @@ static void take_result(struct socket_ring *r)
     io_uring_cqe_seen(&r->uring, done);
 }
 
-/* Returns how many of the first calls the kernel took. */
+/* Submits the calls to the ring and collects their results. Returns how many calls, counted from
+ * the first, the kernel accepted. */
 static size_t run_in_ring(struct socket_ring *r, enum socket_verb verb, struct socket_call *calls,
                           size_t count)
 {
@@ -91,7 +93,8 @@ static size_t run_in_ring(struct socket_ring *r, enum socket_verb verb, struct s
         take_result(r);
     }
     if (taken < count) {
-        close_ring(r); /* the others are still in it, and must not be made twice */
+        /* The remaining calls are still in the ring. Close it so that they do not run twice. */
+        close_ring(r);
     }
     return taken;
 }

@@ -1,6 +1,6 @@
-/* send() or recv() on many sockets by one system call (io_uring). Where the kernel does not offer
- * that (before Linux 5.18, in most containers) or $USHER_IO_URING is 0, they are made one by one,
- * with the same results. */
+/* Runs send() or recv() on many sockets with a single system call, using io_uring. If io_uring is
+ * unavailable (before Linux 5.18, and in most containers) or $USHER_IO_URING is 0, the calls are
+ * made one by one, with the same results. */
 #ifndef USHER_RAFTIO_SOCKET_CALLS_H
 #define USHER_RAFTIO_SOCKET_CALLS_H
 
@@ -14,17 +14,17 @@ enum socket_verb { SOCKET_SEND, SOCKET_RECV };
 
 struct socket_call {
     int fd;
-    void *data;     /* the caller's */
-    size_t len;     /* bytes, below 2 GiB */
-    ssize_t result; /* bytes, or -errno; -EAGAIN: not now */
+    void *data;     /* Buffer owned by the caller. */
+    size_t len;     /* Length of the buffer in bytes, less than 2 GiB. */
+    ssize_t result; /* Bytes transferred, or -errno (-EAGAIN if the call would block). */
 };
 
 struct socket_ring;
 
-struct socket_ring *socket_ring_new(void); /* NULL: out of memory */
+struct socket_ring *socket_ring_new(void); /* Returns NULL if out of memory. */
 void socket_ring_free(struct socket_ring *r);
-/* Makes up to SOCKET_CALLS_MAX calls, each on another socket. None waits, and all have their result
- * when it returns. */
+/* Makes up to SOCKET_CALLS_MAX non-blocking calls, each on a different socket. Every call has its
+ * `result` set when this function returns. */
 void socket_calls_run(struct socket_ring *r, enum socket_verb verb, struct socket_call *calls,
                       size_t count);
 

@@ -1,28 +1,25 @@
-/* The journal's queue and group commit.
+/* Implements the journal's operation queue and group commit.
  *
- *   append, truncate, restart, vote                       loop
- *      -> queue -> (end of the turn) pump takes a batch
- *            small, without vote: encoded at once, one durable write         loop, kernel
- *            else: write job: vote slots, then records, one write, one sync  worker
- *      <- done: next batch starts at once, then callbacks in order           loop
+ * Appends, truncations, restarts and votes are queued. At the end of the event loop iteration,
+ * journal_pump() takes a batch from the queue and writes it. When the write completes, the next
+ * batch starts immediately, and then the callbacks run in order. All operations that arrive during
+ * one fsync therefore share the next one, which gives group commit without a timer.
  *
- * So while one sync is under way everything that arrives waits together for the next one:
- * group commit without a timer. One append on an idle journal costs one durable write into a
- * file whose blocks exist and are zeroed, so no metadata goes with it, and no thread switch
- * (base/env.h, env_write). What is longer than LOG_DIRECT_BYTES, changes the segment or holds a
- * vote goes to a worker: encoding it would hold up the loop, or it takes more than one write.
+ * A small batch is encoded on the event loop and submitted as one direct write (env_write in
+ * base/env.h). That needs no thread switch and no metadata update, because the segment's blocks
+ * already exist. A batch goes to a worker if it exceeds LOG_DIRECT_BYTES, switches segments or
+ * contains a vote, because it would block the loop or needs more than one write.
  *
- * Making the next segment, removing old ones and the once-a-second tick are in
- * journal_background.c; a batch that needs the next segment waits until it is there. A vote that
- * stands behind it does not: it needs no space, and without it nobody could be elected.
+ * A batch that needs the next segment waits until journal_background.c has created it. Votes
+ * overtake such a batch, because they need no new space and no leader can be elected without them.
  *
- * How it fails: any other error of a write or sync ends the journal: nothing is tried again,
- * fatal is called once, all waiting and later callbacks get the error, in order.
+ * Any write or fsync error is fatal and is never retried. The fatal callback is called once, and
+ * all queued and later callbacks receive the error, in order.
  *
- * Always true, besides what journal.h says:
- *   5 at most one write job runs; `log` and `slots.vote` are its own while it does, but for a
- *     direct write, whose job only has `direct`
- *   6 a batch changes the segment at most once, and only to a spare that is durable */
+ * Invariants (continued from journal.h)
+ *   5 At most one write job runs. It owns `log` and `slots.vote` while it runs, except that a
+ *     direct write owns only `direct`.
+ *   6 A batch switches segments at most once, and only to a spare that is already durable. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -34,16 +31,19 @@
 #include "raftio/journal/journal_impl.h"
 #include "raftio/stages.h"
 
-/* More than this is not written at once: an entry is in memory twice meanwhile. */
+/* Maximum size of a batch. The limit exists because entries are in memory twice while they are
+ * written. */
 #define BATCH_WRITE_MAX ((uint64_t)16 * 1024 * 1024)
-/* Log bytes per accounting sample: the error of journal_log_bytes after a compaction. */
+/* Log bytes between two size samples. This is the accuracy of journal_log_bytes() after a
+ * compaction. */
 #define SAMPLE_BYTES    ((uint64_t)64 * 1024)
-/* Where writes take less than this, waking up for the end of one is a tenth of its time. */
+/* If writes are faster than this, the event loop polls for their completion, because waking from
+ * sleep would add a tenth to their latency. */
 #define QUICK_WRITE_US  400
 
 static void pump_later(struct journal *j) { j->env->ops->defer(j->env, &j->pump); }
 
-/* ---- Failing ---- */
+/* ---- Fatal errors ---- */
 
 void journal_fail(struct journal *j, const struct error *e)
 {
@@ -52,13 +52,13 @@ void journal_fail(struct journal *j, const struct error *e)
     }
     j->failed = e->code != 0 ? e->code : ERR_IO;
     log_error("%s: stopping, nothing is tried again", e->message);
-    pump_later(j); /* what waits for space is told, too */
+    pump_later(j); /* The pump fails the operations that are waiting for disk space. */
     if (j->options.fatal != NULL) {
         j->options.fatal(j->options.arg, e);
     }
 }
 
-/* ---- Accounting of live bytes ---- */
+/* ---- Tracking the size of the log ---- */
 
 void journal_account(struct journal *j, uint64_t index, size_t bytes)
 {
@@ -72,7 +72,7 @@ void journal_account(struct journal *j, uint64_t index, size_t bytes)
         size_t cap = n * 2 + 64;
         struct size_sample *grown = mem_realloc(j->samples, cap * sizeof *grown);
         if (grown == NULL) {
-            return; /* coarser accounting, no harm */
+            return; /* Skipping a sample only makes the size less accurate. */
         }
         j->samples = grown;
         j->samples_cap = cap;
@@ -87,7 +87,7 @@ static void truncate_samples(struct journal *j, uint64_t index)
     }
 }
 
-/* Entries below index count no more. */
+/* Stops counting the entries below `index` toward the size of the log. */
 static void compact_samples(struct journal *j, uint64_t index)
 {
     size_t drop = 0;
@@ -95,7 +95,7 @@ static void compact_samples(struct journal *j, uint64_t index)
         j->bytes_base = j->samples[drop].bytes;
         drop++;
     }
-    drop -= drop > 0; /* the last one is the base */
+    drop -= drop > 0; /* Keep the last of these samples, because it is the new base. */
     if (drop > 0) {
         j->samples_count -= drop;
         memmove(j->samples, j->samples + drop, j->samples_count * sizeof *j->samples);
@@ -124,7 +124,6 @@ static void answer_ops(struct op *op, int status)
     }
 }
 
-/* Answers all that waits with an error: it will not be written. */
 void journal_drop_queue(struct journal *j, int status)
 {
     struct op *op = j->waiting.first;
@@ -175,8 +174,8 @@ static void write_run(struct env_job *job)
     struct journal *j = job->arg;
     struct error *e = &j->write.error;
     int rc = 0;
-    /* Term and vote first: they must be durable before any append that follows them, and
-     * being early hurts none that came before. Only the last one counts. */
+    /* Write the term and vote first. They must be durable before any later append, and writing them
+     * early does not harm earlier appends. Only the last vote in the batch matters. */
     const struct op *vote = NULL;
     for (const struct op *op = j->running; op != NULL; op = op->next) {
         vote = op->kind == OP_VOTE ? op : vote;
@@ -190,7 +189,7 @@ static void write_run(struct env_job *job)
     j->write.status = rc != 0 ? rc : log_flush(&j->log, e);
 }
 
-/* For an env that has no faster way. */
+/* Performs a direct write on a worker, for an env that cannot submit it asynchronously. */
 static void direct_run(struct env_job *job)
 {
     struct journal *j = job->arg;
@@ -214,12 +213,14 @@ static void write_done(struct env_job *job)
     if (status != 0) {
         journal_fail(j, &j->write.error);
     }
-    if (j->failed != 0) { /* now or, by another job, while this one ran: the queue is dropped */
+    /* This job failed, or another job failed meanwhile. The pump then fails the rest of the
+     * queue. */
+    if (j->failed != 0) {
         answer_ops(done, status);
         journal_pump(j);
     } else {
         journal_remove_old(j);
-        journal_pump(j); /* the next batch does not wait for what the callbacks do */
+        journal_pump(j); /* Start the next batch before the callbacks run. */
         answer_ops(done, 0);
     }
     stage_leave(before);
@@ -240,8 +241,8 @@ static void direct_done(struct env_job *job)
     write_done(job);
 }
 
-/* Log bytes that the next batch may have: those that still fit into the current segment or, with a
- * spare, into that one. Records may lie in both, but never in a third segment. */
+/* Returns the maximum size of the next batch: the free space of the current segment or of the
+ * spare, whichever is larger. A batch can thus span these two segments, but never needs a third. */
 static uint64_t batch_limit(const struct journal *j)
 {
     const struct log_writer *w = &j->log;
@@ -250,7 +251,8 @@ static uint64_t batch_limit(const struct journal *j)
     return room > spare ? room : spare;
 }
 
-/* Moves the votes alone, in order, from behind appends that wait. */
+/* Moves only the queued votes to `running`, in order, past the appends that are waiting for disk
+ * space. Returns false if there are no votes. */
 static bool take_votes(struct journal *j)
 {
     QUEUE(struct op) votes = { NULL, NULL };
@@ -265,8 +267,8 @@ static bool take_votes(struct journal *j)
     return j->running != NULL;
 }
 
-/* Moves the next batch from the queue to `running`; false when it must wait for a spare.
- * *direct: it can be written without a worker. */
+/* Moves the next batch from the queue to `running`. Returns false if everything queued must wait
+ * for a spare segment. Sets *direct if the batch can be written without a worker. */
 static bool take_batch(struct journal *j, bool *direct)
 {
     uint64_t limit = batch_limit(j), bytes = 0;
@@ -291,7 +293,8 @@ static bool take_batch(struct journal *j, bool *direct)
     return true;
 }
 
-/* The batch is encoded here; should that fail, the job only brings the news. */
+/* Encodes the batch on the event loop and returns the job for its direct write. If encoding fails,
+ * the returned job only reports the error. */
 static struct env_job direct_job(struct journal *j)
 {
     struct error *e = &j->write.error;
@@ -316,7 +319,8 @@ static void start_write(struct journal *j, bool direct)
         direct ? direct_job(j)
                : (struct env_job){ .run = write_run, .done = write_done, .arg = j, .urgent = true };
     j->env->ops->job(j->env, &j->write.job);
-    if (direct && j->write_us < QUICK_WRITE_US) { /* for a quarter more than they take */
+    /* Poll for 1.25 times the average duration of a write. */
+    if (direct && j->write_us < QUICK_WRITE_US) {
         j->env->ops->stay_awake(j->env, j->write_ns + j->write_us * 1250);
     }
 }
@@ -340,7 +344,7 @@ void journal_pump(struct journal *j)
     start_write(j, direct);
 }
 
-/* ---- The calls ---- */
+/* ---- Public functions ---- */
 
 static struct op *add_op(struct journal *j, enum op_kind kind, size_t entries, journal_cb cb,
                          void *arg)
@@ -407,7 +411,8 @@ void journal_compact(struct journal *j, uint64_t index)
     journal_remove_old(j);
 }
 
-/* Term and vote never go back. The same vote in the same term changes nothing and is allowed. */
+/* Asserts that the term does not decrease and that the vote does not change within a term.
+ * Repeating the same vote is allowed. */
 static void check_vote(const struct journal *j, uint64_t term, uint64_t vote)
 {
     ASSERT(term > j->term || (term == j->term && (j->vote == 0 || j->vote == vote)));
@@ -442,7 +447,7 @@ int journal_set_identity(struct journal *j, const struct journal_identity *id, s
     return rc;
 }
 
-/* ---- Opening's end and closing ---- */
+/* ---- Starting and closing ---- */
 
 static void on_turn_end(void *arg)
 {
@@ -500,13 +505,15 @@ void journal_progress(struct journal *j)
         return;
     }
     if (j->spare_waits && !j->write.running) {
-        journal_drop_queue(j, j->spare_failed); /* the last try for the next segment */
+        /* The last attempt to create the next segment has failed. */
+        journal_drop_queue(j, j->spare_failed);
     }
     if (!is_idle(j)) {
         return;
     }
     if (!j->closed_started) {
-        j->closed_started = true; /* one last tick writes the mark, then we come back here */
+        /* A final tick writes the durable mark and then calls this function again. */
+        j->closed_started = true;
         journal_start_tick(j);
         return;
     }
@@ -528,10 +535,10 @@ void journal_close(struct journal *j, void (*cb)(void *arg), void *arg)
 {
     ASSERT(!j->closing);
     j->closing = true;
-    j->spare_waits = false; /* one last try for what waits */
+    j->spare_waits = false; /* Allow one last attempt to create the next segment. */
     j->close_cb = cb;
     j->close_arg = arg;
-    /* From the loop: the caller may be inside one of our callbacks. */
+    /* Defer the close, because the caller may be inside one of the journal's callbacks. */
     j->env->ops->undefer(j->env, &j->pump);
     j->pump.cb = close_later;
     pump_later(j);

@@ -1,32 +1,34 @@
-/* The journal: what a node must still know after a power loss.
+/* The journal stores everything that a node must remember after a power loss: its identity, its
+ * Raft term and vote, the log, and snapshots.
  *
- * Directory of one node (formats: docs/formats.md; every file starts with a magic,
- * a format version and a checksum):
- *   lock              held while the node runs
- *   identity          node id, cluster id (0 until founded or joined), address
- *   vote-0, vote-1    the last acknowledged (sequence, term, vote) is in both, so damage to
- *                     one is repaired from the other
- *   mark              durable mark: the log was once synced up to here (bounds how
- *                     much of a tail may be cut as torn)
- *   log-XXXXXXXXXXXXXXXX     segments, numbered from 1: preallocated, zeroed,
- *                     checksummed length-framed records; only ever appended to
- *                     (a truncation is a record too)
- *   snapshot-INDEX-TERM      complete snapshots (written as .part, synced, renamed)
+ * A data directory contains these files, each with a magic number, a format version and checksums
+ * (see docs/internals/storage-formats.md):
+ *   lock                  Locked while the node runs.
+ *   identity              Node ID, cluster ID (0 before bootstrap or join) and address.
+ *   vote-0, vote-1        Two copies of the last acknowledged (sequence, term, vote). A
+ *                         damaged copy is repaired from the other.
+ *   mark                  The durable mark: a position up to which the log is known to have
+ *                         been synced. Only data after it can be dropped as a torn write.
+ *   log-XXXXXXXXXXXXXXXX  Log segments, numbered from 1. They are preallocated with zeros and
+ *                         are append-only (a truncation is also a record).
+ *   snapshot-INDEX-TERM   Complete snapshots (written as .part, synced, then renamed).
  *
- * Everything asynchronous goes through one queue in order; one job at a time writes
- * all that is queued with one sync (group commit). Callbacks run on the loop in
- * order, never from inside the call. A failed write or sync is never retried: the
- * fatal callback is called once, everything queued then and later is answered with the
- * error, and the process must end. A full disk is not fatal: appends that need a new
- * segment wait until there is room (journal_has_space() says so long before), votes do not.
+ * All asynchronous operations go through one ordered queue. One job at a time writes everything
+ * that is queued with a single fsync (group commit). Callbacks run on the event loop, never from
+ * inside the call.
  *
- * Always true:
- *   1 a callback with 0 means durable
- *   2 callbacks come in the order of the calls, except for votes behind an append that waits for
- *     room
- *   3 a torn tail beyond the mark is cut; any other damage is refused at open, naming file and
- *     offset
- *   4 term and vote never go back */
+ * A failed write or fsync is never retried. The fatal callback is called once, all current and
+ * later operations fail with the error, and the process must exit. A full disk is not fatal:
+ * appends that need a new segment wait for free space, while votes are still written.
+ * journal_has_space() returns false long before that happens.
+ *
+ * Invariants
+ *   1 A callback with status 0 means that the data is durable.
+ *   2 Callbacks run in the order of the calls, except that a vote may overtake an append that
+ *     is waiting for disk space.
+ *   3 Opening drops a torn write after the mark. Any other damage makes opening fail with an
+ *     error that names the file and offset.
+ *   4 The term never decreases, and a vote never changes within its term. */
 #ifndef USHER_RAFTIO_JOURNAL_H
 #define USHER_RAFTIO_JOURNAL_H
 
@@ -38,103 +40,111 @@ struct journal;
 
 struct journal_entry {
     uint64_t term;
-    uint8_t type; /* enum raft_entry_type, opaque here */
+    uint8_t type; /* An enum raft_entry_type, which the journal does not interpret. */
     const void *data;
     size_t len;
 };
 
 struct journal_identity {
-    uint64_t node_id;    /* random, never 0 after the first open */
-    uint64_t cluster_id; /* 0: belongs to none yet */
+    uint64_t node_id;    /* Random, and never 0 after the first open. */
+    uint64_t cluster_id; /* 0 if the node is not in a cluster yet. */
     char address[256];
 };
 
-/* The result of opening. Entries and their bytes are owned by the journal until
- * journal_release_recovery(). */
+/* The state that journal_open() recovered from disk. The journal owns the entries and their data
+ * until journal_release_recovery(). */
 struct journal_recovery {
     struct journal_identity identity;
-    bool fresh; /* the directory was empty */
+    bool fresh; /* The data directory was newly created. */
     uint64_t term, vote;
-    uint64_t snapshot_index, snapshot_term; /* 0: none */
-    uint64_t first_index;                   /* of entries[0] */
+    uint64_t snapshot_index, snapshot_term; /* The newest snapshot, or 0 if none. */
+    uint64_t first_index;                   /* Log index of entries[0]. */
     struct journal_entry *entries;
     size_t entries_count;
-    uint64_t cut_bytes; /* torn tail that was cut, for a log line */
+    uint64_t cut_bytes; /* Size of the torn write that was dropped from the end of the log. */
 };
 
 struct journal_options {
-    uint64_t segment_bytes; /* 0: 64 MiB */
-    uint64_t reserve_bytes; /* free space kept for barriers and changes; 0: 16 MiB */
+    uint64_t segment_bytes; /* Size of a log segment, or 0 for 64 MiB. */
+    /* Disk space to keep free for Raft barrier and membership entries, or 0 for 16 MiB. */
+    uint64_t reserve_bytes;
     void (*fatal)(void *arg, const struct error *e);
     void *arg;
 };
 
-/* Opens or makes the directory; blocking, before serving. ERR_CONFLICT: locked by a
- * running node. ERR_CORRUPT: damaged, with file and offset and what to do. */
+/* Opens the data directory, creating it if necessary. This call blocks, so use it only at startup.
+ * Returns ERR_CONFLICT if a running node has locked the directory, or ERR_CORRUPT with the file,
+ * the offset and a hint if it is damaged. */
 int journal_open(struct env *env, const char *dir, const struct journal_options *o,
                  struct journal **out, struct journal_recovery *rec, struct error *e);
 void journal_release_recovery(struct journal *j, struct journal_recovery *rec);
-/* Waits for what is queued (which it answers with ERR_NOSPACE on a full disk, with ERR_BUSY
- * without descriptors), then calls cb and is gone. Snapshot writers must have been finished or
- * abandoned before. */
+/* Finishes the queued operations, frees the journal and calls cb. Operations that cannot be written
+ * fail with ERR_NOSPACE (disk full) or ERR_BUSY (no file descriptors). All snapshot writers must
+ * have been finished or abandoned first. */
 void journal_close(struct journal *j, void (*cb)(void *arg), void *arg);
 
 typedef void (*journal_cb)(void *arg, int status);
 
-/* Durable before cb. Blocking form for start-up in journal_set_identity. */
+/* These functions store the identity, or the term and vote, durably. journal_set_vote() is
+ * asynchronous and calls cb when the vote is durable. The other two block and are meant for
+ * startup. */
 int journal_set_identity(struct journal *j, const struct journal_identity *id, struct error *e);
 void journal_set_vote(struct journal *j, uint64_t term, uint64_t vote, journal_cb cb, void *arg);
-int journal_set_vote_now(struct journal *j, uint64_t term, uint64_t vote,
-                         struct error *e); /* start-up */
-/* Appends entries[0..n) at `index`, which is one past the last; the bytes must stay
- * valid until cb. */
+int journal_set_vote_now(struct journal *j, uint64_t term, uint64_t vote, struct error *e);
+/* Appends entries[0..n) to the log. `index` must be the index after the last entry. The entries'
+ * data must stay valid until cb is called. */
 void journal_append(struct journal *j, uint64_t index, const struct journal_entry *entries,
                     size_t n, journal_cb cb, void *arg);
-/* Drops entries >= index; past the end it does nothing. Ordered before the append
- * that follows it. */
+/* Removes the entries from `index` on, and does nothing if there are none. The truncation is
+ * written before any later append. */
 void journal_truncate(struct journal *j, uint64_t index);
-/* Drops whole segments below `index` (after a snapshot). */
+/* Deletes the segments that contain only entries below `index`. Call it after a snapshot. */
 void journal_compact(struct journal *j, uint64_t index);
-/* After an installed snapshot: the log restarts empty at index + 1. */
+/* Discards the whole log, which then continues at index + 1. Call it after installing a snapshot
+ * from the leader. */
 void journal_restart(struct journal *j, uint64_t index, journal_cb cb, void *arg);
 
-/* False: a request that grows the state must be refused with NOSPACE. Checked in the
- * background once a second and after ENOSPC; heals by itself. */
+/* Returns false if the disk is nearly full, in which case requests that grow the state must be
+ * rejected with NOSPACE. Free space is checked in the background every second and after ENOSPC, so
+ * the journal recovers automatically. */
 bool journal_has_space(const struct journal *j);
-/* Bytes of the records from the compaction index on (within 64 KiB), queued ones
- * included: what a snapshot would save. */
+/* Returns the size of the log from the compaction index on, including queued records, accurate to
+ * 64 KiB. This is how much space a snapshot would free. */
 uint64_t journal_log_bytes(const struct journal *j);
 
-/* How long a batch takes from the pump to its end, sync and the loop's own delay included:
- * microseconds, of late; 0 before the first. */
+/* Returns the moving average of the time to write a batch, in microseconds, including the fsync and
+ * any event loop delay. Returns 0 before the first write. */
 uint64_t journal_write_us(const struct journal *j);
-uint64_t journal_free_bytes(const struct journal *j); /* of the disk, as of the last second */
+/* Returns the free disk space, which is measured once a second. */
+uint64_t journal_free_bytes(const struct journal *j);
 
-/* Snapshot files. Writing: chunks are appended off the loop in order; finish syncs,
- * renames, syncs the directory and removes older snapshots (the newest two stay).
- * `meta` is an opaque header (raft configuration) kept with a checksum. A full disk fails
- * the snapshot with ERR_NOSPACE and nothing else, no descriptor left with ERR_BUSY; other
- * errors are fatal. create returns NULL when memory is short. */
+/* Starts writing a snapshot file, or returns NULL if out of memory. `meta` is an opaque header (the
+ * Raft configuration) that is stored with a checksum. Chunks are written in order, off the event
+ * loop.
+ *
+ * A full disk (ERR_NOSPACE) or a lack of file descriptors (ERR_BUSY) fails only the snapshot. Any
+ * other error is fatal for the journal. */
 struct journal_snapshot_writer;
 struct journal_snapshot_writer *journal_snapshot_create(struct journal *j, uint64_t index,
                                                         uint64_t term, struct span meta);
-/* Takes b's bytes (empties it); cb when the chunk is on its way (flow control). */
+/* Queues a chunk, taking over b's memory and leaving b empty. Calls cb when the chunk has been
+ * written, which the caller can use for flow control. */
 void journal_snapshot_write(struct journal_snapshot_writer *w, struct buf *b, journal_cb cb,
                             void *arg);
-void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb,
-                             void *arg); /* frees w */
-void journal_snapshot_abandon(
-    struct journal_snapshot_writer *w); /* removes the part file, frees w */
+/* Syncs and renames the file, deletes all but the two newest snapshots, calls cb and frees w. */
+void journal_snapshot_finish(struct journal_snapshot_writer *w, journal_cb cb, void *arg);
+/* Deletes the partial file and frees w. */
+void journal_snapshot_abandon(struct journal_snapshot_writer *w);
 
-/* Reading the snapshot file (for restore and for sending): blocking calls, meant for
- * jobs. Verifies header and length when opened and every block before any of its bytes is
- * handed out. `meta` is cleared and filled; *bytes is the payload's length. */
+/* Reads a snapshot file, to restore it or send it to a peer. These calls block, so run them in a
+ * job. Opening verifies the header and the length, stores the metadata in `meta` and sets *bytes to
+ * the payload's length. Each block is verified before any of its bytes are returned. */
 struct journal_snapshot_reader;
 int journal_snapshot_open(struct journal *j, uint64_t index, uint64_t term,
                           struct journal_snapshot_reader **out, struct buf *meta, uint64_t *bytes,
                           struct error *e);
 int journal_snapshot_read(struct journal_snapshot_reader *r, void *out, size_t len, size_t *got,
-                          struct error *e); /* got 0: end */
+                          struct error *e); /* Sets *got to 0 at the end of the payload. */
 void journal_snapshot_close(struct journal_snapshot_reader *r);
 
 #endif

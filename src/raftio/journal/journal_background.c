@@ -1,20 +1,21 @@
-/* The journal's work beside its write jobs: the next segment, old segments, the tick.
+/* Performs the journal's maintenance: it creates the next segment, deletes old segments and runs a
+ * periodic tick.
  *
- * The next segment is made in the background when a quarter of the current one is used. A
- * batch that needs it waits until it is there; the write job itself never creates a file. A
- * full disk can therefore only stop the making of segments: nothing is half-written, the
- * queue waits, journal_has_space() says no, and each tick tries again. So it does when the
- * process has no file descriptor left.
+ * The next segment (the spare) is created in the background once a quarter of the current one is
+ * used. A batch that needs the spare waits for it, and the write job never creates a file. A full
+ * disk or a lack of file descriptors can therefore only prevent the creation of a segment. Nothing
+ * is half written, the queue waits, and every tick tries again. On a full disk, journal_has_space()
+ * also returns false.
  *
- * The tick (once a second) looks at the free space and, when the log is idle, brings the
- * durable mark up to date; a busy log needs no mark, since every record vouches for what was
- * synced before it. Closing writes the mark too.
+ * The tick runs once a second. It measures the free disk space and, if the log is idle, updates the
+ * durable mark. A busy log needs no mark, because every record states how far the log had been
+ * synced before it. Closing also writes the mark.
  *
  * Invariants
- *   1 a spare is segment number + 1, and is made while no batch may need it
- *   2 a segment is removed only when a later, durable one begins at or below the compaction
- *     index, oldest first
- *   3 the mark is at most what `log.durable` was when no write job ran */
+ *   1 The spare is segment number + 1, and no batch that needs it runs while it is created.
+ *   2 Segments are deleted oldest first, and only when a later, durable segment begins at or
+ *     below the compaction index.
+ *   3 The mark never exceeds a value that `log.durable` had while no write job was running. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -40,7 +41,7 @@ static void removal_run(struct env_job *job)
         mem_free(path);
     }
     if (rc != 0) {
-        /* It costs only space; the next open finds it covered by the snapshot. */
+        /* A leftover segment only wastes space. The next open sees that the snapshot covers it. */
         log_warn("an old log segment stays: %s", e.message);
     }
     j->removal.status = ops->sync_dir(j->env, j->dir, &j->removal.error);
@@ -51,7 +52,8 @@ static void removal_done(struct env_job *job)
     struct journal *j = job->arg;
     j->removal.running = false;
     if (j->removal.status == ERR_BUSY) {
-        /* A name that comes back after a power loss is one that the snapshot covers. */
+        /* Skipping the directory sync is safe: if a deleted segment reappears after a power loss,
+         * the snapshot covers it. */
         log_warn("%s; the next removal syncs what this one has removed", j->removal.error.message);
     } else if (j->removal.status != 0) {
         journal_fail(j, &j->removal.error);
@@ -60,7 +62,6 @@ static void removal_done(struct env_job *job)
     journal_progress(j);
 }
 
-/* Removes the segments before the last one that begins at or below compact_index. */
 void journal_remove_old(struct journal *j)
 {
     struct log_writer *w = &j->log;
@@ -126,8 +127,6 @@ static void spare_done(struct env_job *job)
     journal_progress(j);
 }
 
-/* Sees to it that there will be a spare of at least `bytes`. While it is being made no batch
- * that could use it is started (batch_limit), so the current segment stays the same. */
 void journal_want_spare(struct journal *j, uint64_t bytes)
 {
     struct log_writer *w = &j->log;
@@ -143,7 +142,7 @@ void journal_want_spare(struct journal *j, uint64_t bytes)
         if (w->spare_capacity >= j->spare_want) {
             return;
         }
-        j->env->ops->file_close(w->spare); /* made again, larger */
+        j->env->ops->file_close(w->spare); /* The spare is too small, so create it again. */
         w->spare = NULL;
         j->spare_ready = false;
     }
@@ -164,7 +163,6 @@ static void tick_run(struct env_job *job)
     j->tick.status = j->tick_marks ? slots_write_mark(&j->slots, j->tick_mark, &j->tick.error) : 0;
 }
 
-/* Until the next segment exists there must be room for it. */
 bool journal_is_low(const struct journal *j, uint64_t free_bytes)
 {
     bool made = j->spare_ready || j->spare.running;
@@ -202,7 +200,8 @@ static void tick_done(struct env_job *job)
 
 void journal_start_tick(struct journal *j)
 {
-    /* With a write under way `durable` is the worker's, and the next record vouches anyway. */
+    /* Update the mark only if the log is idle. During a write the worker owns `log.durable`, and
+     * the next record will store the durable position anyway. */
     bool quiet = !j->write.running && j->waiting.first == NULL && j->failed == 0;
     j->tick_mark = quiet ? j->log.durable : 0;
     j->tick_marks = quiet && j->tick_mark != j->slots.mark_now.a;

@@ -1,4 +1,4 @@
-/* Encoding and decoding of the journal's files: see journal_format.h. */
+/* Encodes and decodes the headers, records and slots of the journal's files. */
 #include "raftio/journal/journal_format.h"
 
 #include <string.h>
@@ -41,11 +41,11 @@ static uint64_t get64(const uint8_t *p)
 
 bool bytes_are_zero(const uint8_t *p, size_t len)
 {
-    /* Comparing a range with itself, shifted by one, is memcmp's speed. */
+    /* Comparing the range with itself, shifted by one byte, checks it at the speed of memcmp(). */
     return len == 0 || (p[0] == 0 && (len == 1 || memcmp(p, p + 1, len - 1) == 0));
 }
 
-/* ---- Framed pieces: magic, version, content, checksum in the last 8 bytes  */
+/* ---- Frames: magic, version, content and an 8-byte checksum ---- */
 
 static void frame_begin(uint8_t *out, size_t len, const char magic[8])
 {
@@ -65,8 +65,9 @@ static enum format_status frame_check(const uint8_t *p, size_t have, size_t len,
     if (memcmp(p, magic, 8) != 0) {
         return bytes_are_zero(p, len) ? FORMAT_BLANK : FORMAT_BAD;
     }
-    /* Before the checksum: another version may well place it elsewhere, and what it
-     * wrote must be refused, not taken for damage. None is called 0: that was torn. */
+    /* Check the version before the checksum. Another version may store its checksum elsewhere, and
+     * its files must be rejected rather than treated as damaged. There is no version 0, so 0
+     * indicates a torn write. */
     uint32_t version = get32(p + 8);
     if (version != JOURNAL_VERSION) {
         return version != 0 ? FORMAT_VERSION : FORMAT_BAD;
@@ -97,8 +98,9 @@ enum format_status segment_header_decode(const uint8_t *p, size_t len, uint64_t 
     return get64(p + 16) == node_id ? FORMAT_OK : FORMAT_FOREIGN;
 }
 
-/* Record: 0 checksum of all that follows, 8 payload length, 12 kind, 13 type, 14 magic,
- * 16 term, 24 index, 32 durable, 40 payload, zeros up to a multiple of 8. */
+/* Layout of a record, by byte offset: 0 checksum of the rest, 8 payload length, 12 kind, 13 type,
+ * 14 magic, 16 term, 24 index, 32 durable position, 40 payload padded with zeros to a multiple of
+ * 8. */
 void record_encode(struct buf *out, uint64_t node_id, uint64_t position, const struct log_record *r)
 {
     size_t size = record_bytes(r->len);
@@ -106,7 +108,8 @@ void record_encode(struct buf *out, uint64_t node_id, uint64_t position, const s
         return;
     }
     uint8_t *p = out->data + out->len;
-    memset(p + size - 8, 0, 8); /* the padding; without payload it is `durable`, so first */
+    /* Zero the padding first, because without a payload these bytes are the `durable` field. */
+    memset(p + size - 8, 0, 8);
     put32(p + 8, (uint32_t)r->len);
     p[12] = r->kind;
     p[13] = r->type;
@@ -259,7 +262,8 @@ bool snapshot_block_ok(const uint8_t p[SNAPSHOT_BLOCK_HEADER], const struct snap
     return get64(p + 8) == block_sum(h, number, data, len);
 }
 
-/* Trailer: the sum is seeded with the header, so it ends only this snapshot. */
+/* Returns the trailer's checksum. It is seeded with the snapshot's index and term, so that the
+ * trailer is not valid for any other snapshot. */
 static uint64_t trailer_sum(const uint8_t *p, const struct snapshot_header *h)
 {
     return hash64_seed(p, SNAPSHOT_TRAILER_BYTES - 8, block_seed(h, UINT64_MAX));

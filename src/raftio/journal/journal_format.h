@@ -1,9 +1,9 @@
-/* The bytes of every journal file (docs/formats.md says the same in prose).
+/* The binary format of the journal's files (see also docs/internals/storage-formats.md).
  *
- * All integers are little-endian. Every piece that is written alone carries an XXH3-64
- * checksum; a record's is seeded with the node's id and the record's own position, so
- * bytes that belong elsewhere (another node, another segment, another offset, a copy
- * inside a payload) never pass for a record. */
+ * All integers are little-endian. Every piece that is written separately has an XXH3-64 checksum. A
+ * record's checksum is seeded with the node ID and the record's position. Bytes from another node,
+ * segment or offset, or a copy of a record inside a payload, are therefore never mistaken for a
+ * valid record. */
 #ifndef USHER_RAFTIO_JOURNAL_FORMAT_H
 #define USHER_RAFTIO_JOURNAL_FORMAT_H
 
@@ -18,18 +18,20 @@
 #define SEGMENT_HEADER_BYTES   64
 #define RECORD_HEADER_BYTES    40
 #define SLOT_BYTES             64
-#define MARK_SLOT_STRIDE       512 /* the mark's two slots live in different sectors */
+#define MARK_SLOT_STRIDE       512 /* Keeps the two slots of the mark file in different sectors. */
 #define IDENTITY_BYTES         512
 #define SNAPSHOT_HEADER_BYTES  64
 #define SNAPSHOT_BLOCK_HEADER  16
 #define SNAPSHOT_TRAILER_BYTES 32
-/* A writer splits larger chunks, so that a reader needs one bounded buffer. */
+/* Maximum payload of a snapshot block. Writers split larger chunks, so that readers need only one
+ * buffer of this size. */
 #define SNAPSHOT_BLOCK_MAX     ((size_t)1024 * 1024)
-/* A raft configuration of 64 members is 20 KiB. */
+/* Maximum size of a snapshot's metadata. A Raft configuration of 64 members takes 20 KiB. */
 #define SNAPSHOT_META_MAX      ((size_t)1024 * 1024)
 
-/* A place in the log, comparable with <: segment number, then offset in it. Positions
- * only grow: truncation is a record, and no place ever holds another one. */
+/* Returns a log position, which combines a segment number and an offset so that positions can be
+ * compared with <. Positions only grow and are never reused, because a truncation is also appended
+ * as a record. */
 static inline uint64_t position_make(uint64_t segment, uint64_t offset)
 {
     return segment << 32 | offset;
@@ -39,10 +41,10 @@ static inline uint64_t position_offset(uint64_t position) { return position & 0x
 
 enum format_status {
     FORMAT_OK,
-    FORMAT_BLANK,   /* only zeros: never written */
-    FORMAT_BAD,     /* incomplete or damaged */
-    FORMAT_FOREIGN, /* whole, but another node's */
-    FORMAT_VERSION, /* of a version this program does not know */
+    FORMAT_BLANK,   /* All zeros, so it was never written. */
+    FORMAT_BAD,     /* Incomplete or damaged. */
+    FORMAT_FOREIGN, /* Valid, but written by another node. */
+    FORMAT_VERSION, /* Written in an unknown format version. */
 };
 
 bool bytes_are_zero(const uint8_t *p, size_t len);
@@ -51,7 +53,7 @@ bool bytes_are_zero(const uint8_t *p, size_t len);
 
 struct segment_header {
     uint64_t number;
-    uint64_t first_index; /* the log's next index when the segment was begun */
+    uint64_t first_index; /* The next log index at the time the segment was started. */
 };
 void segment_header_encode(uint8_t out[SEGMENT_HEADER_BYTES], uint64_t node_id,
                            const struct segment_header *h);
@@ -59,38 +61,40 @@ enum format_status segment_header_decode(const uint8_t *p, size_t len, uint64_t 
                                          struct segment_header *out);
 
 enum record_kind {
-    RECORD_ENTRY = 1,    /* entry `index` of `term` */
-    RECORD_TRUNCATE = 2, /* entries >= index are void */
-    RECORD_RESTART = 3,  /* all entries are void; the next is index + 1 */
-    RECORD_SEAL = 4,     /* last record of a segment; the log goes on in the next */
+    RECORD_ENTRY = 1,    /* The log entry with `index` and `term`. */
+    RECORD_TRUNCATE = 2, /* Discards the entries from `index` on. */
+    RECORD_RESTART = 3,  /* Discards all entries. The next one is index + 1. */
+    RECORD_SEAL = 4,     /* Ends a segment. The log continues in the next one. */
 };
 
 struct log_record {
     uint8_t kind, type;
     uint64_t term, index;
-    uint64_t durable; /* everything before this position was synced before this was written */
+    /* Everything before this position had been synced when this record was written. */
+    uint64_t durable;
     const uint8_t *data;
     size_t len;
 };
 
-/* Bytes of a record with len payload bytes: a multiple of 8. */
+/* Returns the size on disk of a record with `len` payload bytes. It is a multiple of 8. */
 static inline size_t record_bytes(size_t len)
 {
     return RECORD_HEADER_BYTES + ((len + 7) & ~(size_t)7);
 }
 void record_encode(struct buf *out, uint64_t node_id, uint64_t position,
                    const struct log_record *r);
-/* out->data points into p. *size is the whole record's when FORMAT_OK. */
+/* Decodes and verifies the record at p. On FORMAT_OK, out->data points into p and *size is the size
+ * of the whole record. */
 enum format_status record_decode(const uint8_t *p, size_t len, uint64_t node_id, uint64_t position,
                                  struct log_record *out, size_t *size);
 
-/* ---- Vote and mark: one slot each ---- */
+/* ---- Slots: the fixed-size records of the vote and mark files ---- */
 
 enum slot_kind { SLOT_VOTE, SLOT_MARK };
 
 struct file_slot {
-    uint64_t sequence; /* the newest wins */
-    uint64_t a, b;     /* vote: term and vote; mark: position and 0 */
+    uint64_t sequence; /* The slot with the highest sequence number is the current one. */
+    uint64_t a, b;     /* Term and vote in a vote slot. Position and 0 in a mark slot. */
 };
 void slot_encode(uint8_t out[SLOT_BYTES], enum slot_kind kind, uint64_t node_id,
                  const struct file_slot *s);
@@ -104,23 +108,23 @@ enum format_status identity_decode(const uint8_t *p, size_t len, struct journal_
 
 /* ---- Snapshots ---- */
 
-/* header, meta, blocks, trailer. Each block has its own checksum, seeded with its place,
- * so a reader never hands out bytes that it has not verified; the trailer makes a cut
- * or lengthened file visible. */
+/* A snapshot file consists of this header, the metadata, the blocks and a trailer. Each block has
+ * its own checksum, seeded with the block number, so a reader can verify data before returning it.
+ * The trailer reveals a truncated or extended file. */
 
 struct snapshot_header {
     uint64_t index, term;
     uint32_t meta_len;
 };
 void snapshot_header_encode(struct buf *out, const struct snapshot_header *h, const void *meta);
-/* p holds the header; meta follows it and is checked by snapshot_meta_ok. */
+/* Decodes the header at p. Use snapshot_meta_ok() to verify the metadata that follows it. */
 enum format_status snapshot_header_decode(const uint8_t *p, size_t len,
                                           struct snapshot_header *out);
 bool snapshot_meta_ok(const uint8_t header[SNAPSHOT_HEADER_BYTES], const uint8_t *meta, size_t len);
 
 void snapshot_block_encode(uint8_t out[SNAPSHOT_BLOCK_HEADER], const struct snapshot_header *h,
                            uint64_t number, const void *data, size_t len);
-/* The payload length that a block's header states; 0 when it is not a block. */
+/* Returns the payload length in a block header, or 0 if p is not a valid block header. */
 size_t snapshot_block_len(const uint8_t p[SNAPSHOT_BLOCK_HEADER]);
 bool snapshot_block_ok(const uint8_t p[SNAPSHOT_BLOCK_HEADER], const struct snapshot_header *h,
                        uint64_t number, const void *data, size_t len);

@@ -1,15 +1,16 @@
-/* Shared by the journal's files; nobody else includes it.
+/* Private declarations shared by the journal's files.
  *
- *   journal.c           the queue, group commit, closing
- *   journal_background.c  the next segment, removal of old ones, the tick
- *   journal_segment.c   the log writer: records into segments, sealing, creating
- *   journal_open.c      opening a directory: lock, identity, snapshot and log together
- *   journal_load.c      its segments: which belong together, where the log goes on
- *   journal_replay.c    reading one segment: records, torn tail or damage
- *   journal_inspect.c   reading all of a stopped node's directory, changing nothing
- *   journal_vote.c      the small files: vote slots, durable mark, identity
- *   journal_snapshot.c  snapshot writer; journal_snapshot_read.c: reader
- *   journal_format.c    the bytes */
+ *   journal.c                the operation queue, group commit and closing
+ *   journal_background.c     preparing the next segment, deleting old ones, the periodic tick
+ *   journal_segment.c        the log writer, which appends records to segments
+ *   journal_open.c           opening a data directory
+ *   journal_load.c           loading its segments and finding the end of the log
+ *   journal_replay.c         reading one segment, and telling a torn write from corruption
+ *   journal_inspect.c        checking a stopped node's directory without changing it
+ *   journal_vote.c           the vote, mark and identity files
+ *   journal_snapshot.c       writing snapshot files
+ *   journal_snapshot_read.c  reading snapshot files
+ *   journal_format.c         encoding and decoding */
 #ifndef USHER_RAFTIO_JOURNAL_IMPL_H
 #define USHER_RAFTIO_JOURNAL_IMPL_H
 
@@ -20,83 +21,90 @@
 #include "raftio/journal/journal_format.h"
 #include "raftio/journal/opening/journal_inspect.h"
 
-/* Room for any name of ours behind the directory. */
+/* Buffer size that fits the name of any journal file, without the directory. */
 #define JOURNAL_NAME_BYTES 96
 
-/* "dir/name" in a new string; NULL: out of memory. */
+/* Returns "dir/name" as a new string that the caller frees, or NULL if out of memory. */
 char *journal_path(const char *dir, const char *name);
 char *journal_segment_path(const char *dir, uint64_t number);
-/* Fills e with ERR_CORRUPT, "PATH at offset N: what", and what to do. Returns the code. */
+/* Fills e with the message "PATH at offset N: ..." and a hint on how to recover. Returns
+ * ERR_CORRUPT. */
 int journal_corrupt(struct error *e, const char *path, uint64_t offset, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
-/* Adds the hint for a file that the disk cannot read. */
+/* Adds to e the hint on how to recover from a disk read error. */
 void journal_hint_disk(struct error *e);
 
 /* ---- The log writer (journal_segment.c) ---- */
 
-/* Belongs to the worker while it writes a batch, else to the loop. */
-
 /* Batches of at most this size are encoded on the loop and written without a worker. */
 #define LOG_DIRECT_BYTES ((size_t)128 * 1024)
 
-/* The start of the block that holds `at`, and of the first block that begins at or behind it. */
+/* These round an offset down and up to a block boundary. */
 static inline uint64_t block_begin(uint64_t at) { return at - at % ENV_BLOCK_BYTES; }
 static inline uint64_t block_end(uint64_t at) { return block_begin(at + ENV_BLOCK_BYTES - 1); }
 
 struct segment {
     uint64_t number;
-    uint64_t first_index; /* everything below it lives in earlier segments */
+    uint64_t first_index; /* All entries below this index are in earlier segments. */
 };
 
 struct log_writer {
     struct env *env;
     const char *dir;
     uint64_t node_id;
-    struct env_file *file;             /* the current segment */
-    uint64_t number, offset, capacity; /* offset 0: its header is not written yet */
-    struct env_file *spare;            /* segment number + 1, zeros, durable; or NULL */
+    struct env_file *file; /* The current segment. */
+    /* Number, write offset and size of the current segment. An offset of 0 means that its header
+     * has not been written yet. */
+    uint64_t number, offset, capacity;
+    struct env_file *spare; /* The next segment (number + 1), already zeroed and synced, or NULL. */
     uint64_t spare_capacity;
-    uint64_t next_index; /* what the log's next entry must be */
-    uint64_t durable;    /* everything before this position is synced */
-    uint64_t range_at;   /* what is written ends here; records put since go to [range_at, offset) */
-    struct buf range;    /* those, behind what stands before range_at in its block */
-    uint8_t *direct;     /* aligned copy of the range, for env_write */
-    struct segment *segments; /* oldest first; the last is the current one */
+    uint64_t next_index; /* Index that the next appended entry must have. */
+    uint64_t durable;    /* Everything before this position has been synced. */
+    /* End of the data already written. Buffered records belong at [range_at, offset). */
+    uint64_t range_at;
+    /* The buffered records, preceded by the existing bytes of the block that contains range_at. */
+    struct buf range;
+    uint8_t *direct; /* Block-aligned copy of `range`, for a direct write. */
+    /* The segments of the log, oldest first. The last is the current one. */
+    struct segment *segments;
     size_t segments_count, segments_cap;
 };
 
-/* Bytes that records may take in a segment of this capacity, from `offset` on. */
+/* Returns how many bytes of records fit after `offset` in a segment of the given capacity, leaving
+ * space for the seal record. */
 uint64_t log_room(uint64_t capacity, uint64_t offset);
-/* Adds a record behind the last, changing to the spare where it does not fit (the caller
- * made sure that there is one that is large enough). */
+/* Buffers a record at the end of the log. If it does not fit, seals the current segment and
+ * switches to the spare. The caller must ensure that a large enough spare exists. */
 int log_put(struct log_writer *w, const struct log_record *r, struct error *e);
-/* Writes and syncs what was put. */
+/* Writes and syncs the buffered records. */
 int log_flush(struct log_writer *w, struct error *e);
-/* The same in steps, for what has been put since the last flush, is at most LOG_DIRECT_BYTES
- * and did not change the segment: prepare, then write *out in any way, then log_written. */
+/* The two halves of log_flush(), for a direct write. log_prepare() describes the write in *out, the
+ * caller performs it, and log_written() records its success. The buffered records must be in one
+ * segment and must not exceed LOG_DIRECT_BYTES. */
 int log_prepare(struct log_writer *w, struct env_write *out, struct error *e);
 void log_written(struct log_writer *w);
-/* True when a batch of this many bytes may be written in steps. */
+/* Returns true if a batch of this size can be written with log_prepare() and log_written(). */
 bool log_is_direct(const struct log_writer *w, uint64_t bytes);
-/* Makes the range, from what stands before `offset` in its block. segment: the current one's
- * bytes as they were read and checked, up to `offset`; not used when that is 0. */
+/* Initializes the write buffer with the existing bytes of the block that contains w->offset.
+ * `segment` is the verified content of the current segment. It is not used if the offset is 0. */
 int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e);
 bool log_add_segment(struct log_writer *w, uint64_t number, uint64_t first_index);
 void log_close(struct log_writer *w);
-/* Makes segment `number`: all zeros, durable, and its name too. Blocking. */
+/* Creates segment `number`, fills it with zeros, and syncs the file and the directory. This call
+ * blocks. */
 int segment_create(struct env *env, const char *dir, uint64_t number, uint64_t bytes,
                    struct env_file **out, struct error *e);
 
 /* ---- Reading a segment (journal_replay.c) ---- */
 
-/* The log as far as it has been read. */
+/* The log that has been reconstructed from the records read so far. */
 struct replay {
     uint64_t node_id;
-    uint64_t mark; /* the log was durable up to here */
+    uint64_t mark; /* The durable mark. The log had been synced up to this position. */
     uint64_t first_index, next_index;
-    uint64_t last_term;            /* of the last entry; 0: none known */
-    struct journal_entry *entries; /* [first_index, next_index) */
-    size_t *sizes;                 /* of their records */
+    uint64_t last_term;            /* Term of the last entry, or 0 if unknown. */
+    struct journal_entry *entries; /* The entries [first_index, next_index). */
+    size_t *sizes;                 /* Record size of each entry. */
     size_t entries_count, entries_cap;
 };
 
@@ -105,16 +113,17 @@ struct replay_segment {
     const char *path;
     const uint8_t *data;
     size_t size;
-    bool last; /* the last one that holds anything: only here a torn tail can be */
-    /* Results. */
+    bool last; /* This is the last non-empty segment, the only one that can end in a torn write. */
+    /* The remaining fields are set by replay_segment(). */
     uint64_t first_index;
-    uint64_t end;       /* offset behind the last good record */
-    bool sealed;        /* ends with RECORD_SEAL */
-    bool restarted;     /* holds a RECORD_RESTART: earlier segments are of no use */
-    uint64_t cut_bytes; /* of a torn tail */
+    uint64_t end;       /* Offset after the last valid record. */
+    bool sealed;        /* The segment ends with RECORD_SEAL. */
+    bool restarted;     /* The segment contains RECORD_RESTART, so earlier segments are obsolete. */
+    uint64_t cut_bytes; /* Size of the torn write at the end, or 0. */
 };
 
-/* ERR_CORRUPT or ERR_NOMEM. Entries point into s->data. */
+/* Applies the records of segment s to the log in r. The entries point into s->data. Returns 0,
+ * ERR_CORRUPT or ERR_NOMEM. */
 int replay_segment(struct replay *r, struct replay_segment *s, struct error *e);
 
 /* ---- Opening (journal_open.c, journal_load.c) ---- */
@@ -123,51 +132,55 @@ struct opening {
     struct journal *j;
     struct journal_recovery *rec;
     struct error *e;
-    struct journal_inspection *inspection; /* journal_inspect.c; else NULL */
-    /* The directory's files. */
+    struct journal_inspection *inspection; /* NULL unless called by journal_inspect(). */
+    /* The files found in the directory. */
     uint64_t *numbers;
     size_t count, cap;
     char (*parts)[JOURNAL_NAME_BYTES];
     size_t parts_count;
     bool has_identity, no_memory;
-    /* The log, from its segments. */
+    /* The log, as read from the segments. */
     struct replay replay;
-    size_t begin;            /* numbers[begin..count) belong together */
-    uint64_t number, offset; /* where the log goes on */
-    bool dirty_tail;         /* the bytes behind must be zeroed */
+    size_t begin;            /* The log consists of the segments numbers[begin..count). */
+    uint64_t number, offset; /* Segment and offset where the next record goes. */
+    bool dirty_tail;         /* The bytes after the end of the log must be zeroed. */
     uint64_t rewrite_number, rewrite_from, rewrite_end;
     const uint8_t *rewrite_data;
 };
 
-/* Fills numbers, parts, has_identity, the newest snapshot. */
+/* Lists the directory. Fills in the segment numbers, the partial files, has_identity and the newest
+ * snapshot. */
 int opening_list(struct opening *o);
-/* Refuses a log and a snapshot that do not belong together. *restart: the log must restart behind
- * the snapshot. */
+/* Checks that the log and the newest snapshot fit together, and returns ERR_CORRUPT if they do not.
+ * Sets *restart if the log must be restarted after the snapshot. */
 int opening_join_snapshot(struct opening *o, bool *restart);
 int opening_lock(struct opening *o, int flags);
-/* journal_inspect.c: notes what the listing finds. False: out of memory. */
+/* These record a snapshot or an unknown file for journal_inspect(). The first returns false if out
+ * of memory. */
 bool inspect_add_snapshot(struct opening *o, uint64_t index, uint64_t term);
 void inspect_add_other(struct opening *o, const char *name);
-/* Reads all segments; sets where the log goes on. Changes nothing. */
+/* Reads all segments and finds the end of the log, without modifying any file. */
 int load_segments(struct opening *o);
-/* Makes the log's end durable and clean, and the writer ready. */
+/* Makes the end of the log durable, zeroes any torn write after it, and prepares the log writer. */
 int load_writer(struct opening *o);
 
-/* ---- The small files (journal_vote.c) ---- */
+/* ---- The vote, mark and identity files (journal_vote.c) ---- */
 
 struct slots {
     struct env *env;
     uint64_t node_id;
     struct env_file *vote[2], *mark;
     struct file_slot vote_now, mark_now;
-    int vote_bad;    /* the copy that is damaged, -1: none */
-    int vote_behind; /* the copy to be repaired: damaged or older; -1: none */
+    int vote_bad; /* Index of the damaged vote file, or -1. */
+    /* Index of the vote file that is damaged or outdated and needs repair, or -1. */
+    int vote_behind;
 };
 
 int slots_create(struct slots *s, const char *dir, struct error *e);
-/* Opens the files and reads the newest of each; repairs a vote slot from its twin. */
+/* Opens the vote and mark files and reads their current values. Repairs a damaged or outdated vote
+ * file from the other one. */
 int slots_open(struct slots *s, const char *dir, struct error *e);
-/* The same without repairing: the files are opened for reading only. */
+/* Like slots_open(), but opens the files read-only and repairs nothing. */
 int slots_read(struct slots *s, const char *dir, struct error *e);
 int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error *e);
 int slots_write_mark(struct slots *s, uint64_t position, struct error *e);
@@ -175,22 +188,24 @@ void slots_close(struct slots *s);
 
 int identity_write(struct env *env, const char *dir, const struct journal_identity *id,
                    struct error *e);
-/* ERR_NOTFOUND when there is none. */
+/* Reads the identity file. Returns ERR_NOTFOUND if it does not exist. */
 int identity_read(struct env *env, const char *dir, struct journal_identity *out, struct error *e);
-/* Whole file into memory (mem_free). */
+/* Reads a whole file into memory. The caller frees *data with mem_free(). */
 int journal_read_file(struct env *env, const char *path, uint8_t **data, size_t *len,
                       struct error *e);
 
 /* ---- Snapshots (journal_snapshot.c, journal_snapshot_read.c) ---- */
 
-/* "dir/snapshot-INDEX-TERM" in a new string; NULL: out of memory. */
+/* Returns "dir/snapshot-INDEX-TERM" as a new string that the caller frees, or NULL if out of
+ * memory. */
 char *snapshot_path(const char *dir, uint64_t index, uint64_t term);
 bool snapshot_parse_name(const char *name, uint64_t *index, uint64_t *term);
-/* Header, meta and trailer are good; *bytes is the payload's length. */
+/* Opens a snapshot file and verifies its header, metadata and trailer. Sets *bytes to the payload's
+ * length. */
 int snapshot_open(struct env *env, const char *dir, uint64_t index, uint64_t term,
                   struct journal_snapshot_reader **out, struct buf *meta, uint64_t *bytes,
                   struct error *e);
-/* Checks header, meta and trailer against the file's size, not the blocks. */
+/* Verifies a snapshot's header, metadata, trailer and file size, but not its blocks. */
 int snapshot_check(struct env *env, const char *dir, uint64_t index, uint64_t term,
                    struct error *e);
 
@@ -201,19 +216,19 @@ enum op_kind { OP_APPEND, OP_TRUNCATE, OP_RESTART, OP_VOTE };
 struct op {
     struct op *next;
     enum op_kind kind;
-    uint64_t index; /* append, truncate, restart */
+    uint64_t index; /* Log index. Unused for OP_VOTE. */
     uint64_t term, vote;
-    size_t bytes; /* in the log */
+    size_t bytes; /* Space that the operation takes in the log. */
     journal_cb cb;
     void *arg;
     size_t n;
     struct journal_entry entries[];
 };
 
-/* Log bytes below an index, so that compaction can be accounted for entry by entry while
- * files go only segment by segment. */
+/* A sample of the log's cumulative size. Samples let journal_log_bytes() reflect a compaction at
+ * any index, although files are only deleted a whole segment at a time. */
 struct size_sample {
-    uint64_t index, bytes; /* bytes of all records before this entry's */
+    uint64_t index, bytes; /* `bytes` is the total size of all records before entry `index`. */
 };
 
 struct background {
@@ -233,23 +248,24 @@ struct journal {
     struct log_writer log;
 
     QUEUE(struct op) waiting;
-    struct op *running; /* in the write job */
+    struct op *running; /* The operations that the write job is writing. */
     struct background write;
-    struct env_write direct;     /* what the write job does, when it needs no worker */
-    uint64_t write_ns, write_us; /* when the job began; its time, smoothed */
+    struct env_write direct; /* The current write, if it needs no worker. */
+    /* Start time of the write job, and the moving average of its duration. */
+    uint64_t write_ns, write_us;
     struct env_defer pump;
-    uint64_t next_index, term, vote; /* as if all that is queued were done */
+    uint64_t next_index, term, vote; /* The values as they will be after all queued operations. */
 
-    struct background spare; /* makes the next segment */
-    uint64_t spare_want;     /* capacity needed; 0: none */
+    struct background spare; /* The job that creates the next segment. */
+    uint64_t spare_want;     /* Required capacity of the next segment, or 0 if none is needed. */
     uint64_t spare_number;
-    uint64_t spare_bytes; /* of the one being made */
+    uint64_t spare_bytes; /* Capacity of the segment that is being created. */
     struct env_file *spare_file;
-    bool spare_ready; /* log.spare != NULL, as of when no write job ran */
-    int spare_failed; /* why the last try failed (journal_passes), 0: it did not ... */
-    bool spare_waits; /* ... and the next one waits for the tick */
+    bool spare_ready; /* Copy of `log.spare != NULL` that is safe to read while a write job runs. */
+    int spare_failed; /* Transient error of the last attempt to create the next segment, or 0. */
+    bool spare_waits; /* The next attempt is postponed until the next tick. */
 
-    struct background removal; /* of old segments */
+    struct background removal; /* The job that deletes old segments. */
     uint64_t compact_index;
     uint64_t removal_first, removal_end;
 
@@ -264,51 +280,55 @@ struct journal {
     size_t samples_count, samples_cap;
     uint64_t bytes_total, bytes_base;
 
-    unsigned snapshots; /* writers that are not gone yet */
+    unsigned snapshots; /* Number of snapshot writers that have not been freed yet. */
     uint64_t snapshot_counter;
     struct log_limit snapshot_log;
 
-    int failed; /* the code given to fatal; 0 while all is well */
+    int failed; /* The error code passed to the fatal callback, or 0. */
     bool closing, closed_started;
     void (*close_cb)(void *arg);
     void *close_arg;
 
-    uint8_t **recovery_data; /* segment files that recovery entries point into */
+    /* Contents of the segment files, which the recovered entries point into. */
+    uint8_t **recovery_data;
     size_t recovery_count;
 };
 
-/* A failure that ends by itself and left nothing half-done: a full disk, no descriptor left.
- * Whatever else fails is a broken disk. */
+/* Returns true for errors that are temporary and leave nothing half written: a full disk, or no
+ * free file descriptors. Any other error is treated as a broken disk. */
 static inline bool journal_passes(int status)
 {
     return status == ERR_NOSPACE || status == ERR_BUSY;
 }
-/* Reports a fatal failure, once. */
+/* Marks the journal as failed and calls the fatal callback. Only the first call has an effect. */
 void journal_fail(struct journal *j, const struct error *e);
-/* Something in the background ended: closing may go on. */
+/* Continues closing the journal if journal_close() has been called. Call it whenever a job
+ * finishes. It may free the journal. */
 void journal_progress(struct journal *j);
-/* Starts the next write job when there is work and none runs. */
+/* Starts the next write job if operations are queued and no write job is running. */
 void journal_pump(struct journal *j);
-/* Answers all that waits with an error: it will not be written. */
+/* Fails all queued operations with `status`, without writing them. */
 void journal_drop_queue(struct journal *j, int status);
 void journal_account(struct journal *j, uint64_t index, size_t bytes);
-/* The end of opening: the queue and the clock start. */
+/* Completes opening: sets up the queue, measures the free space and starts the tick timer. */
 int journal_start(struct journal *j, struct error *e);
-/* Closes every file and frees everything; nothing may be under way. */
+/* Closes all files and frees the journal. No job may be running. */
 void journal_destroy(struct journal *j);
 
-/* ---- Beside the write jobs (journal_background.c) ---- */
+/* ---- Maintenance (journal_background.c) ---- */
 
 #define JOURNAL_TICK_MS 1000
 
-/* Removes the segments before the last one that begins at or below compact_index. */
+/* Starts deleting the segments that precede the last segment whose first index is at or below
+ * compact_index. */
 void journal_remove_old(struct journal *j);
-/* Sees to it that there will be a spare of at least `bytes`. While it is being made no batch
- * that could use it is started (batch_limit), so the current segment stays the same. */
+/* Requests a spare segment of at least `bytes`. No batch that could need the spare starts while it
+ * is being created (see batch_limit()), so the current segment does not change meanwhile. */
 void journal_want_spare(struct journal *j, uint64_t bytes);
 void journal_start_tick(struct journal *j);
 void journal_on_timer(void *arg);
-/* Until the next segment exists there must be room for it. */
+/* Returns true if free_bytes is less than the reserve, plus the size of the next segment if that
+ * does not exist yet. */
 bool journal_is_low(const struct journal *j, uint64_t free_bytes);
 
 #endif

@@ -1,26 +1,25 @@
-/* The log writer: records into preallocated segments.
+/* Implements the log writer, which appends records to preallocated segments.
  *
- * A segment is a file of zeros, made in the background, in which records are laid one
- * behind the other. Records are gathered in a buffer (a range) and go out with one write
- * and one sync. When a record does not fit, the current segment gets a SEAL record and is
- * synced, and the next segment begins with a header that says which index comes next.
- * Sealing costs one extra sync per segment and buys a simple rule for recovery: a segment
- * that holds anything proves that the one before it is whole.
+ * A segment is a zero-filled file that is created in the background. Records are collected in a
+ * buffer (the range) and written with one write and one fsync. When a record does not fit, the
+ * current segment gets a SEAL record and is synced, and the next segment starts with a header that
+ * holds the next log index. Sealing costs one extra fsync per segment, but it gives recovery a
+ * simple rule: if a segment is not empty, the previous segment must be complete.
  *
- * Every record carries `durable`, the start of its range: all before it had been synced
- * when it was written. So a later record is evidence against damage in earlier ones
- * (journal_replay.c), without any extra write.
+ * Every record stores the start of its range in `durable`. Everything before that position had been
+ * synced when the record was written. Recovery uses this to tell corruption from a torn write
+ * (journal_replay.c), at no extra cost.
  *
- * Whole blocks are written, and the block in which the log ended last is written again, with the
- * same bytes in front. They are kept in memory: were a part of a block written, somebody would
- * have to read the rest (the kernel, which keeps no page of these files), and a disk that gives
- * other bytes this once would have them made durable. A sector that is rewritten is assumed to
- * hold the old or the new bytes after a power loss; the shared bytes are the same in both.
+ * Only whole blocks are written, so the block in which the log ends is written again with the same
+ * leading bytes. Those bytes are kept in memory. Writing a partial block would make the kernel read
+ * the rest from disk, since it caches no pages of these files, and a single bad read would then
+ * become permanent. We assume that a rewritten sector holds either its old or its new content after
+ * a power loss. The existing records are the same in both.
  *
  * Invariants
- *   1 behind the last record there are only zeros; what was acknowledged never changes
- *   2 a new segment is written to only after the one before is sealed and synced
- *   3 after an error the writer is not used again */
+ *   1 Only zeros follow the last record, and acknowledged bytes never change.
+ *   2 A segment is written to only after the previous one has been sealed and synced.
+ *   3 The writer is not used again after an error. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -29,7 +28,7 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
-/* A range buffer that a rare huge batch has grown beyond this is given back. */
+/* The write buffer is freed after a batch that has grown it beyond this size. */
 #define RANGE_KEEP_BYTES ((size_t)4 * 1024 * 1024)
 
 char *journal_path(const char *dir, const char *name)
@@ -72,7 +71,7 @@ int segment_create(struct env *env, const char *dir, uint64_t number, uint64_t b
     }
     if (rc != 0) {
         ops->file_close(f);
-        (void)ops->remove(env, path, NULL); /* gives its space back; best effort */
+        (void)ops->remove(env, path, NULL); /* Try to free the space of the incomplete file. */
         goto done;
     }
     *out = f;
@@ -111,15 +110,17 @@ static int no_memory(struct error *e)
 
 static uint64_t range_begin(const struct log_writer *w) { return block_begin(w->range_at); }
 
-/* The end of the range's last block. A segment of an older version may end inside that block, and
- * one that was cut short has no room for the seal, which then makes it longer again. */
+/* Returns the offset at which the write of the buffered range ends, normally the next block
+ * boundary. A segment created by an older version may end inside that block. A truncated segment
+ * has no space for the seal record, which then extends the file. */
 static uint64_t range_end(const struct log_writer *w)
 {
     uint64_t end = block_end(w->offset);
     if (end <= w->capacity) {
         return end;
     }
-    return w->offset > w->capacity ? w->offset : w->capacity; /* it ends inside a block */
+    /* The file ends inside the last block. */
+    return w->offset > w->capacity ? w->offset : w->capacity;
 }
 
 int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e)
@@ -192,9 +193,9 @@ int log_flush(struct log_writer *w, struct error *e)
     return rc;
 }
 
-/* ---- Records into segments ---- */
+/* ---- Appending records ---- */
 
-/* Puts r where it fits for sure. */
+/* Buffers record r in the current segment. The caller has checked that it fits. */
 static void put_here(struct log_writer *w, const struct log_record *r)
 {
     struct log_record placed = *r;
@@ -253,7 +254,7 @@ int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
     case RECORD_TRUNCATE: w->next_index = r->index; break;
     case RECORD_RESTART:
         w->next_index = r->index + 1;
-        /* Nothing before this segment is needed any more. */
+        /* A first index of 0 allows all earlier segments to be deleted. */
         w->segments[w->segments_count - 1].first_index = 0;
         break;
     default: break;

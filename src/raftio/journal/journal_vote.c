@@ -1,19 +1,21 @@
-/* The small files: vote slots, durable mark, identity.
+/* Reads and writes the journal's small files: the two vote files, the durable mark and the
+ * identity.
  *
- * Vote. Term and vote are written to both files, one after the other, each synced before
- * the next is touched, and only then acknowledged. So whatever happens to one file (torn
- * by a power loss, rotten later), the other holds the last acknowledged vote: a damaged
- * slot is repaired from its twin at open and nothing is ever forgotten. Elections are
- * rare; the second sync costs nothing that matters.
+ * The term and vote are written and synced to one vote file, then to the other, and only then
+ * acknowledged. If one file is torn by a power loss or corrupted later, the other still holds the
+ * last acknowledged vote, and opening repairs the damaged file. Elections are rare, so the cost of
+ * the second fsync does not matter.
  *
- * Mark. One file, two slots in different sectors, written in turn. It is only a lower
- * bound of what is durable, so the older slot will do when the newer one was torn.
+ * The mark file has two slots in different sectors, which are written alternately. The mark is only
+ * a lower bound on the durable part of the log, so the older slot is good enough if the newer one
+ * is torn.
  *
- * Identity. Replaced as a whole: part file, sync, rename, directory sync.
+ * The identity file is replaced atomically: write a .part file, sync it, rename it and sync the
+ * directory.
  *
  * Invariants
- *   1 an acknowledged vote is in both files
- *   2 the mark never says more than what had been synced before it was written */
+ *   1 An acknowledged vote is in both files.
+ *   2 The mark never exceeds the position that had been synced before the mark was written. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +25,8 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
-/* Votes were given and entries acknowledged on the strength of these files. */
+/* The hint for damaged files. The node has cast votes and acknowledged entries based on these
+ * files, so it must not continue with only a part of them. */
 #define REBUILD                                                                                    \
     "do not vote with what is left: restore the files, or rebuild the node from the others: "      \
     "usher node --id N --rebuild"
@@ -114,11 +117,12 @@ int slots_create(struct slots *s, const char *dir, struct error *e)
     if (rc == 0) {
         rc = slots_write_mark(s, 0, e);
     }
-    /* The second mark fills the other slot, so that the file has its full size. */
+    /* Write the mark again to fill the other slot, so that the file has its final size. */
     return rc != 0 ? rc : slots_write_mark(s, 0, e);
 }
 
-/* Reads one slot; only failures to read are errors. */
+/* Reads and decodes one slot. Only I/O errors are returned. Invalid content is reported in
+ * *status. */
 static int read_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot_kind kind,
                      struct file_slot *out, enum format_status *status, struct error *e)
 {
@@ -131,8 +135,8 @@ static int read_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot
     return rc;
 }
 
-/* A slot of another node or version is neither torn nor rotten. It is refused, even when its twin
- * is good. */
+/* Returns ERR_CORRUPT if the slot belongs to another node or has an unknown version. A torn write
+ * or bit rot cannot cause that, so it is an error even if the other slot is valid. */
 static int refuse_slot(const char *dir, const char *name, uint64_t at, enum format_status status,
                        struct error *e)
 {
@@ -176,7 +180,7 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
     return 0;
 }
 
-/* A copy that is damaged or was not reached any more becomes like the other one. */
+/* Overwrites a damaged or outdated vote file with the current vote. */
 static int repair_vote(struct slots *s, const char *dir, struct error *e)
 {
     int other = s->vote_behind;

@@ -1,26 +1,26 @@
-/* The links of one node: the peers it dials, the peers it lets in, and the log lines about them.
+/* Manages a node's outgoing links and incoming peer connections, and logs their state changes.
  *
- * Outgoing. transport_connect() makes a `link` per address: dial, handshake, up; when it
- * falls, again after a pause that doubles from LINK_RETRY_MIN_MS to LINK_RETRY_MAX_MS
- * with jitter (a refusal goes to the longest pause at once). Frames for a link that is
- * not up are dropped. Incoming. transport_accept() lets a stranger prove itself within
- * HANDSHAKE_MS; at most HANDSHAKES_MAX may be at it, then the oldest goes. A second
- * authenticated connection of the same node replaces the first: it knows better which
- * of its connections is alive.
+ * transport_connect() creates one link per address. When its connection fails, the link redials
+ * after a delay with jitter, which doubles from LINK_RETRY_MIN_MS to LINK_RETRY_MAX_MS. After a
+ * rejection it uses the longest delay immediately. Frames for a link that is not up are dropped.
  *
- * After the proof a peer passes three checks: mistakes that only the transport sees (it is this
- * node itself, it has this node's id or address, it has another address than the one dialled),
- * then the cluster's admit callback, then the cluster ids. The reason of a refusal travels to the
- * other side, so both logs say the same.
+ * transport_accept() gives an incoming connection HANDSHAKE_MS to authenticate. If HANDSHAKES_MAX
+ * handshakes are in progress, the oldest is closed. A second authenticated connection from the same
+ * node replaces the first, because the peer only redials when it considers the first one dead.
  *
- * Life of a link: it is freed when it is `gone` and neither a dial, a connection nor a
- * callback of ours refers to it.
+ * An authenticated peer must pass three checks. The first looks for configuration mistakes: the
+ * peer is this node, shares its ID or address, or has a different address than the one dialed. The
+ * second is the cluster's admit callback, and the third compares the cluster IDs. The reason for a
+ * rejection is sent to the peer, so that it appears in both logs.
  *
- * Always true:
- *   1 at most one dial or connection per link, at most one UP connection per peer node
- *      and direction
- *   2 the owner's callbacks never run inside transport_connect, _disconnect or _accept
- *   3 strangers cost bounded memory and a bounded number of log lines */
+ * A link is freed once it is marked `gone` and no dial, connection or running callback refers to
+ * it.
+ *
+ * Invariants
+ *   1 A link has at most one dial or connection. A peer has at most one UP connection in each
+ *     direction.
+ *   2 The owner's callbacks never run inside transport_connect(), _disconnect() or _accept().
+ *   3 Unauthenticated peers can cause only bounded memory use and a bounded rate of log lines. */
 #include "raftio/transport/transport.h"
 
 #include <stdio.h>
@@ -35,7 +35,8 @@
 #include "raftio/transport/transport_conn.h"
 
 #define TICK_MS          250
-/* The same line again only after this; and no more lines than this in a second. */
+/* Log rate limits: the minimum interval between identical lines, the maximum number of lines per
+ * second, and how many recent lines are remembered. */
 #define REPEAT_MS        60000
 #define LINES_PER_SECOND 5
 #define REMEMBERED_LINES 16
@@ -47,9 +48,9 @@ struct link {
     struct env_timer *retry;
     uint64_t pause_ms;
     bool dialling, up, gone;
-    unsigned busy;                  /* callbacks under way */
-    char said[ERROR_MESSAGE_BYTES]; /* the last reason given to the owner ... */
-    uint64_t said_id;               /* ... and the node that had proved to be there; 0: none */
+    unsigned busy;                  /* Number of running callbacks that use this link. */
+    char said[ERROR_MESSAGE_BYTES]; /* The failure that was last reported to the owner. */
+    uint64_t said_id;               /* ID of the authenticated peer in that report, or 0. */
     struct link *next;
 };
 
@@ -62,8 +63,8 @@ struct transport {
     struct conn_shared shared;
     struct transport_options o;
     struct link *links;
-    struct peer_conn *conns; /* both directions, newest first */
-    unsigned dials;          /* connects under way */
+    struct peer_conn *conns; /* Incoming and outgoing connections, newest first. */
+    unsigned dials;          /* Number of connection attempts in progress. */
     struct env_timer *tick;
     struct line lines[REMEMBERED_LINES];
     unsigned line_next, lines_this_second;
@@ -73,9 +74,10 @@ struct transport {
     void *close_arg;
 };
 
-/* ---- Log lines ---- */
+/* ---- Logging ---- */
 
-/* Returns false when this line was written lately, or too many others were. */
+/* Applies the log rate limits. Returns false if the same line was logged recently or too many lines
+ * were logged in this second. */
 static bool may_log(struct transport *t, const char *text)
 {
     uint64_t now = t->env->ops->mono_ms(t->env);
@@ -96,7 +98,7 @@ static bool may_log(struct transport *t, const char *text)
     return true;
 }
 
-/* Names the other end, as far as it is known. */
+/* Writes a description of the peer to `out`, for use in a log line. */
 static void conn_name(const struct peer_conn *c, char *out, size_t cap)
 {
     const struct link *l = c->link;
@@ -212,7 +214,8 @@ static void link_tell(struct link *l, bool up, const struct transport_peer *peer
     l->busy--;
 }
 
-/* Dials again after a pause of half to the whole of pause_ms. */
+/* Schedules the next dial after a random delay between pause_ms / 2 and pause_ms, and doubles
+ * pause_ms up to its limit. */
 static void link_retry(struct link *l)
 {
     struct transport *t = l->t;
@@ -226,7 +229,8 @@ static void link_retry(struct link *l)
     l->pause_ms = l->pause_ms * 2 > LINK_RETRY_MAX_MS ? LINK_RETRY_MAX_MS : l->pause_ms * 2;
 }
 
-/* The attempt or the link ended: tells the owner what is new to it. */
+/* Marks the link as down and notifies the owner, unless the same failure has already been
+ * reported. */
 static void link_down(struct link *l, const struct transport_peer *peer, const struct error *why)
 {
     bool was_up = l->up;
@@ -337,7 +341,8 @@ static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool 
         log_debug("%s: %s", l != NULL ? l->address : c->peer.address, why->message);
     }
     if (l != NULL) {
-        /* A link that falls as soon as it is up must not be redialled in a tight loop. */
+        /* Reset the backoff only if the link stayed up for a while, so that a link that fails
+         * immediately is not redialed in a tight loop. */
         uint64_t held_ms = t->env->ops->mono_ms(t->env) - c->up_ms;
         if (l->up && held_ms >= LINK_RETRY_MAX_MS) {
             l->pause_ms = LINK_RETRY_MIN_MS;
@@ -387,14 +392,14 @@ static void on_tick(void *arg)
     }
     uint64_t now = t->env->ops->mono_ms(t->env);
     t->env->ops->timer_start(t->tick, TICK_MS);
-    /* A tick may end connections, but their memory stays until the loop's next event. */
+    /* conn_tick() may close connections, but they are not freed until later in the event loop. */
     for (struct peer_conn *c = t->conns, *next; c != NULL; c = next) {
         next = c->next;
         conn_tick(c, now);
     }
 }
 
-/* ---- The public functions ---- */
+/* ---- Public functions ---- */
 
 int transport_new(struct env *env, const struct transport_options *o, struct transport **out,
                   struct error *e)
@@ -411,7 +416,7 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     }
     t->env = env;
     t->o = *o;
-    t->o.secret = SPAN_EMPTY; /* the caller's; ours is the key */
+    t->o.secret = SPAN_EMPTY; /* The caller owns the secret. Only the derived key is kept. */
     t->o.address = t->shared.address;
     t->shared.env = env;
     t->shared.node_id = o->node_id;

@@ -1,34 +1,33 @@
-/* One peer connection (see the table of states in transport_conn.h).
+/* Implements one peer connection: its state machine and its frames. The states are listed in
+ * transport_conn.h.
  *
  *   dialer                                    acceptor
  *   HELLO  nonce, identity            ->
  *                                     <-      ANSWER  nonce, identity, proof
- *   PROOF  proof, verdict on you      ->
+ *   PROOF  proof, admit or reject     ->
  *                                     <-      frame: WELCOME, or REFUSE with the reason
  *   frames                            ->
  *                                     <-      frames: KEEP
  *
- * The acceptor proves itself first, so a dialer never answers a stranger. A proof is an
- * HMAC under the cluster's key over both greetings: nonces, versions, cluster ids, node
- * ids, addresses, feature levels. The roles have different labels, so nothing can be reflected; the
- * nonces are fresh, so nothing can be replayed. Frame keys come from the same transcript,
- * one per direction.
+ * The acceptor sends its proof first, so a dialer never sends a proof to an unauthenticated peer. A
+ * proof is an HMAC with the cluster's key over both greetings: nonces, versions, cluster IDs, node
+ * IDs, addresses and feature levels. The two roles use different labels, which prevents reflection,
+ * and fresh nonces prevent replay. One frame key per direction is derived from the same transcript.
  *
- * From feature level TRANSPORT_SECRET_LEVEL on a nonce is also a public key, and two such programs
- * encrypt their frames under what they agree upon. An older one goes on with frames that are
- * only authenticated. Whoever sits on the wire cannot make two new ones believe that the other
- * is old: the levels are in the proofs.
+ * From feature level TRANSPORT_SECRET_LEVEL on, each nonce is also an X25519 public key, and frames
+ * are encrypted with the shared secret. With an older peer, frames are only authenticated. An
+ * attacker cannot force that downgrade, because the proofs cover the feature levels.
  *
- * How it fails: whatever is wrong before the proof is answered with a short REJECT (not
- * authenticated, believed only for the log); after the proof with a REFUSE under the MAC.
- * A bad length or MAC ends the connection at once, as does silence.
+ * A problem before authentication is reported with a short REJECT message, which is unauthenticated
+ * and only used for logging. After authentication, it is reported with an authenticated REFUSE
+ * frame. A bad length, a bad MAC or a timeout closes the connection immediately.
  *
- * Always true:
- *   1 no frame reaches the owner before both sides have proved the secret
- *   2 before that a connection costs at most sizeof(struct peer_conn) of memory
- *   3 a frame is delivered only if its MAC fits its place in the sequence
- *   4 memory for a frame grows with the bytes that arrived, not with its length field
- *   5 states change only along `allowed` */
+ * Invariants
+ *   1 No frame reaches the owner before both sides have proved the secret.
+ *   2 Until then, a connection uses at most sizeof(struct peer_conn) bytes of memory.
+ *   3 A frame is delivered only if its MAC is valid for its position in the sequence.
+ *   4 The memory for a frame grows with the bytes received, not with its length field.
+ *   5 The state changes only as the `allowed` table permits. */
 #include "raftio/transport/transport_conn.h"
 
 #include <stdio.h>
@@ -40,11 +39,12 @@
 #include "raftio/stages.h"
 #include "raftio/transport/transport_conn_impl.h"
 
-#define FRAME_HEAD_BYTES  13 /* length, channel, cluster id */
+#define FRAME_HEAD_BYTES  13 /* Length, channel and cluster ID. */
 #define LINGER_MS         1000
-/* Smaller frames are copied into one buffer; larger ones travel in the caller's. */
+/* Frames up to this size are copied into one buffer with their header. Larger frames are sent from
+ * the caller's buffer. */
 #define SMALL_FRAME_BYTES 4096
-/* A buffer that one large frame has grown is given back after it. */
+/* The receive buffer is freed after a frame that has grown it beyond this size. */
 #define KEEP_BUFFER_BYTES (1024 * 1024)
 
 #define CHANNEL_CONTROL 0
@@ -87,7 +87,7 @@ bool conn_is_over(const struct peer_conn *c)
     return c->state == CONN_LINGER || c->state == CONN_CLOSED;
 }
 
-/* ---- Ending ---- */
+/* ---- Closing ---- */
 
 void conn_close(struct peer_conn *c)
 {
@@ -122,8 +122,6 @@ void conn_out_of_memory(struct peer_conn *c)
     conn_fail(c, FAULT_LOST, ERR_NOMEM, "no memory for the connection");
 }
 
-/* The refusal is on its way: wait for the other side to close, so that no reset of ours
- * overtakes it. */
 void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error *why)
 {
     if (!conn_is_over(c)) {
@@ -219,7 +217,7 @@ void conn_go_up(struct peer_conn *c)
     c->hooks->up(c->arg, c);
 }
 
-/* ---- Frames ---- */
+/* ---- Receiving frames ---- */
 
 static void got_control(struct peer_conn *c, const uint8_t *data, size_t len)
 {
@@ -251,7 +249,9 @@ static void got_control(struct peer_conn *c, const uint8_t *data, size_t len)
               conn_state_name(c->state));
 }
 
-/* The peer has joined a cluster since it said hello: judge it again. */
+/* Handles a frame with a different cluster ID than the peer had before. A peer that has just joined
+ * a cluster goes through admission again, and a peer that switched clusters is rejected. Returns
+ * true if the connection is still open. */
 static bool cluster_changed(struct peer_conn *c, uint64_t cluster_id)
 {
     struct error e;
@@ -269,7 +269,8 @@ static bool cluster_changed(struct peer_conn *c, uint64_t cluster_id)
     return !conn_is_over(c);
 }
 
-/* A whole frame. room: for its text, may be in the frame itself. */
+/* Verifies and dispatches a complete frame. `room` receives the plaintext and may point into the
+ * frame itself. */
 static void got_frame(struct peer_conn *c, const uint8_t *frame, size_t body_len, uint8_t *room)
 {
     const uint8_t *body = seal_open(c->seal_in, span_make((const char *)frame, FRAME_HEAD_BYTES),
@@ -304,7 +305,7 @@ static bool frame_length(struct peer_conn *c, const uint8_t *head, size_t *len)
     struct reader r;
     reader_init(&r, head, 4);
     *len = reader_u32(&r);
-    /* Only control frames come before UP and to a dialer: short ones. */
+    /* A dialer, and any connection that is not UP yet, receives only short control frames. */
     size_t max = c->state == CONN_UP && !c->dialer ? FRAME_BYTES_MAX : HANDSHAKE_BYTES_MAX;
     if (*len > max) {
         conn_fail(c, FAULT_BROKEN, ERR_TOOBIG, "a frame of %zu bytes (at most %zu)", *len, max);
@@ -313,7 +314,8 @@ static bool frame_length(struct peer_conn *c, const uint8_t *head, size_t *len)
     return true;
 }
 
-/* Takes bytes of one frame: in place when it is whole, else collected in c->in. */
+/* Consumes input up to the end of one frame and returns the number of bytes used. A complete frame
+ * is handled directly, and a partial one is collected in c->in. */
 static size_t take_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
 {
     size_t body;
@@ -349,7 +351,9 @@ static size_t take_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
         return len;
     }
     if (c->in.len == want && want > FRAME_HEAD_BYTES) {
-        struct buf whole = c->in; /* ours alone: the owner may end the connection */
+        /* Detach the buffer, because the frame's handler may close the connection and free
+         * c->in. */
+        struct buf whole = c->in;
         buf_init(&c->in);
         got_frame(c, whole.data, want - FRAME_HEAD_BYTES - MAC_BYTES,
                   whole.data + FRAME_HEAD_BYTES);
@@ -363,7 +367,7 @@ static size_t take_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
     return n;
 }
 
-/* ---- The stream ---- */
+/* ---- Stream callbacks and timeouts ---- */
 
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
@@ -402,7 +406,8 @@ static void on_closed(void *arg, int status)
     mem_free(c);
 }
 
-/* The frame that is coming in is late, or comes so slowly that it is none. */
+/* Returns true if the incomplete incoming frame has taken too long or is arriving below the minimum
+ * rate. */
 static bool frame_is_overdue(const struct peer_conn *c, uint64_t now)
 {
     uint64_t ms = now - c->in_since_ms;

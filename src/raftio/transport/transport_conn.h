@@ -1,21 +1,23 @@
-/* One peer connection, either side: the handshake and the authenticated frames.
+/* One connection to a peer, on the dialing or the accepting side.
  *
- * transport.c owns connections and decides which peers are admitted. This part proves the
- * peer's identity and carries frames. Wire format: docs/wire.md. */
+ * A connection authenticates the peer and carries frames. transport.c owns the connections and
+ * decides which peers are admitted. The wire format is in docs/internals/peer-protocol.md. */
 #ifndef USHER_RAFTIO_TRANSPORT_CONN_H
 #define USHER_RAFTIO_TRANSPORT_CONN_H
 
 #include "raftio/transport/transport.h"
 #include "raftio/transport/transport_crypto.h"
 
-/* State             side      waits for                 what holds (invariant)
- * ANSWER            dialer    the acceptor's greeting   our greeting is on its way, nothing known
- * VERDICT           dialer    welcome or refusal        the acceptor has proved the secret
- * GREETING          acceptor  the dialer's greeting     nothing sent, nothing known
- * PROOF             acceptor  the dialer's proof        our proof is sent, the dialer unknown
- * UP                both      frames                    both have proved, both have admitted
- * LINGER            both      the other side's close    a refusal is sent, input is ignored
- * CLOSED            both      the stream's end          `down` was called, nothing more will be */
+/* The states of a connection:
+ *
+ *   State     Side      Waits for                Meaning
+ *   ANSWER    dialer    the acceptor's greeting  Our greeting is sent; the peer is unknown.
+ *   VERDICT   dialer    a welcome or rejection   The acceptor has proved the secret.
+ *   GREETING  acceptor  the dialer's greeting    Nothing is sent; the peer is unknown.
+ *   PROOF     acceptor  the dialer's proof       Our proof is sent; the peer is unverified.
+ *   UP        both      frames                   Both sides are authenticated and admitted.
+ *   LINGER    both      the peer to close        A rejection is sent; input is ignored.
+ *   CLOSED    both      the stream to close      Only the `gone` hook is still to come. */
 #define CONN_STATES(X)                                                                             \
     X(ANSWER)                                                                                      \
     X(VERDICT)                                                                                     \
@@ -30,37 +32,38 @@ enum conn_state {
 #undef X
 };
 
-/* Why a connection ended, for the log line and the pace of redialling. */
+/* The reason why a connection closed. It determines the log level and the reconnect delay. */
 enum conn_fault {
-    FAULT_LOST,    /* the network, or the other side went away */
-    FAULT_SILENT,  /* a deadline passed */
-    FAULT_BROKEN,  /* bytes that no honest peer sends: bad length, bad MAC */
-    FAULT_VERSION, /* another protocol version */
-    FAULT_SECRET,  /* another secret */
-    FAULT_REFUSED, /* one side refused the other by name */
+    FAULT_LOST,    /* The network failed or the peer closed the connection. */
+    FAULT_SILENT,  /* A timeout expired. */
+    FAULT_BROKEN,  /* The peer violated the protocol, for example with a bad length or MAC. */
+    FAULT_VERSION, /* The peer uses a different protocol version. */
+    FAULT_SECRET,  /* The peer has a different secret. */
+    FAULT_REFUSED, /* One side did not admit the other after authentication. */
 };
 
 struct peer_conn;
 
 struct conn_hooks {
-    /* The peer has proved the secret: may it talk to us? Also called again when its
-     * cluster id changes from 0. 0 or an error that is sent to it. */
+    /* Decides whether to admit a peer that has proved the secret. It is called again when the
+     * peer's cluster ID changes from 0. Returns 0, or an error that is sent to the peer. */
     int (*judge)(void *arg, struct peer_conn *c, struct error *e);
     void (*up)(void *arg, struct peer_conn *c);
     void (*frame)(void *arg, struct peer_conn *c, enum transport_channel ch, const uint8_t *data,
                   size_t len);
-    /* Exactly once, unless conn_close() came first. `told`: the reason came from the
-     * other side; it can be trusted when c->proved. */
+    /* Reports that the connection is down. It is called exactly once, unless conn_close() was
+     * called first. If `told` is true, the peer sent the reason, which can be trusted only if
+     * c->proved. */
     void (*down)(void *arg, struct peer_conn *c, enum conn_fault fault, bool told,
                  const struct error *why);
-    /* Last; c is freed after it. */
+    /* The last hook to be called. The connection is freed when it returns. */
     void (*gone)(void *arg, struct peer_conn *c);
 };
 
-/* Shared by all connections of one transport. */
+/* State shared by all connections of one transport. */
 struct conn_shared {
     struct env *env;
-    uint8_t key[KEY_BYTES]; /* made from the secret */
+    uint8_t key[KEY_BYTES]; /* Derived from the cluster secret. */
     uint64_t node_id;
     uint32_t version, feature_level;
     char address[256];
@@ -68,48 +71,54 @@ struct conn_shared {
     void *arg;
 };
 
-/* The longest greeting: header, identity with the longest address. */
+/* Maximum size of a greeting: the header and an identity with the longest address. */
 #define GREETING_BYTES_MAX  (12 + NONCE_BYTES + 8 + 8 + 4 + 4 + 1 + 255)
-/* The longest message before authentication: an answer, or a proof with a refusal. */
+/* Maximum size of a handshake message. The longest are an ANSWER, and a PROOF that includes a
+ * rejection. */
 #define HANDSHAKE_BYTES_MAX 1024
 
 struct peer_conn {
     const struct conn_shared *shared;
     const struct conn_hooks *hooks;
-    void *arg;  /* of the hooks */
-    void *link; /* the owner's own */
+    void *arg;  /* Argument for the hooks. */
+    void *link; /* Reserved for the owner: the outgoing link, or NULL. */
     struct env_stream *stream;
     enum conn_state state;
-    bool dialer, proved; /* proved: the peer has */
+    bool dialer, proved; /* `proved` is set once the peer has proved the secret. */
     struct transport_peer peer;
-    uint64_t opened_ms, since_ms; /* since_ms: entered this state */
+    /* When the connection was opened, and when it entered its current state. */
+    uint64_t opened_ms, since_ms;
     uint64_t up_ms, heard_ms, said_ms;
-    /* Handshake: both greetings as sent (the transcript), and bytes not yet whole. */
+    /* Handshake state: the transcript (both greetings as sent) and the incomplete incoming
+     * message. */
     uint8_t hello[GREETING_BYTES_MAX], answer[GREETING_BYTES_MAX];
     size_t hello_len, answer_len;
-    uint8_t own_key[KEY_BYTES]; /* X25519, for this connection alone; the nonce is its public key */
+    uint8_t own_key[KEY_BYTES]; /* Ephemeral X25519 private key. Its public key is our nonce. */
     uint8_t small[HANDSHAKE_BYTES_MAX];
     size_t small_len;
-    /* Frames. */
+    /* State for sending and receiving frames. */
     struct seal *seal_out, *seal_in;
-    struct buf in;                 /* a frame not yet whole */
-    struct buf text;               /* of the last frame that came as a whole */
-    uint64_t in_since_ms;          /* when its first byte came */
-    struct peer_conn *prev, *next; /* the owner's list */
+    struct buf in;                 /* The incomplete incoming frame. */
+    struct buf text;               /* Plaintext of the last frame that arrived in a single read. */
+    uint64_t in_since_ms;          /* When the first byte of `in` arrived. */
+    struct peer_conn *prev, *next; /* Links in the transport's list of connections. */
 };
 
-/* Takes the stream over in any case; NULL when memory fails (the stream is closed then). */
+/* Creates a connection that owns `stream`. If out of memory, closes the stream and returns NULL. */
 struct peer_conn *conn_new(const struct conn_shared *shared, const struct conn_hooks *hooks,
                            void *arg, struct env_stream *stream, bool dialer);
-/* Once, right after: opens the stream, and the dialer greets. */
+/* Starts reading the stream and, on the dialing side, sends the greeting. Call it once, right after
+ * conn_new(). */
 void conn_start(struct peer_conn *c);
-/* Queues a frame; takes b's bytes. False: not UP, too big, no memory. */
+/* Queues a frame, taking over b's memory. Returns false if the connection is not UP, the frame is
+ * too large, or memory runs out. */
 bool conn_send(struct peer_conn *c, enum transport_channel ch, struct buf *b);
-/* Ends it without calling `down`; `gone` follows. */
+/* Closes the connection without calling the `down` hook. The `gone` hook is called later. */
 void conn_close(struct peer_conn *c);
-/* Sends the reason to the other side, then ends it with `down`. Only when proved. */
+/* Sends the peer the reason for rejecting it and calls the `down` hook. The peer must already be
+ * authenticated. */
 void conn_refuse(struct peer_conn *c, const struct error *why);
-/* Called now and then: deadlines and keep-alives. */
+/* Checks timeouts and sends keep-alives. The owner calls it periodically. */
 void conn_tick(struct peer_conn *c, uint64_t now_ms);
 
 const char *conn_state_name(enum conn_state s);

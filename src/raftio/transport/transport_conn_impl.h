@@ -1,4 +1,4 @@
-/* Shared by transport_conn.c and transport_handshake.c only. */
+/* Private declarations shared by transport_conn.c and transport_handshake.c. */
 #ifndef USHER_RAFTIO_TRANSPORT_CONN_IMPL_H
 #define USHER_RAFTIO_TRANSPORT_CONN_IMPL_H
 
@@ -15,7 +15,8 @@ void conn_fail(struct peer_conn *c, enum conn_fault fault, int code, const char 
     __attribute__((format(printf, 4, 5)));
 void conn_out_of_memory(struct peer_conn *c);
 void conn_crypto_failed(struct peer_conn *c);
-/* A refusal is on its way: waits for the other side to close. */
+/* Calls the `down` hook after a rejection has been sent, and waits for the peer to close the
+ * connection. Closing it ourselves could send a TCP reset that discards the rejection. */
 void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error *why);
 void conn_write(struct peer_conn *c, struct buf *b);
 void conn_control(struct peer_conn *c, enum control_type type, const struct error *why);
@@ -23,7 +24,8 @@ void conn_go_up(struct peer_conn *c);
 
 /* transport_handshake.c */
 void handshake_greet(struct peer_conn *c);
-/* Takes bytes until one message is whole and handles it; returns how many it used. */
+/* Buffers input until one handshake message is complete, and then handles that message. Returns the
+ * number of bytes consumed. */
 size_t handshake_take(struct peer_conn *c, const uint8_t *bytes, size_t len);
 
 #endif

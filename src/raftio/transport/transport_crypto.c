@@ -1,4 +1,4 @@
-/* See transport_crypto.h. */
+/* Wraps the libcrypto functions for HMAC, X25519 and AES-GCM that the transport uses. */
 #include "raftio/transport/transport_crypto.h"
 
 #include <limits.h>
@@ -11,20 +11,20 @@
 #include "base/assert.h"
 #include "base/mem.h"
 
-/* GCM's own size: taken as it is, without hashing. */
+/* GCM's native nonce size. A nonce of this size is used directly, without being hashed. */
 #define SEAL_NONCE_BYTES 12
 
 struct seal {
     EVP_CIPHER_CTX *ctx;
     enum seal_form form;
-    uint64_t count; /* frames so far */
+    uint64_t count; /* Number of frames processed so far. */
 };
 
 static EVP_MAC_CTX *hmac_new(const uint8_t *key, size_t len)
 {
     EVP_MAC *hmac = EVP_MAC_fetch(NULL, "HMAC", NULL);
     EVP_MAC_CTX *ctx = hmac != NULL ? EVP_MAC_CTX_new(hmac) : NULL;
-    EVP_MAC_free(hmac); /* the context keeps its own reference */
+    EVP_MAC_free(hmac); /* The context keeps its own reference. */
     char digest[] = "SHA256";
     OSSL_PARAM params[] = {
         OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, digest, 0),
@@ -52,7 +52,8 @@ bool crypto_derive(const uint8_t key[KEY_BYTES], const char *label, const struct
                    size_t n, uint8_t out[KEY_BYTES])
 {
     EVP_MAC_CTX *ctx = hmac_new(key, KEY_BYTES);
-    /* The label's NUL ends it, so that no label is a prefix of another's input. */
+    /* Include the label's NUL terminator, so that different labels can never produce the same
+     * input. */
     bool ok = ctx != NULL && hmac_update(ctx, span_make(label, strlen(label) + 1));
     for (size_t i = 0; ok && i < n; i++) {
         ok = hmac_update(ctx, parts[i]);
@@ -64,8 +65,8 @@ bool crypto_derive(const uint8_t key[KEY_BYTES], const char *label, const struct
 
 bool crypto_base_key(struct span secret, uint8_t key[KEY_BYTES])
 {
-    /* A fixed key makes a PRF into an extractor (HKDF, RFC 5869 section 2.2) and lets an
-     * empty secret take the same way. */
+    /* An HMAC with a fixed key is the extract step of HKDF (RFC 5869, section 2.2). It also works
+     * for an empty secret. */
     static const uint8_t fixed[KEY_BYTES] = "usher transport 1";
     return crypto_derive(fixed, "cluster secret", &secret, 1, key);
 }
@@ -77,7 +78,7 @@ bool crypto_equal(const void *a, const void *b, size_t len)
 
 void crypto_wipe(void *p, size_t len) { OPENSSL_cleanse(p, len); }
 
-/* ---- Keys that are agreed upon (X25519, RFC 7748) ---- */
+/* ---- Key agreement (X25519, RFC 7748) ---- */
 
 bool crypto_public_key(const uint8_t own[KEY_BYTES], uint8_t out[KEY_BYTES])
 {
@@ -116,7 +117,7 @@ struct seal *seal_new(const uint8_t key[KEY_BYTES], enum seal_form form)
     }
     bool ok = s != NULL && s->ctx != NULL && aes != NULL &&
               EVP_CipherInit_ex2(s->ctx, aes, key, NULL, 1, NULL) == 1;
-    EVP_CIPHER_free(aes); /* the context keeps its own reference */
+    EVP_CIPHER_free(aes); /* The context keeps its own reference. */
     if (!ok) {
         seal_free(s);
         return NULL;
@@ -132,7 +133,8 @@ void seal_free(struct seal *s)
     }
 }
 
-/* Begins the next frame: its number, then what is under the seal and not in it. */
+/* Starts encrypting or decrypting the next frame. Sets the nonce to the frame's sequence number,
+ * and adds `head` as data that is authenticated but not encrypted. */
 static bool begin_frame(struct seal *s, bool closes, struct span head)
 {
     uint8_t nonce[SEAL_NONCE_BYTES] = { 0 };
@@ -145,7 +147,8 @@ static bool begin_frame(struct seal *s, bool closes, struct span head)
            EVP_CipherUpdate(s->ctx, NULL, &len, (const uint8_t *)head.data, (int)head.len) == 1;
 }
 
-/* `to` NULL: it is only under the seal. */
+/* Encrypts or decrypts `text` into `to`. If `to` is NULL, the data is authenticated but not
+ * encrypted. */
 static bool pass_text(struct seal *s, uint8_t *to, const uint8_t *text, size_t len)
 {
     int done;

@@ -1,9 +1,9 @@
-/* The transport's cryptography: HMAC-SHA-256 for proofs and keys, X25519 for keys that nobody can
- * make again, AES-256-GCM for frames; all from libcrypto, nothing of our own.
+/* The transport's cryptography, all of which comes from libcrypto: HMAC-SHA-256 for proofs and key
+ * derivation, X25519 for forward secrecy, and AES-256-GCM for frames.
  *
- * From the cluster secret one base key is made; from it, for each connection, the two
- * proofs and one frame key per direction, each bound by a label to its purpose and by
- * the transcript (both greetings with their nonces, ids, addresses) to this connection. */
+ * A base key is derived from the cluster secret. Each connection derives two proofs and one frame
+ * key per direction from it. A label binds each of these to its purpose, and the transcript (both
+ * greetings, with their nonces, IDs and addresses) binds it to the connection. */
 #ifndef USHER_RAFTIO_TRANSPORT_CRYPTO_H
 #define USHER_RAFTIO_TRANSPORT_CRYPTO_H
 
@@ -16,40 +16,45 @@
 #define NONCE_BYTES 32
 #define MAC_BYTES   16
 
-/* False when libcrypto fails (out of memory): treat as ERR_INTERNAL. */
+/* Derives the base key from the cluster secret. Returns false if libcrypto fails (out of memory),
+ * which callers report as ERR_INTERNAL. */
 bool crypto_base_key(struct span secret, uint8_t key[KEY_BYTES]);
-/* out = HMAC(key, label || parts...) */
+/* Computes out = HMAC(key, label || parts...). Returns false if libcrypto fails. */
 bool crypto_derive(const uint8_t key[KEY_BYTES], const char *label, const struct span *parts,
                    size_t n, uint8_t out[KEY_BYTES]);
-bool crypto_equal(const void *a, const void *b, size_t len); /* in constant time */
+bool crypto_equal(const void *a, const void *b, size_t len); /* Compares in constant time. */
 void crypto_wipe(void *p, size_t len);
 
-/* A key pair for one connection: `own` is any 32 random bytes. */
+/* Computes the X25519 public key for the private key `own`, which can be any 32 random bytes. */
 bool crypto_public_key(const uint8_t own[KEY_BYTES], uint8_t out[KEY_BYTES]);
-/* What both sides make of their own key and the other's public one, and nobody else can. False also
- * for a public key that no honest side has. */
+/* Computes the X25519 shared secret from our private key and the peer's public key. Returns false
+ * if libcrypto fails or the public key is invalid. */
 bool crypto_agree(const uint8_t own[KEY_BYTES], const uint8_t public[KEY_BYTES],
                   uint8_t out[KEY_BYTES]);
 
 /* ---- Frames ---- */
 
-/* One direction of one connection, at one end of it. It counts the frames, and their number is the
- * nonce: so no nonce comes twice under a key, and a frame opens only at its place. */
+/* The AES-GCM state for sending or receiving the frames of one connection. It counts the frames and
+ * uses the count as the nonce. A nonce is therefore never reused with a key, and a frame is valid
+ * only at its own position in the sequence. */
 struct seal;
 
 enum seal_form {
-    SEAL_PLAIN, /* the text stays readable; nobody can change it */
+    SEAL_PLAIN, /* Frames are authenticated but not encrypted. */
     SEAL_SECRET,
 };
 
-struct seal *seal_new(const uint8_t key[KEY_BYTES], enum seal_form form); /* NULL on failure */
+/* Returns NULL on failure. */
+struct seal *seal_new(const uint8_t key[KEY_BYTES], enum seal_form form);
 void seal_free(struct seal *s);
-/* Writes the sealed text and its tag to `out`, len + MAC_BYTES bytes. `out` may be `text`, and both
- * have at most INT_MAX bytes. head: not written, but under the seal. */
+/* Seals the next frame: writes `text`, encrypted if required, and its MAC to `out` (len + MAC_BYTES
+ * bytes, at most INT_MAX). `out` may be the same as `text`. `head` is authenticated but not
+ * written. Returns false if libcrypto fails. */
 bool seal_close(struct seal *s, struct span head, const uint8_t *text, size_t len, uint8_t *out);
-/* The text of len bytes with their tag behind them: in `room` (len bytes, may be `sealed`), or
- * where it is when it was not secret. NULL: this is not the next frame of the other end, or
- * libcrypto failed; either way the connection is over. */
+/* Verifies the next frame, which consists of len bytes at `sealed` followed by the MAC, and returns
+ * its plaintext. An encrypted frame is decrypted into `room` (len bytes, which may be the same as
+ * `sealed`). Returns NULL if verification or libcrypto fails, and the connection must then be
+ * closed. */
 const uint8_t *seal_open(struct seal *s, struct span head, const uint8_t *sealed, size_t len,
                          uint8_t *room);
 

@@ -1,16 +1,17 @@
-/* The handshake of a peer connection, message by message (the picture is in
- * transport_conn.c, the bytes in docs/wire.md).
+/* Implements the handshake of a peer connection. transport_conn.c shows the sequence of messages,
+ * and docs/internals/peer-protocol.md their format.
  *
- * Everything here handles bytes of strangers: they are collected in a fixed buffer of
- * HANDSHAKE_BYTES_MAX, each message is bounded before it is read, and whatever does not
- * fit the state ends the connection. */
+ * All input here is unauthenticated. It is collected in a fixed buffer of HANDSHAKE_BYTES_MAX, each
+ * message's length is checked before it is read, and a message that is not expected in the current
+ * state closes the connection. */
 #include <string.h>
 
 #include "base/limits.h"
 #include "raftio/transport/transport_conn_impl.h"
 
 #define PROTOCOL_VERSION 1
-#define HEAD_BYTES       4 /* version, type, length: the same in every version */
+/* Version, type and length. This header is the same in every protocol version. */
+#define HEAD_BYTES       4
 
 enum message_type { MESSAGE_HELLO = 1, MESSAGE_ANSWER, MESSAGE_PROOF, MESSAGE_REJECT };
 
@@ -35,7 +36,8 @@ static void send_reject(struct peer_conn *c, enum conn_fault fault, const struct
 
 /* ---- Identity ---- */
 
-/* Its length; 0 on failure. */
+/* Generates the connection's key pair and writes our nonce and identity to `out`. Returns the
+ * length, or 0 on failure. */
 static size_t put_identity(struct peer_conn *c, uint8_t *out)
 {
     const struct conn_shared *s = c->shared;
@@ -84,7 +86,7 @@ static int peer_decode(const uint8_t *data, size_t len, struct transport_peer *p
     return 0;
 }
 
-/* HMAC over the transcript, with what this use adds to it. */
+/* Computes the HMAC of `label`, the handshake transcript and the extra data `more`. */
 static bool derive(const struct peer_conn *c, const char *label, struct span more,
                    uint8_t out[PROOF_BYTES])
 {
@@ -96,7 +98,9 @@ static bool derive(const struct peer_conn *c, const char *label, struct span mor
 #define LABEL_ANSWER "acceptor's proof"
 #define LABEL_PROOF  "dialer's proof"
 
-/* agreed: what makes the frames secret; NULL for an older program. */
+/* Creates the cipher for the frames that the dialer or the acceptor sends. `agreed` is the X25519
+ * shared secret, or NULL for an older peer, whose frames are only authenticated. Returns NULL on
+ * failure. */
 static struct seal *make_seal(const struct peer_conn *c, bool of_dialer, const struct span *agreed)
 {
     uint8_t key[KEY_BYTES];
@@ -113,7 +117,8 @@ static struct seal *make_seal(const struct peer_conn *c, bool of_dialer, const s
     return s;
 }
 
-/* The other side has proved itself: the keys of the frames. */
+/* Derives the frame keys for both directions once the peer is authenticated, and wipes the private
+ * key. Returns false on failure. */
 static bool make_seals(struct peer_conn *c)
 {
     uint8_t agreed[KEY_BYTES] = { 0 };
@@ -136,7 +141,7 @@ static void fail_malformed(struct peer_conn *c)
               conn_state_name(c->state));
 }
 
-/* ---- The handshake, message by message ---- */
+/* ---- Handshake messages ---- */
 
 void handshake_greet(struct peer_conn *c)
 {
@@ -249,7 +254,8 @@ static void got_proof(struct peer_conn *c, const uint8_t *body, size_t len)
     struct error e;
     error_clear(&e);
     if (!crypto_equal(proof, body, PROOF_BYTES)) {
-        /* It saw our proof and went on with another: no honest node does that. */
+        /* A real node with a different secret would have rejected our proof instead of sending a
+         * wrong one. */
         conn_fail(c, FAULT_BROKEN, ERR_NOAUTH, "a wrong proof of the secret");
         return;
     }
@@ -311,7 +317,6 @@ static void got_message(struct peer_conn *c, uint8_t type, const uint8_t *body, 
     }
 }
 
-/* Takes bytes until one message is whole and handles it; returns how many it used. */
 size_t handshake_take(struct peer_conn *c, const uint8_t *bytes, size_t len)
 {
     size_t magic = c->state == CONN_GREETING ? TRANSPORT_MAGIC_BYTES : 0;
@@ -322,7 +327,8 @@ size_t handshake_take(struct peer_conn *c, const uint8_t *bytes, size_t len)
         if (c->small_len >= head) {
             size_t body = c->small[magic + 2] | (size_t)c->small[magic + 3] << 8;
             if (c->small[magic + 1] < MESSAGE_HELLO || c->small[magic + 1] > MESSAGE_REJECT) {
-                fail_malformed(c); /* not one of ours at all: a web server, say */
+                /* The other side is not an Usher node. It may be a web server, for example. */
+                fail_malformed(c);
                 return len;
             }
             if (c->small[magic] != PROTOCOL_VERSION) {

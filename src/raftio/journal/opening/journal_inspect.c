@@ -1,14 +1,14 @@
-/* Inspecting: the steps of journal_open.c on files opened for reading only.
+/* Inspects a data directory by running the steps of journal_open.c on read-only files.
  *
- * The struct journal here is never started: it only holds what the steps of opening share.
- * The lock is taken where its file is (so no node starts meanwhile) and not made where it
- * is not: a copy of a directory may lack it.
+ * The struct journal used here is never started. It only holds the state that those steps share. If
+ * the lock file exists, it is locked so that no node can start meanwhile. It is not created if it
+ * is missing, as it may be in a copy of a directory.
  *
  * Invariants
- *   1 no file is written, made or removed
- *   2 what the disk cannot read is damage like what it reads wrongly
- *   3 damage of one kind of file does not hide that of another, except that without an
- *     identity nothing of votes and log can be read (the node id seeds their checksums) */
+ *   1 No file is written, created or deleted.
+ *   2 A read error counts as damage, just like wrong content.
+ *   3 Damage to one kind of file does not hide damage to another. The exception is the identity:
+ *     the votes and the log cannot be verified without the node ID. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +25,7 @@ void journal_inspection_damaged(struct journal_inspection *in, const struct erro
 
 bool journal_inspection_is_damage(int rc) { return rc == ERR_CORRUPT || rc == ERR_IO; }
 
-/* Damage becomes a finding (0); any other error stays one. */
+/* If rc indicates damage, records it as a finding and returns 0. Otherwise returns rc. */
 static int note_damage(struct journal_inspection *in, int rc, struct error *e)
 {
     if (journal_inspection_is_damage(rc)) {
@@ -55,7 +55,8 @@ bool inspect_add_snapshot(struct opening *o, uint64_t index, uint64_t term)
 
 void inspect_add_other(struct opening *o, const char *name)
 {
-    /* All that docs/formats.md lists and no function of the listing knows. */
+    /* The names in docs/internals/storage-formats.md that are not segments, snapshots or .part
+     * files. */
     static const char *const ours[] = { "identity", "vote-0",    "vote-1",  "mark",
                                         "lock",     "backups",   "files",   "hooks",
                                         "refused",  "refused.1", "webhooks" };
@@ -74,7 +75,7 @@ static int compare_snapshots(const void *a, const void *b)
                                 : (x->term > y->term) - (x->term < y->term);
 }
 
-/* Reads every block, so that each is verified. */
+/* Reads a snapshot to the end, which verifies every block. */
 static int read_snapshot(struct journal_inspection *in, struct inspected_snapshot *s,
                          struct error *e)
 {

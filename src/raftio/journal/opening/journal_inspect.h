@@ -1,53 +1,52 @@
-/* Reading a stopped node's data directory without changing a byte of it: for `usher check`
- * and other programs that must know what is there.
+/* Reads a stopped node's data directory without modifying it, for `usher check` and similar tools.
  *
- *   lock -> list -> identity -> votes and mark -> segments -> every snapshot, every block
- *
- * Goes on behind damage as far as that makes sense, and keeps each finding as an error with
- * file, offset and what to do. */
+ * The inspection locks and lists the directory. Then it reads the identity, the votes, the mark,
+ * the segments and every block of every snapshot. It continues after damage where possible, and
+ * records each finding as an error with the file, the offset and a hint. */
 #ifndef USHER_RAFTIO_JOURNAL_INSPECT_H
 #define USHER_RAFTIO_JOURNAL_INSPECT_H
 
 #include "raftio/journal/journal.h"
 
-/* More than this is not told: the first ones say enough. */
+/* Maximum number of findings that are recorded. The first few are enough for a diagnosis. */
 #define INSPECT_DAMAGE_MAX 8
 
 struct inspected_snapshot {
-    uint64_t index, term, bytes; /* bytes 0: not readable */
+    uint64_t index, term, bytes; /* `bytes` is 0 if the file is unreadable. */
     bool whole;
 };
 
 struct journal_inspection {
-    /* All that could be read. Entries belong to the inspection. */
+    /* Everything that could be read. The inspection owns the entries. */
     struct journal_recovery found;
     bool has_identity, has_votes, has_log;
-    int vote_bad; /* the copy of the vote that is damaged (the other is good), -1: none */
+    int vote_bad; /* Index of the damaged vote file if only one is damaged, or -1. */
     uint64_t mark_segment, mark_offset;
     size_t segments;
-    uint64_t log_bytes;                   /* of the entries' records */
-    struct inspected_snapshot *snapshots; /* oldest first */
+    uint64_t log_bytes;                   /* Total size of the entries' records. */
+    struct inspected_snapshot *snapshots; /* Oldest first. */
     size_t snapshots_count;
-    size_t unfinished; /* *.part files: removed at the next start */
-    struct buf others; /* names that are not ours, each with its NUL */
+    size_t unfinished; /* Number of *.part files, which the next start deletes. */
+    struct buf others; /* NUL-terminated names of files that Usher does not recognize. */
     struct error damage[INSPECT_DAMAGE_MAX];
     size_t damage_count;
-    /* The inspection's own. */
+    /* Private fields. */
     struct env *env;
     struct journal *j;
 };
 
-/* ERR_CONFLICT: a running node has it. ERR_NOTFOUND: not a data directory. ERR_NOPERM, ERR_NOMEM;
- * ERR_IO when the directory itself cannot be read. Damage is not an error: see `damage`. Free it in
- * every case. */
+/* Inspects the data directory `dir`. Damage is recorded in out->damage and is not an error. Returns
+ * ERR_CONFLICT if a running node has locked the directory, ERR_NOTFOUND if it is not a data
+ * directory, ERR_IO if it cannot be listed, ERR_NOPERM or ERR_NOMEM. Always call
+ * journal_inspection_free() afterward. */
 int journal_inspect(struct env *env, const char *dir, struct journal_inspection *out,
                     struct error *e);
 void journal_inspection_free(struct journal_inspection *in);
-/* True when an error while reading means that the files are damaged. */
+/* Returns true if the read error `rc` means that a file is damaged. */
 bool journal_inspection_is_damage(int rc);
-/* Adds a finding, for callers that read further (the state). */
+/* Records a finding. Callers use it for their own further checks, such as loading the state. */
 void journal_inspection_damaged(struct journal_inspection *in, const struct error *e);
-/* As journal_snapshot_open(). */
+/* Opens one of the inspected snapshots for reading, like journal_snapshot_open(). */
 int journal_inspect_snapshot(struct journal_inspection *in, const struct inspected_snapshot *s,
                              struct journal_snapshot_reader **out, struct buf *meta,
                              struct error *e);

@@ -1,17 +1,17 @@
-/* Opening, second half: the segments of a directory, and the log writer behind them.
+/* Loads the log segments when a journal is opened, and prepares the log writer.
  *
- * Which segments belong together: numbers without a gap, up to the highest. Files before
- * a gap are left from a removal that the power cut short; they are removed, provided the
- * snapshot covers what they held (else a file is missing, and that is damage).
+ * The log consists of the consecutively numbered segments that end with the highest number.
+ * Segments before a gap were left by a deletion that a power loss interrupted. They are deleted if
+ * the snapshot covers their entries. Otherwise a segment is missing, which is reported as damage.
  *
- * What was read may never have reached the disk (the last process may have been killed
- * before its sync, or because its sync failed, and the page cache still shows the bytes).
- * So the unproven end of the log is written and synced again before anyone relies on it. And a
- * tail is cut only when a second reading says the same.
+ * Data that can be read is not necessarily on disk. The previous process may have been killed
+ * before its fsync, or after a failed one, while the page cache still holds the bytes. The part of
+ * the log after the durable mark is therefore written and synced again before it is used. A torn
+ * write is dropped only if a second read returns the same bytes.
  *
  * Invariants
- *   1 reading changes nothing
- *   2 what is given out is durable */
+ *   1 Reading does not modify any file.
+ *   2 All entries returned to the caller are durable. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,11 +20,11 @@
 #include "base/mem.h"
 #include "raftio/journal/journal_impl.h"
 
-/* Offsets are 32 bits; no segment of ours comes near. */
+/* Larger segment files are rejected. Offsets have 32 bits, and real segments are far smaller. */
 #define SEGMENT_FILE_MAX ((uint64_t)1024 * 1024 * 1024)
 #define ZERO_PIECE       ((size_t)1024 * 1024)
 
-/* ---- The segments ---- */
+/* ---- Reading the segments ---- */
 
 static int missing_segment(struct opening *o, uint64_t number, const char *why)
 {
@@ -35,7 +35,7 @@ static int missing_segment(struct opening *o, uint64_t number, const char *why)
     return rc;
 }
 
-/* Reads and replays numbers[i]; *data is kept for the entries' sake. */
+/* Reads the file of segment numbers[i] into *data, which the recovered entries will point into. */
 static int read_segment(struct opening *o, size_t i, struct replay_segment *s, uint8_t **data)
 {
     struct journal *j = o->j;
@@ -61,8 +61,8 @@ static int replay_one(struct opening *o, struct replay_segment *s, bool first, b
     s->last = last;
     int rc = replay_segment(&o->replay, s, o->e);
     if (rc == 0 && s->end == 0) {
-        /* A torn header: the log goes on from the sealed segment before, or, if this is
-         * the very first, begins here. */
+        /* The segment's header is torn. The log continues from the previous, sealed segment, or it
+         * starts here if this is segment 1. */
         if (first && s->number != 1) {
             rc = journal_corrupt(o->e, path, 0, "the log's first segment is damaged");
         }
@@ -75,8 +75,8 @@ static int replay_one(struct opening *o, struct replay_segment *s, bool first, b
     return rc;
 }
 
-/* Reads the segment again before its tail is cut: a disk that gives wrong bytes once must not cost
- * an acknowledged entry. */
+/* Reads the segment again before a torn write is dropped from it, and fails if the content differs.
+ * A single bad read must not lose an acknowledged entry. */
 static int confirm_cut(struct opening *o, size_t i, const struct replay_segment *s)
 {
     struct replay_segment again;
@@ -92,7 +92,7 @@ static int confirm_cut(struct opening *o, size_t i, const struct replay_segment 
     return rc;
 }
 
-/* Finds where the log goes on, behind the last segment that holds anything. */
+/* Determines where the next record goes, given the last non-empty segment s. */
 static int find_end(struct opening *o, const struct replay_segment *s, size_t last)
 {
     uint64_t mark = o->j->slots.mark_now.a;
@@ -136,7 +136,7 @@ int load_segments(struct opening *o)
         return error_set(o->e, ERR_NOMEM, "no memory to read the log");
     }
     j->recovery_count = n;
-    size_t used = 0; /* segments up to the last that holds anything */
+    size_t used = 0; /* Number of segments up to and including the last non-empty one. */
     int rc = 0;
     for (size_t i = 0; i < n && rc == 0; i++) {
         rc = read_segment(o, o->begin + i, &s[i], &j->recovery_data[i]);
@@ -150,7 +150,7 @@ int load_segments(struct opening *o)
         rc = replay_one(o, &s[i], i == 0, i + 1 == used);
     }
     if (rc == 0 && used == 0) {
-        /* Nothing was ever written; only the very first segment may say so. */
+        /* All segments are empty. That is valid only for a new log, which starts at segment 1. */
         if (s[0].number != 1 || j->slots.mark_now.a > position_make(1, 0)) {
             rc = journal_corrupt(o->e, j->dir, 0, "the log is empty, but held entries before");
         }
@@ -168,11 +168,11 @@ int load_segments(struct opening *o)
     return rc;
 }
 
-/* ---- The writer ---- */
+/* ---- Preparing the writer ---- */
 
-/* Writes bytes [from, to) of o->rewrite_data in whole blocks: what stands before them in their
- * first block is as it was read and checked, behind them are zeros. The file ends at `size`, or
- * will (journal_segment.c says why whole blocks). */
+/* Writes bytes [from, to) of o->rewrite_data to f as whole blocks (journal_segment.c explains why).
+ * The first block keeps its existing leading bytes, and the last is padded with zeros. Nothing is
+ * written beyond `size`, the final size of the file. */
 static int write_blocks(struct opening *o, struct env_file *f, uint64_t from, uint64_t to,
                         uint64_t size)
 {
@@ -228,7 +228,8 @@ static int open_segment(struct opening *o, uint64_t number, struct env_file **ou
     return rc;
 }
 
-/* Writes the unproven end again (banner); it may lie in the sealed segment before. */
+/* Writes and syncs the part of the log after the durable mark again, because it may exist only in
+ * the page cache. That part may be in the previous, sealed segment. */
 static int rewrite_end(struct opening *o)
 {
     struct env *env = o->j->env;
@@ -253,7 +254,7 @@ static int rewrite_end(struct opening *o)
     return rc;
 }
 
-/* Nothing but zeros from o->offset to the segment's end. */
+/* Fills the current segment with zeros from o->offset to its end. */
 static int clear_tail(struct opening *o)
 {
     struct log_writer *w = &o->j->log;
@@ -261,7 +262,8 @@ static int clear_tail(struct opening *o)
     return rc != 0 ? rc : zero_range(o->j->env, w->file, block_end(o->offset), w->capacity, o->e);
 }
 
-/* Removes leftovers; what cannot be removed now is found again next time. */
+/* Deletes partial files and segments that are not part of the log. Errors are ignored, because the
+ * next open tries again. */
 static void remove_leftovers(struct opening *o)
 {
     struct journal *j = o->j;
@@ -326,7 +328,8 @@ int load_writer(struct opening *o)
         }
         w->spare_capacity = size;
         if (size < j->options.segment_bytes) {
-            j->env->ops->file_close(w->spare); /* made again when it is needed */
+            /* The spare is too small. It is created again when needed. */
+            j->env->ops->file_close(w->spare);
             w->spare = NULL;
         }
     }

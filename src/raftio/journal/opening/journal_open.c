@@ -1,17 +1,18 @@
-/* Opening a journal directory.
+/* Opens a data directory at startup, with blocking calls. It locks and lists the directory, reads
+ * the identity, the votes, the mark and the segments, checks the newest snapshot, and prepares the
+ * log writer.
  *
- *   lock -> list -> identity -> vote slots and mark -> newest snapshot -> segments -> writer
+ * A directory without an identity file is treated as new if it holds no real data, because a first
+ * start may have been interrupted. The identity is written last, so if it exists, all other files
+ * must exist too.
  *
- * A directory without identity is new if nothing in it is worth anything (a first start
- * may have died half-way); the identity is written last, so with it everything else must
- * be there. Blocking, before serving.
- *
- * A snapshot may reach beyond the log, or disagree with it about the entry it ends with
- * (installed from a leader, the restart not yet written): then the log restarts behind it.
+ * The snapshot may extend past the end of the log, or disagree with the log about the term of its
+ * last entry. This happens if the node stopped after installing a leader's snapshot but before
+ * writing the restart record. The log is then restarted after the snapshot.
  *
  * Invariants
- *   1 nothing is changed before everything has been read and found good
- *   2 what is given out is durable */
+ *   1 Nothing is modified until everything has been read and verified.
+ *   2 Everything returned to the caller is durable. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +27,7 @@
 #define SEGMENT_BYTES_MIN     ((uint64_t)4096)
 #define RESERVE_BYTES_DEFAULT ((uint64_t)16 * 1024 * 1024)
 
-/* ---- The directory ---- */
+/* ---- Listing and locking the directory ---- */
 
 static bool parse_segment_name(const char *name, uint64_t *number)
 {
@@ -127,9 +128,10 @@ int opening_lock(struct opening *o, int flags)
     return rc;
 }
 
-/* ---- A new directory ---- */
+/* ---- Creating a new directory ---- */
 
-/* Without an identity nothing may be there that a node could miss. */
+/* Checks that a directory without an identity file holds no snapshot, log record or vote. Returns
+ * ERR_CORRUPT if it does. */
 static int check_worthless(struct opening *o)
 {
     struct journal *j = o->j;
@@ -202,7 +204,7 @@ static int create_files(struct opening *o)
     return 0;
 }
 
-/* ---- Snapshot and log together ---- */
+/* ---- Matching the log with the snapshot ---- */
 
 int opening_join_snapshot(struct opening *o, bool *restart)
 {
@@ -231,7 +233,7 @@ int opening_join_snapshot(struct opening *o, bool *restart)
     return 0;
 }
 
-/* The log restarts behind the snapshot, durably, before anything is given out. */
+/* Durably restarts the log after the snapshot, discarding all entries. */
 static int restart_log(struct opening *o)
 {
     struct journal *j = o->j;

@@ -1,25 +1,22 @@
-/* Reading one segment: records in order, and what to make of the first byte that is not
- * a good record.
+/* Reads the records of one segment, and decides whether invalid data is a torn write or corruption.
  *
- * Behind the last record there must be zeros. Something else there is either a torn tail
- * (the last range was being written when the power went; it was never synced, so never
- * acknowledged, and its pages may have reached the disk in any order) or damage to bytes
- * that were durable once. The two are told apart by evidence, at the position X of the
- * first bad record:
+ * Only zeros should follow the last record. Anything else has one of two causes. It may be a torn
+ * write: the power failed during the last write, whose pages can reach the disk in any order. That
+ * write was never synced or acknowledged, so it can be dropped. Or it is corruption of data that
+ * was once durable. If X is the position of the first invalid record, it is corruption when any of
+ * these holds:
  *
- *   - the segment is sealed or another one after it holds anything: all of it had been
- *     synced: damage
- *   - some whole record behind X says `durable` > X: X had been synced before that record
- *     was written: damage
- *   - the durable mark is behind X: damage (or a log that lost its end)
- *   - otherwise: a torn tail, cut at X
+ *   - The segment is sealed or a later segment is not empty, so all of it had been synced.
+ *   - A valid record after X has `durable` > X, so X had been synced before that record.
+ *   - The durable mark is after X.
  *
- * What remains undecidable is damage inside the very last range, before the mark has been
- * brought up to date (at most about a second of an idle log, and at closing).
+ * Otherwise it is a torn write, and the log is cut at X. Corruption of the very last write cannot
+ * be detected until the mark has been updated, which happens within about a second on an idle log,
+ * and at closing.
  *
  * Invariants
- *   1 entries are given out only up to X, in order, without a gap
- *   2 a cut never goes below the mark or below what a good record calls durable */
+ *   1 Only entries before X are returned, in order and without gaps.
+ *   2 The log is never cut below the mark or below the `durable` position of a valid record. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -46,7 +43,7 @@ static bool grow_entries(struct replay *r)
     return true;
 }
 
-/* One good record changes the log as read so far. */
+/* Applies one valid record to the log that has been read so far. */
 static int replay_record(struct replay *r, struct replay_segment *s, uint64_t offset,
                          const struct log_record *rec, struct error *e)
 {
@@ -91,8 +88,8 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
     }
 }
 
-/* Looks behind the bad bytes at `bad` for a record that proves that they were durable.
- * Returns its offset, 0 when there is none. */
+/* Searches after the invalid bytes at offset `bad` for a record that proves that they had been
+ * synced. Returns the offset of that record, or 0 if there is none. */
 static uint64_t find_evidence(const struct replay *r, const struct replay_segment *s, uint64_t bad)
 {
     uint64_t at = bad == 0 ? SEGMENT_HEADER_BYTES : bad + 8;
@@ -111,7 +108,9 @@ static uint64_t find_evidence(const struct replay *r, const struct replay_segmen
     return 0;
 }
 
-/* The record at s->end (0: the header) is not good. Cut or refuse. */
+/* Handles a segment that has no valid record at s->end (or no valid header, if that is 0). Returns
+ * 0 if the rest is empty or a torn write, whose size goes into s->cut_bytes. Returns ERR_CORRUPT if
+ * durable data is damaged. */
 static int judge_tail(const struct replay *r, struct replay_segment *s, struct error *e)
 {
     const uint64_t bad = s->end;

@@ -1,17 +1,17 @@
-/* The bytes of a backup file, and reading one (see backup_format.h).
+/* Encodes and reads backup files.
  *
- *   header (512) | blocks: 16 bytes of head, then payload | trailer (32)
+ *   header (512 bytes) | blocks (16-byte header, then payload) | trailer (32 bytes)
  *
- * Blocks and trailer are those of snapshot files, their checksums seeded with the entry's
- * index and term and their place. So what a copy can do to a file is seen: cut short, a bit
- * turned over, blocks left out, repeated or moved, something appended.
+ * The blocks and the trailer are the same as in snapshot files. Their checksums are seeded with the
+ * last entry's index and term and with the block number. This detects truncation, flipped bits,
+ * appended data, and missing, repeated or reordered blocks.
  *
- * How it fails: with ERR_CORRUPT, the file's name, the offset, and what to do; a file that
- * is something else altogether is ERR_BADARG.
+ * A damaged file gives ERR_CORRUPT with the file name, the offset and a hint. A file that is not a
+ * backup gives ERR_BADARG.
  *
  * Invariants
- *   1 nothing of a block is handed out before all of it was verified
- *   2 `got` 0 comes only after the trailer agreed with what was read and the file ended */
+ *   1 No byte of a block is returned before the whole block has been verified.
+ *   2 The end is reported only at the end of the file, if the trailer matches what was read. */
 #include "raftio/journal/snapshots/backup_format.h"
 
 #include <stdio.h>
@@ -121,8 +121,8 @@ struct backup_reader {
     char *path;
     struct snapshot_header frame;
     struct snapshot_trailer seen, trailer;
-    uint64_t at, end; /* of the next block; of the blocks */
-    uint8_t *block;   /* SNAPSHOT_BLOCK_MAX bytes */
+    uint64_t at, end; /* Offsets of the next block and of the end of the last block. */
+    uint8_t *block;   /* Buffer of SNAPSHOT_BLOCK_MAX bytes. */
     size_t block_len, block_used;
 };
 

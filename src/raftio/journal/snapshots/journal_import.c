@@ -1,8 +1,5 @@
-/* A snapshot from elsewhere becomes this directory's (see journal_import.h).
- *
- *   part file -> header and meta, blocks, trailer -> sync -> rename -> sync of the directory
- *
- * How it fails: with the error of the first step that failed; the part file is removed. */
+/* Imports a snapshot into a data directory. It writes and syncs a .part file, renames it and syncs
+ * the directory. If a step fails, it deletes the .part file and returns that step's error. */
 #include "raftio/journal/snapshots/journal_import.h"
 
 #include <string.h>

@@ -1,17 +1,16 @@
-/* Snapshot files: written off the loop, in bounded memory.
+/* Writes snapshot files, off the event loop and with bounded memory.
  *
- * Writing. Chunks queue up in the writer; a job at a time writes all that is queued into
- * snapshot-INDEX-TERM.N.part. The last job adds the trailer, syncs, renames the file to its
- * name, syncs the directory and removes all but the newest two. A writer that is abandoned or
- * failed removes its part file; a crash leaves it to the next open.
+ * Chunks are queued in the writer. One job at a time writes all queued chunks to
+ * snapshot-INDEX-TERM.N.part. The last job adds the trailer, syncs and renames the file, syncs the
+ * directory, and deletes all but the two newest snapshots. A writer that fails or is abandoned
+ * deletes its .part file. After a crash, the next open deletes it.
  *
- * Failing. A full disk fails the snapshot only: callbacks get ERR_NOSPACE and the part
- * file's space is given back; so does a lack of descriptors, with ERR_BUSY. Any other failed
- * write or sync is a broken disk and fatal for the journal.
+ * A full disk (ERR_NOSPACE) or a lack of file descriptors (ERR_BUSY) fails only the snapshot. Any
+ * other write or fsync error indicates a broken disk and is fatal for the journal.
  *
  * Invariants
- *   1 a file named snapshot-INDEX-TERM was complete and synced before it got that name
- *   2 callbacks come in the order of the calls, on the loop, never from inside a call */
+ *   1 A file gets the name snapshot-INDEX-TERM only after it is complete and synced.
+ *   2 Callbacks run on the event loop in the order of the calls, never from inside a call. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,7 +23,8 @@
 #include "raftio/journal/journal_impl.h"
 
 #define SNAPSHOTS_KEPT 2
-/* A snapshot that failed is tried again soon, and a disk may stay full: one line in this time. */
+/* Minimum interval between warnings about failed snapshots. Snapshots are retried soon, and the
+ * disk may stay full for a long time. */
 #define FAILED_LOG_MS  60000
 
 struct snapshot_chunk {
@@ -39,14 +39,14 @@ struct journal_snapshot_writer {
     struct snapshot_header header;
     struct buf meta, out;
     char *part, *path;
-    /* The job's while it runs. */
+    /* These fields belong to the job while it runs. */
     struct env_file *file;
     uint64_t at;
     struct snapshot_trailer written;
     struct snapshot_chunk *running;
-    bool last, discard; /* this job finishes or removes the file */
+    bool last, discard; /* Whether this job finishes the file, or deletes it. */
     struct background job;
-    /* The loop's. */
+    /* These fields belong to the event loop. */
     QUEUE(struct snapshot_chunk) waiting;
     bool finishing, abandoned;
     int failed;
@@ -54,7 +54,7 @@ struct journal_snapshot_writer {
     void *finish_arg;
 };
 
-/* ---- Writing, on the worker ---- */
+/* ---- Functions that run on the worker ---- */
 
 static int write_at_end(struct journal_snapshot_writer *w, const void *data, size_t len,
                         struct error *e)
@@ -117,7 +117,8 @@ static void find_snapshot(void *arg, const char *name)
     }
 }
 
-/* Failing to remove costs only space: the next snapshot tries again. */
+/* Deletes all but the newest SNAPSHOTS_KEPT snapshots. A failure only wastes space, and the next
+ * snapshot tries again. */
 static void remove_older(struct journal *j)
 {
     struct found_snapshots f = { .n = 0 };
@@ -195,7 +196,7 @@ static void writer_run(struct env_job *job)
     w->job.status = rc;
 }
 
-/* ---- Writing, on the loop ---- */
+/* ---- Functions that run on the event loop ---- */
 
 static void writer_free(struct journal_snapshot_writer *w)
 {
@@ -250,7 +251,7 @@ static void writer_done(struct env_job *job)
             if (log_allowed(&j->snapshot_log, j->env->ops->mono_ms(j->env), FAILED_LOG_MS)) {
                 log_warn("a snapshot was not written: %s", w->job.error.message);
             }
-            /* Until the next look at the disk. */
+            /* The flag stays set until the next tick measures the free space. */
             j->low_space = j->low_space || w->failed == ERR_NOSPACE;
         } else {
             journal_fail(j, &w->job.error);
@@ -258,7 +259,7 @@ static void writer_done(struct env_job *job)
     }
     struct snapshot_chunk *done = w->running;
     w->running = NULL;
-    /* job.running stays set: calls from these callbacks only queue. */
+    /* job.running is still set, so calls made by these callbacks cannot start another job yet. */
     answer_chunks(done, was_discard && w->failed == 0 ? ERR_CANCELED : w->failed);
     w->job.running = false;
     if (was_last && w->waiting.first == NULL) {

@@ -1,8 +1,8 @@
-/* Snapshot files: names, and reading them, in bounded memory.
+/* Reads snapshot files with bounded memory, and builds and parses their names.
  *
- * Each block is verified before any of it is handed out; a missing, repeated or
- * moved block cannot pass (its checksum is seeded with its number), nor can a shortened file
- * (the trailer states the length and is checked when the file is opened). */
+ * Each block is verified before any of its bytes are returned. Its checksum is seeded with the
+ * block number, which detects missing, repeated and reordered blocks. A truncated file is detected
+ * when it is opened, because the trailer stores the length. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,9 +30,10 @@ struct journal_snapshot_reader {
     char *path;
     struct snapshot_header header;
     struct snapshot_trailer trailer;
-    uint64_t at;           /* of the next block */
-    uint64_t blocks, left; /* read; payload bytes not yet read from the file */
-    uint8_t *block;        /* SNAPSHOT_BLOCK_MAX bytes */
+    uint64_t at; /* Offset of the next block. */
+    /* Number of blocks read, and payload bytes still to read from the file. */
+    uint64_t blocks, left;
+    uint8_t *block; /* Buffer of SNAPSHOT_BLOCK_MAX bytes. */
     size_t block_len, block_used;
 };
 
@@ -48,7 +49,7 @@ void journal_snapshot_close(struct journal_snapshot_reader *r)
     }
 }
 
-/* Reads exactly len bytes; a shorter file is damage. */
+/* Reads exactly len bytes. Returns ERR_CORRUPT if the file ends earlier. */
 static int read_exact(struct journal_snapshot_reader *r, uint64_t at, void *out, size_t len,
                       struct error *e)
 {
