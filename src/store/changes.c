@@ -1,10 +1,10 @@
-/* Reports what a group changed, seat by seat, from its undo records, just before the oldest
- * group commits.
+/* Reports the seat and area changes of the oldest in-flight group, just before it commits. The
+ * changes are derived from the group's undo records.
  *
- * An order's two versions are compared place by place. Places that only the old one held become
- * free. Places that only the new one holds were free. Places in both change their status when the
- * order did. The store may be groups ahead by then, so an event may be gone from it; the undo
- * record that took it out still has it. */
+ * The old and new versions of each order are compared. Places that are only in the old version
+ * became free, and places that are only in the new version were free before. Places in both change
+ * their status if the order did. A later group may already have removed the event, which is then
+ * found in that group's undo record. */
 #include "store/records/records.h"
 #include "store/undo.h"
 
@@ -12,7 +12,7 @@ struct change_feed {
     struct store *s;
     void (*cb)(void *arg, const struct change *c);
     void *arg;
-    bool told; /* something of the order at hand */
+    bool told; /* A change has been reported for the current order. */
 };
 
 static const struct event *find_event_then(const struct store *s, uint32_t number)
@@ -42,7 +42,8 @@ static void report_change(struct change_feed *f, const struct place *p, uint32_t
     }
 }
 
-/* Places of the same seat or area in all of an order, told at its first mention. */
+/* Counts the places that order o has in p's seat or area, across all its items. Returns 0 if o is
+ * NULL or has ended. */
 static uint32_t count_places(const struct order *o, const struct place *p)
 {
     uint32_t n = 0;
@@ -60,7 +61,7 @@ static bool is_named_before(const struct order *o, uint32_t before, const struct
         return false;
     }
     if (!(p->number & PLACE_AREA) && before <= o->places_count && o->places + before == p) {
-        return false; /* a seat is in an order once */
+        return false; /* A seat appears only once in an order. */
     }
     for (uint32_t i = 0; i < before; i++) {
         if (o->places[i].event == p->event && o->places[i].number == p->number) {
@@ -116,7 +117,8 @@ static bool is_same_but_for_time(const struct order *a, const struct order *b)
            span_eq(order_metadata(a), order_metadata(b));
 }
 
-/* Of an order that keeps its seats. */
+/* Reports, with a count of 0, the places of a live order that kept its seats but changed its
+ * customer, metadata, price or ticket types. */
 static void report_rest(const struct change_feed *f, const struct order *from,
                         const struct order *to)
 {

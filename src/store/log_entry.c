@@ -1,13 +1,14 @@
-/* Entries: what one RAFT_COMMAND holds, a group of transactions.
+/* Encodes, decodes and applies log entries. Each RAFT_COMMAND entry holds one group of
+ * transactions.
  *
- *   head          28 bytes: u32 version, u32 feature level, u64 time, u64 digest before
- *                 the first effect, u32 number of transactions
- *   transactions  each: varint code, then user, command, arguments, request and
- *                 effects, as length and bytes
+ *   header (28 bytes)  u32 version, u32 feature level, u64 time, u64 digest before the first
+ *                      effect, u32 number of transactions
+ *   each transaction   varint result code, then the user, command, arguments, request ID and
+ *                      effects, each as a length and bytes
  *
- * Applying compares the digest first, so every entry proves once more that the replicas agree.
- * It is all or nothing: one malformed or refused effect undoes the whole group, and the caller
- * decides what such a node does next. */
+ * The digest is compared before an entry is applied, so every entry verifies that the replicas
+ * still agree. Applying is atomic: a malformed or rejected effect undoes the whole group, and the
+ * caller decides what the node does next. */
 #include "store/effects/effect.h"
 
 #include "base/assert.h"
@@ -15,7 +16,7 @@
 #include "store/undo.h"
 
 #define HEAD_BYTES   28
-#define HEAD_COUNT   24 /* where the number of transactions stands */
+#define HEAD_COUNT   24 /* Offset of the number of transactions. */
 #define TX_BYTES_MIN 6
 
 void entry_begin(struct buf *out, uint64_t time_ms, uint64_t digest_before, uint32_t feature_level)
@@ -85,14 +86,14 @@ int entry_next(struct reader *r, struct entry_tx *tx, struct error *e)
 
 /* ---- Applying ---- */
 
-/* Most of a booking's time in a large store is waiting for memory. So this many effects are
- * decoded, then the memory of all is asked for, then they are done. */
+/* Number of effects that are decoded, prefetched and then applied together. In a large store, most
+ * of a booking's time is spent on cache misses, and prefetching lets them overlap. */
 #define WINDOW_EFFECTS 16
 
 struct effect_window {
     struct reader *entry;
-    uint32_t transactions; /* that are not begun */
-    struct reader tx;      /* the other effects of the one that is */
+    uint32_t transactions; /* Number of transactions that have not been started. */
+    struct reader tx;      /* The remaining effects of the current transaction. */
     size_t count;
     struct effect effects[WINDOW_EFFECTS];
     bool ends_tx[WINDOW_EFFECTS];
@@ -137,8 +138,8 @@ static void prefetch_window(const struct store *s, const struct effect_window *w
     store_prefetch_keys(s, keys, keys_count);
 }
 
-/* The store refuses only what its leader's store would have refused too, so a refusal here means
- * that the two differ. */
+/* Applies the decoded effects. The leader's store has already accepted them, so a rejected effect
+ * means that the replicas differ, and it is reported as ERR_CORRUPT. */
 static int apply_window(struct store *s, const struct effect_window *w, struct error *e)
 {
     prefetch_window(s, w);
@@ -158,7 +159,8 @@ static int apply_window(struct store *s, const struct effect_window *w, struct e
     return 0;
 }
 
-/* After an error a transaction may be open: it goes with the group. */
+/* Applies all transactions of an entry. After an error, a transaction may still be open, and the
+ * caller must cancel the group. */
 static int apply_transactions(struct store *s, struct reader *r, uint32_t transactions,
                               struct error *e)
 {

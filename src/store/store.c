@@ -1,4 +1,4 @@
-/* The store as a whole: making, freeing, and what is read about all of it. */
+/* Creates and frees a store, and reports its statistics. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -23,7 +23,7 @@ struct store *store_new(void)
 static void free_tree(struct store *s, struct tree_node *n,
                       void (*free_node)(struct store *, void *))
 {
-    /* Rotates left children up instead of recursing. */
+    /* Rotate left children up to avoid recursion. */
     while (n != NULL) {
         struct tree_node *left = n->left;
         if (left != NULL) {
@@ -108,8 +108,8 @@ void store_free(struct store *s)
 uint64_t store_time_ms(const struct store *s) { return s->time_ms; }
 uint64_t store_index(const struct store *s) { return s->index; }
 
-/* As if this replica alone had applied a block: the digest is true to the state, and
- * the state is not that of the others. */
+/* The digest is updated too, so the store stays consistent in itself but differs from the other
+ * replicas. */
 void store_tamper(struct store *s)
 {
     for (uint32_t n = s->event_first; n != 0; n = s->events[n]->next) {

@@ -1,35 +1,35 @@
-/* The replicated state: charts, events, orders, kv, results, policies.
+/* The store is the replicated state: seating charts, events, orders, the policy's key-value data,
+ * request results and policies.
  *
- * Deterministic and free of I/O, Lua, uv and raft. All writes are *effects*
- * (effect.h): store_do() checks one against the store's own invariants, applies
- * it, pushes an undo record and appends its encoded form to the transaction. The
- * leader calls it from the policy VM; other nodes call the same function with
- * effects decoded from a committed entry. One code path, no divergence.
+ * It is deterministic and does not use I/O, Lua, libuv or libraft. Every write is an effect
+ * (effect.h). store_do() validates an effect, applies it, pushes an undo record and appends the
+ * encoded effect to the open transaction. The leader's effects come from the policy. Followers
+ * decode them from committed log entries and apply them with the same code, so replicas cannot
+ * diverge.
  *
- * Nesting and life of a change:
+ * A group corresponds to one log entry, and a transaction to one request:
  *
- *   store_group_begin(time, index)        one log entry
- *     store_tx_begin()                    one request
+ *   store_group_begin(time, index)
+ *     store_tx_begin()
  *       store_do() ... store_do()
- *     store_tx_end() | store_tx_undo()
- *   store_group_seal()                    the group is now in flight (speculative)
- *   store_group_commit()                  oldest in-flight group: undo records dropped
- *   store_undo_all()                      every in-flight group, newest first
+ *     store_tx_end() or store_tx_undo()
+ *   store_group_seal()      The group is now in flight: applied, but not yet committed.
+ *   store_group_commit()    Commits the oldest in-flight group and drops its undo records.
+ *   store_undo_all()        Undoes all in-flight groups, newest first.
  *
- * Undo records are symmetric (each swaps an object with its other version), so
- * store_rewind() turns the speculative store into the committed view in place
- * and store_replay() turns it back: local reads and the start of a snapshot run
- * between the two. Nothing may be written in between.
+ * An undo record swaps an object with its other version, so it works in both directions.
+ * store_rewind() uses this to show the committed state in place, and store_replay() applies the
+ * in-flight groups again. Local reads and the start of a snapshot run between these two calls. No
+ * writes are allowed there.
  *
- * Always true (store_check() verifies it and names what is broken):
- *   S1 a seat has at most one live order, and order and seat point at each other
- *   S2 per event, counts per status add up to the chart's seats
- *   S3 the customer index equals the live orders
- *   S4 exactly the held orders have an expiry, and the expiry queue holds them
- *   S5 a held order past its time is never confirmed or extended
- *   S6 undo restores the digest exactly
- *   S7 area places taken never exceed capacity unless the effect says overbook
- */
+ * Invariants (store_check() verifies them and reports the number of a broken one)
+ *   S1 A seat has at most one live order, and the order and the seat refer to each other.
+ *   S2 An event's seat counts by status add up to the number of seats in its chart.
+ *   S3 The customer index matches the live orders.
+ *   S4 An order has an expiry time, and is in the expiry queue, exactly if it is held.
+ *   S5 A hold that is past its expiry time is never confirmed or extended.
+ *   S6 Undoing a change restores the digest exactly.
+ *   S7 An area's capacity is exceeded only by effects that allow overbooking. */
 #ifndef USHER_STORE_H
 #define USHER_STORE_H
 
@@ -47,53 +47,55 @@ struct store;
 enum seat_status { SEAT_FREE, SEAT_HELD, SEAT_BOOKED, SEAT_BLOCKED, SEAT_STATUS_COUNT };
 enum order_status { ORDER_HELD, ORDER_BOOKED, ORDER_RELEASED, ORDER_CANCELLED, ORDER_EXPIRED };
 
-const char *seat_status_name(int status);  /* "free" */
-const char *order_status_name(int status); /* "held" */
-int order_status_parse(struct span name);  /* -1 when unknown */
+const char *seat_status_name(int status);  /* Returns a name such as "free". */
+const char *order_status_name(int status); /* Returns a name such as "held". */
+int order_status_parse(struct span name);  /* Returns -1 for an unknown name. */
 
-/* One place of an order: a numbered seat, or `count` places of an area. */
+/* One item of an order: a numbered seat, or `count` standing places in an area. */
 struct place {
-    uint32_t event;  /* event number (struct event.number) */
-    uint32_t number; /* seat number in the chart, or PLACE_AREA | area number */
-    uint32_t count;  /* 1 for a seat */
-    uint32_t type;   /* ticket type: store_name() id, 0 for none */
-    int64_t price;   /* minor units, for all `count` */
+    uint32_t event;  /* The event's number (event.number). */
+    uint32_t number; /* Seat number in the chart, or PLACE_AREA | area number. */
+    uint32_t count;  /* Always 1 for a seat. */
+    uint32_t type;   /* Ticket type as a store_name() ID, or 0 for none. */
+    int64_t price;   /* Total for all `count` places, in minor currency units. */
 };
 #define PLACE_AREA 0x80000000u
-/* The price of `count` of its places: in proportion, rounded towards zero. The other places keep
- * the rest. */
+/* Returns the proportional price of `count` of p's places, rounded toward zero. The remaining
+ * places keep the rest of the price. */
 static inline int64_t place_share(const struct place *p, uint32_t count)
 {
     return count == p->count ? p->price
                              : p->price / p->count * count + p->price % p->count * count / p->count;
 }
 
-/* An order as everybody reads it; owned by the store, valid until the next
- * store_do/undo/commit/rewind/replay. A change makes a new version. Id and metadata
- * follow the places in memory (order_id, order_metadata): with pointers to them, an
- * order of two seats would not fit into 200 bytes. */
+/* One immutable version of an order. Every change creates a new version. The store owns it, and the
+ * pointer is valid until the next write, undo, commit, rewind or replay.
+ *
+ * The ID and the metadata are stored after the places (see order_id() and order_metadata()). With
+ * pointers to them, a two-seat order would not fit in 200 bytes. */
 struct order {
-    uint64_t expires_ms;    /* held: end of the hold; else 0 */
-    uint64_t first_held_ms; /* when its first hold began; booked at once: creation */
-    uint64_t changed_ms;    /* time of the last change */
-    uint64_t index;         /* log index of the last change */
-    int64_t price;          /* total, minor units */
-    uint32_t policy;        /* version that judged the last take or reseat */
+    uint64_t expires_ms; /* When the hold expires, or 0 if the order is not held. */
+    /* When the order was first held, or created if it was booked directly. */
+    uint64_t first_held_ms;
+    uint64_t changed_ms; /* Time of the last change. */
+    uint64_t index;      /* Log index of the last change. */
+    int64_t price;       /* Total price in minor currency units. */
+    uint32_t policy;     /* Policy version that evaluated the last take or reseat. */
     uint32_t metadata_len;
     uint16_t places_count;
     uint8_t customer_len, id_len;
-    uint8_t status;        /* enum order_status */
-    uint8_t unjudged;      /* 1: granted with rules=false */
-    uint8_t overbook;      /* 1: was allowed to exceed an area's capacity */
-    uint8_t spare;         /* 0 */
-    const char *customer;  /* customer_len bytes */
-    struct place places[]; /* kept after the order has ended, for the record */
+    uint8_t status;        /* An enum order_status. */
+    uint8_t unjudged;      /* 1 if the policy's rules were skipped (rules=false). */
+    uint8_t overbook;      /* 1 if the order was allowed to exceed an area's capacity. */
+    uint8_t spare;         /* Padding, always 0. */
+    const char *customer;  /* Customer ID of customer_len bytes. */
+    struct place places[]; /* An ended order keeps its places as a record. */
 };
 static inline struct span order_id(const struct order *o)
 {
     return (struct span){ (const char *)(o->places + o->places_count), o->id_len };
 }
-/* JSON text as given; may be empty. */
+/* Returns the order's metadata as the original JSON text, which may be empty. */
 static inline struct span order_metadata(const struct order *o)
 {
     return (struct span){ order_id(o).data + o->id_len, o->metadata_len };
@@ -105,11 +107,11 @@ static inline struct span order_customer(const struct order *o)
 static inline bool order_live(const struct order *o) { return o->status <= ORDER_BOOKED; }
 
 struct event {
-    uint32_t number; /* serial, never reused; what effects and places carry */
+    uint32_t number; /* Serial number, never reused. Effects and places refer to it. */
     bool open;
     const struct chart *chart;
-    struct span id, chart_id, attributes /* JSON text */, ruleset, currency /* "" or ISO 4217 */;
-    uint64_t index; /* last change of the event or of one of its seats */
+    struct span id, chart_id, attributes /* JSON text */, ruleset, currency /* ISO 4217 or "" */;
+    uint64_t index; /* Log index of the last change to the event or one of its seats. */
     uint32_t counts[SEAT_STATUS_COUNT];
 };
 
@@ -118,18 +120,19 @@ struct area_use {
 };
 
 struct customer_use {
-    uint32_t held, booked; /* places in live orders */
+    uint32_t held, booked; /* Number of places in live orders. */
 };
 
 struct kv {
-    struct span key, value; /* value: JSON text */
+    struct span key, value; /* The value is JSON text. */
 };
 
-/* A remembered answer. It takes at most 64 bytes in memory. */
+/* The stored outcome of a request, which is used to respond to a retry with the same request ID.
+ * The store keeps each one in at most 64 bytes. */
 struct result {
     uint64_t args_digest, index, time_ms;
-    int code;                  /* 0 or enum error_code */
-    struct span order, order2; /* ids, may be empty */
+    int code;                  /* 0 or an enum error_code. */
+    struct span order, order2; /* IDs of the orders concerned. Either may be empty. */
 };
 
 struct policy_record {
@@ -138,132 +141,146 @@ struct policy_record {
     struct span author, sha256 /* 64 hex digits */, bundle;
 };
 
-struct store *store_new(void); /* NULL: out of memory */
+struct store *store_new(void); /* Returns NULL if out of memory. */
 void store_free(struct store *s);
 
 /* ---- Writing ---- */
 
 void store_group_begin(struct store *s, uint64_t time_ms, uint64_t index);
 void store_tx_begin(struct store *s);
-/* 0, or ERR_TAKEN, NOTFOUND, CONFLICT, EXPIRED, LIMIT, BADARG, TOOBIG, NOMEM with
- * the store unchanged. TAKEN messages name the seat and its state, never the
- * other customer. */
+/* Applies an effect in the open transaction. Returns 0, or ERR_TAKEN, ERR_NOTFOUND, ERR_CONFLICT,
+ * ERR_EXPIRED, ERR_DENIED, ERR_LIMIT, ERR_BADARG, ERR_TOOBIG or ERR_NOMEM, and then the store is
+ * unchanged. An ERR_TAKEN message names the seat and its status, but never the other customer. */
 int store_do(struct store *s, const struct effect *f, struct error *e);
-/* Savepoint inside a transaction: undoes what came after it. */
+/* store_tx_mark() returns a savepoint in the open transaction, and store_tx_undo_to() undoes the
+ * effects after that savepoint. */
 size_t store_tx_mark(const struct store *s);
 void store_tx_undo_to(struct store *s, size_t mark);
-/* Encoded effects of the open transaction (effect_decode reads them). Valid until
- * the next store_do/undo. */
+/* Returns the encoded effects of the open transaction, which effect_decode() can read. The span is
+ * valid until the next write or undo. */
 struct span store_tx_effects(const struct store *s);
 void store_tx_end(struct store *s);
 void store_tx_undo(struct store *s);
-void store_group_seal(struct store *s);   /* ends the group; it is now in flight */
-void store_group_cancel(struct store *s); /* undoes and forgets the open group */
-void store_group_commit(struct store *s); /* the oldest in-flight group */
-void store_undo_all(struct store *s);     /* in-flight and open groups */
+void store_group_seal(struct store *s);   /* Closes the open group, which is then in flight. */
+void store_group_cancel(struct store *s); /* Undoes and discards the open group. */
+void store_group_commit(struct store *s); /* Commits the oldest in-flight group. */
+void store_undo_all(struct store *s);     /* Undoes the open group and all in-flight groups. */
 unsigned store_groups_in_flight(const struct store *s);
 
-/* Seat and area changes of the oldest in-flight group, oldest first (call just
- * before store_group_commit): feeds watchers and commit hooks. */
+/* A change in the status of a seat or of standing places. store_changes() reports those of the
+ * oldest in-flight group, in order, for watchers and commit hooks. Call it just before
+ * store_group_commit(). */
 struct change {
-    const struct event *event; /* NULL id possible only while it is being removed */
-    uint32_t number;           /* seat, or PLACE_AREA | area */
+    const struct event *event; /* The event, which a later group may already have removed. */
+    uint32_t number;           /* Seat number, or PLACE_AREA | area number. */
     uint32_t count;
-    uint8_t from, to;          /* enum seat_status */
-    const struct order *order; /* the order concerned, NULL for block/unblock */
+    uint8_t from, to;          /* Old and new enum seat_status. */
+    const struct order *order; /* The order concerned, or NULL for a block or unblock. */
 };
 void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
-/* The same, and with a count of 0 the places of an order that keeps them, but has another customer,
- * note, price or ticket. */
+/* Like store_changes(), but also reports orders that kept their places while their customer,
+ * metadata, price or ticket types changed. Those places are reported with a count of 0. */
 void store_order_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);
-/* The events that the same group removed. */
+/* Reports the events that the oldest in-flight group removed. */
 void store_events_removed(struct store *s, void (*cb)(void *arg, const struct event *ev),
                           void *arg);
 
-void store_rewind(struct store *s); /* to the committed view; nests not */
+/* Shows the committed state until store_replay(). Calls do not nest. */
+void store_rewind(struct store *s);
 void store_replay(struct store *s);
 
 /* ---- Reading ---- */
 
-/* Covers everything but the time, which entries carry themselves: beginning a group
- * leaves the digest alone. */
+/* Returns a hash of the whole state, which replicas compare. It excludes the time, which each log
+ * entry carries itself, so beginning a group does not change the digest. */
 uint64_t store_digest(const struct store *s);
-uint64_t store_time_ms(const struct store *s); /* time of the newest group applied */
-uint64_t store_index(const struct store *s);   /* index of the newest group applied */
-/* The newest entry that the state rests on: the open group's only once something in it has
- * changed, the open transaction left out when it is `undone` later. Entries that are none of the
- * store's, as a new leader's first, are named nowhere. */
+uint64_t store_time_ms(const struct store *s); /* Time of the newest applied group. */
+uint64_t store_index(const struct store *s);   /* Log index of the newest applied group. */
+/* Returns the index of the newest log entry that the current state depends on. The open group
+ * counts only once it has changed something. If `undone` is true, the open transaction is ignored
+ * because the caller will undo it. Entries that do not reach the store, such as a new leader's
+ * first entry, are never returned. */
 uint64_t store_index_shown(const struct store *s, bool undone);
-/* Only for tests and `debug tamper`: flips a seat without an effect. */
+/* Blocks or unblocks one seat without an effect, so that this replica diverges. It is only for
+ * tests and `debug tamper`. */
 void store_tamper(struct store *s);
 
 const struct event *store_event(const struct store *s, struct span id);
 const struct event *store_event_number(const struct store *s, uint32_t number);
-/* Events in order of creation; start with NULL. */
+/* Returns the next event in order of creation, or NULL at the end. Pass NULL to get the first. */
 const struct event *store_event_next(const struct store *s, const struct event *after);
 uint32_t store_event_total(const struct store *s);
-uint32_t store_next_event(const struct store *s); /* number for the next EFFECT_EVENT_PUT */
+/* Returns the number that the next EFFECT_EVENT_PUT must use. */
+uint32_t store_next_event(const struct store *s);
 
 enum seat_status store_seat(const struct store *s, const struct event *ev, uint32_t seat);
-/* The live order on the seat, NULL when free or blocked. */
+/* Returns the live order that has the seat, or NULL if the seat is free or blocked. */
 const struct order *store_seat_order(const struct store *s, const struct event *ev, uint32_t seat);
 struct span store_seat_reason(const struct store *s, const struct event *ev,
-                              uint32_t seat); /* block */
+                              uint32_t seat); /* Why it is blocked, or empty. */
 struct area_use store_area(const struct store *s, const struct event *ev, uint32_t area);
-/* Status of all seats, one byte each, chart order: for maps and searches. */
+/* Writes the status of every seat to `out`, one byte each in chart order, for seat maps and
+ * searches. */
 void store_seats(const struct store *s, const struct event *ev, uint8_t *out);
 
 const struct chart *store_chart(const struct store *s, struct span id);
-/* Ids of charts, sorted bytewise, behind `after` (may be empty, or gone); until cb returns
- * false. */
+/* Calls cb with each chart ID after `after`, in bytewise order, until cb returns false. `after` may
+ * be empty and need not exist. */
 void store_charts(const struct store *s, struct span after, bool (*cb)(void *arg, struct span id),
                   void *arg);
 const struct order *store_order(const struct store *s, struct span id);
-/* Add the memory that the look-up of an id will read (base/prefetch.h). */
+/* These add the memory that a lookup of `id` will read to a prefetch list (base/prefetch.h). */
 struct prefetch;
 void store_prefetch_order(const struct store *s, struct span id, struct prefetch *list);
 void store_prefetch_customer(const struct store *s, struct span id, struct prefetch *list);
-/* The same for keys of the policy's data, at once: it pays for several together. */
+/* Immediately prefetches the memory for looking up keys of the policy's data. It only helps with
+ * several keys at once. */
 void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count);
-/* Places of the customer's live orders at the event; O(1). category -1: all, else
- * a chart category (then O(orders of that customer)). */
+/* Counts the places in a customer's live orders for an event. With category -1 it counts all of
+ * them, in O(1). With a chart category, it takes time proportional to the customer's orders. */
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category);
-/* Orders matching a filter in order of creation, at most `limit`; resumes after
- * order id `after` (may be empty; when that order is gone nothing is told). Calls cb until
- * it returns false. Uses the customer or event index where the filter allows. */
+/* The filter for store_orders(), which calls cb for each matching order, in order of creation,
+ * until cb returns false. It uses the customer or event index if the filter allows. The listing
+ * resumes after the order with ID `after`, unless that is empty. If that order no longer exists,
+ * nothing is listed. */
 struct order_filter {
-    struct span customer;      /* empty: any */
-    const struct event *event; /* NULL: any */
-    int status;                /* enum order_status, -1: any, -2: live */
-    uint64_t since_ms;         /* changed at or after */
+    struct span customer;      /* Empty for any customer. */
+    const struct event *event; /* NULL for any event. */
+    int status;                /* An enum order_status, -1 for any, or -2 for live orders. */
+    uint64_t since_ms;         /* Only orders changed at or after this time. */
     struct span after;
 };
 void store_orders(const struct store *s, const struct order_filter *f,
                   bool (*cb)(void *arg, const struct order *o), void *arg);
-/* The held order that expires first, NULL when none. */
+/* Returns the held order that expires first, or NULL if there is none. */
 const struct order *store_next_expiry(const struct store *s);
-/* How many holds end before that time, to the second; UINT64_MAX: all. O(holds), some ns each. */
+/* Counts the holds that expire before time_ms, accurate to about a second. UINT64_MAX counts all
+ * holds. It takes a few nanoseconds per hold. */
 size_t store_holds_before(const struct store *s, uint64_t time_ms);
-/* Ended orders older than `before_ms`, oldest first, for dropping. */
+/* Returns the order that ended longest ago, which is the next to be dropped, or NULL if there is
+ * none. */
 const struct order *store_oldest_ended(const struct store *s);
 
 bool store_kv(const struct store *s, struct span key, struct span *value);
-/* Keys with the prefix, sorted bytewise, after `after`; until cb returns false. */
+/* Calls cb for each key that starts with `prefix` and sorts after `after`, in bytewise order, until
+ * cb returns false. */
 void store_keys(const struct store *s, struct span prefix, struct span after,
                 bool (*cb)(void *arg, const struct kv *kv), void *arg);
 bool store_result(const struct store *s, struct span user, struct span request, struct result *out);
 uint64_t store_results_total(const struct store *s);
-uint64_t store_oldest_result_ms(const struct store *s); /* UINT64_MAX when none */
-/* Newest policy, or a given version; false when none. */
-bool store_policy(const struct store *s, uint32_t version /* 0: newest */,
+uint64_t store_oldest_result_ms(const struct store *s); /* UINT64_MAX if there is none. */
+/* Looks up a policy by version. Returns false if that version is not stored. */
+bool store_policy(const struct store *s, uint32_t version /* 0 for the newest */,
                   struct policy_record *out);
-/* Interned small strings (ticket types). */
+/* Returns the interned string (a ticket type or block reason) with this ID, or an empty span. */
 struct span store_name(const struct store *s, uint32_t id);
-/* Cluster records: small named blobs that the cluster module replicates (feature
- * level, membership operation). Empty when absent. */
+/* Returns a cluster record, or an empty span if it does not exist. Cluster records are small named
+ * values that the cluster module replicates, such as the feature level and the current membership
+ * operation. */
 struct span store_record(const struct store *s, struct span name);
-/* The feature level that the cluster has reached (cluster/core/feature.h); 1 without a record. */
+/* The name of the record that holds the cluster's feature level (see feature.h). Without that
+ * record, the level is 1. */
 #define FEATURE_RECORD "feature-level"
 uint32_t store_feature_level(const struct store *s);
 
@@ -271,39 +288,42 @@ struct store_stats {
     uint64_t events, seats, orders_live, orders_ended, kv, results, charts, bytes;
 };
 void store_stats(const struct store *s, struct store_stats *out);
-/* Verifies all that must always be true. Slow. 0, or ERR_CORRUPT with what is broken and the
- * object. */
+/* Verifies all invariants, which is slow. Returns 0, or ERR_CORRUPT with the broken invariant and
+ * the object concerned. */
 int store_check(const struct store *s, struct error *e);
 
-/* ---- Snapshots (snapshot_take.c) ---- */
+/* ---- Snapshots ---- */
 
-/* A snapshot is written in bounded slices on the loop while the store lives on:
- * every object carries a mark; a write to an object that has not been written
- * yet first writes its old version (so the result is the state at begin). Begin
- * takes the committed view by itself (rewind, mark, replay). One at a time. */
+/* Begins a snapshot of the committed state. It is written in bounded steps on the event loop while
+ * the store keeps changing: before an object that is not in the snapshot yet is modified, its old
+ * version is written. Only one snapshot can be in progress (ERR_BUSY). */
 struct snapshot;
 int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e);
-/* Appends at most `bytes` more bytes to out, perhaps none; *done when the last, checksummed
- * trailer has been written. Bounded work per call. */
+/* Does a bounded amount of work and appends between 0 and `bytes` bytes to out. Sets *done when the
+ * snapshot is complete. */
 int store_snapshot_next(struct snapshot *snap, size_t bytes, struct buf *out, bool *done,
                         struct error *e);
-void store_snapshot_end(struct snapshot *snap);             /* also to abandon */
-uint64_t store_snapshot_index(const struct snapshot *snap); /* state as of this log index */
+/* Frees the snapshot, whether or not it is complete. */
+void store_snapshot_end(struct snapshot *snap);
+/* Returns the log index of the state in the snapshot. */
+uint64_t store_snapshot_index(const struct snapshot *snap);
 
-/* Reads what a snapshot says about itself. Its first 256 bytes are enough. */
+/* The time, index and digest of a snapshot. store_snapshot_peek() reads them from its first 256
+ * bytes. */
 struct store_snapshot_facts {
     uint64_t time_ms, index, digest;
 };
 int store_snapshot_peek(const void *data, size_t len, struct store_snapshot_facts *out,
                         struct error *e);
 
-/* Reads a snapshot into a fresh store; safe on a worker thread (touches nothing
- * shared). Verifies format, lengths, checksum, recomputes the digest and the
- * invariants. feed() in any piece sizes. */
+/* Loads a snapshot into a new store. The data can be fed in pieces of any size. The loader verifies
+ * the format, the checksums, the digest and all invariants. It uses no shared state, so it can run
+ * on a worker thread. */
 struct store_loader;
 struct store_loader *store_load_begin(void);
 int store_load_feed(struct store_loader *l, const void *data, size_t len, struct error *e);
-int store_load_end(struct store_loader *l, struct store **out, struct error *e); /* frees l */
+/* Frees l, even on error. */
+int store_load_end(struct store_loader *l, struct store **out, struct error *e);
 void store_load_abort(struct store_loader *l);
 
 #endif

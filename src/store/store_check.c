@@ -1,8 +1,7 @@
-/* Verifies the invariants that store.h lists, and the indices, by counting everything again.
+/* Verifies the invariants listed in store.h, and the store's indexes, by recomputing everything.
  *
- * check_order looks at one order from all sides and is run in debug builds for what a
- * transaction has touched. store_check looks at everything; it takes memory for
- * recounts and time in proportion to the store. */
+ * check_order() verifies one order. Debug builds run it on every order that a transaction touched.
+ * store_check() verifies the whole store, and needs time and memory in proportion to its size. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -92,7 +91,7 @@ static int check_orders(const struct store *s, uint64_t *seats, struct error *e)
     return 0;
 }
 
-/* ---- Lists and pairs ---- */
+/* ---- Customers and their counts ---- */
 
 static int check_customer(const struct store *s, const struct customer *c, uint64_t *listed,
                           struct error *e)
@@ -133,7 +132,8 @@ static int check_home(const struct store *s, const struct customer *c, struct er
                                span_make(c->id, c->len));
 }
 
-/* Adds the place to `use`, by the number of its pair. False: there is no such pair. */
+/* Adds place p to the entry of `use` for its (event, customer) pair. Returns false if the store has
+ * no such pair. */
 static bool count_in_pair(const struct store *s, struct customer_use *use, const struct order *o,
                           const struct place *p, uint32_t customer)
 {
@@ -345,9 +345,9 @@ uint64_t digest_sum(const struct store *s)
     return sum;
 }
 
-/* The few scalars that later effects depend on join here. Not the time: opening a group
- * sets it, an entry carries its digest from before and its own time, which entry_apply
- * compares by itself. */
+/* Returns the digest for a given sum of object hashes, by mixing in the counters that later effects
+ * depend on. The time is left out. Each log entry carries its own time, which entry_apply() checks
+ * separately. */
 uint64_t digest_of(const struct store *s, uint64_t sum)
 {
     uint64_t h = hash_mix(sum, s->next_serial);

@@ -1,10 +1,10 @@
-/* How many places of an event are taken with a ticket type. */
+/* Counts an event's places by ticket type. */
 #ifndef USHER_STORE_TICKET_COUNTS_H
 #define USHER_STORE_TICKET_COUNTS_H
 
 #include "store/store.h"
 
-/* Over all live orders; O(1), however many there are. */
+/* Counts the places of a ticket type in all live orders for an event, in O(1). */
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type);
 
 #endif

@@ -1,25 +1,28 @@
-/* Groups, transactions, and how a change is taken back.
+/* Implements groups, transactions and undo.
  *
- * Every change is an undo record with both versions of one object. Forward puts the
- * new version in, backward the old one; neither takes memory or can fail. So
+ * Every change is an undo record that holds both versions of one object. Applying it forward
+ * installs the new version, and applying it backward installs the old one. Neither direction
+ * allocates or can fail. The store's operations are built on this:
  *
- *   undo     backward, newest first, then the new versions are freed
- *   commit   the old versions are freed, oldest group first
- *   rewind   backward over all groups: the committed view, in place
- *   replay   forward over the same records
+ *   undo     Applies records backward, newest first, and frees the new versions.
+ *   commit   Frees the old versions of the oldest group.
+ *   rewind   Applies all records backward, which shows the committed state in place.
+ *   replay   Applies the same records forward again.
  *
- * Groups lie in a circular list, oldest first; emptied ones keep their memory for the
- * next group, so a steady load allocates nothing here.
+ * Groups are kept in a ring buffer, oldest first. A finished group keeps its memory for reuse, so a
+ * steady load causes no allocations here.
  *
- *   1 records are applied backward in exactly the reverse order
- *   2 after undo the digest is what it was before */
+ * Invariants
+ *   1 Records are reverted in exactly the reverse order of their application.
+ *   2 After an undo, the digest has its previous value. */
 #include <string.h>
 
 #include "base/mem.h"
 #include "store/records/records.h"
 #include "store/undo.h"
 
-/* Memory for a transaction's effects that is kept for the next one. */
+/* The buffer of encoded effects is reused for the next transaction unless it has grown beyond this
+ * size. */
 #define EFFECTS_KEPT_BYTES (256 * 1024)
 
 struct undo_group *group_nth(const struct store *s, unsigned i)
@@ -116,7 +119,8 @@ void undo_apply(struct store *s, const struct undo *u, bool forward, bool first)
     }
 }
 
-/* Frees the version that nobody can reach any more. */
+/* Frees the version that is no longer needed: the old one if the record was committed, or the new
+ * one if it was undone. */
 void undo_discard(struct store *s, const struct undo *u, bool committed)
 {
     void *dead = committed ? u->old.p : u->new.p, *kept = committed ? u->new.p : u->old.p;
@@ -151,8 +155,8 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
     }
 }
 
-/* Also run over records in flight when a snapshot begins: then in the committed view,
- * where an event made by one of them is not there. */
+/* This also runs for all in-flight records when a snapshot begins. The store is rewound then, so an
+ * event that such a record created does not exist. */
 void snapshot_barrier(struct store *s, const struct undo *u)
 {
     switch ((enum undo_kind)u->kind) {
@@ -177,7 +181,8 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     case UNDO_RESULT_DROP:
     case UNDO_NAME:
     case UNDO_POLICY:
-    case UNDO_RECORD: break; /* shared or written at once, see snapshot_write.c */
+    /* These objects are immutable or were written when the snapshot began (snapshot_write.c). */
+    case UNDO_RECORD: break;
     }
 }
 
@@ -304,12 +309,13 @@ void store_tx_begin(struct store *s)
     s->tx_start = group_newest(s)->len;
     s->effect_start = 0;
     if (s->effects.cap > EFFECTS_KEPT_BYTES) {
-        buf_free(&s->effects); /* a chart or a policy went through */
+        buf_free(&s->effects); /* A large effect, such as a chart or a policy, grew the buffer. */
     }
     buf_clear(&s->effects);
 }
 
-/* A mark is the length of the effects so far: every record knows where its own began. */
+/* A savepoint is the current length of the encoded effects. Each undo record stores the offset of
+ * its effect, which shows whether it came after the savepoint. */
 size_t store_tx_mark(const struct store *s)
 {
     ASSERT(s->tx_open);
@@ -364,7 +370,7 @@ void store_tx_undo(struct store *s)
     s->tx_open = false;
 }
 
-/* ---- The committed view ---- */
+/* ---- Rewinding to the committed state ---- */
 
 void store_rewind(struct store *s)
 {

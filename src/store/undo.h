@@ -1,31 +1,31 @@
-/* How a change is done and taken back. Shared by the files of the store only. */
+/* Undo records, which apply and revert changes to the store. Private to src/store. */
 #ifndef USHER_STORE_UNDO_H
 #define USHER_STORE_UNDO_H
 
 #include "store/store_impl.h"
 
 enum undo_kind {
-    UNDO_ORDER,    /* slot: order `old` became `new`; NULL: none */
-    UNDO_RENUMBER, /* the same, seats only got other numbers (new chart) */
-    UNDO_SEAT,     /* block, unblock: event, seat, words */
-    UNDO_EVENT,    /* event object came or went */
-    UNDO_BODY,     /* event version */
-    UNDO_TOUCH,    /* event's index and `sold` */
-    UNDO_CHART,    /* chart cell came, went or was replaced */
+    UNDO_ORDER, /* The order in slot `number` changed. A NULL side means that it does not exist. */
+    UNDO_RENUMBER, /* Like UNDO_ORDER, but only the seat numbers changed, for a new chart. */
+    UNDO_SEAT,     /* Seat `word` of event `number` was blocked or unblocked. */
+    UNDO_EVENT,    /* An event was added or removed. */
+    UNDO_BODY,     /* An event got a new body. */
+    UNDO_TOUCH,    /* An event's `index` or `sold` field changed. */
+    UNDO_CHART,    /* A chart was added, removed or replaced. */
     UNDO_KV,
-    UNDO_RESULT,      /* one more in the ring */
-    UNDO_RESULT_DROP, /* `word` oldest fewer */
-    UNDO_NAME,        /* one more name */
-    UNDO_POLICY,      /* one more; old: the one that fell off the end */
+    UNDO_RESULT,      /* A result was added. */
+    UNDO_RESULT_DROP, /* The `word` oldest results were dropped. */
+    UNDO_NAME,        /* A name was interned. */
+    UNDO_POLICY,      /* A policy was added. `old` is the policy that it evicted, if any. */
     UNDO_RECORD,
 };
 
 struct undo {
     uint8_t kind;
-    uint8_t flags_old, flags_new; /* touch: sold */
-    uint32_t effects_at;          /* length of the transaction's effects before this effect */
-    uint32_t number;              /* slot or event number */
-    uint32_t word;                /* seat number or count */
+    uint8_t flags_old, flags_new; /* For UNDO_TOUCH, the event's `sold` flag. */
+    uint32_t effects_at; /* Offset of the causing effect in the transaction's encoded effects. */
+    uint32_t number;     /* Order slot or event number. */
+    uint32_t word;       /* Seat number or result count. */
     union undo_side {
         void *p;
         uint64_t u;
@@ -39,14 +39,18 @@ struct undo_group {
 };
 
 bool undo_reserve(struct store *s, size_t count);
-/* Does it, forward or backward, without memory. */
+/* Applies (`forward`) or reverts an undo record. It never allocates, so it cannot fail. `first` is
+ * true when the change is made for the first time. */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first);
-/* Applies for the first time and pushes. Reserve before. */
+/* Makes a new change and appends its undo record to the open group. Call undo_reserve() first. */
 void change(struct store *s, struct undo u);
 void undo_discard(struct store *s, const struct undo *u, bool committed);
-void snapshot_barrier(struct store *s, const struct undo *u);    /* before it is done */
-void undo_down_to(struct store *s, size_t len);                  /* of the newest group */
-struct undo_group *group_nth(const struct store *s, unsigned i); /* 0: oldest in flight */
+/* Lets a snapshot in progress save the object that u is about to change. */
+void snapshot_barrier(struct store *s, const struct undo *u);
+/* Reverts and discards the newest group's undo records until `len` are left. */
+void undo_down_to(struct store *s, size_t len);
+/* Returns the i-th uncommitted group, where 0 is the oldest. */
+struct undo_group *group_nth(const struct store *s, unsigned i);
 static inline struct undo_group *group_newest(const struct store *s)
 {
     return group_nth(s, s->groups_len - 1);

@@ -1,23 +1,25 @@
-/* A chart in memory is its encoded form plus what makes it quick to read.
+/* Decodes charts and implements their accessors. A chart in memory consists of its encoded form
+ * plus lookup structures.
  *
- *   encoded bytes   titles, then arrays by seat number: length of the label, category
- *                   and flags, and, only where used, table, x, y, length of the alias;
- *                   then the texts of labels and aliases, one after the other
- *   beside them     an offset and a row for every 16th seat, the hash tables, and
- *                   small arrays of rows, sections, categories, tables, areas
+ * The encoded form holds the names of sections, categories, tables, rows and areas. Then come
+ * arrays indexed by seat number: label length, category and flags, and, if used, table, x, y and
+ * alias length. The texts of the labels and aliases come last. The lookup structures are hash
+ * tables, a text offset and a row number for every 16th seat, and small arrays of rows, sections,
+ * categories, tables and areas.
  *
- * A plain seat costs 1 + 2 encoded, 0.5 for the marks, 5 for the hash table and its
- * label's text: 8.5 bytes and the label.
+ * A plain seat takes 8.5 bytes plus its label: 3 in the encoded arrays, 0.5 for offsets and row
+ * numbers, and 5 in the hash table.
  *
- * The bytes come from a log entry, a snapshot or a peer, so decoding trusts nothing:
- * each count is compared with the bytes that are left before memory is asked for, and
- * all that the builder refuses is refused here too.
+ * The bytes come from a log entry, a snapshot or a peer, so the decoder trusts nothing. It checks
+ * each count against the remaining input before allocating, and it rejects everything that the
+ * builder rejects.
  *
- *   1 rows follow each other without gaps and their seats add up to all seats
- *   2 sections of the rows never go down
- *   3 labels, aliases and area names are unique; a name means one place
- *   4 every category, section and table number is below its count
- *   5 nothing follows the last byte */
+ * Invariants
+ *   1 The rows are contiguous and together contain all seats.
+ *   2 The section numbers of the rows never decrease.
+ *   3 Labels, aliases and area names are unique, so each name refers to one seat or area.
+ *   4 Every category, section and table number is in range.
+ *   5 The encoded form has no trailing bytes. */
 #include "store/charts/chart.h"
 
 #include <math.h>
@@ -56,8 +58,8 @@ uint32_t chart_seat_row(const struct chart *c, uint32_t seat)
     uint32_t mark = seat / NAMES_STEP;
     bool last = mark == (c->seats - 1) / NAMES_STEP;
     uint32_t low = c->row_marks[mark], high = last ? c->rows_count - 1 : c->row_marks[mark + 1];
-    /* The last row that starts at or before the seat; empty rows start where the
-     * next one does. */
+    /* Find the last row that starts at or before the seat. That skips empty rows, which start at
+     * the same seat as the next row. */
     while (low < high) {
         uint32_t mid = low + (high - low + 1) / 2;
         if (c->rows[mid].first <= seat) {
@@ -163,7 +165,8 @@ static int fail_corrupt(struct error *e, const char *what)
     return error_set(e, ERR_CORRUPT, "chart: %s", what);
 }
 
-/* The same fault is the caller's on building and damage on reading. */
+/* Returns rc, with the error code `from` replaced by `to`, and stores the result in e. A problem
+ * that is bad input for the builder is corruption for the decoder. */
 static int replace_code(struct error *e, int rc, int from, int to)
 {
     int code = rc == from ? to : rc;
@@ -179,7 +182,8 @@ static void *counted_alloc(struct chart *c, size_t bytes)
     return mem_alloc(bytes);
 }
 
-/* A count of things that take at least `least` bytes each. */
+/* Reads a count of items that take at least `least` bytes each. Returns false if it exceeds `max`
+ * or the remaining input is too short for it. */
 static bool read_count(struct reader *r, uint64_t max, size_t least, uint32_t *out)
 {
     uint64_t n = reader_varint(r);
@@ -233,8 +237,8 @@ static int read_rows(struct chart *c, struct reader *r, struct error *e)
     return seats == c->seats ? 0 : fail_corrupt(e, "rows and seats differ");
 }
 
-/* Marks a run of names, each of `shortest` to `longest` bytes, whose texts follow each
- * other in the pool. *bytes: their total. */
+/* Initializes n from an array of name lengths, which must each be between `shortest` and `longest`.
+ * Sets *bytes to the total length of the names. */
 static int mark_names(struct chart *c, struct chart_names *n, const uint8_t *lens, uint32_t count,
                       unsigned shortest, unsigned longest, uint64_t *bytes, struct error *e)
 {
@@ -286,7 +290,8 @@ static bool is_taken_elsewhere(const struct chart_index *ix, const struct chart_
     return found >= 0 && found != self;
 }
 
-/* Texts are well-formed and each names one place only. */
+/* Builds the name indexes, and checks that all labels, aliases and area names are valid and
+ * unique. */
 static int check_names(struct chart *c, struct error *e)
 {
     int rc = index_names(c, &c->by_label, &c->labels, "seat", e);
@@ -384,7 +389,7 @@ static int read_areas(struct chart *c, struct reader *r, struct error *e)
     return 0;
 }
 
-/* The arrays by seat number and the texts. */
+/* Reads the per-seat arrays and the texts of the labels and aliases. */
 static int read_seats(struct chart *c, struct reader *r, unsigned has, struct error *e)
 {
     uint64_t labels_bytes = 0, aliases_bytes = 0;

@@ -1,10 +1,13 @@
-/* Building a chart: the add-chart command parses JSON in Lua and adds section by
- * section, row by row, seat by seat. Each add checks what it is given, so an error
- * names the seat at fault; encoding at the end decodes its own output once more, so
- * that nothing can be logged that a follower would refuse.
+/* Implements the chart builder, which the add-chart command calls after parsing the chart's JSON in
+ * Lua.
  *
- *   1 what the builder accepts decodes; what it refuses does not
- *   2 a failed add leaves the builder as it was */
+ * Each item is validated when it is added, so that an error can name the offending seat. After
+ * encoding, the builder decodes its own output, so that no chart can reach the log that a follower
+ * would reject.
+ *
+ * Invariants
+ *   1 The decoder accepts exactly the charts that the builder accepts.
+ *   2 A failed add leaves the builder unchanged. */
 #include "store/charts/chart.h"
 
 #include <math.h>
@@ -16,11 +19,11 @@
 #include "base/text.h"
 #include "store/charts/chart_layout.h"
 
-/* Names that grow, with their index. */
+/* A growable list of names with a hash index. */
 struct name_set {
     struct buf pool, lens, marks;
     struct chart_index index;
-    uint32_t present; /* names in the index: those not empty */
+    uint32_t present; /* Number of non-empty names, which are the indexed ones. */
 };
 
 struct row_made {
@@ -28,16 +31,16 @@ struct row_made {
 };
 
 struct chart_builder {
-    struct buf sections, categories, tables, row_names; /* bytes each */
+    struct buf sections, categories, tables, row_names; /* Lists of length-prefixed names. */
     uint32_t sections_count, categories_count, tables_count, rows_count, seats, areas_count;
-    struct buf rows;       /* struct row_made */
-    struct buf attrs;      /* u16 */
-    struct buf seat_table; /* u32 */
-    struct buf xs, ys;     /* f32 */
-    struct buf areas;      /* struct chart_area, names empty */
+    struct buf rows;       /* Array of struct row_made. */
+    struct buf attrs;      /* One u16 per seat. */
+    struct buf seat_table; /* One u32 per seat. */
+    struct buf xs, ys;     /* One f32 per seat. */
+    struct buf areas;      /* Array of struct chart_area. The names are in `area_names`. */
     struct name_set labels, aliases, area_names;
     unsigned has;
-    uint32_t seat_row; /* row of the last seat */
+    uint32_t seat_row; /* Row of the most recently added seat. */
 };
 
 bool chart_title_ok(struct span name, bool may_be_empty)
@@ -94,10 +97,11 @@ static bool set_grow(struct name_set *s)
     return true;
 }
 
-/* Appends a name (empty: none) and indexes it. */
+/* Appends a name, and indexes it unless it is empty. On failure, sets e, leaves the set unchanged
+ * and returns false. */
 static bool set_add(struct name_set *s, struct span name, const char *what, struct error *e)
 {
-    /* At most 4/5 full, like a decoded chart; the next name may be the one too many. */
+    /* Grow the index if this name would make it more than 4/5 full, the load of a decoded chart. */
     if ((uint64_t)(s->present + 1) * 5 > (uint64_t)s->index.size * 4 && !set_grow(s)) {
         (void)fail_no_memory(e);
         return false;
@@ -133,12 +137,12 @@ static void set_drop_last(struct name_set *s, struct span name)
     if (s->lens.len % NAMES_STEP == 0) {
         s->marks.len -= sizeof(uint32_t);
     }
-    /* Only ever needed when memory ran out or an alias was refused: rare, so the
-     * index is simply made again. */
+    /* This is rare (out of memory, or a rejected alias), so simply rebuild the index. */
     if (name.len > 0) {
         s->present--;
         if (!set_grow(s)) {
-            s->lens.failed = true; /* the builder is unusable; encode reports it */
+            /* The builder is now unusable, and encoding reports the error. */
+            s->lens.failed = true;
         }
     }
 }
@@ -407,7 +411,8 @@ int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error 
     struct chart *made;
     struct span bytes = { (const char *)out->data + start, out->len - start };
     int rc = chart_decode(bytes, &made, e);
-    if (rc != 0) { /* names that collide only at the final size of the table */
+    /* Names can collide in the final hash table even though they did not in the builder's. */
+    if (rc != 0) {
         out->len = start;
         return error_set(e, rc == ERR_CORRUPT ? ERR_BADARG : rc, "the chart is refused");
     }

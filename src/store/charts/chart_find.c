@@ -1,13 +1,14 @@
-/* Finding seats and areas by name.
+/* Looks up seats, areas and categories by name.
  *
- * One hash table over case-folded names finds the exact label, or else the only one that
- * differs in case. Names may come from hostile bytes, so the work is bounded:
+ * A hash table over the lower-case names finds the exact name, or else the only name that differs
+ * in case. The names may be hostile, so two limits bound the work:
  *
- *   1 no name has more than FOLDED_MAX twins that differ only in case
- *   2 no probe runs longer than PROBE_MAX slots (refused when the name is added)
+ *   1 At most FOLDED_MAX names differ from each other only in case.
+ *   2 No name needs more than PROBE_MAX probes.
  *
- * At four fifths full, random names stay far below both. A chart with crafted,
- * colliding names is refused, and on every node alike since the hash is fixed. */
+ * Both limits are enforced when a name is added. Ordinary names stay far below them at the maximum
+ * load of 4/5. The hash function is fixed, so all nodes reject a chart with crafted collisions in
+ * the same way. */
 #include "store/charts/chart_layout.h"
 
 #include <string.h>
@@ -20,7 +21,7 @@
 
 #define FOLDED_MAX        64
 #define PROBE_MAX         8192
-/* "Did you mean" tries every single edit: about 80 look-ups per byte. */
+/* chart_nearest() gives up on longer labels, because it does about 80 lookups per byte. */
 #define NEAREST_BYTES_MAX 24
 
 static char fold_case(char c) { return c >= 'A' && c <= 'Z' ? (char)(c + ('a' - 'A')) : c; }
@@ -116,7 +117,7 @@ int64_t chart_find(const struct chart *c, struct span label)
     if (a.exact >= 0) {
         return a.exact;
     }
-    /* A seat whose label and alias both match is still one seat. */
+    /* A seat whose label and alias both match counts as a single match. */
     if (m.folded_count + a.folded_count == 1 ||
         (m.folded_count == 1 && a.folded_count == 1 && m.folded == a.folded)) {
         return m.folded_count == 1 ? m.folded : a.folded;
@@ -160,7 +161,8 @@ int64_t chart_find_category(const struct chart *c, struct span name)
     return folded_count == 1 ? folded : -1;
 }
 
-/* Copies src into out with `cut` bytes at `at` replaced by `put_len` bytes. */
+/* Copies src to `out`, replacing the `cut` bytes at offset `at` with the put_len bytes of `put`.
+ * Returns the result. */
 static struct span edit_text(char *out, struct span src, size_t at, size_t cut, const char *put,
                              size_t put_len)
 {
@@ -170,8 +172,8 @@ static struct span edit_text(char *out, struct span src, size_t at, size_t cut, 
     return span_make(out, src.len - cut + put_len);
 }
 
-/* Trying every edit of the word costs the same for a club and for a stadium;
- * measuring the distance to every label would stop the loop for the stadium. */
+/* Looks up every single-character edit of the label. That cost does not depend on the chart's size,
+ * whereas computing the distance to every label of a stadium would block the event loop. */
 struct span chart_nearest(const struct chart *c, struct span label)
 {
     static const char alphabet[] = "0123456789abcdefghijklmnopqrstuvwxyz-_.";

@@ -1,4 +1,4 @@
-/* Inside of a chart: shared by chart.c, chart_find.c and chart_build.c only. */
+/* The in-memory layout of a chart. Private to chart.c, chart_find.c and chart_build.c. */
 #ifndef USHER_STORE_CHART_LAYOUT_H
 #define USHER_STORE_CHART_LAYOUT_H
 
@@ -6,26 +6,26 @@
 
 #define CHART_FORMAT 1
 
-/* Bits of the encoded "which arrays follow" byte. */
+/* Flags in an encoded chart that show which optional arrays it contains. */
 enum { CHART_HAS_XY = 1, CHART_HAS_ALIASES = 2, CHART_HAS_TABLES = 4 };
 
-/* Category and flags of a seat share 16 bits: category << 4 | flags. */
+/* A seat's category and flags are packed into 16 bits as category << 4 | flags. */
 #define CHART_FLAG_BITS 4
 #define CHART_FLAG_MASK 0x0fu
 
-/* Many short strings, found by number: one byte of length each, and an offset for
- * every 16th, so a name costs 1.25 bytes beside its text. */
+/* struct chart_names is a compact array of short strings. It stores a one-byte length for each
+ * string and an offset for every NAMES_STEP-th, so the overhead is 1.25 bytes per string. */
 #define NAMES_STEP 16
 struct chart_names {
     const char *pool;
     const uint8_t *lens;
-    uint32_t *marks; /* offset in pool of names 0, 16, 32, ... */
+    uint32_t *marks; /* Offsets in `pool` of names 0, 16, 32, and so on. */
     uint32_t count;
 };
 
-/* Hash table over a chart_names, keyed by the text with ASCII letters folded, so one
- * table serves exact and case-insensitive look-up. Open addressing, linear
- * probing. A slot holds 12 bits of the hash and number + 1 in 20 bits; 0 is empty. */
+/* struct chart_index is a hash table with linear probing over a chart_names. Names are hashed with
+ * ASCII letters in lower case, so one table serves both exact and case-insensitive lookups. A slot
+ * holds 12 bits of the hash, and the name's number + 1 in its low 20 bits. An empty slot is 0. */
 #define INDEX_NUMBER_BITS 20
 #define INDEX_NUMBER_MASK ((1u << INDEX_NUMBER_BITS) - 1)
 struct chart_index {
@@ -33,9 +33,9 @@ struct chart_index {
     uint32_t size;
 };
 
-/* The result of a look-up: the exact name, and how many names differ only in case. */
+/* The result of a name lookup: the exact match, and the names that differ only in case. */
 struct chart_match {
-    int64_t exact, folded; /* -1: none; folded: the last one found */
+    int64_t exact, folded; /* The exact match and the last case-insensitive match, or -1. */
     uint32_t folded_count;
 };
 
@@ -45,15 +45,16 @@ struct chart_row_at {
 };
 
 struct chart {
-    uint8_t *encoded; /* owned; names and arrays below point into it */
+    uint8_t *encoded; /* Owned by the chart. The names and arrays below point into it. */
     size_t encoded_len;
     uint32_t seats, rows_count, sections_count, categories_count, areas_count, tables_count;
-    const uint8_t *attrs;      /* u16 each */
-    const uint8_t *seat_table; /* u32 each, table + 1; NULL without tables */
-    const uint8_t *xs, *ys;    /* f32 each; NULL without positions */
+    const uint8_t *attrs; /* Category and flags, one u16 per seat. */
+    /* Table number + 1, one u32 per seat. NULL if there are no tables. */
+    const uint8_t *seat_table;
+    const uint8_t *xs, *ys; /* Coordinates, one f32 per seat. NULL if the chart has none. */
     struct chart_names labels, aliases, area_names;
     struct chart_index by_label, by_alias, by_area;
-    uint32_t *row_marks; /* row of seats 0, 16, 32, ... */
+    uint32_t *row_marks; /* Row numbers of seats 0, 16, 32, and so on. */
     struct chart_row_at *rows;
     struct span *sections, *categories, *tables;
     struct chart_area *areas;
@@ -81,18 +82,20 @@ static inline struct span chart_name(const struct chart_names *n, uint32_t i)
     return (struct span){ n->pool + at, n->lens[i] };
 }
 
-/* chart_find.c */
+/* Returns the case-insensitive hash of a name. */
 uint64_t chart_hash(struct span name);
-/* Slots for n names; false: out of memory. */
+/* Allocates an index for n names. Returns false if out of memory. */
 bool chart_index_init(struct chart_index *ix, uint32_t n);
-/* ERR_BADARG when the name is there already, when too many names differ only in case,
- * or when a probe gets too long (crafted names); `what` goes into the message. */
+/* Adds name `number` to the index. Returns ERR_BADARG if it is a duplicate, if too many names
+ * differ from it only in case, or if too many names collide with it. `what` describes the name in
+ * the error message. */
 int chart_index_add(struct chart_index *ix, const struct chart_names *names, uint32_t number,
                     const char *what, struct error *e);
 struct chart_match chart_index_find(const struct chart_index *ix, const struct chart_names *names,
                                     struct span name, uint64_t hash);
 
-/* chart_build.c; also used on decoding, so both accept the same texts. */
+/* Returns true if `name` is valid for a section, row, table or category. The builder and the
+ * decoder both use it, so they accept the same names. */
 bool chart_title_ok(struct span name, bool may_be_empty);
 
 #endif

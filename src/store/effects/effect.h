@@ -1,7 +1,8 @@
-/* Effects: the plain data that goes through Raft. A policy decides, and effects say what it
- * decided. Followers apply them in C and run no policy.
+/* Effects are the state changes that Raft replicates. The leader runs the policy and records its
+ * decisions as effects. Followers apply the effects in C and do not run the policy.
  *
- * Strings are spans into the caller's memory; store_do() copies what it keeps. */
+ * The strings in an effect point into the caller's memory. store_do() copies the ones that it
+ * keeps. */
 #ifndef USHER_STORE_EFFECT_H
 #define USHER_STORE_EFFECT_H
 
@@ -11,32 +12,32 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-/* One row per effect: name, wire tag. Tags are for ever. */
+/* The effects and their tags in the log. A tag must never change or be reused. */
 #define EFFECT_MAP(X)                                                                              \
-    X(EFFECT_CHART_PUT, 1)    /* id, encoded chart */                                              \
-    X(EFFECT_EVENT_PUT, 2)    /* new event */                                                      \
-    X(EFFECT_EVENT_SET, 3)    /* change attributes, ruleset, chart, open */                        \
-    X(EFFECT_EVENT_REMOVE, 4) /* refused while live orders exist */                                \
-    X(EFFECT_TAKE, 5)         /* new order, held or booked */                                      \
-    X(EFFECT_CONFIRM, 6)      /* held -> booked; EXPIRED past its time */                          \
+    X(EFFECT_CHART_PUT, 1)    /* adds or replaces a chart */                                       \
+    X(EFFECT_EVENT_PUT, 2)    /* creates an event */                                               \
+    X(EFFECT_EVENT_SET, 3)    /* changes an event's settings or chart */                           \
+    X(EFFECT_EVENT_REMOVE, 4) /* removes an event that has no live orders */                       \
+    X(EFFECT_TAKE, 5)         /* creates a held or booked order */                                 \
+    X(EFFECT_CONFIRM, 6)      /* books a hold that has not expired */                              \
     X(EFFECT_EXTEND, 7)                                                                            \
-    X(EFFECT_FINISH, 8) /* released | cancelled | expired, all or some places */                   \
-    X(EFFECT_RESEAT, 9) /* other places, same order; with id2: exchanged with that order */        \
-    X(EFFECT_SPLIT, 10) /* some places become a new order */                                       \
-    X(EFFECT_AMEND, 11) /* metadata, price */                                                      \
+    X(EFFECT_FINISH, 8) /* releases, cancels or expires all or some places */                      \
+    X(EFFECT_RESEAT, 9) /* changes an order's places, or swaps with order id2 */                   \
+    X(EFFECT_SPLIT, 10) /* moves some places to a new order */                                     \
+    X(EFFECT_AMEND, 11) /* changes an order's metadata or price */                                 \
     X(EFFECT_BLOCK, 12)                                                                            \
     X(EFFECT_UNBLOCK, 13)                                                                          \
-    X(EFFECT_KV_SET, 14)        /* value empty: delete */                                          \
-    X(EFFECT_RESULT, 15)        /* remembered answer */                                            \
-    X(EFFECT_RESULT_DROP, 16)   /* results with time before `time_ms` */                           \
-    X(EFFECT_ORDER_DROP, 17)    /* forget an ended order */                                        \
-    X(EFFECT_FORGET, 18)        /* replace a customer's id, drop metadata */                       \
-    X(EFFECT_POLICY_PUT, 19)    /* version must be newest + 1 */                                   \
-    X(EFFECT_RECORD_SET, 20)    /* cluster record (feature level, ...) */                          \
-    X(EFFECT_EMIT, 21)          /* tx:emit: changes nothing, carried for hooks */                  \
-    X(EFFECT_CHART_REMOVE, 22)  /* level 2; refused while an event uses it */                      \
-    X(EFFECT_EVENT_RECHART, 23) /* level 2; another chart, each seat's place in it given */        \
-    X(EFFECT_GIVE, 24)          /* level 2; a live order gets another customer */
+    X(EFFECT_KV_SET, 14)        /* sets a key, or deletes it if the value is empty */              \
+    X(EFFECT_RESULT, 15)        /* stores the result of a request */                               \
+    X(EFFECT_RESULT_DROP, 16)   /* drops the results from before time_ms */                        \
+    X(EFFECT_ORDER_DROP, 17)    /* drops an ended order */                                         \
+    X(EFFECT_FORGET, 18)        /* replaces a customer ID and erases metadata */                   \
+    X(EFFECT_POLICY_PUT, 19)    /* adds the next policy version */                                 \
+    X(EFFECT_RECORD_SET, 20)    /* sets a cluster record */                                        \
+    X(EFFECT_EMIT, 21)          /* carries tx:emit data to hooks; no change */                     \
+    X(EFFECT_CHART_REMOVE, 22)  /* removes an unused chart (level 2) */                            \
+    X(EFFECT_EVENT_RECHART, 23) /* changes the chart, with a seat map (level 2) */                 \
+    X(EFFECT_GIVE, 24)          /* gives a live order to another customer (level 2) */
 
 enum effect_kind {
 #define X(name, tag) name = tag,
@@ -44,9 +45,9 @@ enum effect_kind {
 #undef X
 };
 
-struct place; /* store.h */
+struct place; /* Defined in store.h. */
 
-/* Which optional members of EFFECT_EVENT_SET / EFFECT_AMEND are present. */
+/* Flags for effect.set. They select the fields that EFFECT_EVENT_SET or EFFECT_AMEND changes. */
 enum {
     SET_ATTRIBUTES = 1,
     SET_RULESET = 2,
@@ -59,50 +60,53 @@ enum {
 
 struct effect {
     enum effect_kind kind;
-    unsigned set;     /* SET_* */
-    struct span id;   /* chart, event, order, kv key, customer, record name, emit name */
-    struct span id2;  /* event put/set/rechart: chart id; split: new order id; forget: new customer;
-                         reseat: the order that has the new seats and gets the old ones;
-                         result: order */
-    struct span id3;  /* result: second order */
-    struct span text; /* encoded chart, attributes, metadata, kv value (JSON), block reason,
-                         policy bundle, record bytes, emit payload (JSON); rechart: for each seat
-                         of the old chart a varint, its number in the new one + 1, 0 for none */
+    unsigned set; /* SET_* flags. */
+    /* The chart, event, order or customer ID, the key, or the name of the record or emitted
+     * message. */
+    struct span id;
+    /* A second ID. Event put, set and rechart: the chart. Split: the new order. Forget: the new
+     * customer ID. Reseat: the order to exchange seats with. Result: the order. */
+    struct span id2;
+    struct span id3; /* Result: the second order. */
+    /* The payload: an encoded chart, attributes, metadata, a key's value (JSON), a block reason, a
+     * policy bundle, a record's value or emitted data (JSON). For rechart, it has one varint per
+     * seat of the old chart: the seat's new number + 1, or 0 if it has none. */
+    struct span text;
     struct span ruleset, currency;
-    struct span customer;       /* take, give */
-    struct span user, request;  /* result; policy: user = author */
-    struct span sha256;         /* policy */
-    const struct place *places; /* take, finish (some), reseat, split, block, unblock */
-    /* Ticket type of each place as text, NULL when no place has one; store_do interns
-     * them and ignores place.type when this is given. */
+    struct span customer;       /* Take and give. */
+    struct span user, request;  /* Result. For a policy, `user` is the author. */
+    struct span sha256;         /* Policy put. */
+    const struct place *places; /* Take, partial finish, reseat, split, block and unblock. */
+    /* The ticket type of each place as text, or NULL. If given, store_do() interns the types and
+     * ignores place.type. */
     const struct span *types;
-    uint32_t places_count; /* finish: 0 = all */
-    uint32_t number;       /* event put: event number, must be the store's next */
-    uint32_t version;      /* policy version; take/reseat: policy that judged */
-    uint64_t until_ms;     /* take (0: booked at once), extend */
-    uint64_t args_digest;  /* result */
-    uint64_t time_ms;      /* result drop */
-    int64_t price;         /* take, reseat, split (of the new order), amend */
-    int code;              /* result: 0 or enum error_code; finish: enum order_status */
-    bool open;             /* event put/set */
-    bool unjudged;         /* take, reseat: rules=false */
-    bool overbook;         /* take, reseat: area capacity may be exceeded */
-    bool late;             /* take: a late confirm of an expired order (id) */
+    uint32_t places_count; /* For finish, 0 means all places. */
+    uint32_t number;       /* Event put: must equal store_next_event(). */
+    uint32_t version;  /* The new policy's version, or the one that evaluated a take or reseat. */
+    uint64_t until_ms; /* Take and extend: the expiry time. A take with 0 books directly. */
+    uint64_t args_digest; /* Result: hash of the request's arguments. */
+    uint64_t time_ms;     /* Result drop. */
+    int64_t price;        /* Take, reseat, amend and split (the new order's price). */
+    int code;             /* Result: 0 or an enum error_code. Finish: an enum order_status. */
+    bool open;            /* Event put and set. */
+    bool unjudged;        /* Take and reseat: the rules were skipped (rules=false). */
+    bool overbook;        /* Take and reseat: an area's capacity may be exceeded. */
+    bool late;            /* Take: confirms the expired order `id` late. */
 };
 
 struct store;
 struct prefetch;
-/* Adds the memory that an EFFECT_TAKE will touch. */
+/* Adds the memory that an EFFECT_TAKE will access to a prefetch list. */
 void effect_prefetch_take(const struct store *s, const struct effect *f, struct prefetch *list);
-/* store_do() for an effect of the log: it is not encoded again. After an error the caller must undo
- * the whole transaction. */
+/* Applies an effect from the log, like store_do() but without encoding it again. After an error,
+ * the caller must undo the whole transaction. */
 int effect_replay(struct store *s, const struct effect *f, struct error *e);
 void effect_encode(const struct effect *f, struct buf *out);
-/* Reads one effect; spans point into the reader's bytes, places and types into
- * `scratch` (grown as needed). ERR_CORRUPT when malformed. */
+/* Decodes one effect. Its spans point into the reader's data, and its places and types into
+ * `scratch`, which grows as needed. Returns ERR_CORRUPT if the effect is malformed. */
 int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struct error *e);
 
-/* ---- Entries: what a RAFT_COMMAND holds (log_entry.c) ---- */
+/* ---- Log entries: the payload of a RAFT_COMMAND (log_entry.c) ---- */
 
 #define ENTRY_VERSION 1
 
@@ -113,25 +117,27 @@ struct entry_head {
 };
 
 struct entry_tx {
-    struct span user, command, args /* encoded argv: varint count, then bytes each */;
+    struct span user, command, args /* a varint count, then length-prefixed strings */;
     struct span request;
-    int code; /* 0 granted, else the refusal remembered */
+    int code; /* 0 on success, or the error code of a stored rejection. */
     struct span effects;
 };
 
-/* Usage: begin, add ..., end. The digest is the one before the group's first effect. */
+/* Starts encoding a log entry. Call entry_add() for each transaction and then entry_end().
+ * digest_before is the store's digest before the entry's first effect. */
 void entry_begin(struct buf *out, uint64_t time_ms, uint64_t digest_before, uint32_t feature_level);
 void entry_add(struct buf *out, const struct entry_tx *tx);
-void entry_end(struct buf *out, uint32_t transactions); /* patches the count */
+/* Writes the number of transactions into the header. */
+void entry_end(struct buf *out, uint32_t transactions);
 
 int entry_open(struct reader *r, const void *data, size_t len, struct entry_head *head,
                struct error *e);
 int entry_next(struct reader *r, struct entry_tx *tx, struct error *e);
 
-/* Applies a committed entry as one group (begin, every effect, seal), after
- * comparing the digest: ERR_CONFLICT when it differs (this replica or the leader
- * is wrong), ERR_CORRUPT when an effect is refused. The caller then calls
- * store_changes() and store_group_commit(). On error the store is unchanged. */
+/* Applies a committed log entry as one sealed group. The caller then calls store_changes() and
+ * store_group_commit(). Returns ERR_CONFLICT if the entry's digest differs from the store's, which
+ * means that this replica or the leader has diverged, or ERR_CORRUPT if an effect is malformed or
+ * rejected. On error the store is unchanged. */
 int entry_apply(struct store *s, const void *data, size_t len, uint64_t index, struct error *e);
 
 #endif

@@ -1,5 +1,6 @@
-/* One effect: encoded first, then done by its kind's function; whatever a refused one
- * has changed by then is taken back, so a failure leaves nothing behind. */
+/* Dispatches effects to their implementations. store_do() encodes the effect and then applies it.
+ * If the effect is rejected, its partial changes are undone, so a failure leaves the store
+ * unchanged. */
 #include "store/effects/effects_impl.h"
 
 static int do_emit(struct store *s, const struct effect *f, struct error *e)

@@ -1,20 +1,22 @@
-/* Effects as bytes.
+/* Encodes and decodes effects.
  *
- * One table lists the members each kind carries, and writing and reading both walk it,
- * so they cannot drift apart. An effect is
+ * One table lists the fields of each kind of effect. Both the encoder and the decoder use it, so
+ * they cannot disagree. An encoded effect consists of:
  *
  *   tag      1 byte
- *   present  varint, bit i set: the i-th member of the kind's list is there; a member
- *            that is zero or empty is left out, a flag is its bit alone
- *   members  in list order: numbers as varints, spans as length and bytes
+ *   present  A varint whose bit i is set if the i-th field of the kind's list is present. Zero
+ *            and empty fields are omitted, and a boolean field is just its bit.
+ *   fields   In list order. Numbers are varints, and strings are a length and bytes.
  *
- * Places: varint (count << 3 | prices << 2 | types), then for each: event, number << 1
- * with the low bit for an area (whose count follows), price if any has one, and the
- * type as text (types 1) or number (types 2). A take of two seats is about 50 bytes.
+ * A list of places starts with the varint (count << 3 | has prices << 2 | type format). Each place
+ * then has its event, (number << 1 | is area), a count if it is an area, a price if any place has
+ * one, and its ticket type as text (format 1) or as a number (format 2). A take of two seats needs
+ * about 50 bytes.
  *
- *   1 decode(encode(f)) == f in every member the kind carries
- *   2 encode(decode(b)) == b but for overlong varints: a present member is not zero
- *   3 decoding asks for memory only in proportion to the bytes that are there */
+ * Invariants
+ *   1 decode(encode(f)) equals f in every field that the kind carries.
+ *   2 encode(decode(b)) equals b, except for overlong varints, because present fields are nonzero.
+ *   3 The decoder allocates memory only in proportion to the size of its input. */
 #include "store/effects/effect.h"
 
 #include <string.h>
@@ -52,8 +54,8 @@ enum member {
     M_PLACES,
 };
 
-/* The list of each kind, for ever: append only. Frequent members first, so that
- * `present` stays one byte. */
+/* `lists` gives the fields of each kind of effect. It defines the log format, so fields may only be
+ * appended. Frequent fields come first, so that `present` usually fits in one byte. */
 #define MEMBERS_MAX 14
 static const uint8_t lists[][MEMBERS_MAX + 1] = {
     [EFFECT_CHART_PUT] = { M_ID, M_TEXT },
@@ -115,9 +117,10 @@ static bool *flag_member(struct effect *f, enum member m)
     }
 }
 
-/* ---- Writing ---- */
+/* ---- Encoding ---- */
 
-/* Spans are only read through the result, so casting const away is safe. */
+/* Casts away const so that the encoder can share the decoder's field accessors. The encoder only
+ * reads through the result. */
 static struct effect *without_const(const struct effect *f)
 {
     return (struct effect *)(uintptr_t)f;
@@ -211,7 +214,7 @@ void effect_encode(const struct effect *f, struct buf *out)
     }
 }
 
-/* ---- Reading ---- */
+/* ---- Decoding ---- */
 
 static uint64_t get_at_most(struct reader *r, uint64_t max)
 {
@@ -222,7 +225,8 @@ static uint64_t get_at_most(struct reader *r, uint64_t max)
     return v;
 }
 
-/* A number that was worth writing: zero here is not what effect_encode makes. */
+/* Reads a number from 1 to max. Zero is malformed, because the encoder omits fields that are
+ * zero. */
 static uint64_t get_number(struct reader *r, uint64_t max)
 {
     uint64_t v = get_at_most(r, max);

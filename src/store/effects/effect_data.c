@@ -1,4 +1,5 @@
-/* Effects on kv, results, policies, cluster records and names. */
+/* Implements the effects on key-value data, results, policies and cluster records, and interns
+ * names. */
 #include <string.h>
 
 #include "base/text.h"

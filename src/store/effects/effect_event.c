@@ -1,9 +1,10 @@
-/* Effects on charts, events and blocked seats.
+/* Implements the effects on charts, events and blocked seats.
  *
- * A new chart for an event must hold every taken and every blocked seat, and every used area with
- * room enough. Which seat is which, event set tells by label and rechart by a list. The seats'
- * words are carried over into a new body, and all orders get versions with the new seat numbers. A
- * seat of an ended order that the new chart lacks leaves that order's list. */
+ * An event can change its chart only if the new chart has every held, booked and blocked seat, and
+ * enough capacity in every area in use. EFFECT_EVENT_SET matches seats by label, and
+ * EFFECT_EVENT_RECHART carries an explicit mapping. The seat states are copied into a new body, and
+ * each order gets a new version with the new seat numbers. An ended order loses any seat that the
+ * new chart lacks. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -19,7 +20,7 @@ int do_chart_put(struct store *s, const struct effect *f, struct error *e)
     }
     struct chart_cell *old = chart_cell_find(s, f->id);
     if (old != NULL && span_eq(chart_encoded(old->chart), f->text)) {
-        return 0; /* the same once more */
+        return 0; /* Adding an identical chart again changes nothing. */
     }
     if (old != NULL && old->used > 0) {
         return error_set(e, ERR_CONFLICT, "chart %.*s is in use and differs", SPAN_ARG(f->id));
@@ -142,14 +143,15 @@ int do_event_remove(struct store *s, const struct effect *f, struct error *e)
     return 0;
 }
 
-/* ---- A new chart ---- */
+/* ---- Changing an event's chart ---- */
 
 struct chart_move {
     const struct chart *from, *to;
-    const uint32_t *seats; /* of each seat the new number + 1, 0 for none; NULL: by label */
+    /* For each old seat, its new number + 1, or 0 if it has none. NULL to match by label. */
+    const uint32_t *seats;
 };
 
-/* Number of the seat or area in the new chart, -1 when it is not there. */
+/* Returns the number that a seat or area has in the new chart, or -1 if it is not there. */
 static int64_t same_place(const struct chart_move *move, uint32_t number)
 {
     const struct chart *from = move->from, *to = move->to;
@@ -231,7 +233,9 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
         if (places[n].event == event) {
             int64_t number = same_place(move, places[n].number);
             if (number < 0) {
-                continue; /* only in an ended order: carry_seats has seen the live ones */
+                /* This happens only for ended orders, because carry_seats() has checked the live
+                 * ones. */
+                continue;
             }
             places[n].number = (uint32_t)number;
         }
@@ -250,8 +254,9 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
     return 0;
 }
 
-/* Orders that lead with another event first, from the end: one may leave the array. One
- * that loses its first place here moves over to another list, so go on before it. */
+/* Renumbers the places of all orders at the event. Renumbering can remove an order from the `extra`
+ * array or move it to another event's list, so the array is traversed backward and each list link
+ * is read in advance. */
 static int renumber_all(struct store *s, struct event_object *ev, const struct chart_move *move,
                         struct error *e)
 {
@@ -331,7 +336,8 @@ int do_event_set(struct store *s, const struct effect *f, struct error *e)
     return rc != 0 ? rc : touch_event(s, ev, false, e);
 }
 
-/* The effect's list, checked: no two seats become one. Freed with mem_free. */
+/* Decodes the seat mapping of an EFFECT_EVENT_RECHART, and checks that no two seats map to the same
+ * one. The caller frees *out with mem_free(). */
 static int read_seats(struct span text, const struct chart *from, const struct chart *to,
                       uint32_t **out, struct error *e)
 {
@@ -387,7 +393,7 @@ int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
     return rc != 0 ? rc : touch_event(s, ev, false, e);
 }
 
-/* ---- Block, unblock ---- */
+/* ---- Blocking and unblocking seats ---- */
 
 static int find_seat(const struct store *s, const struct place *p, struct event_object **ev,
                      struct error *e)

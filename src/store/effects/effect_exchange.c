@@ -1,23 +1,26 @@
-/* Two orders exchange seats: EFFECT_RESEAT with a second order.
+/* Implements the exchange of seats between two orders, which is an EFFECT_RESEAT with a second
+ * order.
  *
- *   f->places  all places of the first order afterwards, as for any reseat. Those that are
- *              new to it must be seats of the second order, which gets the ones given up.
+ * As in any reseat, f->places lists all places that the first order has afterward. Those that are
+ * new to it must be seats of the second order, which receives the seats that the first gives up.
  *
- * A seat has one live order at every moment, so the first order lets go before the
- * second takes, in three versions: first without what it gives, second complete, first
- * complete. Only the last of the first order's versions outlives the effect; the one
- * between may hold nothing at all.
+ * A seat can never belong to two live orders, so the exchange takes three steps. The first order
+ * releases the seats that it gives up, the second order gets its final places, and then the first
+ * order gets its final places. The first order's intermediate version may have no places at all,
+ * and is not visible after the effect.
  *
- * Each seat keeps the price it was sold for, so the sum over both orders stays the same. */
+ * Each seat keeps the price that it was sold for, so the total of both orders stays the same. */
 #include <string.h>
 
 #include "store/effects/effects_impl.h"
 
-/* One block of memory: what the first order keeps, and all of the second afterwards. */
+/* Working state of an exchange. One allocation holds the places that the first order keeps and the
+ * second order's final places. */
 struct exchange {
     struct place *kept, *second;
     uint32_t kept_count, second_count, given, gained;
-    int64_t balance; /* price of what the second order gets, less what it gives */
+    /* Price of the seats that the second order receives, minus that of the seats it gives up. */
+    int64_t balance;
     size_t bytes;
 };
 
@@ -35,8 +38,8 @@ static uint32_t count_same_places(const struct place *list, uint32_t count, cons
     return n;
 }
 
-/* The first order's places: those that stay are named as often as they are there, the others
- * go to the second. */
+/* Divides the first order's places into those that it keeps, which are listed in p, and those that
+ * go to the second order. A kept place must be listed as often as the order has it. */
 static int give_places(struct exchange *x, const struct order *first, const struct party *p,
                        struct error *e)
 {
@@ -59,7 +62,8 @@ static int give_places(struct exchange *x, const struct order *first, const stru
     return 0;
 }
 
-/* Takes one seat out of the second order; it must be there, once. */
+/* Removes the seat `want` from the second order's places, of which the first `own` are its original
+ * ones. Returns ERR_CONFLICT if it does not have that seat. */
 static int gain_place(struct exchange *x, const struct order *second, uint32_t own,
                       const struct place *want, struct error *e)
 {
@@ -67,7 +71,7 @@ static int gain_place(struct exchange *x, const struct order *second, uint32_t o
         if (same_place(&x->second[i], want) && !(want->number & PLACE_AREA)) {
             x->balance -= x->second[i].price;
             x->gained++;
-            x->second[i].count = 0; /* swept afterwards */
+            x->second[i].count = 0; /* exchange_init() removes the empty entries afterward. */
             return 0;
         }
     }
@@ -132,7 +136,7 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
     for (int i = 0; i < 3 && rc == 0; i++) {
         struct order *to = steps[i];
         ASSERT(to != NULL);
-        steps[i] = NULL; /* change_order has it now, whatever happens */
+        steps[i] = NULL; /* change_order() takes ownership, even if it fails. */
         mark_exchanged(s, f, to);
         to->price = i == 1 ? price : f->price;
         rc = change_order(s, slot[i == 1], to, e);

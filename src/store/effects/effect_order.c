@@ -1,9 +1,9 @@
-/* Effects on one existing order (confirm, extend, finish, reseat, amend, drop), and the checks that
- * all effects on orders share.
+/* Implements the effects on one existing order (confirm, extend, finish, reseat, amend and drop),
+ * and the checks that all order effects share.
  *
- * Each effect checks first, then builds the order's next version and hands it to change_order().
- * A refusal names the order, or the seat and its state, never the customer. A hold that has
- * expired (expires_ms <= now) can only be finished. */
+ * Each effect validates its input, builds the order's next version and passes it to change_order().
+ * Error messages name the order or the seat, but never the customer. A hold that is past its expiry
+ * time (expires_ms <= now) can only be finished. */
 #include "store/effects/effects_impl.h"
 
 #include <string.h>
@@ -72,7 +72,8 @@ int change_order(struct store *s, uint32_t slot, struct order *to, struct error 
     return rc != 0 ? rc : touch_events(s, to, e);
 }
 
-/* The next version of an order: as it is, changed now. NULL: out of memory. */
+/* Returns a copy of order o with the given metadata and the current time and log index, or NULL if
+ * out of memory. */
 static struct order *next_version(struct store *s, const struct order *o, struct span metadata)
 {
     struct order *to =
@@ -140,8 +141,7 @@ int check_until(const struct store *s, uint64_t until_ms, struct error *e)
     return 0;
 }
 
-/* An order's total is one sum, so its events must count in one currency; and a closed
- * event lets nothing new in. */
+/* An order has a single total, so all of its events must use the same currency. */
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e)
 {
@@ -169,7 +169,7 @@ int check_events(const struct store *s, const struct place *places, uint32_t cou
     return 0;
 }
 
-/* ---- Parties: the places of an effect, ticket types as numbers ---- */
+/* ---- Resolving an effect's ticket types to name IDs ---- */
 
 void party_free(struct store *s, struct party *p)
 {
@@ -209,7 +209,7 @@ int party_init(struct store *s, const struct effect *f, struct party *p, struct 
     return rc;
 }
 
-/* ---- The hold and its end ---- */
+/* ---- Effects on one order ---- */
 
 static int find_held(struct store *s, struct span id, uint32_t *slot, struct error *e)
 {

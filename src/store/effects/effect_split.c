@@ -1,5 +1,5 @@
-/* Effects that divide an order or pass one or many to someone else: split, give, forget; and how
- * an order's places are divided. */
+/* Implements the effects that split an order (split) or move orders to another customer (give and
+ * forget), and the helper that divides an order's places. */
 #include <string.h>
 
 #include "store/effects/effects_impl.h"
@@ -25,7 +25,7 @@ static int fail_not_held(const struct store *s, const struct order *o, const str
                      SPAN_ARG(label), want->number & PLACE_AREA ? " as often as that" : "");
 }
 
-/* Moves up to `count` of place `from` to the taken ones; its share of the price goes along. */
+/* Moves `count` places, with their share of the price, from `from` to the `taken` list. */
 static void move_part(struct parts *p, struct place *from, uint32_t count)
 {
     struct place *to = &p->taken[p->taken_count++];

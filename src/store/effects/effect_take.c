@@ -1,6 +1,5 @@
-/* The effect that makes an order, and the late confirm, which makes one more version of an
- * expired order. The hottest path of the store: it allocates the order, and a customer that is
- * not known yet. */
+/* Implements EFFECT_TAKE, which creates an order or confirms an expired one late. This is the
+ * store's hottest path. It allocates only the order and, for a new customer, the customer. */
 #include "store/effects/effects_impl.h"
 
 static void fill_take(const struct store *s, const struct effect *f, struct order *o)
@@ -21,7 +20,7 @@ static int take_new(struct store *s, const struct effect *f, const struct party 
         return no_memory(e);
     }
     struct order *o = order_make(s, NULL, f->id, customer, p->places, p->count, f->text);
-    customer_unref(s, customer); /* the order has its own reference */
+    customer_unref(s, customer); /* The order holds its own reference. */
     if (o == NULL) {
         return no_memory(e);
     }
@@ -45,7 +44,7 @@ static bool same_seats(const struct party *p, const struct order *o)
     return same;
 }
 
-/* A late confirm: the same seats again, as one more version of the expired order. */
+/* Confirms an expired order late, by taking the same seats again in a new version of that order. */
 static int take_late(struct store *s, const struct effect *f, struct party *p, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);

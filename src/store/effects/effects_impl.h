@@ -1,4 +1,4 @@
-/* One function per effect, and what they share. For the files of store/effects only. */
+/* The implementations of the effects and their shared helpers. Private to src/store/effects. */
 #ifndef USHER_STORE_EFFECTS_IMPL_H
 #define USHER_STORE_EFFECTS_IMPL_H
 
@@ -6,8 +6,8 @@
 #include "store/records/records.h"
 #include "store/undo.h"
 
-/* effect_order.c, effect_event.c, effect_data.c: one function per effect. On an error they may
- * leave changes behind that effect_apply.c takes back. */
+/* Each of these functions validates and applies one kind of effect. On error it may leave partial
+ * changes, which the caller undoes. */
 int do_take(struct store *s, const struct effect *f, struct error *e);
 int do_confirm(struct store *s, const struct effect *f, struct error *e);
 int do_extend(struct store *s, const struct effect *f, struct error *e);
@@ -31,13 +31,14 @@ int do_result(struct store *s, const struct effect *f, struct error *e);
 int do_result_drop(struct store *s, const struct effect *f, struct error *e);
 int do_policy_put(struct store *s, const struct effect *f, struct error *e);
 int do_record_set(struct store *s, const struct effect *f, struct error *e);
-/* effect_apply.c: replaces (NULL: makes, drops) an order and touches its events. */
+/* Installs `to` as the new version of the order in `slot`, or drops the order if `to` is NULL, and
+ * updates the index of the affected events. It takes ownership of `to`, even on error. */
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e);
 int touch_event(struct store *s, struct event_object *ev, bool sold, struct error *e);
 int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e);
 
-/* An effect's places with ticket types as numbers: the effect's own array, or a copy
- * when types came as text. */
+/* An effect's places, with their ticket types as name IDs. It points to the effect's own array, or
+ * to a copy if the types were given as text. */
 struct party {
     const struct place *places;
     uint32_t count;
@@ -46,12 +47,12 @@ struct party {
 int party_init(struct store *s, const struct effect *f, struct party *p, struct error *e);
 void party_free(struct store *s, struct party *p);
 
-/* An order's places, divided by the places an effect names. */
+/* An order's places, divided into those that an effect names (`taken`) and the rest (`kept`). */
 struct parts {
     struct place *kept, *taken;
     uint32_t kept_count, taken_count;
-    int64_t taken_price; /* sum over taken places */
-    size_t bytes;        /* one block holds both */
+    int64_t taken_price; /* Total price of the `taken` places. */
+    size_t bytes;        /* Size of the allocation that holds both arrays. */
 };
 int parts_init(struct store *s, const struct order *o, const struct effect *f, struct parts *p,
                struct error *e);
@@ -63,7 +64,7 @@ static inline void stamp(const struct store *s, struct order *o)
     o->index = s->index;
 }
 
-/* EFFECT_RESEAT with a second order (effect_exchange.c). */
+/* Applies an EFFECT_RESEAT that exchanges seats with a second order (effect_exchange.c). */
 int do_exchange(struct store *s, const struct effect *f, struct error *e);
 
 int no_order(struct span id, struct error *e);
@@ -71,7 +72,8 @@ int check_id(struct span id, const char *what, struct error *e);
 int check_json(struct span text, const char *what, struct error *e);
 int check_price(int64_t price, struct error *e);
 int check_fresh(const struct store *s, struct span id, struct error *e);
-/* The events of an order's places: they exist, take sales if need be, and share a currency. */
+/* Checks that the events of the given places exist, use the same currency and, if must_be_open is
+ * set, are open for sale. */
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e);
 int check_until(const struct store *s, uint64_t until_ms, struct error *e);

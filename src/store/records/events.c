@@ -1,18 +1,17 @@
-/* Events and charts.
+/* Stores events and charts.
  *
- * An event object stays while the event lives; what `set-event` changes is its body,
- * an immutable version but for the seats and areas it carries. A body made for a new
- * chart has seats of its own; any other shares those of the body before. Only the
- * current body's counts and digest live in the event object; they are parked in the
- * body while another one is current.
+ * An event object exists for the event's whole life. `set-event` replaces its body, which is
+ * immutable except for the seat and area arrays. A body with a new chart has its own arrays, and
+ * any other body shares those of its predecessor. The seat counts and seat hash of the current body
+ * are kept in the event object. They are saved in the body when another one replaces it.
  *
- * A chart cell counts its owners: the tree of charts (or the undo record that took it out),
- * every body, a snapshot being written. `used` counts current bodies: a chart in use is
- * immutable.
+ * A chart cell is reference counted. The references come from the chart tree (or the undo record
+ * that removed the chart), from event bodies and from a snapshot in progress. `used` counts only
+ * the current bodies, and a chart cannot be replaced while it is in use.
  *
- * Always true:
- *   1 counts add up to the chart's seats
- *   2 seat_sum is the sum of seat_hash over all seats */
+ * Invariants
+ *   1 An event's counts add up to the number of seats in its chart.
+ *   2 seat_sum is the sum of seat_hash() over all seats. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -78,7 +77,8 @@ struct chart_cell *chart_cell_find(const struct store *s, struct span id)
     return (struct chart_cell *)(void *)tree_find(s->charts, id);
 }
 
-/* Takes the chart over on success. */
+/* Creates a chart cell with one reference. The cell owns `chart` on success. Returns NULL if out of
+ * memory. */
 struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart *chart)
 {
     struct chart_cell *c = slab_alloc(&s->slab, sizeof *c + id.len);
@@ -150,7 +150,8 @@ struct body *body_make(struct store *s, struct chart_cell *chart, struct span at
     return b;
 }
 
-/* Seats all free, areas empty, in one block. */
+/* Allocates a body's seat and area arrays in one block, with everything free. Returns false if out
+ * of memory. */
 bool body_alloc_seats(struct store *s, struct body *b)
 {
     uint32_t seats = chart_seats(b->chart->chart), areas = chart_areas(b->chart->chart);
@@ -168,7 +169,8 @@ bool body_alloc_seats(struct store *s, struct body *b)
     return true;
 }
 
-/* keep: a body that goes on using the seats, or NULL. */
+/* Frees a body. Its seat and area arrays are freed too, unless the body `keep` (which may be NULL)
+ * shares them. */
 void body_free(struct store *s, struct body *b, const struct body *keep)
 {
     if (b == NULL) {
@@ -204,7 +206,8 @@ static uint64_t body_hash(const struct event_object *ev)
                            (uint64_t)b->currency_len << 8 | b->open);
 }
 
-/* The part of an event's hash that changes with its seats; cheap. */
+/* Returns the hash of an event's `index` and `sold` fields. It is separate from the body's hash so
+ * that it is cheap to update on every booking. */
 uint64_t event_touch_hash(const struct event_object *ev)
 {
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));
@@ -239,7 +242,8 @@ void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, b
 
 /* ---- Events ---- */
 
-/* Without a body yet. Reserves its number. */
+/* Allocates an event without a body, and makes space for its number in the event array. Returns
+ * NULL if out of memory. */
 struct event_object *event_make(struct store *s, uint32_t number, struct span id)
 {
     struct event_object *ev;
@@ -258,7 +262,7 @@ void event_link(struct store *s, struct event_object *ev, bool there)
 {
     uint32_t n = ev->pub.number;
     if (there) {
-        if (ev->pub.chart == NULL) { /* for the first time */
+        if (ev->pub.chart == NULL) { /* The event is new, not restored by an undo. */
             memcpy(ev->pub.counts, ev->body->counts, sizeof ev->pub.counts);
             ev->seat_sum = ev->body->seat_sum;
             publish_body(ev);

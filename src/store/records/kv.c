@@ -1,5 +1,5 @@
-/* The policy's own data: keys in bytewise order. A node is a version: setting a key
- * swaps nodes, so undo swaps them back. */
+/* Stores the policy's key-value data, sorted bytewise by key. Nodes are immutable: setting a key
+ * replaces its node, and undo puts the old node back. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -57,7 +57,9 @@ static struct span value_of(const struct kv_node *n)
 
 bool store_kv(const struct store *s, struct span key, struct span *value)
 {
-    const struct kv_node *n = s->kv_newest; /* an answer shows the note that its order just got */
+    /* Try the newest key first, because a response often reads the value that was just set for its
+     * order. */
+    const struct kv_node *n = s->kv_newest;
     if (n == NULL || !span_eq(n->node.key, key)) {
         n = (const struct kv_node *)(const void *)tree_find(s->kv, key);
     }

@@ -1,6 +1,6 @@
-/* Names: small texts that orders and seats refer to by number (ticket types, reasons
- * of blocks). They are numbered as they appear in effects, so every replica has the
- * same numbers, and are never taken back but by undo, newest first. */
+/* Interns the short strings that orders and seats refer to by number: ticket types and block
+ * reasons. Names are numbered in the order in which effects introduce them, so all replicas use the
+ * same numbers. Only an undo removes a name, newest first. */
 #include <string.h>
 
 #include "store/records/records.h"

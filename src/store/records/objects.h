@@ -1,5 +1,5 @@
-/* The objects of the state: orders, customers, events, charts, kv, results, names, policies,
- * cluster records. Shared by the files of the store only; records.h has their functions. */
+/* The objects in the store: orders, customers, events, charts, key-value data, results, names,
+ * policies and cluster records. Private to src/store. Their functions are in records.h. */
 #ifndef USHER_STORE_OBJECTS_H
 #define USHER_STORE_OBJECTS_H
 
@@ -7,38 +7,44 @@
 #include "store/store.h"
 #include "store/tables/tables.h"
 
-/* Serials are 48 bits: a million orders a second for nine years. */
+/* Order serials have 48 bits, which is enough for a million orders per second for nine years. */
 #define SERIAL_MAX (((uint64_t)1 << 48) - 1)
 
-/* Where an order lives: the slot is its identity while versions change. */
+/* The slot of an order. The slot number identifies the order while its versions change. */
 struct order_record {
-    struct order *v;                 /* NULL: dropped, kept for undo only; or a free slot */
-    uint64_t serial : 48;            /* order of creation, never reused */
-    uint64_t tag : 16;               /* of the id's hash: look-ups rarely meet a wrong version */
-    uint32_t event_next, event_prev; /* orders whose first place is at one event */
-    uint32_t customer_next, customer_prev; /* orders of one customer */
-    uint32_t chain;                        /* table by id */
-    uint32_t pos;                          /* in the heap of its status; free list while unused */
+    /* The current version. NULL if the slot is free, or if the order was dropped and the slot is
+     * only kept for undo. */
+    struct order *v;
+    uint64_t serial : 48; /* Creation sequence number, never reused. */
+    uint64_t tag : 16;    /* Part of the ID's hash, so lookups rarely read the wrong order. */
+    uint32_t event_next, event_prev; /* List of orders whose first place is at the same event. */
+    uint32_t customer_next, customer_prev; /* List of the customer's orders. */
+    uint32_t chain;                        /* Overflow link of the hash table by ID. */
+    /* Position in the heap of held or ended orders. In a free slot, it links the free list. */
+    uint32_t pos;
 };
 
 struct customer {
     uint64_t hash;
-    uint32_t number, refs;       /* refs: order versions, those of undo records included */
-    uint32_t first, last;        /* its orders by serial */
-    uint32_t home;               /* the first event at which it had places, for good; 0: none yet */
-    struct customer_use at_home; /* its live places there */
+    uint32_t number, refs; /* `refs` counts order versions, including those in undo records. */
+    uint32_t first, last;  /* List of the customer's orders, sorted by serial. */
+    /* The first event at which the customer had places, or 0. It never changes once set. */
+    uint32_t home;
+    struct customer_use at_home; /* Places in live orders at the `home` event. */
     uint8_t len;
     char id[];
 };
 
-/* Pool element behind a customer's number. */
+/* The pool element that maps a customer number to the customer. */
 struct customer_ref {
     struct customer *customer;
-    uint32_t hash; /* of the id, as in customer: spares a look at it */
+    /* Low bits of customer->hash, so lookups can skip other customers without reading them. */
+    uint32_t hash;
     uint32_t chain;
 };
 
-/* Live places of one customer at an event that is not its home; absent when zero. */
+/* The number of live places that one customer has at an event other than their home event. The pair
+ * is removed when both counts are zero. */
 struct pair {
     uint32_t event, customer;
     uint32_t held, booked;
@@ -46,69 +52,74 @@ struct pair {
 };
 
 struct chart_cell {
-    struct tree_node node; /* by id, in s->charts */
+    struct tree_node node; /* Node in store.charts, keyed by chart ID. */
     struct chart *chart;
-    uint64_t hash; /* of id and content */
-    uint32_t refs; /* owners: the tree or an undo record, bodies, a snapshot */
-    uint32_t used; /* current bodies of events */
+    uint64_t hash; /* Hash of the ID and the content. */
+    /* References from the tree or an undo record, from event bodies and from a snapshot. */
+    uint32_t refs;
+    uint32_t used; /* Number of events that currently use the chart. */
     char id[];
 };
 
-/* The version of an event. A new version shares seats and areas with the one before
- * unless the chart changed. */
+/* One version of an event's settings. A new version shares the seat and area arrays of the previous
+ * one, unless the chart changed. */
 struct body {
     struct chart_cell *chart;
-    uint32_t *seats; /* one word each, see seats.c */
+    uint32_t *seats; /* One word per seat (see seats.c). */
     struct area_use *areas;
-    uint32_t counts[SEAT_STATUS_COUNT]; /* kept here while another body is current */
-    uint64_t seat_sum;                  /* likewise; part of the digest */
+    /* The event's seat counts, saved while this body is not current. */
+    uint32_t counts[SEAT_STATUS_COUNT];
+    uint64_t seat_sum; /* The event's seat_sum, saved in the same way. */
     bool open;
     uint8_t ruleset_len, currency_len;
     uint32_t attributes_len;
-    char text[]; /* attributes, ruleset, currency */
+    char text[]; /* The attributes, the ruleset and the currency, concatenated. */
 };
 
 struct event_object {
-    struct event pub; /* first: struct event * is struct event_object * */
+    struct event pub; /* Must be first, so that an event pointer can be cast to an event_object. */
     struct body *body;
     uint64_t seat_sum;
-    uint64_t hash;        /* of what changes only with the body */
-    bool sold;            /* has had an order: currency is fixed */
-    uint32_t first, last; /* orders whose first place is here, by serial */
-    uint32_t *extra;      /* slots of other orders with places here, by serial */
+    uint64_t hash;        /* Hash of the fields that change only with the body. */
+    bool sold;            /* The event has had an order, so its currency is fixed. */
+    uint32_t first, last; /* List of orders whose first place is at this event, by serial. */
+    uint32_t *extra;      /* Slots of other orders with places at this event, by serial. */
     uint32_t extra_len, extra_cap;
-    uint32_t next, prev;      /* events by number */
-    uint32_t chain;           /* table by id */
-    uint32_t snapshot_head;   /* snapshot epoch in which its head was written */
-    uint32_t snapshot_blocks; /* likewise its blocked seats */
+    uint32_t next, prev;      /* List of all events, by number. */
+    uint32_t chain;           /* Overflow link of the hash table by ID. */
+    uint32_t snapshot_head;   /* Epoch of the last snapshot that wrote the event's own fields. */
+    uint32_t snapshot_blocks; /* Epoch of the last snapshot that wrote its blocked seats. */
     uint8_t id_len;
     char id[];
 };
 
 struct kv_node {
-    struct tree_node node; /* by key, in s->kv */
-    uint32_t epoch;        /* snapshot epoch in which it was written or made */
+    struct tree_node node; /* Node in store.kv. */
+    /* Epoch of the last snapshot that wrote this node or was running at its creation. */
+    uint32_t epoch;
     uint32_t value_len;
-    char text[]; /* key, value */
+    char text[]; /* The key, followed by the value. */
 };
 
-/* A remembered answer: fixed size, in a ring of pages, oldest first. */
+/* The stored outcome of a request. Entries have a fixed size and are kept in a ring of pages,
+ * oldest first. */
 struct result_entry {
-    uint32_t key[4]; /* two hashes of (user, request) */
+    uint32_t key[4]; /* Two 64-bit hashes of (user, request ID). */
     uint32_t args[2], index_low, time_low;
     uint16_t index_high, time_high;
     uint16_t code, spare;
-    uint32_t slot[2], serial[2]; /* orders: serial tells whether the slot is still theirs */
+    /* The orders concerned. The serial shows whether the slot still holds the same order. */
+    uint32_t slot[2], serial[2];
     uint32_t chain;
-}; /* words of 4 bytes throughout: 60 bytes */
+}; /* 60 bytes, because no field needs more than 4-byte alignment. */
 
 #define RING_SHIFT 9
 struct ring {
-    struct result_entry **pages; /* circular directory of 2^k pages */
+    struct result_entry **pages; /* Circular array of pages. Its size is a power of two. */
     uint32_t pages_cap;
-    uint64_t head, tail; /* positions: [head, tail) are there */
-    uint64_t committed;  /* head once drops in flight are undone */
-    uint64_t keep;       /* entries from here are in memory: a snapshot may need them */
+    uint64_t head, tail; /* The current results are at positions [head, tail). */
+    uint64_t committed;  /* The value of `head` in the committed state. */
+    uint64_t keep;       /* Oldest position still in memory, which a snapshot may need. */
 };
 
 struct name {
@@ -120,19 +131,19 @@ struct name {
 struct policy_object {
     struct policy_record pub;
     uint64_t hash;
-    uint32_t refs; /* owners: the list or undo, a snapshot */
+    uint32_t refs; /* References from the policy list or an undo record, and from a snapshot. */
     char text[];
 };
 
-struct blob_object { /* a cluster record */
+struct blob_object { /* A cluster record. */
     struct tree_node node;
     uint32_t len;
-    char text[]; /* name, bytes */
+    char text[]; /* The name, followed by the value. */
 };
 
-/* Orders by time, see order_times.c. */
+/* An entry in a heap of orders sorted by time (order_times.c). */
 struct heap_entry {
-    uint32_t key; /* coarse time, see order_times.c; ties look at the order */
+    uint32_t key; /* Coarse time. Ties are resolved by reading the orders. */
     uint32_t slot;
 };
 struct heap {

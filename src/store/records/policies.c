@@ -1,4 +1,5 @@
-/* Policies (the last POLICIES_KEPT) and cluster records: few, read rarely. */
+/* Stores the newest POLICIES_KEPT policy versions and the cluster records. There are few of both,
+ * and they are rarely read. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -36,7 +37,7 @@ void policy_unref(struct store *s, struct policy_object *p)
     }
 }
 
-/* fallen: the oldest, which makes room, or NULL. */
+/* Appends policy p. `fallen` is the oldest policy if it must be evicted to make space, or NULL. */
 void policy_push(struct store *s, struct policy_object *p, struct policy_object *fallen)
 {
     if (fallen != NULL) {

@@ -1,13 +1,14 @@
-/* The functions of the objects, by file. Shared by the files of the store only.
+/* Functions on the store's objects, grouped by file. Private to src/store.
  *
- * `there`: the object comes; false: it goes. Such functions take no memory, so undo can use them.
- */
+ * The *_link() functions add an object to the store if `there` is true and remove it otherwise.
+ * They never allocate, so undo can use them. */
 #ifndef USHER_STORE_RECORDS_H
 #define USHER_STORE_RECORDS_H
 
 #include "store/store_impl.h"
 
-/* seats.c: a word is 0 when free, else status << 30 | slot (taken) or name id (blocked). */
+/* Seats (seats.c). Each seat is one 32-bit word. It is 0 if the seat is free. Otherwise it is
+ * status << 30, combined with the order's slot or the name ID of the block reason. */
 #define WORD_SHIFT 30
 #define WORD_MASK  ((1u << WORD_SHIFT) - 1)
 static inline enum seat_status word_status(uint32_t word)
@@ -17,61 +18,69 @@ static inline enum seat_status word_status(uint32_t word)
 uint64_t seat_hash(uint32_t event, uint32_t seat, uint32_t word);
 void seat_set(struct store *s, struct event_object *ev, uint32_t seat, uint32_t word);
 int seat_refuse(const struct event_object *ev, uint32_t seat, uint32_t word, struct error *e);
-/* Can these places be taken (by the order in `slot`, whose own places count as free;
- * 0: by a new one)? Changes nothing. */
+/* Checks that the places are available, without changing anything. `slot` is the order that wants
+ * them, whose own places count as free, or 0 for a new order. */
 int places_check(struct store *s, uint32_t slot, const struct place *places, uint32_t count,
                  bool overbook, struct error *e);
 void places_apply(struct store *s, uint32_t slot, const struct order *o, bool take);
 
-/* customers.c */
+/* ---- Customers (customers.c) ---- */
 bool customers_init(struct store *s);
 struct customer *customer_find(const struct store *s, struct span id);
-struct customer *customer_intern(struct store *s, struct span id); /* a reference; NULL: memory */
+/* Finds or creates a customer and returns a new reference, or NULL if out of memory. */
+struct customer *customer_intern(struct store *s, struct span id);
 void customer_unref(struct store *s, struct customer *c);
 static inline struct customer *customer_of(const struct order *o)
 {
     return (struct customer *)((uintptr_t)o->customer - offsetof(struct customer, id));
 }
-/* Counts live places, or takes them off. Both may need a pair that has been reserved. */
+/* These add `places`, which may be negative, to a customer's held or booked count at an event. They
+ * may create a pair, which must have been reserved. */
 void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
                          int64_t places);
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places);
-uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer); /* 0: none */
-/* Stands for everybody with a ticket type, where pairs are counted by customer. */
+/* Returns the number of the (event, customer) pair, or 0 if it does not exist. */
+uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer);
+/* Returns the pseudo customer number under which all places of a ticket type are counted. */
 static inline uint32_t ticket_holders(uint32_t type) { return 0x80000000u | type; }
 
-/* orders.c */
+/* ---- Orders (orders.c) ---- */
 bool orders_init(struct store *s);
 static inline struct order_record *record_at(const struct store *s, uint32_t slot)
 {
     return pool_at(&s->records, slot);
 }
-uint32_t order_find(const struct store *s, struct span id); /* slot or 0 */
-/* A version with room for places; references the customer. head: what to copy, or NULL. */
+uint32_t order_find(const struct store *s, struct span id); /* Returns the order's slot, or 0. */
+/* Allocates an order version with copies of the given ID, places and metadata, and takes a
+ * reference to the customer. The other fields are copied from `head`, or zeroed if it is NULL.
+ * Returns NULL if out of memory. */
 struct order *order_make(struct store *s, const struct order *head, struct span id,
                          struct customer *customer, const struct place *places, uint32_t count,
                          struct span metadata);
-/* A fresh slot with the next serial, for order_swap(). 0: out of memory. */
+/* Allocates a slot with the next serial for a new order. Returns 0 if out of memory. */
 uint32_t order_slot(struct store *s);
 void order_free(struct store *s, struct order *o);
 size_t order_bytes(const struct order *o);
 uint64_t order_hash(const struct order *o, uint64_t serial);
-/* Memory for replacing any version by `to`. */
+/* Reserves the memory that order_swap() needs to install version `to`. Returns false if out of
+ * memory. */
 bool order_reserve(struct store *s, const struct order *to);
-/* The one change of an order, in either direction; cannot fail. first: it is made now,
- * else links of an earlier time are taken up again. */
+/* Replaces version `from` of an order with `to`, either of which may be NULL. It is used both to
+ * apply and to undo changes, and cannot fail. `first` is true for a new change. Otherwise a
+ * restored order reuses its previous list links. */
 void order_swap(struct store *s, uint32_t slot, struct order *from, struct order *to, bool first);
 void order_renumber(struct store *s, uint32_t slot, struct order *from, struct order *to);
 
-/* order_links.c: orders by event and by customer */
+/* ---- Lists of orders by event and by customer (order_links.c) ---- */
 bool lists_reserve(struct store *s, const struct order *to);
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first);
 void lists_remove(struct store *s, uint32_t slot, const struct order *o);
 void lists_move(struct store *s, uint32_t slot, const struct order *from, const struct order *to);
 
-/* events.c */
+/* ---- Events and charts (events.c) ---- */
 bool events_init(struct store *s);
-struct event_object *event_at(const struct store *s, uint32_t number); /* NULL: none */
+/* Returns NULL if there is no such event. */
+struct event_object *event_at(const struct store *s, uint32_t number);
 struct event_object *event_find(const struct store *s, struct span id);
 uint64_t event_live_places(const struct event_object *ev);
 void event_link(struct store *s, struct event_object *ev, bool there);
@@ -88,12 +97,12 @@ struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart
 void chart_cell_link(struct store *s, struct chart_cell *c, bool there);
 void chart_cell_unref(struct store *s, struct chart_cell *c);
 
-/* kv.c */
+/* ---- The policy's key-value data (kv.c) ---- */
 struct kv_node *kv_make(struct store *s, struct span key, struct span value);
 void kv_link(struct store *s, struct kv_node *n, bool there);
 void kv_free(struct store *s, struct kv_node *n);
 
-/* results.c */
+/* ---- Request results (results.c) ---- */
 bool results_init(struct store *s);
 void results_close(struct store *s);
 static inline uint64_t results_total(const struct store *s)
@@ -104,18 +113,22 @@ struct result_entry *result_at(const struct store *s, uint64_t at);
 bool results_reserve(struct store *s);
 void result_key(struct span user, struct span request, uint32_t key[4]);
 struct result_entry *result_find(const struct store *s, const uint32_t key[4]);
-struct result_entry *result_push(struct store *s);  /* fill it, then results_link */
-void results_link(struct store *s, bool there);     /* the newest, in or out */
-void results_drop(struct store *s, uint64_t count); /* the oldest */
+/* Returns the zeroed next entry. Fill it in and then call results_link(). */
+struct result_entry *result_push(struct store *s);
+void results_link(struct store *s, bool there);     /* Adds or removes the newest result. */
+void results_drop(struct store *s, uint64_t count); /* Drops the oldest results. */
 void results_restore(struct store *s, uint64_t count);
-void results_forget(struct store *s); /* a drop has committed or a snapshot has ended */
+/* Frees pages after a drop has committed or a snapshot has ended. */
+void results_forget(struct store *s);
 uint64_t result_time(const struct result_entry *r);
 uint64_t result_index(const struct result_entry *r);
 
-/* names.c: ticket types and reasons; policies.c: policies and cluster records */
+/* ---- Interned names (names.c), policies and cluster records (policies.c) ---- */
 bool names_init(struct store *s);
-uint32_t name_find(const struct store *s, struct span text); /* 0: none */
-struct name *name_make(struct store *s, struct span text);   /* with memory reserved for it */
+uint32_t name_find(const struct store *s, struct span text); /* Returns the name's ID, or 0. */
+/* Allocates a name and reserves the memory that name_link() needs. Returns NULL if out of
+ * memory. */
+struct name *name_make(struct store *s, struct span text);
 void name_link(struct store *s, struct name *n, bool there);
 void name_free(struct store *s, struct name *n);
 struct policy_object *policy_make(struct store *s, const struct policy_record *p);
@@ -126,13 +139,13 @@ struct blob_object *blob_make(struct store *s, struct span name, struct span byt
 void blob_link(struct store *s, struct blob_object *b, bool there);
 void blob_free(struct store *s, struct blob_object *b);
 
-/* order_times.c */
+/* ---- Heaps of orders by time (order_times.c) ---- */
 bool heap_reserve(struct store *s, struct heap *h);
 void heap_insert(struct store *s, struct heap *h, uint32_t slot);
 void heap_remove(struct store *s, struct heap *h, uint32_t slot);
 void heap_close(struct store *s, struct heap *h);
 
-/* Hashes of objects, parts of the digest. */
+/* ---- Object hashes, which are summed into the digest ---- */
 uint64_t kv_hash(const struct kv_node *n);
 uint64_t result_hash(const struct result_entry *r);
 uint64_t name_hash(const struct name *n);

@@ -1,21 +1,23 @@
-/* Remembered answers: a ring of fixed entries, oldest first, found by two hashes of
- * (user, request id).
+/* Stores the results of requests, so that a retry gets the same outcome. Results are fixed-size
+ * entries in a ring, oldest first, and are looked up by two hashes of (user, request ID).
  *
- * An entry is 60 bytes and its share of a bucket 11: 71 in all, for up to RESULTS_MAX of them.
- * So ids of orders are not kept; an entry names them by slot, and by the low half of
- * the serial, which tells whether the slot still holds that order. Order ids need no
- * place in the digest: serials stand for them.
+ * There can be up to RESULTS_MAX results, so they are kept small: 60 bytes for the entry and 11 for
+ * its share of the hash table. An entry does not store order IDs. It refers to an order by its slot
+ * and the low 32 bits of its serial, which show whether the slot still holds that order. The digest
+ * covers the serials instead of the IDs.
  *
- * Dropping moves the head; the entries stay until the drop has committed and a
- * snapshot that needs them has passed (`keep`), so undo just moves the head back.
+ * Dropping results only advances `head`. The entries stay in memory until the drop has committed
+ * and no snapshot needs them (`keep`), so an undo just moves `head` back.
  *
- *   1 keep <= committed <= head <= tail, and exactly [head, tail) are in the table */
+ * Invariants
+ *   1 keep <= committed <= head <= tail, and the hash table contains exactly [head, tail). */
 #include <string.h>
 
 #include "store/records/records.h"
 
 #define RING_PAGE   (1u << RING_SHIFT)
-/* Fuller than other tables: results are many, and each is looked for about once. */
+/* This table is fuller than the others, because there are many results and each is looked up only
+ * about once. */
 #define RESULT_LOAD 12
 
 struct result_entry *result_at(const struct store *s, uint64_t at)
@@ -24,8 +26,9 @@ struct result_entry *result_at(const struct store *s, uint64_t at)
     return &r->pages[(at >> RING_SHIFT) & (r->pages_cap - 1)][at & (RING_PAGE - 1)];
 }
 
-/* The table knows entries by the low 31 bits of their position, plus one (0 is nobody).
- * From `keep` to the tail there are fewer, so the rest of the position is certain. */
+/* The hash table identifies an entry by the low 31 bits of its position, plus one because 0 is
+ * reserved. There are fewer than 2^31 entries from `keep` to `tail`, so the full position can be
+ * recovered. */
 #define NUMBER_MASK 0x7fffffffu
 
 static uint32_t number_of(uint64_t at) { return ((uint32_t)at & NUMBER_MASK) + 1; }
@@ -173,7 +176,7 @@ void results_restore(struct store *s, uint64_t count)
     }
 }
 
-/* Frees pages below everything that is there, may come back, or is being written. */
+/* Frees the pages of dropped results that neither an undo nor a snapshot can still need. */
 void results_forget(struct store *s)
 {
     struct ring *r = &s->results;

@@ -1,12 +1,12 @@
-/* Seats: one word of 4 bytes each, per event.
+/* Stores the state of each event's seats, as one 32-bit word per seat.
  *
- *   free     0
- *   taken    status << 30 | slot of the order
- *   blocked  status << 30 | name id of the reason (0: none given)
+ *   free            0
+ *   held or booked  status << 30 | slot of the order
+ *   blocked         status << 30 | name ID of the reason, or 0 for none
  *
- * Every change goes through seat_set, which keeps the counts and the digest. Checking
- * a party marks its seats while it looks (a seat named twice meets its own mark) and
- * takes the marks off again, so the check costs no memory and no sorting. */
+ * Every change goes through seat_set(), which maintains the counts and the digest. places_check()
+ * temporarily marks the seats that it visits, so it detects duplicates without allocating or
+ * sorting. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -76,7 +76,8 @@ static int check_seat(struct store *s, struct event_object *ev, const struct pla
     return 0;
 }
 
-/* Places of the i-th one's area that the same party names before it (of another ticket type). */
+/* Counts the places before places[i] that are in the same area. An order lists an area more than
+ * once if it uses several ticket types there. */
 static uint32_t count_named_before(const struct place *places, uint32_t i)
 {
     uint32_t n = 0;
@@ -113,7 +114,8 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
     return 0;
 }
 
-/* Takes an order's area places out of the counts, or puts them back. */
+/* Temporarily subtracts an order's own standing places from the area counts (`out`), or adds them
+ * back. */
 static void leave_out_own_areas(struct store *s, uint32_t slot, bool out)
 {
     const struct order *o = slot != 0 ? record_at(s, slot)->v : NULL;
@@ -154,7 +156,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
         total += p->count;
     }
     if (rc != 0) {
-        done--; /* the refused one left no mark */
+        done--; /* The rejected place was not marked. */
     } else if (total > ORDER_SEATS_MAX) {
         rc = error_set(e, ERR_TOOBIG, "%llu places in one order; at most %d",
                        (unsigned long long)total, ORDER_SEATS_MAX);

@@ -1,20 +1,19 @@
-/* The snapshot's format; shared by snapshot_write.c, snapshot_item.c, snapshot_load.c
- * and snapshot_link.c.
+/* The format of the store's snapshots. Private to src/store/snapshot.
  *
- *   head    8 bytes SNAPSHOT_MAGIC, u32 SNAPSHOT_VERSION
- *   blocks  u8 type, u32 length, the bytes, u64 checksum: XXH3 of type, length and
- *           bytes, seeded with the checksum before (first: that of the head)
+ *   header  8 bytes SNAPSHOT_MAGIC, u32 SNAPSHOT_VERSION
+ *   blocks  u8 type, u32 length, payload, u64 checksum. The checksum is the XXH3 of the type,
+ *           length and payload, seeded with the checksum of the previous block or the header.
  *
- *   META    first, once: time, index, next event, next serial, digest
- *   ITEMS   any number of small objects, each u8 kind and its members
- *   BLOB    a large object begins: kind, its short members, its length
- *   DATA    more of it; at most SNAPSHOT_BLOCK_BYTES each, nothing of another blob
- *           between (items may come between)
- *   END     last, once: how many of each kind were written
+ * Block types:
+ *   META    The first block: time, index, next event number, next order serial and digest.
+ *   ITEMS   Any number of small objects, each a u8 kind followed by its fields.
+ *   BLOB    Starts a large object: its kind, its length and its small fields.
+ *   DATA    Up to SNAPSHOT_BLOCK_BYTES of that object. ITEMS blocks may come in between, but
+ *           blocks of another large object may not.
+ *   END     The last block: the number of objects of each kind.
  *
- * Names and results come in their order. Other items come in any order, because a
- * write to an object that has not been reached yet puts the object's old version
- * into the stream at once. */
+ * Names and results are written in order. Other items can appear in any order, because the old
+ * version of an object is written as soon as the store changes it. */
 #ifndef USHER_STORE_SNAPSHOT_H
 #define USHER_STORE_SNAPSHOT_H
 
@@ -24,19 +23,20 @@
 #define SNAPSHOT_MAGIC       "USHERSNP"
 #define SNAPSHOT_VERSION     1
 #define SNAPSHOT_HEAD_BYTES  12
-#define SNAPSHOT_FRAME_BYTES 13 /* type, length, checksum */
-/* Blocks are closed at about this size ... */
+#define SNAPSHOT_FRAME_BYTES 13 /* Overhead of a block: its type, length and checksum. */
+/* A block is closed when it reaches this size. */
 #define SNAPSHOT_BLOCK_BYTES (64 * 1024)
-/* ... and exceed it by one item at most: an order with its metadata, a value. */
+/* Upper limit for a block, which can exceed SNAPSHOT_BLOCK_BYTES by one item, such as an order with
+ * its metadata. */
 #define SNAPSHOT_BLOCK_MAX   (1024 * 1024)
-/* Blocked seats are written by pages of this many seats. */
+/* Each ITEM_BLOCKED covers a range of at most this many seats. */
 #define SNAPSHOT_SEATS_PAGE  8192
 
 enum block_type { BLOCK_META = 1, BLOCK_ITEMS, BLOCK_BLOB, BLOCK_DATA, BLOCK_END };
 
 enum item_kind {
-    ITEM_CHART,  /* a blob */
-    ITEM_POLICY, /* a blob */
+    ITEM_CHART,  /* Written as a BLOB. */
+    ITEM_POLICY, /* Written as a BLOB. */
     ITEM_NAME,
     ITEM_RECORD,
     ITEM_EVENT,
@@ -52,12 +52,14 @@ struct snapshot_meta {
     uint32_t next_event;
 };
 
-/* snapshot_item.c: one item; the kind's byte is written by the put functions and has
- * been read by the caller of a get function. Gets return false when malformed. */
+/* These encode and decode single items (snapshot_item.c). The put functions write the kind byte,
+ * whereas the get functions expect the caller to have read it. The get functions return false for
+ * malformed input. */
 void item_put_name(struct buf *out, const struct name *n);
 void item_put_record(struct buf *out, const struct blob_object *b);
 void item_put_event(struct buf *out, const struct event_object *ev);
-/* Blocked seats among [first, end); nothing when there are none. */
+/* Writes the blocked seats in the range [first, end). Writes nothing and returns false if there are
+ * none. */
 bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t first, uint32_t end);
 void item_put_order(struct buf *out, const struct order *o, uint64_t serial);
 void item_put_kv(struct buf *out, const struct kv_node *n);
@@ -80,7 +82,7 @@ struct order_item {
     uint8_t status, unjudged, overbook;
     struct span id, customer, metadata;
 };
-/* Then places_count times place_get. */
+/* Decodes an order up to its places. Call place_get() places_count times to read those. */
 bool item_get_order(struct reader *r, struct order_item *out);
 bool place_get(struct reader *r, struct place *p);
 bool item_get_result(struct reader *r, struct result_entry *out);
@@ -96,25 +98,28 @@ struct staged_order {
 
 struct store_loader {
     struct store *store;
-    struct buf input; /* an incomplete block */
+    struct buf input; /* Buffered bytes of an incomplete block. */
     uint64_t checksum;
     bool head_seen, meta_seen, ended;
     struct snapshot_meta meta;
     uint64_t counts[ITEM_KINDS];
-    /* The blob being read. */
+    /* The large object that is being read. */
     bool blob_open;
     enum item_kind blob_kind;
     uint64_t blob_bytes;
     struct buf blob, blob_head;
-    /* Objects that wait for others: events for charts, blocked seats and orders for events. */
+    /* Objects that are staged until the end, because events depend on charts, and blocked seats and
+     * orders depend on events. */
     struct buf events, blocked;
     struct staged_order *orders;
     size_t orders_len, orders_cap;
 };
 
-/* snapshot_link.c: puts what was staged into the store, checks everything. */
+/* Adds the staged objects to the store, and verifies the digest and all invariants
+ * (snapshot_link.c). */
 int loader_link(struct store_loader *l, struct error *e);
-int loader_blob(struct store_loader *l, struct error *e); /* a complete blob */
+/* Adds the completely read chart or policy to the store. */
+int loader_blob(struct store_loader *l, struct error *e);
 int loader_bad(struct error *e, const char *what);
 
 #endif

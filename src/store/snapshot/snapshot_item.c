@@ -1,4 +1,4 @@
-/* The objects of a snapshot as bytes: each put beside its get. */
+/* Encodes and decodes the individual objects of a snapshot. */
 #include <string.h>
 
 #include "store/snapshot/snapshot.h"

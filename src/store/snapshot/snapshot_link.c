@@ -1,6 +1,7 @@
-/* Putting a snapshot's staged objects together: charts and policies as they complete,
- * then events, blocked seats, orders by serial, the orders that results name; at last
- * the digest and every invariant. */
+/* Adds the objects of a snapshot to the new store in dependency order. Charts and policies are
+ * added as soon as they are complete. At the end come the events, the blocked seats, the orders
+ * (sorted by serial) and the references from results to orders. Finally the digest and all
+ * invariants are verified. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -84,8 +85,8 @@ static int link_event(struct store_loader *l, const struct event_item *it, struc
     return 0;
 }
 
-/* Events are listed by number, but were written in any order: so they are linked by
- * number from a sorted list of where they stand. */
+/* An event's number and its offset in the staging buffer. Events are written in any order but must
+ * be added in order of their numbers, so a list of these is sorted first. */
 struct where {
     uint32_t number;
     uint32_t at;
@@ -192,7 +193,8 @@ static int compare_serials(const void *a, const void *b)
     return (x->serial > y->serial) - (x->serial < y->serial);
 }
 
-/* The first slot whose order has a serial of at least `serial`. */
+/* Returns the first slot whose order has a serial of at least `serial`. It relies on the slots
+ * being in serial order, as they are right after loading. */
 static uint32_t slot_from(const struct store *s, uint64_t serial)
 {
     uint32_t low = 1, high = s->records.next;
@@ -207,7 +209,8 @@ static uint32_t slot_from(const struct store *s, uint64_t serial)
     return low;
 }
 
-/* Slots were given out by serial just now, so the low half of a serial is enough. */
+/* Resolves the order references of all results to slots. A result stores only the low 32 bits of an
+ * order's serial, and the high bits are inferred from the store's next serial. */
 static void link_results(struct store_loader *l)
 {
     struct store *s = l->store;
@@ -227,7 +230,7 @@ static void link_results(struct store_loader *l)
 
 static void sort_orders(struct store_loader *l)
 {
-    bool sorted = true; /* they are, unless slots were used again */
+    bool sorted = true; /* The orders are already sorted unless slots were reused. */
     for (size_t i = 1; sorted && i < l->orders_len; i++) {
         sorted = l->orders[i - 1].serial < l->orders[i].serial;
     }

@@ -1,13 +1,14 @@
-/* Reading a snapshot: bytes in any pieces, block by block, into a fresh store.
+/* Loads a snapshot into a new store, from input that arrives in pieces of any size.
  *
- * A block is looked at when all of it is there and its checksum, which continues that
- * of the block before, is right. Simple objects go into the store at once; events,
- * blocked seats and orders are staged, because what they refer to may come later
- * (snapshot_link.c). Nothing is trusted for having a good checksum: every member is
- * checked as store_do would check it, and in the end the digest and all invariants.
+ * A block is processed once it is complete and its chained checksum is correct. Simple objects are
+ * added to the store immediately. Events, blocked seats and orders are staged, because the objects
+ * that they refer to may come later (snapshot_link.c). A correct checksum is not enough: every
+ * field is validated as store_do() would validate it, and the digest and all invariants are
+ * verified at the end.
  *
- *   1 memory is taken in proportion to bytes that have arrived
- *   2 on any error the loader is freed with everything it made */
+ * Invariants
+ *   1 Memory use is proportional to the bytes received.
+ *   2 After an error, freeing the loader frees everything that it created. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -112,7 +113,8 @@ static int load_result(struct store_loader *l, struct reader *r, struct error *e
     return 0;
 }
 
-/* Events and blocked seats are kept as they are, and read again when the charts are there. */
+/* Copies the encoded item between two reader positions to a staging buffer. It is decoded again
+ * once all charts have been loaded. */
 static int stage_bytes(struct buf *to, const struct reader *before, const struct reader *after,
                        struct error *e)
 {
@@ -294,7 +296,8 @@ static int load_block(struct store_loader *l, uint8_t type, struct reader *r, st
     return rc != 0 ? rc : finish_blob(l, e);
 }
 
-/* One block, or the head, from the front of the input. *used is 0 when more is needed. */
+/* Processes the header or one block from the start of the input. Sets *used to the number of bytes
+ * consumed, or to 0 if more input is needed. */
 static int take_block(struct store_loader *l, const uint8_t *p, size_t len, size_t *used,
                       struct error *e)
 {

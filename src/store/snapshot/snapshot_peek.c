@@ -1,7 +1,5 @@
-/* Reads what a snapshot says about itself, from its first bytes alone.
- *
- * The META block comes first and is small. Its checksum continues the head's. Nothing behind it
- * is read: a backup's header needs these facts, and loading verifies the rest. */
+/* Reads a snapshot's time, index and digest for the header of a backup. Only the small META block
+ * at the start is read and verified. The rest is verified when the snapshot is loaded. */
 #include <string.h>
 
 #include "store/snapshot/snapshot.h"

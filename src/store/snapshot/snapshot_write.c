@@ -1,30 +1,32 @@
-/* Writing a snapshot while the store lives on.
+/* Writes a snapshot incrementally while the store keeps changing.
  *
- * The snapshot is the committed view at begin. Begin goes back to that view, writes
- * what entries in flight have touched (few objects), and returns; from then on an
- * object that has not been written is as it was at begin: before a change the store calls
- * snapshot_before_*, which writes the old version at once.
- * A cursor walks through everything else, a bounded step at a time.
+ * The snapshot contains the committed state at the time it began. store_snapshot_begin() rewinds to
+ * that state and writes the few objects that in-flight groups have touched. From then on, every
+ * unwritten object is still in its original state, because the store calls snapshot_before_*()
+ * before any change, and that writes the old version. A cursor writes all other objects in bounded
+ * steps.
  *
- *   orders    one bit per slot: written, or not part of the snapshot
- *   events    an epoch in the object for its head, one for its blocked seats; taken
- *             seats and all counts follow from the orders and are not written
- *   kv        an epoch in the node; new nodes are born with it
- *   results   immutable: the ring keeps them until the cursor has passed
- *   names     immutable, numbered: those below the number at begin
- *   charts, policies   immutable: shared by reference
- *   records   few: written at begin
+ * How each kind of object is tracked:
+ *   orders            One bit per slot is set once the slot needs no more writing.
+ *   events            One epoch number for the event's own fields and one for its blocked
+ *                     seats. Other seats and all counts are derived from the orders.
+ *   kv                An epoch number in each node. New nodes start with the current epoch.
+ *   results           Immutable. The ring keeps them until the cursor has passed.
+ *   names             Immutable. Those that existed at the beginning are written.
+ *   charts, policies  Immutable. The snapshot holds a reference to each.
+ *   cluster records   There are few, so they are written at the beginning.
  *
- * Out of memory in the barrier cannot fail the change it belongs to: the snapshot is
- * failed instead, and the next call says so.
+ * Running out of memory in the write barrier must not fail the store's change. The snapshot is
+ * marked as failed instead, and the next store_snapshot_next() reports it.
  *
- *   1 every object of the view at begin is written exactly once */
+ * Invariants
+ *   1 Every object of the original state is written exactly once. */
 #include <string.h>
 
 #include "base/mem.h"
 #include "store/snapshot/snapshot.h"
 
-#define STEPS_MAX    48 /* per call; a step takes 10 to 50 us, with all its memory cold */
+#define STEPS_MAX    48 /* Steps per call. A step takes 10 to 50 us with a cold cache. */
 #define STEP_ORDERS  64
 #define STEP_SLOTS   4096
 #define STEP_KV      64
@@ -51,9 +53,9 @@ struct snapshot {
     uint32_t epoch;
     enum phase phase;
     bool failed;
-    struct buf items;  /* the block being filled */
-    struct buf sealed; /* blocks with their checksums, to be handed out */
-    size_t handed;     /* of sealed */
+    struct buf items;  /* The ITEMS block that is being filled. */
+    struct buf sealed; /* Finished blocks that are ready to be returned. */
+    size_t handed;     /* Bytes of `sealed` that have already been returned. */
     uint64_t checksum;
     uint64_t counts[ITEM_KINDS];
 
@@ -62,10 +64,10 @@ struct snapshot {
     uint32_t chart, charts_len, charts_cap;
     struct policy_object *policies[POLICIES_KEPT];
     uint32_t policy, policies_len;
-    size_t blob_at; /* bytes of the chart or policy written */
+    size_t blob_at; /* Bytes of the current chart or policy written so far. */
     bool blob_open;
     uint32_t event, seat;
-    uint64_t *written; /* bits by slot */
+    uint64_t *written; /* One bit per order slot. */
     uint32_t slot, slots_end;
     char key[KV_KEY_BYTES_MAX];
     size_t key_len;
@@ -106,7 +108,7 @@ static void item_done(struct snapshot *n, enum item_kind kind)
     }
 }
 
-/* ---- The barrier ---- */
+/* ---- The write barrier ---- */
 
 static bool is_written(const struct snapshot *n, uint32_t slot)
 {
@@ -141,7 +143,8 @@ void snapshot_before_event(struct store *s, struct event_object *ev)
     }
 }
 
-/* True when there are more seats to write. */
+/* Writes the blocked seats in the next page of an event's seats and advances *seat. Returns true if
+ * more seats remain. */
 static bool write_blocked(struct snapshot *n, struct event_object *ev, uint32_t *seat)
 {
     uint32_t seats = chart_seats(ev->pub.chart);
@@ -212,7 +215,8 @@ static bool share_objects(struct snapshot *n)
     return true;
 }
 
-/* In the committed view: what entries in flight have touched cannot wait. */
+/* Writes the objects that in-flight groups have touched. The store must be rewound, because their
+ * committed versions are not visible afterward. */
 static void write_touched(struct store *s)
 {
     for (unsigned i = 0; i < s->groups_len; i++) {
@@ -316,7 +320,7 @@ static void step_names(struct snapshot *n)
     }
 }
 
-/* Writes the next piece of a large object; true when it is complete. */
+/* Writes the next piece of a chart or policy. Returns true when it is complete. */
 static bool step_blob(struct snapshot *n, struct span bytes)
 {
     size_t left = bytes.len - n->blob_at;

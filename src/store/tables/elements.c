@@ -1,13 +1,12 @@
-/* Numbered elements in pages that never move and are never given back.
+/* Implements pools: numbered elements in pages that never move and are freed only with the pool.
  *
- * A number of 4 bytes names an element where a pointer would need 8. Free elements
- * are linked through their last 4 bytes and otherwise zero, so a scan over all
- * numbers can tell them apart. */
+ * An element's number takes 4 bytes where a pointer would take 8. Free elements are linked through
+ * their last 4 bytes and are otherwise zero, so a scan over all numbers can recognize them. */
 #include <string.h>
 
 #include "store/tables/tables.h"
 
-/* A seat keeps the number of its order beside two bits of status. */
+/* Numbers have 30 bits, because a seat stores its order's number and 2 status bits in one word. */
 #define POOL_NUMBER_MAX ((1u << 30) - 1)
 
 static uint32_t *link_of(const struct pool *p, uint32_t n)

@@ -1,13 +1,13 @@
-/* The store's memory: small blocks from per-size lists, no header, all counted.
+/* Implements the store's slab allocator, which has no per-block header and tracks its total memory
+ * use.
  *
- * An order of two seats has 200 bytes for everything; malloc's header and rounding
- * alone would take a dozen. Sizes go in steps of 8 bytes up to 512, each with a free
- * list and the rest of its newest chunk; larger blocks come from mem_alloc. Chunks
- * are given back only when the store is closed: freed blocks of one size serve the
- * next objects of that size.
+ * A two-seat order has a budget of 200 bytes, and malloc's header and rounding would take about
+ * twelve of them. Size classes go up to 512 bytes in steps of 8. Each class has a free list and the
+ * unused part of its newest chunk. Larger blocks come from mem_alloc(). Chunks are freed only with
+ * the store, and freed blocks are reused for objects of the same size.
  *
- * Under the address sanitizer every block is mem_alloc's own, so that it can see
- * overruns and use after free. */
+ * Under AddressSanitizer every block comes from mem_alloc(), so that overruns and use after free
+ * are detected. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -41,8 +41,8 @@ static void *alloc_uncut(struct slab *m, size_t bytes)
     return p;
 }
 
-/* Chunks of a size double from CHUNK_MIN to CHUNK_MAX: few blocks cost little, many
- * cost few calls. */
+/* Allocates a new chunk for a size class. Chunk sizes double from CHUNK_MIN to CHUNK_MAX, so a
+ * rarely used class wastes little memory and a busy one needs few allocations. */
 static bool add_chunk(struct slab *m, size_t class)
 {
     size_t bytes = m->chunk[class] == 0 ? CHUNK_MIN : (size_t)m->chunk[class] * 2;

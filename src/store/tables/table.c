@@ -1,19 +1,18 @@
-/* Linear hashing (Litwin 1980): a hash table that grows one bucket at a time.
+/* Implements a hash table with linear hashing (Litwin 1980). It grows one bucket at a time and
+ * never rehashes everything at once, so a store with a million orders does not pause.
  *
- * Elements are numbers. There is no moment at which everything is hashed again, so a store of a
- * million orders never pauses.
+ * The table stores element numbers. Let m be the largest power of two that does not exceed
+ * `buckets`. An element is in bucket (hash mod 2m) if that bucket exists, and otherwise in bucket
+ * (hash mod m).
  *
- * With m the power of two at or below `buckets`, an element lies in bucket
- * hash mod 2m if that bucket exists, else in hash mod m.
+ * Lookups in a large table are dominated by cache misses, and reading an element costs one. Buckets
+ * therefore store the hashes next to the numbers, so splits and lookups of absent keys normally
+ * read no elements. Only elements that overflow a full bucket are chained through a field of the
+ * element.
  *
- * A large table is mostly waiting for memory, and an element is a line of it that is not in the
- * cache. So a bucket keeps the hashes beside the numbers, and neither a split nor the search for an
- * absent key meets an element. Only what a full bucket has no slot for is chained through a member
- * of the element.
- *
- *   1 insertion never fails: when no page for the next bucket can be had, chains
- *     just get longer until one can
- *   2 `marks` has the mark of every element of the chain, and is 0 when there is none */
+ * Invariants
+ *   1 Insertion never fails. If the table cannot grow, the overflow chains get longer.
+ *   2 `marks` has the mark bit of every element in the chain, and is 0 if the chain is empty. */
 #include <string.h>
 
 #include "store/tables/tables.h"
@@ -21,15 +20,15 @@
 #define BUCKET_SLOTS 15
 #define PAGE_SHIFT   6
 #define PAGE_BUCKETS (1u << PAGE_SHIFT)
-#define BUCKETS_MAX  (1u << 27) /* the bits above make the marks */
+#define BUCKETS_MAX  (1u << 27) /* The hash bits above these select the mark bit. */
 
-/* Two lines of the cache. A search for an absent key reads the first alone. */
+/* A bucket fills two cache lines. A lookup of an absent key reads only the first. */
 struct table_bucket {
     uint32_t hashes[BUCKET_SLOTS];
-    uint16_t used; /* the first so many slots */
+    uint16_t used; /* Number of slots in use, counted from the first. */
     uint16_t marks;
     uint32_t numbers[BUCKET_SLOTS];
-    uint32_t chain; /* its first element, 0: none */
+    uint32_t chain; /* First element of the overflow chain, or 0. */
 };
 
 #define PAGE_BYTES (sizeof(struct table_bucket) * PAGE_BUCKETS)
@@ -47,7 +46,8 @@ static struct table_bucket *bucket_of(const struct table *t, uint32_t hash)
 {
     uint32_t m = top_bit(t->buckets);
     uint32_t b = hash & (2 * m - 1);
-    return bucket_at(t, b - (b >= t->buckets) * m); /* nothing could predict a branch */
+    /* Branchless, because this branch would be unpredictable. */
+    return bucket_at(t, b - (b >= t->buckets) * m);
 }
 
 static bool add_page(struct table *t)
@@ -101,7 +101,8 @@ void table_close(struct table *t)
 
 /* ---- Searching ---- */
 
-/* A bit for each used slot with this hash. All are compared, so that it is done in vectors. */
+/* Returns a bit mask of the used slots that have this hash. It compares all slots so that the
+ * compiler can vectorize the loop. */
 static uint32_t matching_slots(const struct table_bucket *b, uint32_t hash)
 {
     static const uint32_t bits[BUCKET_SLOTS] = { 0x1,   0x2,   0x4,    0x8,    0x10,
@@ -144,7 +145,7 @@ void table_prefetch(const struct table *t, uint64_t hash, struct prefetch *list)
     prefetch_add(list, b->numbers);
 }
 
-/* ---- Changing ---- */
+/* ---- Inserting and removing ---- */
 
 static void put_element(const struct table *t, struct table_bucket *b, uint32_t n, uint32_t hash)
 {
@@ -158,7 +159,8 @@ static void put_element(const struct table *t, struct table_bucket *b, uint32_t 
     b->marks |= mark_of(hash);
 }
 
-/* Elements whose hash has `bit` go to the second half, an empty bucket. */
+/* Splits bucket halves[0] by moving the elements whose hash has `bit` set to the empty bucket
+ * halves[1]. */
 static void split_bucket(const struct table *t, struct table_bucket *const halves[2], uint32_t bit)
 {
     const struct table_bucket old = *halves[0];
@@ -173,7 +175,7 @@ static void split_bucket(const struct table *t, struct table_bucket *const halve
     }
 }
 
-/* False: there is no memory for it. */
+/* Grows the table by one bucket. Returns false if it is out of memory or at its maximum size. */
 static bool add_bucket(struct table *t)
 {
     uint32_t fresh = t->buckets;
@@ -190,7 +192,8 @@ static bool add_bucket(struct table *t)
     return true;
 }
 
-/* Best effort, like all growth. Cheap while the table is empty. */
+/* Grows the table for `count` elements, as far as memory allows. This is cheap while the table is
+ * empty. */
 void table_reserve(struct table *t, uint32_t count)
 {
     while (count > (uint64_t)t->buckets * t->load && add_bucket(t)) {

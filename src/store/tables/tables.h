@@ -1,4 +1,4 @@
-/* Memory and indices that know nothing of what they hold. Shared by the files of the store only. */
+/* The store's private allocators and generic containers. */
 #ifndef USHER_STORE_TABLES_H
 #define USHER_STORE_TABLES_H
 
@@ -11,28 +11,30 @@
 #include "base/hash.h"
 #include "base/prefetch.h"
 
-/* ---- slab.c: memory of the store, counted ---- */
+/* ---- Slab allocator that tracks the store's memory use (slab.c) ---- */
 
 #define SLAB_STEP 8
 #define SLAB_MAX  512
 
 struct slab {
     void *free[SLAB_MAX / SLAB_STEP + 1];
-    uint8_t *bump[SLAB_MAX / SLAB_STEP + 1]; /* unused rest of the newest chunk */
+    uint8_t *bump[SLAB_MAX / SLAB_STEP + 1]; /* Unused part of the newest chunk of each size. */
     uint32_t bump_left[SLAB_MAX / SLAB_STEP + 1];
-    uint32_t chunk[SLAB_MAX / SLAB_STEP + 1]; /* size of the newest chunk */
+    uint32_t chunk[SLAB_MAX / SLAB_STEP + 1]; /* Size of the newest chunk of each size class. */
     void *chunks;
-    uint64_t bytes; /* taken from the system */
+    uint64_t bytes; /* Total memory obtained from the system. */
 };
 
-/* Small blocks come from per-size lists without a header. NULL: out of memory. */
+/* Allocates a block, or returns NULL if out of memory. Small blocks come from per-size free lists
+ * and have no header. */
 void *slab_alloc(struct slab *m, size_t bytes);
-/* For more than SLAB_MAX bytes, a multiple of `align`. */
+/* Allocates an aligned block. `bytes` must exceed SLAB_MAX and be a multiple of `align`. */
 void *slab_alloc_aligned(struct slab *m, size_t align, size_t bytes);
-void slab_free(struct slab *m, void *p, size_t bytes); /* the size it was asked for */
+/* Frees a block. `bytes` must be the size that it was allocated with. */
+void slab_free(struct slab *m, void *p, size_t bytes);
 void slab_close(struct slab *m);
 
-/* ---- elements.c: numbered elements in pages that never move ---- */
+/* ---- Pools of numbered elements that never move (pool.c) ---- */
 
 #define POOL_SHIFT 9
 #define POOL_PAGE  (1u << POOL_SHIFT)
@@ -40,47 +42,52 @@ void slab_close(struct slab *m);
 struct pool {
     uint8_t **pages;
     uint32_t pages_len, pages_cap;
-    uint32_t size;  /* of an element; its last 4 bytes link free ones */
-    uint32_t next;  /* first number never used; 0 is nobody */
-    uint32_t first; /* free list */
-    uint32_t free;  /* how many are on it */
+    uint32_t size;  /* Element size. The last 4 bytes of a free element link the free list. */
+    uint32_t next;  /* Lowest number that has never been used. Number 0 means no element. */
+    uint32_t first; /* Head of the free list. */
+    uint32_t free;  /* Length of the free list. */
     struct slab *memory;
 };
 
 void pool_init(struct pool *p, struct slab *memory, size_t size);
 void pool_close(struct pool *p);
-bool pool_reserve(struct pool *p, uint32_t count); /* the next `count` gets succeed */
-uint32_t pool_get(struct pool *p);                 /* zeroed; asserts that one is there */
+/* Ensures that the next `count` calls of pool_get() succeed. Returns false if out of memory. */
+bool pool_reserve(struct pool *p, uint32_t count);
+/* Returns the number of a zeroed element, which must have been reserved. */
+uint32_t pool_get(struct pool *p);
 void pool_put(struct pool *p, uint32_t n);
 static inline void *pool_at(const struct pool *p, uint32_t n)
 {
     return p->pages[n >> POOL_SHIFT] + (size_t)(n & (POOL_PAGE - 1)) * p->size;
 }
 
-/* ---- table.c: linear hashing over numbered elements ---- */
+/* ---- Hash table of element numbers (table.c) ---- */
 
-/* Elements for each bucket of 128 bytes. With 9, one in twenty has no slot of its own. */
+/* Average number of elements per 128-byte bucket. With 9, about one element in twenty overflows its
+ * bucket. */
 #define TABLE_LOAD 9
 
-/* Growing splits one bucket at a time, so there is never a pause. Insertion cannot fail: what finds
- * its bucket full is chained through the element's `next`. Of a hash the low 32 bits count. */
+/* A hash table that grows by splitting one bucket at a time, so it never pauses to rehash.
+ * Insertion cannot fail, because elements that overflow a bucket are chained through their own
+ * `next` field. Only the low 32 bits of a hash are used. */
 struct table {
     struct table_bucket **pages;
     uint32_t pages_len, pages_cap;
     uint32_t buckets, count;
-    uint32_t load; /* as TABLE_LOAD */
+    uint32_t load; /* Average number of elements per bucket, usually TABLE_LOAD. */
     uint64_t (*hash)(const void *arg, uint32_t n);
     uint32_t *(*next)(const void *arg, uint32_t n);
     const void *arg;
     struct slab *memory;
 };
 
-/* The elements that may have one hash. Valid until the table changes. */
+/* An iterator over the elements that may have a given hash. It is valid until the table changes. */
 struct table_search {
     const struct table *table;
     const uint32_t *numbers;
-    uint32_t slots;   /* a bit for each of `numbers` that is still to come */
-    uint32_t chained; /* the next behind them, 0: none */
+    /* Bit mask of the matching entries in `numbers` that are still to be returned. */
+    uint32_t slots;
+    uint32_t chained; /* Next element in the bucket's overflow chain, or 0. */
 };
 
 bool table_init(struct table *t, struct slab *memory, uint32_t load,
@@ -88,28 +95,31 @@ bool table_init(struct table *t, struct slab *memory, uint32_t load,
                 const void *arg);
 void table_close(struct table *t);
 struct table_search table_search(const struct table *t, uint64_t hash);
-uint32_t table_next(struct table_search *q); /* 0: no more */
+uint32_t table_next(struct table_search *q); /* Returns the next candidate, or 0 at the end. */
 void table_reserve(struct table *t, uint32_t count);
 void table_prefetch(const struct table *t, uint64_t hash, struct prefetch *list);
 void table_insert(struct table *t, uint64_t hash, uint32_t n);
 void table_remove(struct table *t, uint64_t hash, uint32_t n);
 
-/* ---- tree.c: named objects in bytewise order (a treap) ---- */
+/* ---- Search tree (treap) with keys in bytewise order (tree.c) ---- */
 
 struct tree_node {
     struct tree_node *left, *right;
     uint64_t rank;
-    struct span key; /* points into the object */
+    struct span key; /* Points into the object that contains the node. */
 };
 
-void tree_insert(struct tree_node **root, struct tree_node *n); /* the key must not be there */
+/* The key must not be in the tree yet. */
+void tree_insert(struct tree_node **root, struct tree_node *n);
 void tree_remove(struct tree_node **root, struct tree_node *n);
 struct tree_node *tree_find(struct tree_node *root, struct span key);
-/* Brings the paths to these keys into the cache. A search waits for memory at each of some twenty
- * levels; here all go down side by side, and their waits overlap. */
+/* tree_fetch() loads the search paths of up to this many keys into the CPU cache. A single search
+ * misses the cache at each of about twenty levels. Descending for all keys together lets those
+ * misses overlap. */
 #define TREE_FETCH_MAX 16
 void tree_fetch(const struct tree_node *root, const struct span *keys, size_t count);
-/* Smallest node with a key > after, or >= when `equal`; NULL at the end. */
+/* Returns the first node whose key is greater than `after` (or equal, if `equal` is set), or NULL
+ * if there is none. */
 struct tree_node *tree_after(struct tree_node *root, struct span after, bool equal);
 int span_order(struct span a, struct span b);
 

@@ -1,17 +1,17 @@
-/* Named objects in bytewise order: a treap (Seidel and Aragon 1996).
+/* Implements a search tree with keys in bytewise order, as a treap (Seidel and Aragon 1996).
  *
- * The rank of a node is the hash of its key, so the shape depends on the keys alone
- * and nothing is stored for balance. Depth is logarithmic for keys not crafted
- * against XXH3. No memory is taken: nodes are embedded in their objects. */
+ * A node's rank is the hash of its key, so the tree's shape depends only on its keys. The depth is
+ * logarithmic unless the keys are crafted against XXH3. The tree never allocates, because its nodes
+ * are embedded in the objects. */
 #include <endian.h>
 #include <string.h>
 
 #include "store/tables/tables.h"
 
-/* A node, and the beginning of the key that its object keeps behind it. */
+/* Bytes to prefetch per node: the node itself and the start of the key that follows it. */
 #define NODE_BYTES_FETCHED 64
 
-/* Eight bytes as a number that sorts as they do. */
+/* Loads eight bytes as a big-endian integer, so that the integers compare like the bytes. */
 static uint64_t sorting_word(const char *text)
 {
     uint64_t word;
@@ -19,7 +19,9 @@ static uint64_t sorting_word(const char *text)
     return be64toh(word);
 }
 
-/* Keys are short and a search compares twenty of them: calling memcmp was half of its time. */
+/* Compares two keys bytewise and returns a negative, zero or positive value. It compares eight
+ * bytes at a time inline, because keys are short and calls to memcmp() took half the time of a
+ * search. */
 int span_order(struct span a, struct span b)
 {
     size_t n = a.len < b.len ? a.len : b.len, at = 0;
@@ -33,7 +35,7 @@ int span_order(struct span a, struct span b)
     return c != 0 ? c : (a.len > b.len) - (a.len < b.len);
 }
 
-/* Splits t into keys below and above `key`, which is not in t. */
+/* Splits tree t into the nodes below and above `key`, which must not be in t. */
 static void split_tree(struct tree_node *t, struct span key, struct tree_node **below,
                        struct tree_node **above)
 {
@@ -115,7 +117,7 @@ void tree_fetch(const struct tree_node *root, const struct span *keys, size_t co
             const struct tree_node *at = paths[i].at;
             int c = span_order(at->key, paths[i].key);
             const struct tree_node *const children[] = { at->left, at->right };
-            at = children[c < 0]; /* nothing could predict a branch */
+            at = children[c < 0]; /* Branchless, because this branch would be unpredictable. */
             if (c != 0 && at != NULL) {
                 prefetch_add(&list, at);
                 prefetch_add(&list, (const void *)((uintptr_t)at + NODE_BYTES_FETCHED - 1));

@@ -1,12 +1,13 @@
-/* Customers: each id is kept once, and counts their live places per event.
+/* Interns customer IDs and counts each customer's live places per event.
  *
- * A customer lives as long as a version of an order refers to it, undo records
- * included. The (event, customer) pairs make limits such as "six per customer" a
- * single look-up: {held, booked} of live orders, absent when both are zero. The holders of a ticket
- * type are counted as one more customer, for quotas.
+ * A customer exists as long as any order version refers to it, including versions in undo records.
+ * Each (event, customer) pair holds the numbers of held and booked places, so a limit such as "six
+ * per customer" takes one lookup. A pair is removed when both numbers are zero. For quotas, each
+ * ticket type is counted as a pseudo customer.
  *
- * Most customers come to one event, so that one is counted in the customer and needs no pair. It
- * never changes: undo then needs no pair that was not there before. */
+ * Most customers attend only one event, so the counts for their first event (`home`) are stored in
+ * the customer and need no pair. The home event never changes, so an undo never needs a pair that
+ * did not exist before. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -57,7 +58,8 @@ static struct customer *find_hashed(const struct store *s, struct span id, uint6
     return NULL;
 }
 
-/* Without the padding that sizeof counts: there may be one customer for each order. */
+/* Returns the size of a customer object. It omits the struct's trailing padding, because there can
+ * be as many customers as orders. */
 static size_t customer_bytes(size_t id_len) { return offsetof(struct customer, id) + id_len; }
 
 static uint64_t id_hash(struct span id) { return hash64_seed(id.data, id.len, SEED_CUSTOMER); }

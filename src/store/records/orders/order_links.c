@@ -1,23 +1,22 @@
-/* Orders by event and by customer, both in order of creation.
+/* Maintains the lists of orders by event and by customer, both in order of creation.
  *
- * Each order is linked once into the list of its customer and once into the list of
- * the event of its first place. Further events of the same order (a train's legs)
- * keep its slot in a sorted array, so that the common case costs two links and
- * nothing else.
+ * Each order is in its customer's list and in the list of the event of its first place. If it has
+ * places at other events, such as the legs of a train journey, those events keep its slot in a
+ * sorted array (`extra`). The common single-event order thus needs only the two lists.
  *
- * An order that goes keeps its links in its record. As undo runs exactly backwards,
- * its old neighbours are neighbours again when it comes back, and it steps between
- * them without a search ("dancing links", Knuth 2000).
+ * A removed order keeps its links. Undo runs in exact reverse order, so when the order is restored,
+ * its old neighbors are adjacent again and it is reinserted without a search ("dancing links",
+ * Knuth 2000).
  *
- *   1 lists and arrays are sorted by serial
- *   2 an event that was removed takes its array along; the links of its ended orders
- *     go on among themselves */
+ * Invariants
+ *   1 The lists and arrays are sorted by serial.
+ *   2 A removed event keeps its array, and its ended orders stay linked to each other. */
 #include <string.h>
 
 #include "store/records/records.h"
 
 struct list {
-    uint32_t *first, *last; /* NULL when the owner is gone */
+    uint32_t *first, *last; /* The list's head and tail, or NULL if its event has been removed. */
     bool by_event;
 };
 
@@ -71,7 +70,7 @@ static void list_return(struct store *s, const struct list *l, uint32_t slot)
     join_slots(s, l, slot, b);
 }
 
-/* Inserts it by serial, nearly always at one of the ends. */
+/* Inserts an order into a list by serial. The position is nearly always at one of the ends. */
 static void list_insert(struct store *s, const struct list *l, uint32_t slot)
 {
     struct order_record *r = record_at(s, slot);
@@ -91,9 +90,9 @@ static void list_insert(struct store *s, const struct list *l, uint32_t slot)
     join_slots(s, l, slot, b);
 }
 
-/* ---- Further events ---- */
+/* ---- Orders with places at several events ---- */
 
-/* True when place i is the first of its event and that event is not the order's first. */
+/* Returns true if place i is the order's first place at an event other than that of place 0. */
 static bool is_first_of_extra_event(const struct order *o, uint32_t i)
 {
     uint32_t event = o->places[i].event;
@@ -169,7 +168,7 @@ bool lists_reserve(struct store *s, const struct order *to)
     return true;
 }
 
-/* ---- The three moves ---- */
+/* ---- Adding, removing and moving orders ---- */
 
 void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first)
 {

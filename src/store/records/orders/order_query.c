@@ -1,8 +1,8 @@
-/* Lists of orders, in order of creation.
+/* Lists the orders that match a filter, in order of creation.
  *
- * The orders of a customer are linked already. Those of an event are its linked ones and its array
- * of further ones, merged. For any others all slots are searched, once for every WINDOW orders:
- * about 10 ms with a million orders. */
+ * A customer's orders are already in a linked list. An event's orders are merged from its list and
+ * its `extra` array. Without a customer or event, all slots are scanned once for every WINDOW
+ * matching orders. One scan takes about 10 ms with a million orders. */
 #include <stdlib.h>
 
 #include "store/records/records.h"
@@ -14,7 +14,7 @@ struct listing {
     const struct order_filter *f;
     bool (*cb)(void *arg, const struct order *o);
     void *arg;
-    uint64_t after; /* serial; told so far */
+    uint64_t after; /* Only orders with a higher serial are listed. */
 };
 
 static bool is_at_event(const struct order *o, uint32_t number)
@@ -37,7 +37,8 @@ static bool is_order_wanted(const struct order_filter *f, const struct order *o)
            (f->event == NULL || is_at_event(o, f->event->number));
 }
 
-/* Returns false when the caller has enough. */
+/* Passes the order in `slot` to the callback if it matches. Returns false if the callback wants to
+ * stop. */
 static bool list_one(const struct listing *l, uint32_t slot)
 {
     const struct order_record *r = record_at(l->s, slot);
@@ -74,7 +75,7 @@ static void list_by_event(const struct listing *l)
     }
 }
 
-/* ---- All slots ---- */
+/* ---- Scanning all slots ---- */
 
 struct found_order {
     uint64_t serial;
@@ -87,12 +88,13 @@ static int compare_serials(const void *a, const void *b)
     return (x->serial > y->serial) - (x->serial < y->serial);
 }
 
-/* Fills `found`, which has room for 2 * WINDOW, with the next orders by serial. Returns how many,
- * at most WINDOW. When the room is used up, what is beyond the first WINDOW is dropped. */
+/* Finds the next WINDOW matching orders by serial and returns how many there are. `found` must have
+ * space for 2 * WINDOW entries. Whenever it fills up, it is sorted and its second half is
+ * discarded. */
 static uint32_t find_next_orders(const struct listing *l, struct found_order *found)
 {
     uint32_t n = 0;
-    uint64_t last = UINT64_MAX; /* later ones are beyond the window */
+    uint64_t last = UINT64_MAX; /* Orders with a higher serial cannot be in this window. */
     for (uint32_t slot = 1; slot < l->s->records.next; slot++) {
         const struct order_record *r = record_at(l->s, slot);
         if (r->v == NULL || r->serial <= l->after || r->serial > last ||

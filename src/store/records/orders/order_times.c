@@ -1,11 +1,10 @@
-/* Orders by time: held ones by expiry, ended ones by when they ended.
+/* Maintains the heaps of held orders by expiry time and of ended orders by end time.
  *
- * A heap of 8-byte entries; the record of an order knows its position in it. An entry's key
- * is the time in units of 1024 ms (good until 2109, later times are equal), so most comparisons
- * stay within the array. Equal keys compare the orders' exact time and then their serial, so orders
- * expire in the same order on every replica.
+ * Heap entries take 8 bytes. The key is the time in units of 1024 ms, so most comparisons do not
+ * need to read the order. Times after the year 2109 all get the same key. Ties are resolved by the
+ * exact time and then by the serial, so orders expire in the same sequence on every replica.
  *
- * Always true: record.pos is the entry's position for exactly the orders in a heap. */
+ * Invariant: for every order in a heap, order_record.pos is the position of its entry. */
 #include <string.h>
 
 #include "base/heap.h"
@@ -68,7 +67,7 @@ void heap_insert(struct store *s, struct heap *h, uint32_t slot)
     heap_put(&by_time, s, h->entries, h->len, h->len - 1, &entry);
 }
 
-/* The record must still have the version that was inserted. */
+/* Removes an order from the heap. Its slot must still hold the version that was inserted. */
 void heap_remove(struct store *s, struct heap *h, uint32_t slot)
 {
     uint32_t at = record_at(s, slot)->pos;

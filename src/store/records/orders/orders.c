@@ -1,14 +1,14 @@
-/* Orders. A slot identifies an order for its whole life; a version holds its content.
+/* Stores orders. A slot identifies an order for its whole life, and an immutable version holds its
+ * content.
  *
- * Versions are immutable. A change makes a new one, and order_swap() puts it in the old one's
- * place: it takes the old version out of the seats, areas, counts, queue, lists and digest and
- * puts the new one in. Undo is the same swap the other way round, so there is one piece of code
- * to get right. NULL on one side means that the order comes or goes.
+ * Every change creates a new version. order_swap() removes the old version from the seats, areas,
+ * counts, heaps, lists and digest, and adds the new one. Undo is the same swap in the other
+ * direction, so there is only one code path. NULL on one side creates or drops the order.
  *
- * Always true:
- *   1 the seats of a live order carry its slot, an ended one's carry nothing of it
- *   2 a held order is in s->held, an ended one in s->ended, a booked one in neither
- *   3 order_swap takes no memory: order_reserve has seen to that */
+ * Invariants
+ *   1 The seats of a live order store its slot, and no seat refers to an ended order.
+ *   2 A held order is in s->held, an ended one is in s->ended, and a booked one is in neither.
+ *   3 order_swap() never allocates, because order_reserve() has reserved its memory. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -145,7 +145,7 @@ static struct heap *heap_of(struct store *s, const struct order *o)
     return o->status == ORDER_HELD ? &s->held : &s->ended;
 }
 
-/* The most pairs that places_apply() may add for the order. */
+/* Returns an upper bound on the number of pairs that places_apply() creates for the order. */
 static uint32_t count_pairs(const struct order *o)
 {
     uint32_t pairs = 0;
@@ -234,7 +234,7 @@ void order_renumber(struct store *s, uint32_t slot, struct order *from, struct o
     r->v = to;
 }
 
-/* ---- Queues ---- */
+/* ---- Held and ended orders by time ---- */
 
 const struct order *store_next_expiry(const struct store *s)
 {
