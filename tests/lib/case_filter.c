@@ -1,5 +1,5 @@
-/* Linked into every test program: TEST_CASE=PATTERN (`*` and `?`) runs only the cases whose name it
- * matches. `./dev t test_buf:truncated` sets it. */
+/* This file is linked into every test program. It makes TEST_CASE=PATTERN (with `*` and `?`) select
+ * the test cases to run. `./dev t test_buf:truncated` sets that variable. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* See dir_image.h. */
+/* Copies a directory's files to memory and back. */
 #include "lib/dir_image.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* A directory's files in memory, through any struct env: tests damage a copy, look at
- * what a program makes of it, and put the original back. */
+/* An in-memory copy of a directory's files, read and written through any env. Tests use it to
+ * damage a directory, check how the code reacts, and restore the original. */
 #ifndef USHER_TESTS_LIB_DIR_IMAGE_H
 #define USHER_TESTS_LIB_DIR_IMAGE_H
 
@@ -17,10 +17,10 @@ struct dir_image {
 };
 
 void dir_image_load(struct dir_image *im, struct env *env, const char *dir);
-/* Makes the directory hold exactly these files, durably. */
+/* Durably replaces the contents of the directory with the files of the image. */
 void dir_image_store(const struct dir_image *im, struct env *env, const char *dir);
 void dir_image_free(struct dir_image *im);
-/* Index of the file, or -1. */
+/* Returns the index of the file in the image, or -1. */
 int dir_image_find(const struct dir_image *im, const char *name);
 
 #endif

@@ -56,7 +56,8 @@ void play_close(struct play *p)
     lua_close(p->L);
 }
 
-/* ' becomes " (in a refusal only within its JSON), $x the saved id. */
+/* Copies `text` to `out`, replacing $x with the saved order ID and ' with ". In an expected error,
+ * quotes are replaced only in the JSON part. */
 static void play_expand(struct play *p, const char *text, char *out, size_t cap)
 {
     size_t n = 0;

@@ -1,23 +1,28 @@
-/* Plays commands over the real policy VM and the real store, one line each:
+/* Runs commands against the real policy VM and store, and checks their responses:
  *
  *   play(&p, "x = hold 1 ann A1 A2", "{'status':'held','expires_at':601000}");
  *   play(&p, "book 1 bob A2", "!TAKEN A2 is held {'seat':'A2'}");
  *   play(&p, "pass 16m", "");
  *
- * In both texts ' stands for ". In the line `...` quotes a word with blanks, $x is the order
- * id that `x = ` saved ($x1, $x2: those of `orders`), and a prefix `client: ` sets the
- * user's access (admin otherwise). Lines that are no commands: `pass DURATION` lets time go
- * by and expires holds; `policy LUA` loads a bundle of that one file; `again` renders the
- * last granted answer from a result, as a repeated request id does.
+ * In both strings, ' is replaced by ". In the command, backticks quote an argument that contains
+ * spaces. The prefix `x = ` saves the order ID, which $x inserts later ($x1 and $x2 for a response
+ * with two orders). A prefix such as `client: ` sets the user's access level, which is admin by
+ * default.
  *
- * The answer is compared as JSON: every member that is wanted must be there and equal, lists
- * element by element; "*" is anything, "~x" a text that contains x, "(absent)" nothing at all.
- * "!CODE text {json}": a refusal, whose message and hint contain `text`.
+ * Three lines are not commands:
+ *   pass DURATION  Advances the time and expires holds.
+ *   policy LUA     Loads a policy that consists of this source.
+ *   again          Renders the last successful response from its stored result, as for a retry.
  *
- * With USHER_LUA=lua the Lua files are read from there, so an edit needs no build.
+ * Responses are compared as JSON. Every expected field must be present and equal, and lists are
+ * compared element by element. "*" matches any value, "~x" any string that contains x, and
+ * "(absent)" a missing field. "!CODE text {json}" expects an error whose message or hint contains
+ * `text`.
  *
- * After each step the store's invariants are checked; after a refusal, a read or a dry run
- * its digest must be what it was before. */
+ * With USHER_LUA=lua, the Lua files are read from that directory, so edits need no rebuild.
+ *
+ * The store's invariants are checked after every step. A rejection, a read and a dry run must leave
+ * the digest unchanged. */
 #ifndef USHER_TESTS_LIB_PLAY_H
 #define USHER_TESTS_LIB_PLAY_H
 
@@ -41,18 +46,18 @@ struct play {
     struct store *store;
     struct policy *policy;
     struct registry *registry;
-    lua_State *L;     /* compares answers */
-    char ids[26][48]; /* a .. z, set by "x = " */
+    lua_State *L;     /* Lua state that compares responses. */
+    char ids[26][48]; /* Order IDs saved as a to z by "x = ". */
     char ids2[26][48];
     uint64_t now_ms, index;
     uint32_t version;
-    char last_line[2000]; /* of the last granted command, for `again` */
+    char last_line[2000]; /* The last successful command, for `again`. */
     struct result last;
     char last_order[48], last_order2[48];
 };
 
-/* Of a transaction in the next house; 0: the default. A test of these budgets sets them: the
- * defaults take a slow machine so long that the budget of time ends it first. */
+/* Transaction budgets for the next play_open(), or 0 for the defaults. Tests of these budgets lower
+ * them, because on a slow machine the time limit would be reached first. */
 extern uint64_t play_instructions;
 extern size_t play_memory;
 
@@ -71,7 +76,7 @@ struct play_step {
     const char *line, *want;
 };
 
-/* A whole scenario on a fresh store. */
+/* Runs a list of steps on a new store. */
 void play_all(const struct play_step *steps, size_t count);
 
 #define PLAY(...)                                                                                  \

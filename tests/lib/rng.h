@@ -1,5 +1,5 @@
-/* Seeded random numbers for tests (splitmix64): a failure prints its seed, and
- * USHER_SEED=N replays it. */
+/* A seeded random number generator for tests (splitmix64). A failing test prints its seed, and
+ * USHER_SEED=N reproduces the run. */
 #ifndef USHER_TESTS_LIB_RNG_H
 #define USHER_TESTS_LIB_RNG_H
 
@@ -19,13 +19,13 @@ static inline uint64_t rng_next(struct rng *r)
     return z ^ (z >> 31);
 }
 
-/* 0 .. n-1; n must not be 0. */
+/* Returns a number from 0 to n-1. n must not be 0. */
 static inline uint32_t rng_below(struct rng *r, uint32_t n)
 {
     return (uint32_t)((rng_next(r) >> 32) * n >> 32);
 }
 
-/* True once in n calls on average. */
+/* Returns true with a probability of 1/n. */
 static inline bool rng_one_in(struct rng *r, uint32_t n) { return rng_below(r, n) == 0; }
 
 static inline uint64_t rng_seed_from_env(uint64_t otherwise)

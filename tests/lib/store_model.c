@@ -1,15 +1,15 @@
-/* See store_model.h. Written from the documents, not from the store: whoever changes
- * what an effect means changes it here once more, by hand. */
+/* Implements the naive model of the store, except for its orders. The model is written from the
+ * documentation and shares no code with the store, so a new effect must be implemented in both. */
 #include "lib/store_model_parts.h"
 
 #include <string.h>
 
 const struct m_layout m_layouts[M_LAYOUTS] = {
     { 8, 1, { 0, 1, 2, 3, 4, 5, 6, 7 }, { 0 }, { 6 } },
-    { 10, 2, { 4, 5, 6, 7, 0, 1, 2, 3, 8, 9 }, { 1, 0 }, { 5, 4 } }, /* other numbers */
-    { 5, 1, { 0, 1, 2, 3, 4 }, { 0 }, { 3 } },                       /* less of it */
+    { 10, 2, { 4, 5, 6, 7, 0, 1, 2, 3, 8, 9 }, { 1, 0 }, { 5, 4 } }, /* different seat numbers */
+    { 5, 1, { 0, 1, 2, 3, 4 }, { 0 }, { 3 } }, /* a subset of the first layout */
     { 12, 2, { 0, 2, 4, 6, 8, 10, 1, 3, 5, 7, 9, 11 }, { 0, 1 }, { 9, 9 } },
-    { 3, 0, { 9, 10, 11 }, { 0 }, { 0 } }, /* nothing shared */
+    { 3, 0, { 9, 10, 11 }, { 0 }, { 0 } }, /* no seats in common with the first */
 };
 
 int m_category(const struct m_layout *l, uint32_t number)
@@ -85,7 +85,7 @@ void model_touch(struct model *m, const struct m_place *places, uint32_t count, 
     }
 }
 
-/* ---- Charts and events ------------------------------------------------------------ */
+/* ---- Charts and events ---- */
 
 static uint64_t chart_put(struct model *m, const struct m_op *op)
 {
@@ -121,8 +121,8 @@ static uint64_t event_put(struct model *m, const struct m_op *op)
     return 0;
 }
 
-/* Number of the same place in another layout, -1 when it has none. Which seat is which the effect
- * may say: `seats`, else NULL. */
+/* Returns the number that a seat or area has in another layout, or -1 if it is not there. `seats`
+ * is the effect's explicit seat mapping, or NULL to match by label. */
 static int64_t same_place(const struct m_layout *from, const struct m_layout *to,
                           const uint8_t *seats, uint32_t number)
 {
@@ -167,7 +167,8 @@ static bool chart_fits(const struct model *m, const struct m_event *ev, const st
     return true;
 }
 
-/* Orders keep their places; ended ones lose those that are no more. */
+/* Moves an event to another layout and renumbers the places of its orders. Ended orders lose the
+ * places that the new layout lacks. */
 static void move_to_chart(struct model *m, struct m_event *ev, uint8_t layout, const uint8_t *seats)
 {
     const struct m_layout *from = &m_layouts[ev->layout], *to = &m_layouts[layout];
@@ -323,7 +324,7 @@ static uint64_t block(struct model *m, const struct m_op *op)
     return faults;
 }
 
-/* ---- Small things ----------------------------------------------------------------- */
+/* ---- Results and policies ---- */
 
 static uint64_t result(struct model *m, const struct m_op *op)
 {

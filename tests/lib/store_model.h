@@ -1,8 +1,8 @@
-/* The store as a beginner would write it: plain arrays, linear search, undo by keeping a
- * whole copy. tests/unit/store/test_model.c drives it beside the real one.
+/* A deliberately naive model of the store, with plain arrays, linear searches, and undo by copying.
+ * tests/unit/store/test_model.c compares the real store with it.
  *
- * The world is small so that conflicts are frequent: strings are numbers into pools
- * (store_model_text), number 0 of a pool is the empty string where that is legal. */
+ * The model is small, so that conflicts are frequent. Strings are represented by their index in a
+ * fixed pool (see model_compare.c). Index 0 is the empty string wherever that is a valid value. */
 #ifndef USHER_TESTS_LIB_STORE_MODEL_H
 #define USHER_TESTS_LIB_STORE_MODEL_H
 
@@ -13,25 +13,25 @@
 #include "store/store.h"
 
 enum {
-    M_ORDERS = 40,   /* order ids, so also the most orders at once */
-    M_EVENTS = 4,    /* event ids */
-    M_CHARTS = 3,    /* chart ids */
-    M_LAYOUTS = 5,   /* different charts */
-    M_LABELS = 12,   /* seat labels over all layouts */
-    M_AREAS = 2,     /* area names over all layouts */
-    M_CUSTOMERS = 6, /* customer ids */
-    M_TEXTS = 5,     /* attributes, metadata, kv values, ...: JSON texts, 0 empty */
-    M_TYPES = 4,     /* ticket types and block reasons, 0 none */
+    M_ORDERS = 40,   /* Order IDs, and thus the maximum number of orders. */
+    M_EVENTS = 4,    /* Event IDs. */
+    M_CHARTS = 3,    /* Chart IDs. */
+    M_LAYOUTS = 5,   /* Different chart layouts. */
+    M_LABELS = 12,   /* Seat labels in all layouts. */
+    M_AREAS = 2,     /* Area names in all layouts. */
+    M_CUSTOMERS = 6, /* Customer IDs. */
+    M_TEXTS = 5,     /* JSON texts for attributes, metadata and values. 0 is empty. */
+    M_TYPES = 4,     /* Ticket types and block reasons. 0 is none. */
     M_KEYS = 6,
     M_USERS = 3,
     M_REQUESTS = 16,
-    M_RESULTS = 64, /* at once; the driver drops before */
+    M_RESULTS = 64, /* Stored results. The test never exceeds this number. */
     M_RECORDS = 3,
     M_POLICIES = 16,
-    M_PLACES = 8, /* of one order */
+    M_PLACES = 8, /* Places per order. */
 };
 
-/* A layout: seats and areas by number, each a label number. */
+/* A chart layout. It maps seat and area numbers to indexes in the pools of names. */
 struct m_layout {
     uint8_t seats, areas;
     uint8_t label[M_LABELS];
@@ -39,7 +39,7 @@ struct m_layout {
     uint8_t capacity[M_AREAS];
 };
 extern const struct m_layout m_layouts[M_LAYOUTS];
-/* Category of a seat or area: the same in every layout. */
+/* Returns the category of a seat or area. A label has the same category in every layout. */
 int m_category(const struct m_layout *l, uint32_t number);
 
 struct m_place {
@@ -60,16 +60,17 @@ struct m_order {
 struct m_event {
     bool used, open;
     uint8_t chart, layout, attributes, ruleset, currency;
-    bool sold;                 /* has had an order */
-    uint8_t blocked[M_LABELS]; /* by seat number: 0 no, else reason + 1 */
+    bool sold;                 /* The event has had an order. */
+    uint8_t blocked[M_LABELS]; /* For each seat, the block reason + 1, or 0 if it is not blocked. */
     uint32_t number;
     uint64_t index;
 };
 
 struct m_result {
-    uint8_t user, request, order, order2; /* order: id + 1, 0 none */
+    uint8_t user, request, order, order2; /* Orders are stored as ID + 1, or 0 for none. */
     uint16_t code;
-    uint64_t args, index, time, serial, serial2; /* serials: of the orders when remembered */
+    /* The serials are those that the orders had when the result was stored. */
+    uint64_t args, index, time, serial, serial2;
 };
 
 struct m_policy {
@@ -83,22 +84,22 @@ struct model {
     uint32_t next_event;
     struct m_order orders[M_ORDERS];
     struct m_event events[M_EVENTS];
-    uint8_t charts[M_CHARTS]; /* layout + 1, 0 none */
+    uint8_t charts[M_CHARTS]; /* Layout + 1, or 0 if the chart does not exist. */
     uint8_t kv[M_KEYS], records[M_RECORDS];
-    struct m_result results[M_RESULTS]; /* oldest first */
+    struct m_result results[M_RESULTS]; /* Oldest first. */
     uint32_t results_count, policies_count;
-    struct m_policy policies[M_POLICIES]; /* oldest first */
+    struct m_policy policies[M_POLICIES]; /* Oldest first. */
 };
 
-/* One effect in pool numbers. */
+/* An effect, with pool indexes instead of strings. */
 struct m_op {
     enum effect_kind kind;
     unsigned set;
     uint8_t order, order2, customer, customer2, event, chart, layout, text, ruleset, currency;
     uint8_t key, user, request, record;
     bool open, unjudged, overbook, late;
-    bool exchange;           /* reseat: with order2 */
-    uint8_t seats[M_LABELS]; /* rechart: of each seat the new number + 1, 0 none */
+    bool exchange;           /* For reseat: exchange seats with order2. */
+    uint8_t seats[M_LABELS]; /* For rechart: each seat's new number + 1, or 0 for none. */
     int code;
     uint32_t number, version, places_count;
     uint64_t until, args, time;
@@ -106,15 +107,18 @@ struct m_op {
     struct m_place places[M_PLACES];
 };
 
-/* Does it and returns 0, or changes nothing and returns a bit (1 << code) for each
- * reason to refuse: which of several the store names is its own affair. */
+/* Applies an effect to the model and returns 0. If the effect must be rejected, it changes nothing
+ * and returns a mask with the bit (1 << code) for every applicable error. The store may report any
+ * one of them. */
 uint64_t model_do(struct model *m, const struct m_op *op);
 
-/* Status of a seat as the orders and blocks say; *order: the live order on it or -1. */
+/* Returns the status of a seat, derived from the orders and blocks. Sets *order to the live order
+ * that has the seat, or to -1. */
 enum seat_status model_seat(const struct model *m, const struct m_event *ev, uint32_t seat,
                             int *order);
 struct area_use model_area(const struct model *m, const struct m_event *ev, uint32_t area);
-const struct m_event *model_event(const struct model *m, uint32_t number); /* NULL: none */
+/* Returns NULL if there is no such event. */
+const struct m_event *model_event(const struct model *m, uint32_t number);
 static inline bool model_live(const struct m_order *o)
 {
     return o->used && o->status <= ORDER_BOOKED;

@@ -1,9 +1,10 @@
-/* Orders of the naive model, see store_model.h. */
+/* Implements the effects on orders for the naive model of the store. */
 #include <string.h>
 
 #include "lib/store_model_parts.h"
 
-/* Why these places cannot be taken, those of order `own` (-1: none) being free. */
+/* Returns the mask of errors that prevent taking these places. The places of order `own` (-1 for
+ * none) count as free. */
 static uint64_t place_faults(const struct model *m, int own, const struct m_place *places,
                              uint32_t count, bool overbook)
 {
@@ -38,7 +39,7 @@ static uint64_t place_faults(const struct model *m, int own, const struct m_plac
     return faults;
 }
 
-/* Closed events, and events that count in different money. */
+/* Returns the mask of errors for events that are missing, closed, or use different currencies. */
 static uint64_t event_faults(const struct model *m, const struct m_place *places, uint32_t count,
                              bool must_be_open)
 {
@@ -58,7 +59,7 @@ static uint64_t event_faults(const struct model *m, const struct m_place *places
     return faults;
 }
 
-/* ---- Orders ----------------------------------------------------------------------- */
+/* ---- Orders ---- */
 
 static void stamp(const struct model *m, struct m_order *o)
 {
@@ -125,7 +126,8 @@ uint64_t model_take(struct model *m, const struct m_op *op)
     return 0;
 }
 
-/* Is the order there and may it still be used? */
+/* Returns 0 if the order exists and is live and unexpired, or else the bit of the applicable
+ * error. */
 static uint64_t live_faults(const struct model *m, const struct m_order *o)
 {
     if (!o->used) {
@@ -156,8 +158,9 @@ uint64_t model_confirm_or_extend(struct model *m, const struct m_op *op)
     return 0;
 }
 
-/* Moves what `wants` names from kept to taken, first entries first; a part of an entry
- * takes its share of the price, rounded towards zero. False: not all is there. */
+/* Moves the places listed in `wants` from order `kept` to order `taken`, using the earliest
+ * matching items first. A partial item takes its share of the price, rounded toward zero. Returns
+ * false if the order does not have all the places. */
 static bool divide(struct m_order *kept, struct m_order *taken, const struct m_place *wants,
                    uint32_t count)
 {
@@ -241,7 +244,7 @@ static uint32_t times_in(const struct m_place *list, uint32_t count, const struc
     return n;
 }
 
-/* Numbered seats change hands, as many one way as the other; seats keep their prices. */
+/* Exchanges equal numbers of seats between two orders. Each seat keeps its price. */
 static uint64_t exchange(struct model *m, const struct m_op *op)
 {
     struct m_order *a = &m->orders[op->order], *b = &m->orders[op->order2];
@@ -317,7 +320,7 @@ uint64_t model_reseat(struct model *m, const struct m_op *op)
     }
     bool same = o->places_count == op->places_count &&
                 memcmp(o->places, op->places, sizeof *op->places * op->places_count) == 0;
-    if (!same) { /* an order that stays where it is changes nothing for its events */
+    if (!same) { /* A reseat to the same places does not change the events. */
         model_touch(m, o->places, o->places_count, true);
         model_touch(m, op->places, op->places_count, true);
     }

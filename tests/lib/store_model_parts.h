@@ -1,5 +1,4 @@
-/* Inside of the naive model: store_model.c (seats, events, small things) and
- * store_model_orders.c. */
+/* Private declarations shared by store_model.c and store_model_orders.c. */
 #ifndef USHER_TESTS_LIB_STORE_MODEL_PARTS_H
 #define USHER_TESTS_LIB_STORE_MODEL_PARTS_H
 
@@ -8,12 +7,12 @@
 #define BIT(code) (1ull << (code))
 
 struct m_event *model_event_of(struct model *m, uint32_t number);
-/* As if order `skip` (-1: none) were not there. */
+/* Like model_seat() and model_area(), but these ignore the order `skip` (-1 for none). */
 enum seat_status model_seat_without(const struct model *m, const struct m_event *ev, uint32_t seat,
                                     int skip, int *order);
 struct area_use model_area_without(const struct model *m, const struct m_event *ev, uint32_t area,
                                    int skip);
-/* The events of these places have changed now. */
+/* Marks the events of these places as changed at the current index. */
 void model_touch(struct model *m, const struct m_place *places, uint32_t count, bool sold);
 void model_set_places(struct m_order *o, const struct m_place *places, uint32_t count);
 

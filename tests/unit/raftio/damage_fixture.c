@@ -199,7 +199,7 @@ void build(struct fixture *f, bool closed)
     journal_set_vote(f->j, 5, 77, damage_done, f);
     settle(f);
     damage_append(f, 101, 104, 2);
-    damage_append(f, 104, 105, 2); /* the last range: one record */
+    damage_append(f, 104, 105, 2); /* The last write contains a single record. */
     if (closed) {
         damage_close(f);
         take_image(f);

@@ -1,4 +1,5 @@
-/* A journal on the simulated disk whose directory can be damaged, restored and opened again. */
+/* A test fixture with a journal on the simulated disk. Its directory can be damaged, restored and
+ * reopened. */
 #ifndef USHER_TESTS_UNIT_RAFTIO_DAMAGE_FIXTURE_H
 #define USHER_TESTS_UNIT_RAFTIO_DAMAGE_FIXTURE_H
 
@@ -45,36 +46,37 @@ void damage_done(void *arg, int status);
 bool all_done(void *arg);
 void settle(struct fixture *f);
 
-/* Entry i holds its index and term in text, so any mix-up shows. */
+/* Writes the payload of a test entry to `out` and returns its length. The payload contains the
+ * index and term, so mixed-up entries are detected. */
 size_t entry_text(char out[64], uint64_t index, uint64_t term);
 void damage_append(struct fixture *f, uint64_t from, uint64_t to, uint64_t term);
 
-/* Entries from..to are there with this term. */
+/* Asserts that the recovered log contains the entries [from, to) with this term. */
 void check(struct fixture *f, uint64_t from, uint64_t to, uint64_t term);
 uint64_t damage_last_index(const struct fixture *f);
 void path_of(char out[128], const char *name);
 void overwrite(struct fixture *f, const char *name, uint64_t at, const void *data, size_t len);
 
-/* A bit of each byte in turn; of a version never its only one, which would make none of it. */
+/* Flips one bit of the byte at offset `at`. The bit depends on the offset, and is chosen so that a
+ * version field never becomes 0. */
 void flip(struct fixture *f, const char *name, uint64_t at);
 
-/* The file is zero from `at` on. */
+/* Fills the file with zeros from offset `at` to its end. */
 void clear_from(struct fixture *f, const char *name, uint64_t at);
 void restore(struct fixture *f);
 void take_image(struct fixture *f);
 void remove_file(struct fixture *f, const char *name);
 
-/* Refused with ERR_CORRUPT, naming the file (or its directory), and leaving every byte as
- * it was. */
+/* Asserts that opening fails with ERR_CORRUPT, and that the error names the file and has a hint. */
 void expect_refused(struct fixture *f, const char *name, uint64_t at);
 void expect_refused_flip(struct fixture *f, const char *name, uint64_t at);
 
-/* Three segments with truncations and votes; closed well, or its image taken while it still
- * runs, so that the mark lags behind. */
+/* Builds a journal with three segments, a truncation, a vote and a snapshot, and saves its image.
+ * If `closed` is false, the image is taken before closing, so its durable mark is outdated. */
 void build(struct fixture *f, bool closed);
 const uint8_t *file_data(const struct fixture *f, const char *name, size_t *len);
 
-/* The last segment that holds anything, and where its last non-zero byte ends. */
+/* Returns the name of the last non-empty segment, and sets *used to the end of its data. */
 const char *last_segment(const struct fixture *f, size_t *used);
 size_t last_record_bytes(void);
 

@@ -1,4 +1,4 @@
-/* A loop, the libuv env on it and a directory on a real disk, for the tests of env_uv. */
+/* A test fixture with an event loop, a libuv env and a temporary directory on a real disk. */
 #ifndef USHER_TESTS_UNIT_RAFTIO_ENV_FIXTURE_H
 #define USHER_TESTS_UNIT_RAFTIO_ENV_FIXTURE_H
 
@@ -28,7 +28,7 @@ extern const struct env_ops *ops;
 int loop_setup(void **state);
 int loop_teardown(void **state);
 
-/* Turns the loop until *flag or the deadline. */
+/* Runs the event loop until *flag is set. Fails the test after DEADLINE_MS. */
 void loop_run_until(struct fixture *f, const bool *flag);
 
 #endif

@@ -3,9 +3,9 @@
 const struct env_ops *real;
 struct env_ops counting_ops;
 _Atomic unsigned syncs, writes, allocations;
-unsigned direct_writes; /* handed over as such */
+unsigned direct_writes;
 bool garble_parts;
-bool by_worker; /* every write by a worker, so that syncs and writes count it */
+bool by_worker;
 void count_job(struct env *env, struct env_job *job)
 {
     direct_writes += job->write != NULL;

@@ -1,5 +1,5 @@
-/* A journal on a real disk, driven by the libuv env with counted syncs, and entries that can
- * be told from each other. */
+/* A test fixture with a journal on a real disk. It counts file operations and generates
+ * distinguishable entries. */
 #ifndef USHER_TESTS_UNIT_RAFTIO_JOURNAL_FIXTURE_H
 #define USHER_TESTS_UNIT_RAFTIO_JOURNAL_FIXTURE_H
 
@@ -19,20 +19,21 @@
 
 #define DEADLINE_MS 20000
 
-/* A table that counts syncs and forwards everything to the libuv env. */
+/* counting_ops counts file operations and forwards them to the libuv env's table, `real`. */
 extern const struct env_ops *real;
 extern struct env_ops counting_ops;
 extern _Atomic unsigned syncs, writes, allocations;
-extern unsigned direct_writes; /* handed over as such */
+extern unsigned direct_writes; /* Number of jobs submitted as direct writes. */
 extern bool garble_parts;
-extern bool by_worker; /* every write by a worker, so that syncs and writes count it */
+/* Forces all writes onto a worker, so that `syncs` and `writes` count them. */
+extern bool by_worker;
 
 void count_job(struct env *env, struct env_job *job);
 int count_sync(struct env_file *f, struct error *e);
 
-/* With garble_parts: whoever reads a part of a segment, after all of it has been read and
- * checked, is given other bytes than were checked. Some disks do that, and then also to the kernel,
- * which reads the rest of a block of which a part is written. */
+/* Reads from a file. If garble_parts is set, partial reads of a segment return a flipped bit. This
+ * simulates a disk that returns wrong data after the segment was verified, which also affects the
+ * kernel when it reads a block to complete a partial write. */
 int garble_part(struct env_file *f, uint64_t at, void *out, size_t len, size_t *got,
                 struct error *e);
 int count_write(struct env_file *f, uint64_t at, const void *data, size_t len, struct error *e);
@@ -45,7 +46,7 @@ struct fixture {
     struct journal *j;
     struct journal_recovery rec;
     bool fatal, closed;
-    unsigned callbacks; /* so far */
+    unsigned callbacks; /* Number of callbacks so far. */
     unsigned order_errors, status_errors;
     struct journal_options options;
 };
@@ -61,7 +62,7 @@ void reopen(struct fixture *f);
 int journal_setup(void **state);
 int journal_teardown(void **state);
 
-/* ---- Entries that can be told from each other --------------------------- */
+/* ---- Distinguishable entries ---- */
 
 extern uint8_t pattern[1 << 20];
 
@@ -76,7 +77,7 @@ struct waiter {
 void on_done(void *arg, int status);
 struct waiter *waiter(struct fixture *f, unsigned number);
 
-/* Appends [from, to) of `term` as one call; `calls` counts the calls made so far. */
+/* Appends the entries [from, to) with `term` in one call, and increments *calls. */
 void append(struct fixture *f, unsigned *calls, uint64_t from, uint64_t to, uint64_t term);
 void check_entries(struct fixture *f, uint64_t from, uint64_t to, uint64_t term);
 uint64_t last_index(const struct fixture *f);

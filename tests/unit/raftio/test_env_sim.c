@@ -1,5 +1,5 @@
-/* The simulated world keeps its promises: what survives a crash, what order things
- * happen in, and that a seed replays. */
+/* Tests the simulated env: which data survives a crash, the order of events, and that a seed
+ * reproduces a run. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -33,7 +33,7 @@ static bool exists(struct env *env, const char *path)
 
 #define RW (ENV_READ | ENV_WRITE | ENV_CREATE)
 
-/* A file with a durable name, holding "durable!" synced. */
+/* Creates and syncs a file that contains "durable!", and syncs its directory. */
 static struct env_file *durable_file(struct env *env)
 {
     struct error e = { 0 };
@@ -54,8 +54,8 @@ static size_t read_all(struct env *env, const char *path, char *out, size_t cap)
     return got;
 }
 
-/* Synced bytes always survive a power loss; an unsynced write survives never, whole or
- * as a prefix, and over many seeds each of the three is seen. */
+/* Synced bytes always survive a power loss. An unsynced write is lost, kept or partly kept, and all
+ * three outcomes occur across the seeds. */
 static void power_loss_keeps_synced_and_tears_the_rest(void **state)
 {
     (void)state;
@@ -81,7 +81,7 @@ static void power_loss_keeps_synced_and_tears_the_rest(void **state)
     assert_true(none && part && whole);
 }
 
-/* A killed process loses nothing that it wrote, and releases its locks. */
+/* A killed process loses none of its writes, and its locks are released. */
 static void kill_keeps_written_bytes(void **state)
 {
     (void)state;
@@ -103,8 +103,8 @@ static void kill_keeps_written_bytes(void **state)
     sim_free(sim);
 }
 
-/* A new name or a rename survives for certain only after sync_dir, and a rename never
- * leaves both names or none. */
+/* A new or renamed file is only guaranteed to survive after sync_dir(). After a rename, exactly one
+ * of the two names exists. */
 static void names_need_sync_dir(void **state)
 {
     (void)state;
@@ -129,8 +129,8 @@ static void names_need_sync_dir(void **state)
     assert_true(lost && kept);
 }
 
-/* What a failed sync covered is not made durable by the next one (D3), though it reads
- * back until the crash. */
+/* Data whose fsync failed does not become durable with the next fsync, although it can be read back
+ * until the crash. */
 static void failed_sync_is_final(void **state)
 {
     (void)state;
@@ -158,7 +158,7 @@ static void failed_sync_is_final(void **state)
     assert_true(lost);
 }
 
-/* A crash at the N-th write cuts that write; afterwards the ghost's writes reach nothing. */
+/* A crash can be injected at the n-th write. Later writes by the dead process have no effect. */
 static void crash_at_the_nth_write(void **state)
 {
     (void)state;
@@ -183,7 +183,8 @@ static void crash_at_the_nth_write(void **state)
     sim_free(sim);
 }
 
-/* A full disk takes what fits, says NOSPACE, and works again when there is room. */
+/* A full disk accepts the bytes that fit and returns ERR_NOSPACE. It works again once there is
+ * space. */
 static void full_disk(void **state)
 {
     (void)state;
@@ -211,7 +212,7 @@ static void full_disk(void **state)
     sim_free(sim);
 }
 
-/* ---- Timers and jobs ------------------------------------------------------------- */
+/* ---- Timers and jobs ---- */
 
 struct log {
     char text[512];
@@ -230,8 +231,8 @@ static void put_mark(void *arg)
     m->log->text[len] = m->c;
 }
 
-/* Timers fire in order of time, those of one instant in order of starting; stopped ones
- * do not, moved ones once. A paused node's timers wait for the resume. */
+/* Timers fire in order of their due time, and in order of starting if that is equal. Stopped timers
+ * do not fire, and restarted ones fire once. A paused node's timers wait until it resumes. */
 static void timers_fire_in_order(void **state)
 {
     (void)state;
@@ -297,8 +298,8 @@ static void turn_timer(void *arg)
     assert_true(t->two.pending);
 }
 
-/* Deferred calls run at the end of the turn that asked, in order, those they defer after
- * them, and none that was taken back; also when asked for before the loop runs. */
+/* Deferred calls run in order at the end of the current event loop iteration, followed by the calls
+ * that they defer. Canceled calls do not run. Calls can also be deferred from outside the loop. */
 static void deferred_calls_end_the_turn(void **state)
 {
     (void)state;
@@ -334,7 +335,7 @@ static void job_done(struct env_job *job) { ((struct job_state *)job->arg)->done
 static bool has_run(void *arg) { return ((struct job_state *)arg)->ran > 0; }
 static bool is_done(void *arg) { return ((struct job_state *)arg)->done > 0; }
 
-/* A job runs and reports at different instants, so that a crash can fall between. */
+/* A job's run() and done() happen at different times, so that a crash can occur between them. */
 static void jobs_run_then_report(void **state)
 {
     (void)state;
@@ -351,7 +352,7 @@ static void jobs_run_then_report(void **state)
     sim_free(sim);
 }
 
-/* ---- Network ------------------------------------------------------------------------ */
+/* ---- Network ---- */
 
 struct end {
     struct env *env;
@@ -359,7 +360,7 @@ struct end {
     struct buf got;
     int connected, closed, status, drained, pieces, ended;
     int connect_status;
-    const struct env_stream_events *events; /* NULL: end_events */
+    const struct env_stream_events *events; /* NULL selects end_events. */
 };
 
 static void end_data(void *arg, const uint8_t *bytes, size_t len)
@@ -434,8 +435,8 @@ static void send_text(struct end *e, const char *text)
     assert_null(b.data);
 }
 
-/* Both directions keep their order whatever the pieces; drained comes; a close ends the
- * other side with status 0 after all bytes. */
+/* Data arrives in order in both directions, however it is fragmented, and `drained` is called.
+ * After a close, the other side receives all data and is then closed with status 0. */
 static void streams_keep_order(void **state)
 {
     (void)state;
@@ -467,8 +468,8 @@ static void streams_keep_order(void **state)
 
 static void end_ended(void *arg) { ((struct end *)arg)->ended++; }
 
-/* One side ends its half: the other learns it once, behind all bytes, and can still answer. A
- * paused side gets nothing until it goes on. */
+/* After a half-close, the other side receives all data and one `ended` callback, and can still
+ * respond. A paused stream receives nothing until it is resumed. */
 static void streams_end_by_halves(void **state)
 {
     static const struct env_stream_events half_events = { end_data, end_drained, end_closed,
@@ -503,7 +504,7 @@ static void streams_end_by_halves(void **state)
     (void)pair_close(&p);
 }
 
-/* The same seed gives the same run to the last bit; another seed does not. */
+/* The same seed reproduces a run exactly, and a different seed gives a different run. */
 static void seeds_replay(void **state)
 {
     (void)state;
@@ -522,8 +523,8 @@ static void seeds_replay(void **state)
     assert_true(hashes[0] != hashes[2]);
 }
 
-/* A blocked direction holds bytes back and gives them out in order when it opens; the
- * other direction works meanwhile; connecting through it times out. */
+/* A blocked direction delays data and delivers it in order when it is unblocked. The other
+ * direction keeps working, and new connections time out. */
 static void partitions_hold_bytes(void **state)
 {
     (void)state;
@@ -548,8 +549,8 @@ static void partitions_hold_bytes(void **state)
     (void)pair_close(&p);
 }
 
-/* A killed peer resets at once; one without power is silent, and resets what arrives
- * after its machine is back. */
+/* A killed peer resets its connections immediately. A peer that lost power is silent, and resets a
+ * connection when data arrives after its restart. */
 static void crashes_look_right_from_outside(void **state)
 {
     (void)state;
@@ -577,7 +578,8 @@ static void crashes_look_right_from_outside(void **state)
     (void)pair_close(&p);
 }
 
-/* Each life of a node draws other random bytes; its wall clock follows the offset. */
+/* A node gets different random bytes after each restart, and its wall clock follows the configured
+ * offset. */
 static void clocks_and_randomness(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* The libuv env on the real machine: clock, deferred calls, jobs, files on disk. */
+/* Tests the libuv env on the real machine: clocks, timers, deferred calls, jobs and files. */
 #include "env_fixture.h"
 
 #include <signal.h>
@@ -15,7 +15,7 @@ static const char *in_dir(struct fixture *f, const char *name)
     return path[turn];
 }
 
-/* ---- Clock, timers, jobs ------------------------------------------------ */
+/* ---- Clocks, timers and jobs ---- */
 
 struct tick {
     struct fixture *f;
@@ -39,7 +39,7 @@ static void busy_ms(struct fixture *f, uint64_t ms)
     }
 }
 
-/* A timer never fires early, even when the loop's cached time was stale at its start. */
+/* A timer never fires early, even if the loop's cached time was stale when it was started. */
 static void test_timer_is_not_early(void **state)
 {
     struct fixture *f = *state;
@@ -54,7 +54,7 @@ static void test_timer_is_not_early(void **state)
     ops->timer_free(timer);
 }
 
-/* Starting a running timer moves it; a stopped or freed one stays silent. */
+/* Starting a running timer reschedules it. A stopped or freed timer does not fire. */
 static void test_timer_moves_and_stops(void **state)
 {
     struct fixture *f = *state;
@@ -106,8 +106,9 @@ static void on_first(void *arg)
 static void on_second(void *arg) { note(arg, '2'); }
 static void on_third(void *arg) { note(arg, '3'); }
 
-/* Deferred calls run once each, in order, in one turn, even when nothing else keeps the
- * loop alive; one taken back does not run; one deferred by a callback runs after it. */
+/* Deferred calls run once each, in order and in one iteration, even if nothing else keeps the loop
+ * alive. A canceled call does not run, and a call that a callback defers runs after that
+ * callback. */
 static void test_defer(void **state)
 {
     struct fixture *f = *state;
@@ -126,7 +127,7 @@ static void test_defer(void **state)
     assert_string_equal(t.trace, "121");
 }
 
-/* A late call gives way to one that was deferred behind it, and can be taken back. */
+/* A late call runs after a normal call that was deferred later, and it can be canceled. */
 static void test_defer_late(void **state)
 {
     struct fixture *f = *state;
@@ -161,7 +162,7 @@ static void test_defer_from_timer(void **state)
     ops->timer_start(soon, 1);
     ops->timer_start(alarm, 1000);
     loop_run_until(f, &ran.fired);
-    assert_true(ran.at_ms < start + 900); /* the loop did not sleep till the alarm first */
+    assert_true(ran.at_ms < start + 900); /* The loop did not sleep until the second timer. */
     ops->timer_free(soon);
     ops->timer_free(alarm);
 }
@@ -187,7 +188,7 @@ static void work_done(struct env_job *job)
     w->finished = true;
 }
 
-/* A job runs on a worker and reports on the loop. */
+/* A job's run() is called on a worker thread, and its done() on the event loop's thread. */
 static void test_job(void **state)
 {
     struct fixture *f = *state;
@@ -200,7 +201,7 @@ static void test_job(void **state)
     assert_true(w.done_here);
 }
 
-/* Random bytes differ and the wall clock is of this century. */
+/* Successive random bytes differ, and the wall clock has a plausible value. */
 static void test_random_and_wall(void **state)
 {
     struct fixture *f = *state;
@@ -211,9 +212,9 @@ static void test_random_and_wall(void **state)
     assert_true(ops->wall_ms(f->env) > 1600000000000ull);
 }
 
-/* ---- Files -------------------------------------------------------------- */
+/* ---- Files ---- */
 
-/* What was written and synced is read back, across a rename; reads end at the end. */
+/* Written data can be read back, also after a rename. Reads stop at the end of the file. */
 static void test_file_round_trip(void **state)
 {
     struct fixture *f = *state;
@@ -243,7 +244,7 @@ static void test_file_round_trip(void **state)
     ops->file_close(file);
 }
 
-/* An allocated file has its size, reads as zeros and owns its blocks. */
+/* An allocated file has the requested size and is filled with zeros. */
 static void test_file_allocate(void **state)
 {
     struct fixture *f = *state;
@@ -264,7 +265,7 @@ static void test_file_allocate(void **state)
     ops->file_close(file);
 }
 
-/* Failures carry the right code, the path and the system's words. */
+/* Errors have the right code, and their messages contain the path and the system's reason. */
 static void test_file_errors(void **state)
 {
     struct fixture *f = *state;
@@ -293,7 +294,7 @@ static void test_file_errors(void **state)
     assert_int_equal(ops->sync_dir(f->env, in_dir(f, "none"), &e), ERR_NOTFOUND);
 }
 
-/* A write that the kernel takes only in part and then refuses is an error, not a success. */
+/* A write that the kernel accepts only in part is reported as an error. */
 static void test_file_short_write(void **state)
 {
     struct fixture *f = *state;
@@ -313,7 +314,8 @@ static void test_file_short_write(void **state)
     ops->file_close(file);
 }
 
-/* A lock excludes other processes and other opens of this one, and goes with its file. */
+/* A lock excludes other processes and other descriptors of this process. Closing the file releases
+ * it. */
 static void test_file_lock(void **state)
 {
     struct fixture *f = *state;
@@ -346,7 +348,8 @@ static void count_name(void *arg, const char *name)
     ++*n;
 }
 
-/* Directories: made with parents, again without complaint, never over a file; listed. */
+/* make_dir() creates parent directories, accepts an existing directory and fails on a file.
+ * Directories can be listed and removed. */
 static void test_directories(void **state)
 {
     struct fixture *f = *state;

@@ -1,4 +1,4 @@
-/* When the loop polls in place of sleeping. */
+/* Tests when the event loop busy-polls instead of sleeping. */
 #include "env_fixture.h"
 
 #include "raftio/env_uv/env_uv_impl.h"
@@ -8,7 +8,7 @@
 
 static void on_timer(void *arg) { (void)arg; }
 
-/* After one turn with a timer that is far away. */
+/* Runs one loop iteration with a distant timer, and returns true if the loop would then sleep. */
 static bool would_sleep(struct fixture *f)
 {
     struct env_timer *t = ops->timer_new(f->env, on_timer, NULL);
@@ -27,18 +27,19 @@ static struct env_uv_awake *awake_of(struct fixture *f)
 static void test_polls_until_the_time(void **state)
 {
     struct fixture *f = *state;
-    awake_of(f)->not_before_ns = 0; /* also on a single core */
+    awake_of(f)->not_before_ns = 0; /* Enable polling even on a single core. */
     assert_true(would_sleep(f));
     ops->stay_awake(f->env, ops->mono_ns(f->env));
     assert_true(would_sleep(f));
     ops->stay_awake(f->env, ops->mono_ns(f->env) + MINUTE);
     ops->stay_awake(f->env, ops->mono_ns(f->env));
     assert_false(would_sleep(f));
-    awake_of(f)->until_ns = ops->mono_ns(f->env); /* the minute is over */
+    awake_of(f)->until_ns = ops->mono_ns(f->env); /* Simulate the end of the minute. */
     assert_true(would_sleep(f));
 }
 
-/* Who keeps the core for a time slice ends the polling, for a second at most. */
+/* If another thread keeps the core for a whole time slice, polling is suspended for up to a
+ * second. */
 static void test_crowded_machine(void **state)
 {
     struct fixture *f = *state;
@@ -63,7 +64,8 @@ static void free_env(void *fixture)
     f->env = NULL;
 }
 
-/* A node ends at the end of a turn, right behind its last write. */
+/* The env can be freed while it is polling, as happens when a node exits right after its last
+ * write. */
 static void test_freed_while_awake(void **state)
 {
     struct fixture *f = *state;

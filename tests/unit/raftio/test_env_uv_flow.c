@@ -1,4 +1,4 @@
-/* Streams of the libuv env: pausing, and connections of which one half has ended. */
+/* Tests pausing and half-closing streams of the libuv env. */
 #include "env_fixture.h"
 
 #include <errno.h>
@@ -11,7 +11,7 @@ struct wire {
     int fd;
     struct buf got;
     bool full, ended, closed;
-    void (*then)(struct wire *w); /* after data */
+    void (*then)(struct wire *w); /* Called after each data callback. */
     struct wire *other;
 };
 
@@ -65,7 +65,7 @@ static void turn(struct fixture *f)
     }
 }
 
-/* Nothing comes while a stream is paused, and nothing is lost by it. */
+/* A paused stream delivers no data and loses none. */
 static void test_pause(void **state)
 {
     struct fixture *f = *state;
@@ -82,7 +82,7 @@ static void test_pause(void **state)
     wire_close(f, &w);
 }
 
-/* Who has sent its last word is still answered. */
+/* A peer that has half-closed its connection can still receive a response. */
 static void test_other_side_ends(void **state)
 {
     struct fixture *f = *state;
@@ -95,7 +95,7 @@ static void test_other_side_ends(void **state)
     loop_run_until(f, &w.ended);
     assert_int_equal(w.got.len, 3);
     assert_false(w.closed);
-    ops->stream_pause(w.s, true); /* there is nothing left to pause */
+    ops->stream_pause(w.s, true); /* Pausing after the end of input is harmless. */
     ops->stream_pause(w.s, false);
     buf_put_str(&answer, "yes");
     ops->stream_write(w.s, &answer);
@@ -104,7 +104,7 @@ static void test_other_side_ends(void **state)
     wire_close(f, &w);
 }
 
-/* The end comes behind what was written; what is sent afterwards is still read. */
+/* stream_finish() sends the end of file after the queued data, and the stream can still be read. */
 static void test_finish(void **state)
 {
     struct fixture *f = *state;
@@ -126,7 +126,7 @@ static void test_finish(void **state)
     wire_close(f, &w);
 }
 
-/* A push between them does not lose the end. */
+/* The end of file is still sent if the data was pushed before stream_finish(). */
 static void test_finish_and_push(void **state)
 {
     struct wire w;
@@ -146,7 +146,8 @@ static void test_finish_and_push(void **state)
 static void pause_other(struct wire *w) { ops->stream_pause(w->other->s, true); }
 static void close_other(struct wire *w) { ops->stream_close(w->other->s); }
 
-/* Two are read together, and the first does something to the second, which is returned. */
+/* Makes two streams readable in the same batch, so that the first one's callback runs `then` on the
+ * second. Returns the second stream. */
 static struct wire *read_together(struct fixture *f, struct wire w[2], void (*then)(struct wire *w))
 {
     for (int i = 0; i < 2; i++) {
@@ -160,7 +161,8 @@ static struct wire *read_together(struct fixture *f, struct wire w[2], void (*th
     return w[0].full ? &w[1] : &w[0];
 }
 
-/* What was read already comes after the pause: by itself, or before what is newer. */
+/* Data that was read before another stream's callback paused the stream is delivered on resume,
+ * before any newer data. */
 static void test_paused_by_another(void **state)
 {
     for (size_t newer = 0; newer <= 3; newer += 3) {

@@ -1,4 +1,5 @@
-/* Jobs of the libuv env: the pool, the urgent job's own thread, and when they start. */
+/* Tests the jobs of the libuv env: the thread pool, urgent and background jobs, and when jobs
+ * start. */
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
@@ -11,16 +12,16 @@
 #include "env_fixture.h"
 #include "raftio/env_uv/env_uv_impl.h"
 
-/* More than libuv's pool has threads (4, or UV_THREADPOOL_SIZE). */
+/* More jobs than libuv's pool has threads (4, or UV_THREADPOOL_SIZE). */
 #define BLOCKERS 64
 
 struct work {
     struct env_job job;
     struct fixture *f;
-    sem_t *gate; /* waits here; NULL: does not wait */
+    sem_t *gate; /* The job waits on this semaphore, unless it is NULL. */
     atomic_int *ran;
     bool done;
-    int fd; /* reads from here when it runs, if not 0 */
+    int fd; /* The job reads from this socket, unless it is 0. */
     ssize_t got;
 };
 
@@ -49,7 +50,8 @@ static void start(struct work *w, bool urgent)
     ops->job(w->f->env, &w->job);
 }
 
-/* The journal's write never waits behind jobs that fill the whole pool. */
+/* An urgent job, such as a journal write, runs even when other jobs occupy the whole thread
+ * pool. */
 static void test_urgent_passes_a_full_pool(void **state)
 {
     struct fixture *f = *state;
@@ -61,7 +63,7 @@ static void test_urgent_passes_a_full_pool(void **state)
         blockers[i] = (struct work){ .f = f, .gate = &gate, .ran = &ran };
         start(&blockers[i], false);
     }
-    for (int i = 0; i < 3; i++) { /* and again: the thread is used anew */
+    for (int i = 0; i < 3; i++) { /* Repeat to check that the dedicated thread is reused. */
         struct work urgent = { .f = f, .ran = &ran };
         start(&urgent, true);
         loop_run_until(f, &urgent.done);
@@ -77,7 +79,7 @@ static void test_urgent_passes_a_full_pool(void **state)
     (void)sem_destroy(&gate);
 }
 
-/* A second urgent job, while the thread has one, runs as well: in the pool. */
+/* A second urgent job runs in the thread pool while the dedicated thread is busy. */
 static void test_urgent_twice_at_once(void **state)
 {
     struct fixture *f = *state;
@@ -95,7 +97,8 @@ static void test_urgent_twice_at_once(void **state)
     (void)sem_destroy(&gate);
 }
 
-/* What was written to a stream in the turn that asked for the job has left before it runs. */
+/* The next test checks that data written to a stream is sent before a job from the same loop
+ * iteration starts. */
 static void nothing(void *arg, const uint8_t *bytes, size_t len)
 {
     (void)arg, (void)bytes, (void)len;
@@ -119,7 +122,7 @@ static void test_starts_behind_the_sends(void **state)
     assert_int_equal(env_uv_adopt(f->env, fds[0], &s, &e), 0);
     ops->stream_start(s, &events, &gone);
     struct work w = { .f = f, .ran = &ran, .fd = fds[1] };
-    start(&w, true); /* asked for first */
+    start(&w, true); /* The job is submitted before the write. */
     struct buf b = BUF_INIT;
     buf_put(&b, "entry", 5);
     ops->stream_write(s, &b);
@@ -132,7 +135,8 @@ static void test_starts_behind_the_sends(void **state)
 
 static void set_flag(void *arg) { *(bool *)arg = true; }
 
-/* Who waits for idleness is called at once without jobs, else after the last of them. */
+/* The idle callback runs in the next iteration if there are no jobs, and otherwise after the last
+ * job. */
 static void test_idle(void **state)
 {
     struct fixture *f = *state;
@@ -162,7 +166,7 @@ static void look_at_nice(struct env_job *job)
     atomic_store(w->ran, getpriority(PRIO_PROCESS, (id_t)syscall(SYS_gettid)));
 }
 
-/* A background job has a lower priority; the pool's threads keep theirs. */
+/* A background job runs at a lower priority, and the pool's threads keep their normal priority. */
 static void test_background_priority(void **state)
 {
     struct fixture *f = *state;
@@ -180,7 +184,7 @@ static void test_background_priority(void **state)
     }
 }
 
-/* Works until it has been put to sleep so many times; -1: it never was. */
+/* Calls rest() until the thread has slept 20 times. Sets *ran to 1, or to -1 on timeout. */
 static void rest_often(struct env_job *job)
 {
     struct work *w = job->arg;
@@ -194,7 +198,7 @@ static void rest_often(struct env_job *job)
     atomic_store(w->ran, now.ru_nvcsw - before.ru_nvcsw < 20 ? -1 : 1);
 }
 
-/* A background job that calls rest() does not keep its core. */
+/* A background job that calls rest() regularly gives up its core. */
 static void test_background_rests(void **state)
 {
     struct fixture *f = *state;
@@ -206,7 +210,7 @@ static void test_background_rests(void **state)
     assert_int_equal(atomic_load(&ran), 1);
 }
 
-/* The busier the others, the shorter it works and the longer it naps. */
+/* The busier the other threads are, the shorter a background job works and the longer it sleeps. */
 static void test_background_pace(void **state)
 {
     static const uint64_t quiet = 10, between = 40, busy = 60, busier = 2000;

@@ -1,4 +1,4 @@
-/* Streams of the libuv env, over TCP on loopback. */
+/* Tests the streams of the libuv env over loopback TCP. */
 #include "env_fixture.h"
 
 #include <arpa/inet.h>
@@ -9,7 +9,7 @@ struct peer {
     struct fixture *f;
     struct env_stream *s;
     struct buf got;
-    size_t want; /* sets full when this many bytes are here */
+    size_t want; /* `full` is set once this many bytes have arrived. */
     bool connected, full, drained, closed;
     int connect_status, status, closes;
 };
@@ -52,7 +52,7 @@ static void on_connect(void *arg, int status, struct env_stream *s)
     }
 }
 
-/* A plain listening socket; returns its port. */
+/* Opens a listening socket on loopback and sets *port. Returns the descriptor, or -1. */
 static int listen_on(int family, int *port)
 {
     int fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -70,7 +70,7 @@ static int listen_on(int family, int *port)
     return fd;
 }
 
-/* Connects `a` by address and adopts the accepted side as `b`. */
+/* Connects stream `a` to a local listener, and adopts the accepted socket as stream `b`. */
 static void make_pair(struct fixture *f, const char *host, int family, struct peer *a,
                       struct peer *b)
 {
@@ -96,7 +96,7 @@ static void make_pair(struct fixture *f, const char *host, int family, struct pe
 static void end_pair(struct fixture *f, struct peer *a, struct peer *b)
 {
     ops->stream_close(a->s);
-    ops->stream_close(a->s); /* twice is once */
+    ops->stream_close(a->s); /* Closing twice is harmless. */
     loop_run_until(f, &a->closed);
     loop_run_until(f, &b->closed);
     assert_int_equal(a->status, 0);
@@ -116,7 +116,8 @@ static void put(struct peer *p, const char *text)
     assert_null(b.data);
 }
 
-/* Bytes arrive in order both ways; drained comes from the loop, once all is sent. */
+/* Data arrives in order in both directions. `drained` is called from the event loop once everything
+ * is sent. */
 static void test_stream_both_ways(void **state)
 {
     struct fixture *f = *state;
@@ -137,7 +138,7 @@ static void test_stream_both_ways(void **state)
     end_pair(f, &a, &b);
 }
 
-/* What is pushed leaves before the loop's turn ends; `drained` still comes from the loop. */
+/* stream_push() sends immediately, but `drained` is still called from the event loop. */
 static void test_stream_push(void **state)
 {
     struct fixture *f = *state;
@@ -155,13 +156,13 @@ static void test_stream_push(void **state)
     end_pair(f, &a, &b);
 }
 
-/* 64 MiB in uneven pieces against a socket buffer that is far smaller: nothing is lost,
- * reordered or left queued. */
+/* 64 MiB in uneven pieces pass through a much smaller socket buffer without being lost, reordered
+ * or left in the queue. */
 static void test_stream_large(void **state)
 {
     struct fixture *f = *state;
     struct peer a, b;
-    make_pair(f, "localhost", AF_INET, &a, &b); /* tries ::1 first where it exists */
+    make_pair(f, "localhost", AF_INET, &a, &b); /* This tries ::1 first if the machine has it. */
     size_t total = 0;
     for (size_t i = 0; total < (size_t)64 * 1024 * 1024; i++) {
         struct buf piece = BUF_INIT;
@@ -186,7 +187,7 @@ static void test_stream_large(void **state)
     end_pair(f, &a, &b);
 }
 
-/* Bytes queued just before stream_close still leave when the socket has room. */
+/* Data queued just before stream_close() is still sent if the socket has space. */
 static void test_stream_last_words(void **state)
 {
     struct fixture *f = *state;
@@ -200,7 +201,7 @@ static void test_stream_last_words(void **state)
     buf_free(&b.got);
 }
 
-/* A reset by the other side closes with ERR_IO, with writes still queued and none leaked. */
+/* A reset by the peer closes the stream with ERR_IO and frees the queued writes. */
 static void test_stream_reset(void **state)
 {
     struct fixture *f = *state;
@@ -229,7 +230,7 @@ static void test_stream_reset(void **state)
     assert_int_equal(a.closes, 1);
 }
 
-/* IPv6 addresses in brackets work where the machine has IPv6. */
+/* IPv6 addresses in brackets work if the machine supports IPv6. */
 static void test_connect_v6(void **state)
 {
     struct fixture *f = *state;
@@ -244,13 +245,14 @@ static void test_connect_v6(void **state)
     end_pair(f, &a, &b);
 }
 
-/* Failures come through the callback, later, with a code for their kind. */
+/* Connection failures are reported asynchronously through the callback, with the matching error
+ * code. */
 static void test_connect_failures(void **state)
 {
     struct fixture *f = *state;
     int port;
     int fd = listen_on(AF_INET, &port);
-    (void)close(fd); /* now nobody listens there */
+    (void)close(fd); /* The port is now closed. */
     char refused[64];
     (void)snprintf(refused, sizeof refused, "localhost:%d", port);
     const struct {
@@ -279,8 +281,8 @@ static void test_connect_failures(void **state)
     }
 }
 
-/* Listens on loopback and accepts nobody; `waiting` fill its queue, so that the kernel drops the
- * packets of whoever comes after them. */
+/* Opens a loopback listener and fills its backlog with the two `waiting` sockets, so that the
+ * kernel ignores further connection attempts. Returns the listener. */
 static int listen_full(int waiting[2], char *address, size_t cap)
 {
     struct sockaddr_in in = { .sin_family = AF_INET };
@@ -298,7 +300,7 @@ static int listen_full(int waiting[2], char *address, size_t cap)
     return fd;
 }
 
-/* A connection that nobody answers ends at its deadline. */
+/* A connection attempt that gets no response times out. */
 static void test_connect_deadline(void **state)
 {
     struct fixture *f = *state;
@@ -314,7 +316,7 @@ static void test_connect_deadline(void **state)
     close(fd);
 }
 
-/* A descriptor that is no socket is refused and stays the caller's. */
+/* Adopting an invalid descriptor fails without creating a stream. */
 static void test_adopt_refuses(void **state)
 {
     struct fixture *f = *state;

@@ -1,5 +1,5 @@
-/* Durable writes of the libuv env: without a worker where the system can, by one where it cannot.
- */
+/* Tests the durable writes of the libuv env, which use asynchronous I/O where possible and a worker
+ * otherwise. */
 #include "env_fixture.h"
 
 #include <linux/magic.h>
@@ -52,7 +52,7 @@ static void *blocks(size_t n, int fill)
     return p;
 }
 
-/* A file of `blocks` zeroed blocks, as a log segment is one. */
+/* Creates a file of `count` zeroed blocks, like a log segment. */
 static struct env_file *segment(struct fixture *f, size_t count)
 {
     char path[320];
@@ -78,8 +78,8 @@ static void assert_holds(struct env_file *file, uint64_t at, int fill)
     }
 }
 
-/* Where direct writes into existing blocks are known not to need a worker. Elsewhere all is
- * the same but for the speed. */
+/* Returns true on ext4, where direct writes to allocated blocks are known to need no worker. Other
+ * file systems give the same results, but may use a worker. */
 static bool is_plain_disk(struct fixture *f)
 {
     struct statfs fs;
@@ -87,7 +87,7 @@ static bool is_plain_disk(struct fixture *f)
     return fs.f_type == EXT4_SUPER_MAGIC;
 }
 
-/* One write and its end; whether it went without a worker. */
+/* Performs one write and asserts its status. Returns true if it did not use a worker. */
 static bool write_now(struct fixture *f, struct env_file *file, uint64_t at, const void *data,
                       size_t len, int status)
 {
@@ -98,8 +98,8 @@ static bool write_now(struct fixture *f, struct env_file *file, uint64_t at, con
     return !w.by_worker;
 }
 
-/* The same until one goes without a worker: a full queue or a slow submission, on a busy machine,
- * is a worker's for a moment. */
+/* Repeats a write until it completes without a worker. On a busy machine, a full queue or a slow
+ * submission temporarily moves writes to a worker. */
 static void write_without_worker(struct fixture *f, struct env_file *file, uint64_t at,
                                  const void *data, size_t len, int status)
 {
@@ -109,8 +109,7 @@ static void write_without_worker(struct fixture *f, struct env_file *file, uint6
     }
 }
 
-/* Whole blocks into a file whose blocks exist: no worker is asked, and whoever reads finds the
- * bytes. */
+/* Writing whole blocks to allocated space needs no worker, and the data can be read back. */
 static void test_without_worker(void **state)
 {
     struct fixture *f = *state;
@@ -125,8 +124,8 @@ static void test_without_worker(void **state)
     mem_free(data);
 }
 
-/* A page that a reader has brought into the cache is not a reason to use a worker for ever,
- * and what the cache held is not what is read afterwards. */
+/* A page that a read has cached does not force writes onto a worker permanently, and later reads do
+ * not return the stale page. */
 static void test_beside_the_cache(void **state)
 {
     struct fixture *f = *state;
@@ -143,13 +142,13 @@ static void test_beside_the_cache(void **state)
     mem_free(data);
 }
 
-/* A file that refuses again and again is a worker's for good: no more is asked. */
+/* After repeated EAGAIN results, all writes to the file use a worker. */
 static void test_refused_for_good(void **state)
 {
     struct fixture *f = *state;
     struct env_file *file = segment(f, 4);
     void *data = blocks(1, 'x');
-    for (unsigned i = 0; i < 8; i++) { /* without blocks yet: EAGAIN */
+    for (unsigned i = 0; i < 8; i++) { /* These blocks are not allocated, which causes EAGAIN. */
         assert_false(write_now(f, file, (16 + i * 16) * BLOCK, data, BLOCK, 0));
     }
     assert_false(write_now(f, file, 0, data, BLOCK, 0));
@@ -158,9 +157,8 @@ static void test_refused_for_good(void **state)
     mem_free(data);
 }
 
-/* What cannot be done without a worker is done by one: a file without blocks, bytes that are
- * not whole blocks, a file that was not opened for it; more at a time than the kernel was
- * asked to have room for. */
+/* A worker handles writes to unallocated space, writes of partial blocks, and files opened without
+ * ENV_DIRECT. */
 static void test_by_worker(void **state)
 {
     struct fixture *f = *state;
@@ -169,7 +167,7 @@ static void test_by_worker(void **state)
     char path[320];
     void *data = blocks(1, 'x');
     struct write w;
-    start(f, &w, file, 9 * BLOCK, data, BLOCK); /* behind its end */
+    start(f, &w, file, 9 * BLOCK, data, BLOCK); /* This is past the end of the file. */
     loop_run_until(f, &w.done);
     assert_int_equal(w.write.status, 0);
     assert_true(w.by_worker);
@@ -209,8 +207,8 @@ static void test_many_at_once(void **state)
     mem_free(data);
 }
 
-/* A write that the kernel refuses is an error with the path and the system's words, and is not
- * tried again by a worker. */
+/* A write error includes the path and the system's reason, and a worker does not retry the
+ * write. */
 static void test_error(void **state)
 {
     struct fixture *f = *state;

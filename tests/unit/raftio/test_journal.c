@@ -1,12 +1,12 @@
-/* The journal on a real disk: round trips, order of callbacks, group commit, reopening,
- * locking, a full disk. */
+/* Tests the journal on a real disk: round trips, callback order, group commit, reopening, locking
+ * and a full disk. */
 #include "journal_fixture.h"
 
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* A new directory gets a random identity, which stays; term, vote and log are empty. */
+/* A new directory gets a random, permanent node ID, and starts with term 0 and an empty log. */
 static void test_fresh(void **state)
 {
     struct fixture *f = *state;
@@ -25,7 +25,7 @@ static void test_fresh(void **state)
     assert_int_equal(f->rec.first_index, 1);
 }
 
-/* Entries, over many segments, come back as they were after each of several reopens. */
+/* Entries that span many segments are recovered unchanged after each of several reopens. */
 static void test_round_trip(void **state)
 {
     struct fixture *f = *state;
@@ -54,7 +54,8 @@ static void test_round_trip(void **state)
     assert_int_equal(f->rec.cut_bytes, 0);
 }
 
-/* Identity, term and vote are there after a reopen, whichever way they were set. */
+/* The identity, term and vote survive a reopen, whether they were set synchronously or
+ * asynchronously. */
 static void test_identity_and_vote(void **state)
 {
     struct fixture *f = *state;
@@ -79,7 +80,7 @@ static void test_identity_and_vote(void **state)
     assert_int_equal(f->rec.vote, 12);
 }
 
-/* What waits while a sync is under way shares the next one: 500 appends need few syncs. */
+/* Appends that arrive during an fsync share the next one, so 500 appends need only a few fsyncs. */
 static void test_group_commit(void **state)
 {
     struct fixture *f = *state;
@@ -99,7 +100,7 @@ static void test_group_commit(void **state)
     check_entries(f, 1, 501, 1);
 }
 
-/* One append on an idle journal costs exactly one write and one sync. */
+/* An append to an idle journal costs one write and one fsync. */
 static void test_one_append_one_sync(void **state)
 {
     struct fixture *f = *state;
@@ -115,14 +116,14 @@ static void test_one_append_one_sync(void **state)
         while (f->callbacks < calls) {
             (void)uv_run(&f->loop, UV_RUN_ONCE);
         }
-        /* The tick may add its own two once a second; never more. */
+        /* The tick may add one write and one fsync for the durable mark. */
         assert_in_range(syncs - s, 1, 2);
         assert_in_range(writes - w, 1, 2);
     }
 }
 
-/* A small batch is one durable write that needs no worker, wherever in a block it begins and
- * ends; a vote, a large batch and a change of segment are a worker's. All are read back. */
+/* A small batch is one direct write, regardless of its alignment. A vote, a large batch and a
+ * segment switch use a worker. All entries can be read back. */
 static void test_direct_writes(void **state)
 {
     struct fixture *f = *state;
@@ -138,7 +139,8 @@ static void test_direct_writes(void **state)
         assert_int_equal(direct_writes - before, 1);
     }
     unsigned before = direct_writes;
-    for (uint64_t term = 2; term < 6; term++) { /* a worker's and a direct one by turns */
+    /* Alternate between worker writes and direct writes. */
+    for (uint64_t term = 2; term < 6; term++) {
         journal_set_vote(f->j, term, 11, on_done, waiter(f, calls++));
         append(f, &calls, next, next + 1, 1);
         run_until_callbacks(f, calls);
@@ -148,29 +150,30 @@ static void test_direct_writes(void **state)
         next += 2;
     }
     before = direct_writes;
-    for (int many = 0; many < 12; many++) { /* 170 KiB together */
+    for (int many = 0; many < 12; many++) { /* 170 KiB in total. */
         append(f, &calls, next, next + 60, 1);
         next += 60;
     }
     run_until_callbacks(f, calls);
     assert_int_equal(direct_writes - before, 0);
-    for (int i = 0; i < 400; i++) { /* over the segment's end, record by record */
+    for (int i = 0; i < 400; i++) { /* Cross the end of the segment, one record at a time. */
         append(f, &calls, next, next + 1, 1);
         next++;
         run_until_callbacks(f, calls);
     }
-    assert_int_equal(direct_writes - before, 399); /* one of them did not fit any more */
+    assert_int_equal(direct_writes - before, 399); /* One record had to switch segments. */
     reopen(f);
     assert_int_equal(last_index(f), next - 1);
     check_entries(f, 1, next, 1);
     release(f);
-    append(f, &calls, next, next + 1, 1); /* in the block that was read at opening */
+    /* This goes into the block that was read when the journal was opened. */
+    append(f, &calls, next, next + 1, 1);
     run_until_callbacks(f, calls);
     reopen(f);
     check_entries(f, 1, next + 1, 1);
 }
 
-/* The next segment is prepared before it is needed, one at a time. */
+/* The next segment is created before it is needed, and only one at a time. */
 static void test_spare_in_background(void **state)
 {
     struct fixture *f = *state;
@@ -183,7 +186,7 @@ static void test_spare_in_background(void **state)
         run_until_callbacks(f, calls);
         i++;
     }
-    assert_in_range(i, 40, 100); /* 64 KiB hold some 230 of these */
+    assert_in_range(i, 40, 100); /* A 64 KiB segment holds about 230 of these entries. */
     for (; i < 1000; i++) {
         append(f, &calls, i, i + 1, 1);
         run_until_callbacks(f, calls);
@@ -193,7 +196,7 @@ static void test_spare_in_background(void **state)
     check_entries(f, 1, 1000, 1);
 }
 
-/* A truncation is ordered before the append that follows; past the end it does nothing. */
+/* A truncation takes effect before the next append. Truncating past the end does nothing. */
 static void test_truncate(void **state)
 {
     struct fixture *f = *state;
@@ -213,12 +216,13 @@ static void test_truncate(void **state)
     check_entries(f, 11, 14, 2);
     check_entries(f, 14, 20, 3);
     release(f);
-    journal_truncate(f->j, 15); /* nothing behind it: still durable after a clean close */
+    /* A truncation with no later append is also durable after a clean close. */
+    journal_truncate(f->j, 15);
     reopen(f);
     assert_int_equal(last_index(f), 14);
 }
 
-/* Truncation across segments: the entries of later segments are void, and new ones follow. */
+/* A truncation discards entries in later segments too, and new entries can follow it. */
 static void test_truncate_across_segments(void **state)
 {
     struct fixture *f = *state;
@@ -240,7 +244,7 @@ static void test_truncate_across_segments(void **state)
     check_entries(f, 100, 701, 2);
 }
 
-/* One append larger than a segment gets a segment of its own size. */
+/* An entry that is larger than a segment gets a larger segment. */
 static void test_large_entry(void **state)
 {
     struct fixture *f = *state;
@@ -263,7 +267,7 @@ static void test_large_entry(void **state)
     assert_memory_equal(f->rec.entries[5].data, bigger.data, bigger.len);
 }
 
-/* ---- kill -9 --------------------------------------------------------------- */
+/* ---- kill -9 ---- */
 
 struct killed {
     int pipe;
@@ -289,7 +293,8 @@ static void report_and_go_on(void *arg, int status)
     k->next += 3;
 }
 
-/* A process of its own that appends and says what was acknowledged, until it is killed. */
+/* Runs in a child process. It appends entries and reports each acknowledged index through the pipe
+ * until it is killed. */
 static int child_appends(const char *dir, int pipe)
 {
     static struct fixture f;
@@ -308,8 +313,7 @@ static int child_appends(const char *dir, int pipe)
     return 3;
 }
 
-/* A process killed in the middle of its appends, again and again, loses nothing that it
- * had said was durable. */
+/* A process that is repeatedly killed while appending never loses an acknowledged entry. */
 static void test_kill(void **state)
 {
     struct fixture *f = *state;
@@ -344,9 +348,9 @@ static void test_kill(void **state)
     }
 }
 
-/* ---- Locking and space -------------------------------------------------- */
+/* ---- Locking and disk space ---- */
 
-/* A directory in use is refused to a second open, in this process and in another. */
+/* A directory that is in use cannot be opened again, by this process or by another. */
 static void test_lock(void **state)
 {
     struct fixture *f = *state;
@@ -384,7 +388,7 @@ static int full_allocate(struct env_file *f, uint64_t bytes, struct error *e)
                           : real->file_allocate(f, bytes, e);
 }
 
-/* Little free space is said early and taken back when there is room again. */
+/* journal_has_space() returns false when free space is low, and true again when space is freed. */
 static void test_low_space_heals(void **state)
 {
     struct fixture *f = *state;
@@ -405,8 +409,8 @@ static void test_low_space_heals(void **state)
     }
 }
 
-/* When no segment can be made, what needs it waits, nothing is fatal, and it goes on by
- * itself when space returns. */
+/* If the disk is too full for a new segment, appends wait without a fatal error, and resume
+ * automatically when space is freed. */
 static void test_full_disk_heals(void **state)
 {
     struct fixture *f = *state;
@@ -424,7 +428,8 @@ static void test_full_disk_heals(void **state)
     }
     assert_true(f->callbacks < calls);
     struct done voted = { 0 };
-    journal_set_vote(f->j, 2, 7, on_status, &voted); /* needs no space: it waits for nobody */
+    /* A vote needs no new space, so it overtakes the waiting appends. */
+    journal_set_vote(f->j, 2, 7, on_status, &voted);
     while (!voted.called) {
         assert_true(real->mono_ms(f->env) < end);
         (void)uv_run(&f->loop, UV_RUN_ONCE);
@@ -447,8 +452,8 @@ static int open_busy(struct env *env, const char *path, int flags, struct env_fi
                           : real->file_open(env, path, flags, out, e);
 }
 
-/* Without descriptors what needs the next segment waits, nothing is fatal, the disk is not
- * called full, and it goes on by itself. */
+/* Without free file descriptors, appends that need a new segment wait and later resume
+ * automatically. This is neither fatal nor reported as a full disk. */
 static void test_no_descriptors(void **state)
 {
     struct fixture *f = *state;
@@ -459,7 +464,7 @@ static void test_no_descriptors(void **state)
     for (uint64_t i = 1; i < 1001; i += 10) {
         append(f, &calls, i, i + 10, 1);
     }
-    uint64_t end = real->mono_ms(f->env) + 2500; /* two ticks */
+    uint64_t end = real->mono_ms(f->env) + 2500; /* Wait for two ticks. */
     while (real->mono_ms(f->env) < end) {
         (void)uv_run(&f->loop, UV_RUN_ONCE);
     }
@@ -471,7 +476,7 @@ static void test_no_descriptors(void **state)
     check_entries(f, 1, 1001, 1);
 }
 
-/* Closing with a full disk does not hang: what waits is answered with NOSPACE. */
+/* Closing with a full disk does not hang, and waiting appends fail with ERR_NOSPACE. */
 static void test_close_with_full_disk(void **state)
 {
     struct fixture *f = *state;
@@ -491,7 +496,7 @@ static void test_close_with_full_disk(void **state)
 
 int main(int argc, char **argv)
 {
-    if (argc == 3) { /* test_kill starts itself again */
+    if (argc == 3) { /* The kill test runs this program again as its child process. */
         return child_appends(argv[1], atoi(argv[2]));
     }
     const struct CMUnitTest tests[] = {

@@ -1,10 +1,10 @@
-/* The journal against crashes and failing disks, on the simulated disk: power loss and kills
- * at any moment, any operation failing, many lives of one directory in a row.
+/* Tests the journal on the simulated disk against power loss, kills and failing file operations,
+ * over many runs in the same directory.
  *
- * The model is the list of records in the order in which they were asked for. After every
- * crash the recovered log must be what some prefix of that list makes, and a prefix that
- * holds everything that was acknowledged; the same for term and vote. Then life goes on
- * from there. */
+ * The model is the list of requested records, in order. After every crash, the recovered log must
+ * equal the result of a prefix of that list, and the prefix must include everything that was
+ * acknowledged. The same holds for the term and vote. The test then continues from the recovered
+ * state. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -40,31 +40,32 @@ struct world {
     struct journal *j;
     struct journal_options options;
     uint64_t seed;
-    unsigned life; /* callbacks of earlier lives say nothing */
+    unsigned life; /* Number of the current run. Callbacks from earlier runs are ignored. */
     unsigned fatals;
-    /* Calls with a callback: all are answered, those of the log in their order, votes in theirs:
-     * votes do not wait for space. */
+    /* Counts of calls and of their callbacks, which must come in order. Votes are counted
+     * separately, because they do not wait for disk space. */
     uint64_t asked, answered, votes_asked, votes_answered;
     bool closed;
-    /* The model. base: what the log held at the start of this life. */
+    /* The model. `base` is the content of the log at the start of this run. */
     uint64_t base[INDEX_MAX], base_next;
     struct step steps[STEPS_MAX];
     size_t count, acked;
     uint64_t next, next_id;
     uint64_t term, term_acked, votes[TERMS_MAX];
-    uint64_t snapshot_started, snapshot_done; /* newest index */
+    /* Index of the newest snapshot started and finished. */
+    uint64_t snapshot_started, snapshot_done;
     uint64_t compacted;
-    /* Totals, so that a test can tell that it has done something. */
+    /* Totals that let a test verify that it exercised these cases. */
     unsigned acks, cuts, crashes;
 };
 
 struct pending {
     struct world *w;
     unsigned life;
-    uint64_t number; /* of the call */
-    size_t steps;    /* acked when this is done */
-    uint64_t term;   /* of a vote */
-    uint8_t *data;   /* entries' bytes */
+    uint64_t number; /* Sequence number of the call. */
+    size_t steps;    /* Number of steps that this call's callback acknowledges. */
+    uint64_t term;   /* The term of a vote, or 0. */
+    uint8_t *data;   /* The entries' payloads. */
 };
 
 static void on_fatal(void *arg, const struct error *e)
@@ -98,7 +99,8 @@ static void on_done(void *arg, int status)
     free(p);
 }
 
-/* term: of a vote, else 0. */
+/* Allocates the callback state for a call. `term` is the term of a vote, or 0 for any other
+ * call. */
 static struct pending *pending(struct world *w, uint64_t term)
 {
     struct pending *p = calloc(1, sizeof *p);
@@ -139,7 +141,7 @@ static uint64_t payload_id(const struct journal_entry *e)
     return id;
 }
 
-/* ---- What a node does --------------------------------------------------- */
+/* ---- Journal operations ---- */
 
 static void do_append(struct world *w, size_t n)
 {
@@ -195,7 +197,7 @@ static void on_snapshot(void *arg, int status)
 
 static bool snapshot_over(void *arg) { return ((struct snapshot *)arg)->done; }
 
-/* Writes a snapshot and waits for it; false when it failed. */
+/* Writes a snapshot and waits for it. Returns false if it failed. */
 static bool do_snapshot(struct world *w, uint64_t index)
 {
     struct snapshot s = { .index = index };
@@ -257,7 +259,7 @@ static void do_something(struct world *w)
     }
 }
 
-/* ---- Crash, reopen, compare --------------------------------------------- */
+/* ---- Crashing, reopening and comparing ---- */
 
 static void on_closed(void *arg) { *(bool *)arg = true; }
 static bool is_true(void *arg) { return *(bool *)arg; }
@@ -279,12 +281,13 @@ static void crash(struct world *w)
         sim_crash(w->env, sim_rand(w->sim, 2) == 0 ? SIM_KILL : SIM_POWER_LOSS);
     }
     w->crashes++;
-    w->life++; /* from here on callbacks say nothing */
+    w->life++; /* Ignore the remaining callbacks of this run. */
     wind_down(w);
     w->env = sim_env(w->sim, ADDRESS);
 }
 
-/* Does the model after its first `steps` steps look like what was recovered? */
+/* The log that results from a prefix of the model's steps, for comparison with the recovered
+ * log. */
 struct view {
     uint64_t ids[INDEX_MAX];
     uint64_t next;
@@ -345,7 +348,7 @@ static void compare(struct world *w, const struct journal_recovery *rec)
     assert_true(rec->term <= w->term);
     assert_int_equal(rec->vote, w->votes[rec->term]);
     w->cuts += rec->cut_bytes > 0;
-    /* From here on this is the truth. */
+    /* The recovered state becomes the model's new base. */
     memset(w->base, 0, sizeof w->base);
     for (size_t i = 0; i < rec->entries_count; i++) {
         w->base[rec->first_index + i] = ids[i];
@@ -379,7 +382,8 @@ static void check_snapshot(struct world *w)
     buf_free(&meta);
 }
 
-/* Opens; a fault on the way (and what it leaves) is overcome by crashing and trying again. */
+/* Opens the journal and compares it with the model. If an injected fault interrupts the opening, it
+ * crashes the node and tries again. */
 static void reopen(struct world *w)
 {
     struct journal_recovery rec;
@@ -393,7 +397,7 @@ static void reopen(struct world *w)
         if (rc == ERR_CORRUPT || tries > 3) {
             fail_msg("seed %llu: reopen: %s", (unsigned long long)w->seed, e.message);
         }
-        if (rc == 0) { /* died, but the call still returned */
+        if (rc == 0) { /* The node died during the call, which still returned. */
             journal_release_recovery(w->j, &rec);
         } else {
             w->j = NULL;
@@ -430,12 +434,12 @@ static void world_free(struct world *w)
     assert_int_equal(mem_test_live(), 0);
 }
 
-/* ---- Tests -------------------------------------------------------------- */
+/* ---- Tests ---- */
 
 static const enum sim_fault faults[] = { SIM_FAIL_IO, SIM_FAIL_NOSPACE, SIM_FAIL_KILL,
                                          SIM_FAIL_POWER };
 
-/* One life: bursts of work until something breaks, or the burst count is over. */
+/* Runs the node for a random number of bursts of operations, or until a fault stops it. */
 static void live(struct world *w)
 {
     if (sim_rand(w->sim, 3) != 0) {
@@ -450,8 +454,8 @@ static void live(struct world *w)
     }
 }
 
-/* Many lives under random faults: what was acknowledged is never lost, what was not is gone
- * or there but never mixed up, and the journal always opens. */
+/* Across many runs with random faults, the journal always opens and never loses acknowledged data.
+ * Unacknowledged data may be lost, but is never garbled. */
 static void test_random_lives(void **state)
 {
     (void)state;
@@ -502,8 +506,8 @@ static void scripted(struct world *w)
 
 static void keep_status(void *out, int status) { *(int *)out = status; }
 
-/* A failed write is not acknowledged. The next one would bring the same bytes to the disk, so only
- * the moment itself shows it. */
+/* A failed small write is not acknowledged. This needs its own test, because the next write would
+ * store the same bytes and hide the mistake. */
 static void test_small_write_fails(void **state)
 {
     (void)state;
@@ -522,9 +526,8 @@ static void test_small_write_fails(void **state)
     }
 }
 
-/* The n-th file operation fails, for every n from the first open on, in each way: fatal at
- * most once, nothing acknowledged after it, and a reopen after kill or power loss finds all
- * that was acknowledged. */
+/* Fails the n-th file operation, for every n and every kind of fault. The fatal callback runs at
+ * most once, and reopening after a crash recovers everything that was acknowledged. */
 static void test_every_operation_fails(void **state)
 {
     (void)state;
@@ -564,8 +567,8 @@ static void test_every_operation_fails(void **state)
     }
 }
 
-/* A sync that failed is fatal once; the bytes that the cache still shows afterwards are not
- * taken for durable: what the next life gives out survives a power loss right away. */
+/* After a failed fsync, the page cache may still hold data that is not on disk. Any such data that
+ * the next open returns must survive an immediate power loss. */
 static void test_failed_sync_is_not_trusted(void **state)
 {
     (void)state;
@@ -579,20 +582,19 @@ static void test_failed_sync_is_not_trusted(void **state)
     sim_run(w->sim, 100);
     assert_int_equal(w->fatals, 1);
     w->life++;
-    sim_crash(w->env, SIM_KILL); /* the cache survives */
+    sim_crash(w->env, SIM_KILL); /* The page cache survives a kill. */
     wind_down(w);
     w->env = sim_env(w->sim, ADDRESS);
     reopen(w);
     w->acked = w->count = 0;
     uint64_t next = w->base_next;
-    assert_int_equal(next, 7); /* all six are shown ... */
+    assert_int_equal(next, 7); /* All six entries are recovered. */
     w->life++;
     sim_crash(w->env, SIM_POWER_LOSS);
     wind_down(w);
     w->env = sim_env(w->sim, ADDRESS);
     reopen(w);
-    assert_int_equal(w->base_next,
-                     7); /* ... and were made durable by the open that gave them out */
+    assert_int_equal(w->base_next, 7); /* The previous open made them durable. */
     world_free(w);
 }
 
@@ -603,7 +605,8 @@ static int no_space(struct env_file *f, uint64_t bytes, struct error *e)
     return error_set(e, ERR_NOSPACE, "no space (test)");
 }
 
-/* A journal whose next segment cannot be made; `full` is its table of functions meanwhile. */
+/* Creates a journal that cannot allocate its next segment. `full` is storage for its modified table
+ * of env operations. */
 static struct world *world_without_space(uint64_t seed, struct env_ops *full)
 {
     struct world *w = world_new(seed);
@@ -615,15 +618,16 @@ static struct world *world_without_space(uint64_t seed, struct env_ops *full)
     return w;
 }
 
-/* Closed while the disk is full, after any number of steps: what fits is written, what needs a
- * segment that cannot be made is given up, and the answers still come in order. */
+/* Closes the journal at every step while the disk is full. Appends that fit are written, the others
+ * fail, and all callbacks run in order. */
 static void test_close_without_space(void **state)
 {
     (void)state;
     for (unsigned steps = 0; steps < 60; steps++) {
         struct env_ops full;
         struct world *w = world_without_space(steps, &full);
-        do_append(w, 8); /* over a quarter: the next segment is wanted, in vain */
+        /* This fills over a quarter of the segment, so the journal tries to create the next one. */
+        do_append(w, 8);
         while (w->answered == 0) {
             assert_true(sim_step(w->sim));
         }
@@ -639,8 +643,8 @@ static void test_close_without_space(void **state)
     }
 }
 
-/* The disk fails while the log waits for space: whoever waits is told at once, else a node that
- * ends for that would wait for ever. */
+/* If the disk fails while appends wait for space, they fail immediately. Otherwise the node could
+ * never finish shutting down. */
 static void test_failure_without_space(void **state)
 {
     (void)state;
@@ -649,7 +653,7 @@ static void test_failure_without_space(void **state)
     do_append(w, 8);
     do_append(w, 16);
     sim_run(w->sim, 100);
-    assert_int_equal(w->answered, w->asked - 1); /* the second append needs the next segment */
+    assert_int_equal(w->answered, w->asked - 1); /* The second append needs the next segment. */
     sim_fail_at(w->env, SIM_WRITE, 1, SIM_FAIL_IO);
     (void)do_snapshot(w, 3);
     sim_run(w->sim, 100);
@@ -658,7 +662,7 @@ static void test_failure_without_space(void **state)
     world_free(w);
 }
 
-/* Memory running out at any allocation of an open is an error, without a leak. */
+/* Every allocation failure during an open returns an error and leaks nothing. */
 static void test_open_without_memory(void **state)
 {
     (void)state;

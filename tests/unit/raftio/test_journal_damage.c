@@ -1,11 +1,11 @@
-/* The journal against damaged logs: every byte of them, torn tails at every byte, missing and
- * shortened files. Runs on the simulated disk, so that "every" is affordable. */
+/* Tests the journal against damaged logs: a flipped bit in every byte, a torn write at every byte,
+ * and missing or truncated files. The simulated disk makes these exhaustive checks fast enough. */
 #include "unit/raftio/damage_fixture.h"
 
-/* ---- Torn tails --------------------------------------------------------- */
+/* ---- Torn writes ---- */
 
-/* A last record of which only the first k bytes reached the disk is cut, for every k, and
- * the log goes on from there. */
+/* If only the first k bytes of the last record reached the disk, for any k, the record is dropped
+ * and the log continues there. */
 static void test_torn_at_every_byte(void **state)
 {
     struct fixture *f = *state;
@@ -32,14 +32,14 @@ static void test_torn_at_every_byte(void **state)
     }
 }
 
-/* The pages of a last range may reach the disk in any order: whichever of its records is
- * missing, everything from there on is cut, also what is whole behind it, for good. */
+/* The pages of the last write can reach the disk in any order. If one of its records is damaged,
+ * that record and all later ones are dropped permanently, even if they are intact. */
 static void test_torn_in_any_order(void **state)
 {
     struct fixture *f = *state;
     damage_open(f);
     damage_append(f, 1, 6, 1);
-    damage_append(f, 6, 16, 1); /* one range of ten records */
+    damage_append(f, 6, 16, 1); /* One write of ten records. */
     take_image(f);
     damage_close(f);
     size_t at = SEGMENT_HEADER_BYTES;
@@ -53,7 +53,8 @@ static void test_torn_in_any_order(void **state)
             assert_int_equal(damage_last_index(f), i - 1);
             assert_true(f->rec.cut_bytes > 0);
             journal_release_recovery(f->j, &f->rec);
-            /* An entry of the same size in its place must not revive what stood behind. */
+            /* A new entry of the same size must not bring back the records that followed the old
+             * one. */
             damage_append(f, i, i + 1, 3);
             damage_close(f);
             damage_open(f);
@@ -64,7 +65,7 @@ static void test_torn_in_any_order(void **state)
     }
 }
 
-/* The directory is opened with an empty log, which then works like any other. */
+/* Asserts that the directory opens with an empty log that accepts new entries. */
 static void starts_anew(struct fixture *f)
 {
     damage_open(f);
@@ -78,7 +79,7 @@ static void starts_anew(struct fixture *f)
     damage_close(f);
 }
 
-/* A first range of which the header is missing leaves an empty log. */
+/* If the header of the first segment is torn, the journal opens with an empty log. */
 static void test_torn_first_header(void **state)
 {
     struct fixture *f = *state;
@@ -88,7 +89,7 @@ static void test_torn_first_header(void **state)
     damage_close(f);
     for (uint64_t at = 0; at < SEGMENT_HEADER_BYTES; at++) {
         if (at >= 8 && at < 12) {
-            continue; /* the version: refused, tested elsewhere */
+            continue; /* An unknown version is rejected instead, which another test covers. */
         }
         restore(f);
         flip(f, "log-0000000000000001", at);
@@ -96,8 +97,8 @@ static void test_torn_first_header(void **state)
     }
 }
 
-/* The same when the write of the first header was torn after any word: the rest is zero. (Found by
- * the simulator: a version of 0 was taken for that of a newer program.) */
+/* The log is also empty if only a prefix of the first header was written. In particular, a version
+ * of 0 must not be mistaken for a newer format. */
 static void test_first_header_in_part(void **state)
 {
     struct fixture *f = *state;
@@ -112,7 +113,8 @@ static void test_first_header_in_part(void **state)
     }
 }
 
-/* Rubbish behind the last record (a range that never counted) is cut, nothing else. */
+/* Garbage after the last record, as an unacknowledged write leaves it, is dropped without losing an
+ * entry. */
 static void test_rubbish_behind_the_end(void **state)
 {
     struct fixture *f = *state;
@@ -132,10 +134,10 @@ static void test_rubbish_behind_the_end(void **state)
     }
 }
 
-/* ---- Damage ------------------------------------------------------------- */
+/* ---- Corruption ---- */
 
-/* One flipped bit at any byte of a log that was closed well is refused, naming the file;
- * only the zeros behind the last record of all do not matter. */
+/* In a cleanly closed log, a flipped bit in any byte up to the end of the last record makes opening
+ * fail with an error that names the file. */
 static void test_flip_every_log_byte(void **state)
 {
     struct fixture *f = *state;
@@ -155,13 +157,13 @@ static void test_flip_every_log_byte(void **state)
     }
     assert_true(segments >= 3);
     assert_true(flips > 2 * SEGMENT);
-    damage_open(f); /* and nothing was changed by all those refusals */
+    damage_open(f); /* The failed opens did not modify anything. */
     assert_int_equal(damage_last_index(f), 104);
     damage_close(f);
 }
 
-/* The same with a mark that lags behind: the records themselves vouch for all but the last
- * range, which alone may be cut. */
+/* With an outdated durable mark, later records still reveal corruption in all but the last write.
+ * Only that write may be dropped. */
 static void test_flip_with_old_mark(void **state)
 {
     struct fixture *f = *state;
@@ -182,7 +184,8 @@ static void test_flip_with_old_mark(void **state)
 }
 
 static const struct env_ops *real_ops;
-static const uint8_t *wrong_once; /* what a file holds of which one reading is wrong; then NULL */
+/* Content of the file whose next read is corrupted. NULL after that read. */
+static const uint8_t *wrong_once;
 static size_t wrong_at;
 
 static int read_wrong(struct env_file *f, uint64_t at, void *out, size_t len, size_t *got,
@@ -197,8 +200,8 @@ static int read_wrong(struct env_file *f, uint64_t at, void *out, size_t len, si
     return rc;
 }
 
-/* One reading of the last range gives another bit, whichever: the log is not opened, or whole. What
- * is on the disk stays there. */
+/* If a single read of the last write returns a wrong bit, opening either fails or recovers the
+ * whole log. The data on disk is never lost. */
 static void test_read_wrong_once(void **state)
 {
     struct fixture *f = *state;
@@ -233,7 +236,7 @@ static void test_read_wrong_once(void **state)
     assert_true(refused > 0);
 }
 
-/* A second after the log has become idle the mark covers the last range too. */
+/* The durable mark covers the last write about a second after the log becomes idle. */
 static void test_mark_follows_when_idle(void **state)
 {
     struct fixture *f = *state;
@@ -250,8 +253,8 @@ static void test_mark_follows_when_idle(void **state)
     }
 }
 
-/* A removal of old segments that the power cut short may leave a gap: no harm as long as
- * the snapshot covers what is before it, else a file is missing. */
+/* A power loss while old segments are deleted can leave a gap in their numbers. That is harmless if
+ * the snapshot covers the entries before the gap, and an error otherwise. */
 static void test_gap_below_snapshot(void **state)
 {
     struct fixture *f = *state;
@@ -278,7 +281,7 @@ static void test_gap_below_snapshot(void **state)
     expect_refused(f, "log", 0);
 }
 
-/* A log that lost its end is noticed by the mark: shortened file, zeroed end. */
+/* The durable mark reveals a truncated last segment. */
 static void test_lost_end(void **state)
 {
     struct fixture *f = *state;
@@ -299,14 +302,15 @@ static void test_lost_end(void **state)
     }
 }
 
-/* A last segment that was cut right behind its last record, or in the zeros behind it, has lost
- * nothing: the log goes on, also where there is no room for the seal any more. */
+/* Truncating the last segment anywhere after its last record loses nothing. The log continues, even
+ * if no space is left for the seal record. */
 static void test_cut_behind_the_end(void **state)
 {
     struct fixture *f = *state;
     f->options.segment_bytes = 16 * SEGMENT;
     build(f, true);
-    f->options.segment_bytes = SEGMENT; /* else it would be made as long as before */
+    /* Otherwise opening would extend the file to its previous size. */
+    f->options.segment_bytes = SEGMENT;
     size_t end = 0;
     const char *last = last_segment(f, &end);
     assert_true(end > SEGMENT);
@@ -329,7 +333,7 @@ static void test_cut_behind_the_end(void **state)
     }
 }
 
-/* Every file but the lock and an unused spare segment is needed. */
+/* Opening fails if any required file is missing. */
 static void test_missing_files(void **state)
 {
     struct fixture *f = *state;
@@ -342,7 +346,7 @@ static void test_missing_files(void **state)
         restore(f);
         remove_file(f, name);
         bool spare = strncmp(name, "log-", 4) == 0 && strcmp(name, last) > 0;
-        /* The snapshot is of entry 10 and the log has all entries: it can do without. */
+        /* The snapshot is not required here, because the log still has all entries. */
         bool spared = spare || strcmp(name, "lock") == 0 || strncmp(name, "snapshot-", 9) == 0;
         int rc = try_open(f, &e);
         if (spared) {

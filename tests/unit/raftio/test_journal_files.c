@@ -1,9 +1,9 @@
-/* Damage to what lies beside the log: identity, vote, mark, snapshots, and files that are no part
- * of a directory. Each is refused by name, or mended from its twin, and nothing is written before.
- */
+/* Tests damage to the identity, vote, mark and snapshot files, and files from another node. Each is
+ * either repaired from its second copy or rejected with an error that names it. */
 #include "unit/raftio/damage_fixture.h"
 
-/* A directory whose identity is gone is not mistaken for a new one. */
+/* A damaged identity is rejected, and a used directory without one is not mistaken for a new
+ * directory. */
 static void test_identity(void **state)
 {
     struct fixture *f = *state;
@@ -18,8 +18,8 @@ static void test_identity(void **state)
     expect_refused(f, "identity", 0);
 }
 
-/* A flip in one vote slot never changes the vote: it is repaired from the other, or (the
- * version) refused. Both damaged: refused. */
+/* A flipped bit in one vote file never changes the vote. The file is repaired from the other, or
+ * rejected if the bit is in its version. Opening fails if both files are damaged. */
 static void test_vote_slots(void **state)
 {
     struct fixture *f = *state;
@@ -38,7 +38,7 @@ static void test_vote_slots(void **state)
             assert_int_equal(f->rec.term, 5);
             assert_int_equal(f->rec.vote, 77);
             damage_close(f);
-            flip(f, twin, at); /* now the repaired one must carry it */
+            flip(f, twin, at); /* Now the vote must come from the repaired file. */
             damage_open(f);
             assert_int_equal(f->rec.term, 5);
             assert_int_equal(f->rec.vote, 77);
@@ -51,7 +51,7 @@ static void test_vote_slots(void **state)
     }
 }
 
-/* One slot of the mark may be torn; without any it is refused. */
+/* One damaged slot of the durable mark is tolerated, but not two. */
 static void test_mark_slots(void **state)
 {
     struct fixture *f = *state;
@@ -77,7 +77,8 @@ static void test_mark_slots(void **state)
     }
 }
 
-/* Reads the whole snapshot; returns the first error, else compares the bytes. */
+/* Reads the whole snapshot and asserts that the bytes returned are correct. Returns the first
+ * error, or 0. */
 static int read_snapshot(struct fixture *f, struct error *e)
 {
     struct journal_snapshot_reader *r;
@@ -110,8 +111,8 @@ static int read_snapshot(struct fixture *f, struct error *e)
     return rc;
 }
 
-/* A flip at any byte of a snapshot is refused at open or when its block is read; no wrong
- * byte is ever handed out. The same for every shortened length. */
+/* A flipped bit in any byte of a snapshot, or a truncation to any length, is detected before any
+ * wrong byte is returned. */
 static void test_snapshot_damage(void **state)
 {
     struct fixture *f = *state;
@@ -139,11 +140,11 @@ static void test_snapshot_damage(void **state)
         f->env->ops->file_close(file);
     }
     damage_close(f);
-    flip(f, name, 20); /* a damaged header of the newest is refused by open already */
+    flip(f, name, 20); /* journal_open() itself rejects a damaged header in the newest snapshot. */
     expect_refused(f, name, 20);
 }
 
-/* Whole blocks in the wrong order are refused too. */
+/* Intact snapshot blocks in the wrong order are rejected. */
 static void test_snapshot_blocks_swapped(void **state)
 {
     struct fixture *f = *state;
@@ -179,8 +180,8 @@ static void test_snapshot_blocks_swapped(void **state)
     damage_close(f);
 }
 
-/* A payload that holds a whole record, with the right node and a claim to have seen
- * everything durable, is no evidence when the entry around it is torn. */
+/* A payload may contain bytes that look like a valid record of this node. They must not make a torn
+ * write look like corruption of durable data. */
 static void test_forged_record_in_payload(void **state)
 {
     struct fixture *f = *state;
@@ -200,7 +201,7 @@ static void test_forged_record_in_payload(void **state)
     restore(f);
     size_t end = 0;
     const char *name = last_segment(f, &end);
-    flip(f, name, end - record_bytes(forged.len) + 16); /* its term */
+    flip(f, name, end - record_bytes(forged.len) + 16); /* Damage the entry's term field. */
     damage_open(f);
     assert_int_equal(damage_last_index(f), 2);
     assert_int_equal(f->rec.cut_bytes, record_bytes(forged.len));
@@ -208,7 +209,7 @@ static void test_forged_record_in_payload(void **state)
     buf_free(&forged);
 }
 
-/* Files of another node are refused even when they are whole. */
+/* Intact files from another node are rejected. */
 static void test_foreign_files(void **state)
 {
     struct fixture *f = *state;
@@ -230,7 +231,7 @@ static void test_foreign_files(void **state)
         overwrite(f, names[i], 0, other.files[at].data, other.files[at].len);
         expect_refused(f, names[i], 0);
     }
-    /* Our own segment under a wrong number. */
+    /* This node's own segment is rejected under the wrong number. */
     size_t len = 0;
     restore(f);
     const uint8_t *first = file_data(f, "log-0000000000000001", &len);

@@ -1,5 +1,5 @@
-/* Reading a stopped node's directory: what is found, that nothing is changed, and that it ends
- * cleanly whatever fails on the way. */
+/* Tests journal_inspect(): what it reports, that it modifies nothing, and that it handles every
+ * failure cleanly. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +22,7 @@
 struct world {
     struct sim *sim;
     struct env *env;
-    struct dir_image image; /* of the directory, closed */
+    struct dir_image image; /* The directory after the journal was closed. */
 };
 
 static void on_fatal(void *arg, const struct error *e)
@@ -85,7 +85,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* The directory holds what it held after the journal was closed, byte for byte. */
+/* Asserts that the directory is identical to its image from after the journal was closed. */
 static void assert_untouched(struct world *w)
 {
     struct dir_image now = { 0 };
@@ -99,7 +99,7 @@ static void assert_untouched(struct world *w)
     dir_image_free(&now);
 }
 
-/* Everything that was written is found, and nothing is touched. */
+/* The inspection finds everything that was written, and modifies nothing. */
 static void test_finds_all(void **state)
 {
     struct world *w = *state;
@@ -122,7 +122,7 @@ static void test_finds_all(void **state)
     assert_untouched(w);
 }
 
-/* Damage of one kind of file does not hide that of another. */
+/* Damage to one kind of file does not hide damage to another. */
 static void test_tells_all_damage(void **state)
 {
     struct world *w = *state;
@@ -132,14 +132,14 @@ static void test_tells_all_damage(void **state)
     assert_true(sim_flip_bit(w->env, DIR "/log-0000000000000001", 70, 3));
     assert_true(sim_flip_bit(w->env, DIR "/vote-1", 40, 3));
     assert_int_equal(journal_inspect(w->env, DIR, &in, &e), 0);
-    assert_int_equal(in.vote_bad, 1); /* the other copy serves */
+    assert_int_equal(in.vote_bad, 1); /* The other vote file is intact. */
     assert_int_equal(in.damage_count, 2);
     assert_non_null(strstr(in.damage[0].message, "log-0000000000000001 at offset 64"));
     assert_non_null(strstr(in.damage[1].message, "snapshot-0000000000000005"));
     assert_non_null(strstr(in.damage[1].hint, "--rebuild"));
     assert_false(in.snapshots[0].whole);
     journal_inspection_free(&in);
-    /* The second copy of the vote gone as well: told, and the log is still read. */
+    /* Damage to both vote files is reported, and the log is still read. */
     assert_true(sim_flip_bit(w->env, DIR "/vote-0", 40, 3));
     assert_int_equal(journal_inspect(w->env, DIR, &in, &e), 0);
     assert_int_equal(in.damage_count, 3);
@@ -147,7 +147,8 @@ static void test_tells_all_damage(void **state)
     journal_inspection_free(&in);
 }
 
-/* Memory running out at any allocation is an error or no matter, never a leak or a change. */
+/* An allocation failure at any point is reported or harmless. It never leaks memory or modifies a
+ * file. */
 static void test_any_allocation_fails(void **state)
 {
     struct world *w = *state;
@@ -161,7 +162,8 @@ static void test_any_allocation_fails(void **state)
         bool hit = mem_test_count() >= n;
         mem_test_fail_at(0);
         assert_true(rc == 0 || (rc == ERR_NOMEM && e.message[0] != 0));
-        assert_true(rc != 0 || in.damage_count == 0); /* no memory is never called damage */
+        /* Running out of memory is not reported as damage. */
+        assert_true(rc != 0 || in.damage_count == 0);
         failed += rc != 0;
         journal_inspection_free(&in);
         assert_int_equal(mem_test_live(), live);
@@ -173,8 +175,8 @@ static void test_any_allocation_fails(void **state)
     assert_untouched(w);
 }
 
-/* A file that the disk cannot read is a finding, and an error only when nothing can be said of
- * the directory. */
+/* An unreadable file is recorded as damage. The inspection itself fails only if the directory
+ * cannot be read. */
 static void test_any_open_fails(void **state)
 {
     struct world *w = *state;

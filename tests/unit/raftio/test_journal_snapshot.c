@@ -1,4 +1,4 @@
-/* The journal's snapshots, restart and compaction, on a real disk. */
+/* Tests the journal's snapshots, log restarts and compaction on a real disk. */
 #include "journal_fixture.h"
 
 static void put_snapshot(struct fixture *f, uint64_t index, uint64_t term, size_t bytes)
@@ -65,7 +65,7 @@ static int count_files(const struct fixture *f, const char *glob)
     return atoi(text);
 }
 
-/* Snapshots of several sizes come back as written; the newest two stay. */
+/* Snapshots of several sizes can be read back, and only the newest two are kept. */
 static void test_snapshots(void **state)
 {
     struct fixture *f = *state;
@@ -87,7 +87,7 @@ static void test_snapshots(void **state)
     check_snapshot(f, 30, 1, 3000000);
 }
 
-/* An abandoned snapshot leaves nothing behind, at any stage; closing waits for it. */
+/* An abandoned snapshot leaves no file behind, and closing waits for its cleanup. */
 static void test_snapshot_abandoned(void **state)
 {
     struct fixture *f = *state;
@@ -120,8 +120,8 @@ static int sync_dir_busy(struct env *env, const char *path, struct error *e)
                          : real->sync_dir(env, path, e);
 }
 
-/* Without descriptors a snapshot fails, whether at its first file or at its last step, and
- * nothing else does: the next one is written. */
+/* A lack of file descriptors at the first or last step fails only that snapshot, and the next one
+ * succeeds. */
 static void test_snapshot_no_descriptors(void **state)
 {
     struct fixture *f = *state;
@@ -147,7 +147,7 @@ static void test_snapshot_no_descriptors(void **state)
     check_snapshot(f, 10, 1, 1000);
 }
 
-/* A part file left by a crash is removed at open and is no snapshot. */
+/* Opening deletes a .part file left by a crash and does not treat it as a snapshot. */
 static void test_snapshot_part_file(void **state)
 {
     struct fixture *f = *state;
@@ -164,7 +164,7 @@ static void test_snapshot_part_file(void **state)
     assert_int_equal(count_files(f, "snapshot-*"), 0);
 }
 
-/* After an installed snapshot the log is empty at index + 1 and goes on there. */
+/* After a snapshot is installed, the log is empty and continues at index + 1. */
 static void test_restart(void **state)
 {
     struct fixture *f = *state;
@@ -183,11 +183,12 @@ static void test_restart(void **state)
     assert_int_equal(f->rec.first_index, 1001);
     assert_int_equal(last_index(f), 1010);
     check_entries(f, 1001, 1011, 5);
-    assert_int_equal(count_files(f, "log-*"), 2); /* the old segments are gone */
+    assert_int_equal(count_files(f, "log-*"), 2); /* The old segments have been deleted. */
 }
 
-/* A snapshot beyond the log (entries committed and snapshotted before the local append was
- * durable) and one that the log contradicts both make the log restart behind it. */
+/* Opening restarts the log after a snapshot that conflicts with the log or extends past its end.
+ * The latter happens when entries are committed and snapshotted before the local append is
+ * durable. */
 static void test_snapshot_beyond_log(void **state)
 {
     struct fixture *f = *state;
@@ -202,7 +203,7 @@ static void test_snapshot_beyond_log(void **state)
     release(f);
     append(f, &calls, 26, 41, 2);
     run_until_callbacks(f, calls);
-    put_snapshot(f, 30, 3, 10); /* our entry 30 is of term 2 */
+    put_snapshot(f, 30, 3, 10); /* Entry 30 in the log has term 2. */
     reopen(f);
     assert_int_equal(f->rec.snapshot_index, 30);
     assert_int_equal(f->rec.first_index, 31);
@@ -210,14 +211,14 @@ static void test_snapshot_beyond_log(void **state)
     release(f);
     append(f, &calls, 31, 41, 3);
     run_until_callbacks(f, calls);
-    put_snapshot(f, 40, 3, 10); /* the last entry exactly: nothing to restart */
+    put_snapshot(f, 40, 3, 10); /* This snapshot matches the last entry, so no restart is needed. */
     reopen(f);
     assert_int_equal(f->rec.first_index, 31);
     assert_int_equal(last_index(f), 40);
     check_entries(f, 31, 41, 3);
 }
 
-/* Compaction removes whole segments below the index and never an entry above it. */
+/* Compaction deletes whole segments below the index, and never an entry above it. */
 static void test_compact(void **state)
 {
     struct fixture *f = *state;
@@ -232,7 +233,7 @@ static void test_compact(void **state)
     put_snapshot(f, 1500, 1, 10);
     journal_compact(f->j, 1490);
     assert_true(journal_log_bytes(f->j) < bytes / 2);
-    journal_compact(f->j, 5); /* never goes back */
+    journal_compact(f->j, 5); /* A lower index has no effect. */
     reopen(f);
     assert_true(count_files(f, "log-*") <= before - 5);
     assert_true(f->rec.first_index > 1 && f->rec.first_index <= 1490);

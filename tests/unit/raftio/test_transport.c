@@ -1,5 +1,5 @@
-/* Links between honest nodes over the simulated network: they come up, carry frames in
- * order, come back after every kind of cut, and say clearly why they do not. */
+/* Tests links between well-behaved nodes on the simulated network. Links must come up, deliver
+ * frames in order, recover from every kind of outage, and report why they fail. */
 #include "transport_node.h"
 
 #include "base/limits.h"
@@ -30,7 +30,8 @@ static void world_open(struct world *w)
     transport_connect(w->b.t, "a:1");
 }
 
-/* Closes what is open; nothing may be left allocated (the simulator's buffers included). */
+/* Closes all open nodes and asserts that no memory has leaked, including the simulator's
+ * buffers. */
 static void world_end(struct world *w)
 {
     struct tnode *all[3] = { &w->a, &w->b, &w->c };
@@ -57,8 +58,8 @@ static void world_up(struct world *w)
     assert_true(sim_run_until(w->sim, 1000, both_up, w));
 }
 
-/* Two nodes that know the secret come up in both directions within a few round trips and
- * tell each other who they are. */
+/* Two nodes with the same secret connect in both directions within a few round trips, and learn
+ * each other's identity. */
 static void nodes_come_up(void **state)
 {
     (void)state;
@@ -80,8 +81,8 @@ static void nodes_come_up(void **state)
     world_end(&w);
 }
 
-/* Three nodes exchange frames of every size from empty to 30 MB on all channels, in order,
- * whole, whatever pieces the network makes of them. */
+/* Three nodes exchange frames of up to 30 MB on all channels. The frames arrive complete and in
+ * order, however the network fragments them. */
 static void frames_arrive_in_order(void **state)
 {
     (void)state;
@@ -113,7 +114,8 @@ static void frames_arrive_in_order(void **state)
     }
 }
 
-/* What cannot be sent is dropped and said: link down, frame over the limit, queue full. */
+/* transport_send() drops the frame and returns false if the link is down, the frame is too large or
+ * the queue is full. */
 static void drops_are_reported(void **state)
 {
     (void)state;
@@ -142,8 +144,8 @@ static void drops_are_reported(void **state)
     world_end(&w);
 }
 
-/* After resets, kills, restarts and power losses on either side the links come back within
- * the longest pause, and no frame is ever altered, repeated or out of order. */
+/* Links recover from resets, kills and power losses on either side, and no frame is ever modified,
+ * repeated or reordered. */
 static void links_come_back(void **state)
 {
     (void)state;
@@ -173,7 +175,7 @@ static void links_come_back(void **state)
         sim_set_network(w.sim, &(struct sim_network){ 50, 2000, 0, 50 });
         assert_true(sim_run_until(w.sim, 20000, both_up, &w));
         int before = w.b.frames;
-        sim_run(w.sim, 15000); /* a half-open link is noticed by its silence */
+        sim_run(w.sim, 15000); /* Wait for half-open connections to time out. */
         assert_true(sim_run_until(w.sim, 5000, both_up, &w));
         assert_true(tnode_send(&w.a, "b:1", CHANNEL_RAFT, ++number, 10));
         sim_run(w.sim, 100);
@@ -182,8 +184,8 @@ static void links_come_back(void **state)
     }
 }
 
-/* A peer without power is noticed by its silence after LINK_SILENT_MS, not after TCP's
- * quarter of an hour; the owner is told why; a paused peer the same. */
+/* A peer that has lost power, is paused or is cut off is detected after LINK_SILENT_MS, instead of
+ * after TCP's 15 minutes. The owner receives the reason. */
 static void silence_is_noticed(void **state)
 {
     (void)state;
@@ -216,8 +218,8 @@ static void silence_is_noticed(void **state)
     }
 }
 
-/* An address nobody listens at is dialled at most once a second after the first tries; it
- * comes up when somebody does. */
+/* The failure to reach an address is reported only once. The link comes up within the maximum retry
+ * delay after a node starts listening there. */
 static void pauses_grow(void **state)
 {
     (void)state;
@@ -226,7 +228,7 @@ static void pauses_grow(void **state)
     tnode_open(&w.a, w.sim, "a:1");
     transport_connect(w.a.t, "b:1");
     sim_run(w.sim, 60000);
-    assert_int_equal(w.a.downs, 1); /* told once, not at every try */
+    assert_int_equal(w.a.downs, 1); /* Repeated failures are reported only once. */
     assert_string_equal(w.a.why.message, "no answer");
     tnode_open(&w.b, w.sim, "b:1");
     transport_connect(w.b.t, "a:1");
@@ -241,7 +243,7 @@ static void turn_away(void *arg, struct env_stream *s)
     n->env->ops->stream_close(s);
 }
 
-/* Somebody who accepts and hangs up is dialled with growing pauses too. */
+/* The retry delay also grows for a peer that accepts connections and closes them immediately. */
 static void hanging_up_is_answered_with_patience(void **state)
 {
     (void)state;
@@ -257,7 +259,8 @@ static void hanging_up_is_answered_with_patience(void **state)
     world_end(&w);
 }
 
-/* Different secrets: no frame, no admit; both sides say it in one line each. */
+/* Nodes with different secrets exchange no frames and never reach admission. Both log the reason
+ * once. */
 static void other_secret(void **state)
 {
     (void)state;
@@ -275,7 +278,7 @@ static void other_secret(void **state)
     world_end(&w);
 }
 
-/* An empty secret on both sides works (loopback), against a set one it does not. */
+/* An empty secret works if both nodes use it, and not if only one does. */
 static void empty_secret(void **state)
 {
     (void)state;
@@ -292,7 +295,7 @@ static void empty_secret(void **state)
     world_end(&w);
 }
 
-/* Two clusters do not mix: both sides name both ids. */
+/* Nodes of different clusters do not connect, and the log names the cluster IDs. */
 static void other_cluster(void **state)
 {
     (void)state;
@@ -307,8 +310,8 @@ static void other_cluster(void **state)
     world_end(&w);
 }
 
-/* The owner's refusal, whichever side it comes from, reaches the other side as text and
- * through `link` on the dialling side; when it is lifted the link comes up. */
+/* A rejection by either side's admit callback reaches the other side and its `link` callback. The
+ * link comes up once the peer is admitted. */
 static void refusals_travel(void **state)
 {
     (void)state;
@@ -332,8 +335,8 @@ static void refusals_travel(void **state)
     }
 }
 
-/* The refusal's text arrives at the first attempt: the refuser does not hang up before the
- * other side has read it. */
+/* The reason for a rejection arrives on the first attempt, because the connection stays open until
+ * the peer has read it. */
 static void refusals_arrive_at_once(void **state)
 {
     (void)state;
@@ -351,8 +354,8 @@ static void refusals_arrive_at_once(void **state)
     }
 }
 
-/* A node that dials itself, meets its own id or its own address, or reaches another node
- * than the one it dialled, says exactly that. */
+/* A node reports a specific error if it dials itself, if a peer has its ID or address, or if it
+ * reaches a different node than it dialed. */
 static void mistaken_identity(void **state)
 {
     (void)state;
@@ -393,8 +396,8 @@ static void mistaken_identity(void **state)
     world_end(&w);
 }
 
-/* Nodes without a cluster talk; when one joins, its frames carry the new id and it is
- * admitted again under it; a peer that moves from one cluster to another is refused. */
+/* Nodes without a cluster can exchange frames. When one joins a cluster, it goes through admission
+ * again with the new ID. A peer that switches clusters is rejected. */
 static void cluster_id_in_every_frame(void **state)
 {
     (void)state;
@@ -424,23 +427,23 @@ static void cluster_id_in_every_frame(void **state)
     world_end(&w);
 }
 
-/* The same node connecting again replaces its older connection, also when the older one
- * never noticed; frames keep flowing on the new one only. */
+/* A new connection from a node replaces its old one, even if the old one still appears to be
+ * alive. */
 static void newer_connection_wins(void **state)
 {
     (void)state;
     struct world w;
     world_make(&w, 12);
     world_up(&w);
-    tnode_crash(&w.a, SIM_POWER_LOSS); /* b's accepted connection stays half open */
+    tnode_crash(&w.a, SIM_POWER_LOSS); /* This leaves b's incoming connection half open. */
     tnode_open(&w.a, w.sim, "a:1");
     transport_connect(w.a.t, "b:1");
     sim_run(w.sim, 2000);
     assert_true(tnode_send(&w.a, "b:1", CHANNEL_RAFT, 1, 100));
     sim_run(w.sim, 100);
     assert_int_equal(w.b.frames, 1);
-    /* A second process under the same identity (no honest set-up has one) takes the place
-     * of the first, which notices. */
+    /* A second process with the same identity, which is a misconfiguration, displaces the first,
+     * and the first sees its link go down. */
     w.c.address = "a:1";
     w.c.node_id = w.a.node_id;
     tnode_open(&w.c, w.sim, "elsewhere:1");
@@ -452,8 +455,8 @@ static void newer_connection_wins(void **state)
     world_end(&w);
 }
 
-/* Closing in every stage of dialling, shaking hands and sending leaks nothing, calls back
- * once, and tells the owner nothing afterwards. */
+/* Closing at any stage of dialing, the handshake or sending leaks nothing, calls the close callback
+ * once, and causes no further link callbacks. */
 static void close_at_any_time(void **state)
 {
     (void)state;
@@ -477,8 +480,8 @@ static void close_at_any_time(void **state)
     }
 }
 
-/* Whichever allocation fails while links come up and carry frames, nothing crashes, leaks
- * or arrives altered, and the links work again afterwards. */
+/* An allocation failure at any point causes no crash, leak or modified frame, and the links recover
+ * afterward. */
 static void allocation_failures(void **state)
 {
     (void)state;
@@ -503,7 +506,8 @@ static bool b_shown(void *arg)
     return w->a.down_id == w->b.node_id;
 }
 
-/* Who is refused for the same reason as the one before it is news all the same. */
+/* A rejected peer with a new node ID is reported to the owner, even if the reason is the same as
+ * before. */
 static void test_refused_under_another_id(void **state)
 {
     (void)state;
@@ -513,7 +517,7 @@ static void test_refused_under_another_id(void **state)
     world_open(&w);
     assert_true(sim_run_until(w.sim, 5000, b_shown, &w));
     for (uint64_t id = 90; id < 93; id++) {
-        sim_run(w.sim, 2000); /* long pauses between two tries */
+        sim_run(w.sim, 2000); /* Let the retry delay grow. */
         tnode_close(&w.b);
         sim_crash(w.b.env, SIM_KILL);
         w.b.node_id = id;

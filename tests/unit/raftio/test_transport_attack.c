@@ -1,53 +1,53 @@
-/* Hostile bytes: strangers without the secret, and somebody on the wire between honest
- * nodes who alters, cuts, repeats, drops and reorders what passes. */
+/* Tests the transport on the simulated network against hostile input: clients without the secret,
+ * and a man in the middle who modifies, cuts, repeats, drops and reorders traffic. */
 #include "base/limits.h"
 #include "transport_node.h"
 
-/* Where the feature level begins in what the dialer and the acceptor say first. */
+/* Offsets of the feature level in the acceptor's and the dialer's first message. */
 #define ANSWER_LEVEL (4 + 32 + 8 + 8 + 4)
 #define HELLO_LEVEL  (TRANSPORT_MAGIC_BYTES + ANSWER_LEVEL)
 
-/* ---- Somebody on the wire ------------------------------------------------------------ */
+/* ---- A man in the middle ---- */
 
 enum attack {
     ATTACK_NONE,
-    ATTACK_FLIP,      /* a bit of what the dialer sends */
-    ATTACK_FLIP_BACK, /* a bit of what the acceptor sends */
+    ATTACK_FLIP,      /* Flips a bit that the dialer sends. */
+    ATTACK_FLIP_BACK, /* Flips a bit that the acceptor sends. */
     ATTACK_CUT,
     ATTACK_INSERT,
     ATTACK_DELETE,
-    ATTACK_DUPLICATE, /* of whole frames from here on */
+    ATTACK_DUPLICATE, /* This and the following attacks affect whole frames. */
     ATTACK_SWAP,
     ATTACK_DROP,
 };
 
 struct wire;
 
-/* One relayed connection: side 0 faces the dialer, side 1 the acceptor. */
+/* A relayed connection. Side 0 faces the dialer, and side 1 faces the acceptor. */
 struct relay {
     struct wire *wire;
     struct side {
         struct relay *relay;
         struct env_stream *stream;
-        struct buf early; /* came before the other side was there */
-        uint64_t seen;    /* bytes that came from here */
+        struct buf early; /* Data received before the other side was connected. */
+        uint64_t seen;    /* Number of bytes received from this side. */
     } side[2];
-    bool attacked;     /* this is the connection to attack */
-    struct buf frames; /* what the dialer sent and is not yet a whole frame */
-    int messages;      /* passed so far: HELLO, PROOF, frames */
-    struct buf held;   /* for the swap */
+    bool attacked;     /* This is the connection to attack. */
+    struct buf frames; /* The dialer's incomplete frame. */
+    int messages;      /* Messages relayed so far: HELLO, PROOF, then frames. */
+    struct buf held;   /* The frame that is delayed for ATTACK_SWAP. */
 };
 
 struct wire {
     struct env *env;
     const char *to;
     enum attack attack;
-    uint64_t at; /* byte or frame that is attacked, on the first connection */
+    uint64_t at; /* Number of the byte or frame to attack on the first connection. */
     unsigned bit;
     int connections;
     struct relay *relays[64];
-    struct buf first; /* all the dialer sent on the first connection */
-    bool says_old;    /* to either side that the other is an older program */
+    struct buf first; /* Everything that the dialer sent on the first connection. */
+    bool says_old;    /* Rewrite both greetings to claim an older feature level. */
 };
 
 static void pass(struct relay *r, int from, const uint8_t *bytes, size_t len)
@@ -97,7 +97,7 @@ static void pass_bytes(struct relay *r, int from, const uint8_t *bytes, size_t l
     }
 }
 
-/* Length of the message or frame at the front, 0 while unknown. */
+/* Returns the length of the first buffered message or frame, or 0 if it is incomplete. */
 static size_t front(const struct relay *r)
 {
     const uint8_t *p = r->frames.data;
@@ -206,8 +206,7 @@ static void wire_free(struct wire *w)
     buf_free(&w->first);
 }
 
-/* a dials b, but the wire leads through an attacker: b calls itself b:1 and listens
- * elsewhere. */
+/* Node a dials node b through the attacker, who listens at b's advertised address b:1. */
 struct scene {
     struct sim *sim;
     struct tnode a, b;
@@ -215,7 +214,7 @@ struct scene {
     int64_t live;
 };
 
-/* Of both nodes' programs in the scenes to come; 0: the newest. */
+/* Feature levels of the two nodes in the next scene, or 0 for the newest. */
 static uint32_t level_a, level_b;
 
 static void scene_open(struct scene *s, uint64_t seed, enum attack attack, uint64_t at)
@@ -255,7 +254,7 @@ static bool a_is_up(void *arg)
 
 #define FRAMES 10
 
-/* Sends ten frames over the first connection; returns how many arrived. */
+/* Sends ten frames over the first connection and returns how many arrived. */
 static int scene_send(struct scene *s)
 {
     if (!sim_run_until(s->sim, 1000, a_is_up, s) || s->wire.connections > 1) {
@@ -268,7 +267,7 @@ static int scene_send(struct scene *s)
     return s->b.frames;
 }
 
-/* Whatever happened to the first connection, the link must carry frames again. */
+/* Asserts that the link delivers frames again after the attack, and ends the scene. */
 static void scene_heals(struct scene *s)
 {
     int before = s->b.frames;
@@ -281,7 +280,7 @@ static void scene_heals(struct scene *s)
     scene_end(s);
 }
 
-/* Without an attack the wire passes everything (so that the tests below mean something). */
+/* Without an attack, the relay delivers everything. This validates the setup of the other tests. */
 static void quiet_wire(void **state)
 {
     (void)state;
@@ -291,8 +290,9 @@ static void quiet_wire(void **state)
     scene_heals(&s);
 }
 
-/* A bit flipped, a byte inserted or missing, a cut: at any place of the handshake or of the
- * frames. What arrives is a prefix of what was sent, unaltered; then the link comes back. */
+/* Flips, inserts or deletes a byte, or cuts the connection, at many offsets in the handshake and
+ * the frames. The frames that arrive are an unmodified prefix of those sent, and the link
+ * recovers. */
 static void altered_bytes(void **state)
 {
     (void)state;
@@ -302,7 +302,7 @@ static void altered_bytes(void **state)
     for (uint64_t at = 0; at < 700; at += 3) {
         enum attack attack = attacks[(at / 3) % 5];
         struct scene s;
-        level_a = level_b = at / 3 % 2; /* secret frames, or readable ones */
+        level_a = level_b = at / 3 % 2; /* Alternate between encrypted and unencrypted frames. */
         scene_open(&s, at, attack, at);
         int got = scene_send(&s);
         bool reached = s.wire.relays[0]->side[attack == ATTACK_FLIP_BACK].seen > at;
@@ -316,7 +316,7 @@ static void altered_bytes(void **state)
     assert_true(in_frames > 20 && in_handshake > 20);
 }
 
-/* What tnode_fill() makes of frame 7: somebody on the wire looks for it. */
+/* Returns true if the plaintext of frame 7 appears in the relayed traffic. */
 static bool wire_shows_text(const struct wire *w)
 {
     struct buf text = BUF_INIT;
@@ -326,8 +326,8 @@ static bool wire_shows_text(const struct wire *w)
     return found;
 }
 
-/* Nobody on the wire can read what two new programs say to each other. With an older one, whichever
- * of them dials, frames are as readable as it makes them, and all arrive. */
+/* Frames between two current nodes are encrypted. If either node is older, the frames are
+ * unencrypted and still arrive. */
 static void secret_frames(void **state)
 {
     (void)state;
@@ -343,13 +343,13 @@ static void secret_frames(void **state)
     level_a = level_b = 0;
 }
 
-/* Where things lie between nodes whose addresses have three bytes. */
+/* Sizes and offsets in the traffic between nodes with three-byte addresses. */
 #define IDENTITY_BYTES (32 + 8 + 8 + 4 + 4 + 1 + 3)
-#define FIRST_FRAME    (8 + 4 + IDENTITY_BYTES + 4 + 32 + 1) /* of the dialer */
-#define WELCOME        (4 + IDENTITY_BYTES + 32)             /* of the acceptor */
+#define FIRST_FRAME    (8 + 4 + IDENTITY_BYTES + 4 + 32 + 1) /* sent by the dialer */
+#define WELCOME        (4 + IDENTITY_BYTES + 32)             /* sent by the acceptor */
 
-/* Two new programs that are told on the wire that the other is an older one do not talk to each
- * other at all, rather than readably. */
+/* If an attacker rewrites the feature levels, two current nodes fail to connect instead of falling
+ * back to unencrypted frames. */
 static void talked_down(void **state)
 {
     (void)state;
@@ -363,8 +363,8 @@ static void talked_down(void **state)
     scene_heals(&s);
 }
 
-/* Each byte of a frame's head is under the MAC: no frame arrives on another channel, with
- * another cluster id or cut short. */
+/* The MAC covers every byte of a frame's header, so its length, channel and cluster ID cannot be
+ * modified. */
 static void altered_heads(void **state)
 {
     (void)state;
@@ -377,8 +377,8 @@ static void altered_heads(void **state)
     }
 }
 
-/* A length over the limit ends the connection at once, and before the link is up the limit
- * is that of a refusal. */
+/* A frame length over the limit closes the connection immediately. Before the link is up, the
+ * smaller handshake limit applies. */
 static void oversize_lengths(void **state)
 {
     (void)state;
@@ -393,9 +393,9 @@ static void oversize_lengths(void **state)
     scene_heals(&s);
 }
 
-/* A length that is damaged but possible: its bytes trickle in as small frames would, and within
- * seconds it is seen that they are none of a large one. (Found by the simulator: the node was deaf
- * on this link for half a minute.) */
+/* If a corrupted length is still within the limit, later small frames slowly fill the supposed
+ * large one. The minimum transfer rate must detect this within seconds, or the link would deliver
+ * nothing for half a minute. */
 static void trickling_frames(void **state)
 {
     (void)state;
@@ -414,14 +414,14 @@ static void trickling_frames(void **state)
     }
 }
 
-/* Whole, correctly authenticated frames repeated, swapped or missing end the connection at
- * that place. */
+/* A repeated, swapped or missing frame closes the connection at that point, although each frame is
+ * authentic. */
 static void repeated_swapped_and_missing_frames(void **state)
 {
     (void)state;
     for (uint64_t k = 1; k < FRAMES; k++) {
         struct scene s;
-        scene_open(&s, k, ATTACK_DUPLICATE, k + 1); /* messages 0 and 1 are the handshake */
+        scene_open(&s, k, ATTACK_DUPLICATE, k + 1); /* Messages 0 and 1 are the handshake. */
         assert_int_equal(scene_send(&s), k);
         lines_contain("a frame failed its check");
         scene_heals(&s);
@@ -434,7 +434,7 @@ static void repeated_swapped_and_missing_frames(void **state)
     }
 }
 
-/* ---- Strangers ------------------------------------------------------------------------- */
+/* ---- Unauthenticated clients ---- */
 
 struct stranger {
     struct env *env;
@@ -484,8 +484,8 @@ static void stranger_say(struct stranger *s, struct scene *scene, const void *by
     sim_run(scene->sim, 10);
 }
 
-/* The bytes of a whole authenticated connection, said again later, get no further than the
- * greeting: the nonces have changed. */
+/* Replaying a recorded connection fails in the handshake, because the acceptor's nonce is
+ * different. */
 static void replayed_connection(void **state)
 {
     (void)state;
@@ -500,13 +500,13 @@ static void replayed_connection(void **state)
     assert_int_equal(x.closed, 1);
     assert_int_equal(s.b.frames, FRAMES);
     assert_int_equal(s.b.admits, admits);
-    assert_true(transport_is_up(s.a.t, "b:1")); /* and did not push out the honest one */
+    assert_true(transport_is_up(s.a.t, "b:1")); /* The real connection was not displaced. */
     lines_contain("somebody who claims to be a:1: a wrong proof of the secret");
     buf_free(&x.got);
     scene_end(&s);
 }
 
-/* A node's own greeting relayed back to itself is recognised: it cannot be made its own
+/* A node whose connection is relayed back to itself detects this and does not become its own
  * peer. */
 static void reflected_connection(void **state)
 {
@@ -520,7 +520,7 @@ static void reflected_connection(void **state)
     scene_end(&s);
 }
 
-/* A silent client is cut off after HANDSHAKE_MS, one that says a byte at a time too. */
+/* A client that sends nothing, or one byte at a time, is disconnected after HANDSHAKE_MS. */
 static void slow_clients(void **state)
 {
     (void)state;
@@ -541,8 +541,8 @@ static void slow_clients(void **state)
     scene_end(&s);
 }
 
-/* Bytes that are no handshake end the connection at once: other protocols, wrong types,
- * lengths over the limit, identities with a wrong length or control bytes. */
+/* An invalid handshake closes the connection immediately: another protocol, a wrong message type, a
+ * length over the limit or a malformed identity. */
 static void malformed_handshakes(void **state)
 {
     (void)state;
@@ -552,11 +552,11 @@ static void malformed_handshakes(void **state)
     } all[] = {
         { "GET / HTTP/1.1\r\n\r\n", 18 }, { "\0USHER2\n\1\1\0\0", 12 },
         { "\0USHER1\n\1\1\0\0", 12 },     /* no identity */
-        { "\0USHER1\n\1\2\0\0", 12 },     /* an answer */
-        { "\0USHER1\n\1\3\0\0", 12 },     /* a proof */
-        { "\0USHER1\n\1\4\1\0\5", 13 },   /* a rejection of nothing */
-        { "\0USHER1\n\1\1\xff\xff", 12 }, /* 64 KiB of greeting */
-        { "\0USHER1\n\1\1\x38\1", 12 },   /* the longest greeting, never sent */
+        { "\0USHER1\n\1\2\0\0", 12 },     /* an ANSWER */
+        { "\0USHER1\n\1\3\0\0", 12 },     /* a PROOF */
+        { "\0USHER1\n\1\4\1\0\5", 13 },   /* an unexpected REJECT */
+        { "\0USHER1\n\1\1\xff\xff", 12 }, /* a greeting of 64 KiB */
+        { "\0USHER1\n\1\1\x38\1", 12 },   /* the header of the longest greeting, with no body */
         { "\0USHER1\n\1\1\4\0abcd", 16 }, { "\0USHER1\n\1\xff\0\0", 12 },
     };
     struct scene s;
@@ -566,7 +566,7 @@ static void malformed_handshakes(void **state)
         stranger_connect(&x, &s);
         stranger_say(&x, &s, all[i].bytes, all[i].len);
         sim_run(s.sim, 100);
-        if (i == 7) { /* well-formed so far */
+        if (i == 7) { /* This one is valid so far, so it has to time out. */
             assert_int_equal(x.closed, 0);
             sim_run(s.sim, HANDSHAKE_MS + 300);
         }
@@ -574,13 +574,13 @@ static void malformed_handshakes(void **state)
         assert_int_equal(x.got.len, 0);
         buf_free(&x.got);
     }
-    assert_int_equal(s.b.admits, 1); /* only the honest dialer */
+    assert_int_equal(s.b.admits, 1); /* Only the real dialer reached admission. */
     assert_true(a_is_up(&s));
     scene_end(&s);
 }
 
-/* A peer of another protocol version is told so in the form that all versions share, and
- * the log says it. */
+/* A peer with another protocol version receives a rejection in the format that all versions share,
+ * and the mismatch is logged. */
 static void other_version(void **state)
 {
     (void)state;
@@ -601,8 +601,8 @@ static void other_version(void **state)
     scene_end(&s);
 }
 
-/* More strangers than places: the oldest go, and an honest node still gets in. What they
- * write in the log stays within a few lines. */
+/* If too many handshakes are pending, the oldest are closed and a real node can still connect. The
+ * number of log lines stays small. */
 static void crowd_of_strangers(void **state)
 {
     (void)state;

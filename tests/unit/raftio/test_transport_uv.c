@@ -1,4 +1,5 @@
-/* Two transports over real sockets: what the simulator promises holds on libuv too. */
+/* Tests two transports over real sockets, to confirm that they behave on libuv as they do in the
+ * simulator. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <setjmp.h>
@@ -74,7 +75,8 @@ static void on_listener(uv_poll_t *h, int status, int events)
     }
 }
 
-/* Listens on a free loopback port; false when the machine lacks the family. */
+/* Listens on a free loopback port. Returns false if the machine does not support the address
+ * family. */
 static bool listen_somewhere(struct unode *n, int family, const char *format)
 {
     struct sockaddr_storage ss = { .ss_family = (sa_family_t)family };
@@ -115,7 +117,7 @@ static void unode_open(struct unode *n, uv_loop_t *loop, struct env *env)
 
 static void on_deadline(uv_timer_t *t) { *(bool *)t->data = true; }
 
-/* Runs the loop until *counter has reached `want`; fails after 20 s. */
+/* Runs the event loop until *counter reaches `want`. Fails the test after 20 s. */
 static void wait_for(uv_loop_t *loop, const int *counter, int want)
 {
     uv_timer_t timer;
@@ -173,7 +175,7 @@ static void exchange(int family, const char *format)
     assert_int_equal(a.bytes, 30 * 1024 * 1024);
     assert_false(a.bad || b.bad);
     assert_int_equal(a.downs + b.downs, 0);
-    /* One end goes away for good: the other notices at once. */
+    /* When one node closes, the other notices immediately. */
     uv_close((uv_handle_t *)&b.listener, NULL);
     transport_close(b.t, closed, &b);
     wait_for(&loop, &b.closed, 1);
@@ -189,15 +191,15 @@ static void exchange(int family, const char *format)
     assert_int_equal(mem_test_live(), live);
 }
 
-/* Links over real TCP on IPv4 by name: 20,000 small frames and one of 30 MB arrive whole
- * and in order; closing leaves nothing behind. */
+/* Over IPv4 with a host name, 20,000 small frames and one of 30 MB arrive complete and in order,
+ * and closing leaks nothing. */
 static void over_a_host_name(void **state)
 {
     (void)state;
     exchange(AF_INET, "localhost:%d");
 }
 
-/* The same over IPv6, written in brackets. */
+/* The same exchange works with an IPv6 address in brackets. */
 static void over_ipv6(void **state)
 {
     (void)state;

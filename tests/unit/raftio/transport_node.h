@@ -1,5 +1,5 @@
-/* A transport on a simulated node, with everything it told its owner: shared by the
- * transport's tests. */
+/* A test fixture with a transport on a simulated node. It records all of the transport's
+ * callbacks. */
 #ifndef USHER_TESTS_TRANSPORT_NODE_H
 #define USHER_TESTS_TRANSPORT_NODE_H
 
@@ -17,43 +17,45 @@
 #include "raftio/transport/transport.h"
 #include "sim/env_sim.h"
 
-/* One received frame of the tests' own making: a number, then a pattern from it. */
+/* A test node. Its frames consist of a number and a byte pattern derived from it, which the
+ * receiver verifies. */
 struct tnode {
     struct env *env;
     struct transport *t;
     const char *address;
     uint64_t node_id, cluster_id;
     const char *secret;
-    uint32_t level;     /* of its program's features; 0: TRANSPORT_SECRET_LEVEL */
-    const char *refuse; /* what admit says to everybody; NULL admits */
+    uint32_t level;     /* Feature level, or 0 for TRANSPORT_SECRET_LEVEL. */
+    const char *refuse; /* Message with which to reject every peer, or NULL to admit them. */
     const char *refuse_cluster0;
     int admits, frames, closed, ups, downs;
     uint64_t bytes;
-    uint32_t last_number;      /* of the newest frame */
-    uint64_t last_conn_number; /* frames must rise within all connections */
+    uint32_t last_number;      /* Number of the last frame received. */
+    uint64_t last_conn_number; /* Frame numbers must increase across connections. */
     int channel_frames[4];
     bool bad_frame;
     struct transport_peer last_peer;
-    struct error why; /* of the last link-down */
-    uint64_t down_id; /* who was at the other end then; 0: nobody proved to be anybody */
-    char text[128];   /* of the last short frame */
+    struct error why; /* Reason for the last link failure. */
+    uint64_t down_id; /* Authenticated peer of that link, or 0. */
+    char text[128];   /* Content of the last short frame. */
 };
 
 void tnode_closed(void *arg);
 
-/* `host`: where it listens in the simulated network; mostly its address. */
+/* Creates the node's transport. It listens at `host` in the simulated network, which is usually
+ * n->address. */
 void tnode_open(struct tnode *n, struct sim *sim, const char *host);
 bool tnode_is_closed(void *arg);
 void tnode_close(struct tnode *n);
 
-/* The machine loses its process or its power; the ghost's transport is wound down. */
+/* Simulates a kill or power loss, and then frees the dead node's transport. */
 void tnode_crash(struct tnode *n, enum sim_crash how);
-/* What frame `number` says. */
+/* Appends the content of test frame `number`, with a pattern of `len` bytes, to b. */
 void tnode_fill(struct buf *b, uint32_t number, size_t len);
 bool tnode_send(struct tnode *n, const char *to, enum transport_channel ch, uint32_t number,
                 size_t len);
 
-/* ---- What was logged -------------------------------------------------------------- */
+/* ---- Captured log lines ---- */
 
 struct lines {
     char text[16384];

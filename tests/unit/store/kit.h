@@ -1,4 +1,5 @@
-/* What the store's tests share: a store with a small house, and effects in one line. */
+/* The shared fixture of the store's tests: a store with a small chart, and helpers that apply an
+ * effect in one line. */
 #ifndef USHER_TEST_STORE_KIT_H
 #define USHER_TEST_STORE_KIT_H
 
@@ -17,7 +18,7 @@
 #include "base/mem.h"
 #include "store/store.h"
 
-#define T0 1000000u /* the first group's time */
+#define T0 1000000u /* Time of the first group. */
 
 struct kit {
     struct store *s;
@@ -25,20 +26,22 @@ struct kit {
     struct error e;
 };
 
-/* Rows A, B, ... of `per_row` seats, and areas FLOOR (capacity 10) and LAWN (5). */
+/* Returns an encoded chart with rows A, B, ... of `per_row` seats, and the areas FLOOR (capacity
+ * 10) and LAWN (capacity 5). */
 struct buf kit_chart(uint32_t rows, uint32_t per_row);
 void kit_group(struct kit *k);
 void kit_commit(struct kit *k);
 
-/* One effect in a group of its own, committed or undone. */
+/* Applies one effect in its own group, which is committed on success and canceled on error. */
 int kit_do(struct kit *k, struct effect f);
 struct span sp(const char *text);
 uint32_t kit_event(const struct kit *k, const char *id);
 
-/* "A1 B2 FLOOR*3" or, of other events, "2:A1". */
+/* Parses a list of places such as "A1 B2 FLOOR*3" into `out` and returns its length. "2:A1" names a
+ * seat of another event. */
 uint32_t kit_places(const struct kit *k, const char *event, const char *words, struct place *out);
 
-/* Takes until `until` (0: booked). */
+/* Creates an order that is held until `until`, or booked if that is 0. */
 int kit_take(struct kit *k, const char *id, const char *customer, const char *event,
              const char *words, uint64_t until);
 int kit_places_effect(struct kit *k, enum effect_kind kind, const char *id, int code,
@@ -46,7 +49,7 @@ int kit_places_effect(struct kit *k, enum effect_kind kind, const char *id, int 
 void kit_add_event(struct kit *k, const char *id, const char *chart);
 void kit_add_chart(struct kit *k, const char *id, uint32_t rows, uint32_t per_row);
 
-/* Chart "hall" (3 rows of 6), events "1" and "2". */
+/* Creates a store with the chart "hall" (3 rows of 6 seats) and the events "1" and "2". */
 int kit_setup(void **state);
 int kit_teardown(void **state);
 enum seat_status kit_seat(const struct kit *k, const char *event, const char *label);

@@ -195,7 +195,8 @@ void compare_list(const struct store *s, const struct model *m, struct order_fil
     f.customer = customer < 0 ? span_make("", 0) : pick(customers, (unsigned)customer);
     f.after = after < 0 ? span_make("", 0) : order_text((unsigned)after);
     store_orders(s, &f, list_order, &have);
-    uint64_t last = after < 0 ? 0 : m->orders[after].serial + 1; /* smallest serial that may come */
+    /* The lowest serial that may be listed next. */
+    uint64_t last = after < 0 ? 0 : m->orders[after].serial + 1;
     while (want < limit) {
         int next = -1;
         for (int i = 0; i < M_ORDERS; i++) {
@@ -263,7 +264,7 @@ static void compare_small(const struct store *s, const struct model *m)
         SAME(there == (m->kv[i] != 0), "key %u", i);
         SAME(!there || span_eq(value, pick(texts, m->kv[i])), "value of key %u", i);
     }
-    struct listed_keys l = { m, 0 }; /* the pool is sorted */
+    struct listed_keys l = { m, 0 }; /* The pool of keys is in sorted order. */
     store_keys(s, span_make("", 0), span_make("", 0), list_key, &l);
     while (l.next < M_KEYS && m->kv[l.next] == 0) {
         l.next++;
@@ -292,7 +293,7 @@ static void compare_small(const struct store *s, const struct model *m)
 static struct span result_order(const struct model *m, uint8_t order, uint64_t serial)
 {
     if (order == 0 || !m->orders[order - 1].used || m->orders[order - 1].serial != serial) {
-        return span_make("", 0); /* forgotten since */
+        return span_make("", 0); /* The order has been dropped since. */
     }
     return order_text(order - 1u);
 }

@@ -1,4 +1,5 @@
-/* Part of test_model.c: texts of the small world, and comparing the store with the model. */
+/* Support for test_model.c: the model's string pools, and functions that compare the store with the
+ * model. */
 #ifndef USHER_TESTS_UNIT_STORE_MODEL_COMPARE_H
 #define USHER_TESTS_UNIT_STORE_MODEL_COMPARE_H
 
@@ -7,7 +8,7 @@
 
 #include "lib/store_model.h"
 
-/* Ends the test; the driver's handler prints the seed first. */
+/* Fails the test with a message that includes the seed. */
 void differ(const char *fmt, ...) __attribute__((format(printf, 1, 2), noreturn));
 
 #define SAME(cond, ...)                                                                            \
@@ -17,7 +18,7 @@ void differ(const char *fmt, ...) __attribute__((format(printf, 1, 2), noreturn)
         }                                                                                          \
     } while (0)
 
-/* ---- Texts ------------------------------------------------------------------------ */
+/* ---- String pools ---- */
 
 struct span pick(const char *const *pool, unsigned i);
 extern const char *const customers[M_CUSTOMERS];
@@ -36,15 +37,16 @@ extern const char *const area_names[M_AREAS];
 
 struct span order_text(unsigned i);
 
-/* ---- Comparing -------------------------------------------------------------------- */
+/* ---- Comparing ---- */
 
-/* Orders that a filter lists, as order numbers. */
+/* The orders that store_orders() returned, as the model's order numbers. */
 struct listed {
     unsigned ids[M_ORDERS];
     unsigned count, limit;
 };
 
-/* customer -1: any. after: order number or -1. */
+/* Compares the result of store_orders() with the model. `customer` and `after` are pool indexes, or
+ * -1 for no such filter. */
 void compare_list(const struct store *s, const struct model *m, struct order_filter f, int customer,
                   int after, unsigned limit);
 

@@ -74,7 +74,7 @@ const struct m_event *random_event(struct world *w)
     return NULL;
 }
 
-/* Mostly a seat that has the status wanted. */
+/* Picks a random place, which is usually a seat with the status `want`. */
 static void random_place(struct world *w, const struct m_event *ev, enum seat_status want,
                          struct m_place *p)
 {
@@ -105,12 +105,13 @@ static void random_places(struct world *w, struct m_op *op)
         ev = one_in(w, 4) ? random_event(w) : ev;
         random_place(w, ev, op->kind == EFFECT_UNBLOCK ? SEAT_BLOCKED : SEAT_FREE, &op->places[i]);
         if (i > 0 && op->places[i - 1].number & PLACE_AREA && one_in(w, 2)) {
-            op->places[i] = op->places[i - 1]; /* the same area once more is legal */
+            op->places[i] = op->places[i - 1]; /* An order may list the same area twice. */
         }
     }
 }
 
-/* Some of the order's own places, mostly; none at all means the whole order. */
+/* Picks places for a partial finish or a split, usually from the order's own. An empty list means
+ * the whole order. */
 static void random_parts(struct world *w, struct m_op *op)
 {
     const struct m_order *o = &w->m.orders[op->order];
@@ -160,7 +161,7 @@ static enum effect_kind random_kind(struct world *w)
     return weights[i].kind;
 }
 
-/* The order that should be expired now, as the leader would do. */
+/* Sometimes turns the operation into the expiry of an overdue hold, as the leader would. */
 static void maybe_expire(struct world *w, struct m_op *op)
 {
     for (uint8_t i = 0; i < M_ORDERS; i++) {
@@ -172,8 +173,8 @@ static void maybe_expire(struct world *w, struct m_op *op)
     }
 }
 
-/* The order's places with a few seats replaced by those of another order, at the price
- * that makes it even; sometimes not quite. */
+/* Builds an exchange that replaces some of the order's seats with those of another order and
+ * adjusts the price. It sometimes makes a deliberate mistake. */
 static void random_exchange(struct world *w, struct m_op *op)
 {
     op->exchange = true;
@@ -203,8 +204,8 @@ static uint32_t seats_of(const struct world *w, uint8_t event)
     return ev->used ? m_layouts[ev->layout].seats : 0;
 }
 
-/* A list that pairs every seat with one of the new chart, in a turned order; now and then a seat
- * has no place there, or that of another one. */
+/* Builds a seat mapping for a rechart, rotated by a random offset. Occasionally a seat is left
+ * unmapped, or two seats map to the same one. */
 static void random_seats(struct world *w, struct m_op *op)
 {
     uint32_t layout = w->m.charts[op->chart], n = layout > 0 ? m_layouts[layout - 1].seats : 0;
@@ -281,7 +282,8 @@ static void random_op(struct world *w, struct m_op *op)
     op->order2 = random_order(w, one_in(w, 2) ? UNUSED : USED);
     op->customer = (uint8_t)below(w, M_CUSTOMERS - 1);
     op->customer2 = (uint8_t)below(w, M_CUSTOMERS);
-    if (op->kind == EFFECT_FORGET && !one_in(w, 3)) { /* both ways, so that it can work */
+    /* Rename to and from the spare customer ID, so that the effect often succeeds. */
+    if (op->kind == EFFECT_FORGET && !one_in(w, 3)) {
         op->customer2 = M_CUSTOMERS - 1;
         for (int i = 0; i < M_ORDERS; i++) {
             if (w->m.orders[i].used && w->m.orders[i].customer == M_CUSTOMERS - 1) {
@@ -394,8 +396,8 @@ static void to_effect(struct world *w, const struct m_op *op, struct effect *f)
     }
 }
 
-/* Now and then an allocation fails. Then nothing may have changed, and the same effect is
- * done again with memory. */
+/* Applies an effect, occasionally with an injected allocation failure. After such a failure, it
+ * checks that nothing changed and applies the effect again. */
 static int do_with_little_memory(struct world *w, const struct effect *f, struct error *e)
 {
     if (w->snapshot.snap != NULL ? !one_in(w, 200) : !one_in(w, 4)) {

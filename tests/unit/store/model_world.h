@@ -1,4 +1,4 @@
-/* Part of test_model.c: the store and the model side by side, and random operations on both. */
+/* Support for test_model.c: applies random operations to both the store and the model. */
 #ifndef USHER_TESTS_UNIT_STORE_MODEL_WORLD_H
 #define USHER_TESTS_UNIT_STORE_MODEL_WORLD_H
 
@@ -20,7 +20,7 @@
 struct flight {
     struct model before, after;
     uint64_t digest_before, digest_after, index;
-    bool recharted; /* an event got another chart in between: seats have new numbers */
+    bool recharted; /* An event's chart changed in this group, so its seats were renumbered. */
     struct buf entry;
 };
 
@@ -28,9 +28,9 @@ struct snapshot_run {
     struct snapshot *snap;
     struct model at;
     uint64_t digest;
-    bool starved; /* memory ran out meanwhile: the snapshot may fail, the store may not */
+    bool starved; /* An allocation failure was injected, so the snapshot is allowed to fail. */
     struct buf bytes;
-    struct buf later[HISTORY_MAX]; /* entries committed since */
+    struct buf later[HISTORY_MAX]; /* Entries committed since the snapshot began. */
     uint64_t later_index[HISTORY_MAX];
     size_t later_count;
 };
@@ -44,7 +44,7 @@ struct world {
     struct flight flights[FLIGHTS_MAX];
     unsigned flights_count;
     struct snapshot_run snapshot;
-    struct buf layouts[M_LAYOUTS]; /* encoded charts */
+    struct buf layouts[M_LAYOUTS]; /* Encoded charts. */
     struct place places[M_PLACES];
     struct span types[M_PLACES];
 };
@@ -54,24 +54,25 @@ extern struct world *current;
 uint32_t below(struct world *w, uint32_t n);
 bool one_in(struct world *w, uint32_t n);
 
-/* ---- Charts ----------------------------------------------------------------------- */
+/* ---- Charts ---- */
 
 struct buf encode_layout(const struct m_layout *l);
 
-/* ---- Random operations -------------------------------------------------------------- */
+/* ---- Random operations ---- */
 
 enum wanted { UNUSED, USED, USABLE, HELD_NOW, ENDED };
 
-/* Mostly one of that kind. */
+/* Returns a random order number, usually of an order in the wanted state. */
 uint8_t random_order(struct world *w, enum wanted what);
 const struct m_event *random_event(struct world *w);
 
-#define EXCHANGE 0 /* counted apart from other reseats; no kind has this tag */
+/* Exchanges are counted under this unused effect tag, apart from other reseats. */
+#define EXCHANGE 0
 
 void do_both(struct world *w, struct m_op op);
 void one_op(struct world *w);
 
-/* What remove-event --cancel-orders does. */
+/* Cancels all live orders of a random event and removes it, like `remove-event --cancel-orders`. */
 void cancel_event(struct world *w);
 
 #endif

@@ -1,4 +1,4 @@
-/* Charts: what is built is read back, names find their one place, and no bytes hurt. */
+/* Tests building, decoding and searching charts, including malformed input. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +22,7 @@ static int64_t seat(struct chart_builder *b, uint32_t row, const char *label, co
     return chart_add_seat(b, &s, e);
 }
 
-/* A builder with one section, one category and one row. */
+/* Returns a builder with one section, one category and one row. */
 static struct chart_builder *one_row(void)
 {
     struct chart_builder *b = chart_builder_new();
@@ -51,7 +51,7 @@ static struct chart *finish(struct chart_builder *b)
 #define SEATS_MAX 700
 #define ROWS_MAX  64
 
-/* The same chart as plain arrays. */
+/* A chart as plain arrays, for comparison with the real one. */
 struct plain {
     struct {
         char label[40], alias[40];
@@ -164,7 +164,7 @@ static void compare_seat(const struct chart *c, const struct plain *p, uint32_t 
     }
 }
 
-/* Random charts, empty rows included, read back exactly as they were built. */
+/* Random charts, including ones with empty rows, read back exactly as they were built. */
 static void test_reads_back_what_was_built(void **state)
 {
     (void)state;
@@ -196,7 +196,7 @@ static void test_reads_back_what_was_built(void **state)
     }
 }
 
-/* A label is matched exactly, else ignoring case when that names one seat only. */
+/* A label matches exactly, or else case-insensitively if that identifies a single seat. */
 static void test_finds_ignoring_case_when_unique(void **state)
 {
     (void)state;
@@ -216,7 +216,7 @@ static void test_finds_ignoring_case_when_unique(void **state)
     assert_int_equal(chart_find(c, text("gUID-oNE")), 0);
     assert_int_equal(chart_find(c, text("b2")), 1);
     assert_int_equal(chart_find(c, text("B2")), 2);
-    assert_int_equal(chart_find(c, text("C3")), 3); /* its alias */
+    assert_int_equal(chart_find(c, text("C3")), 3); /* matches its alias */
     assert_int_equal(chart_find(c, text("D4")), 5); /* an exact alias wins */
     assert_int_equal(chart_find(c, text("d4")), 4);
     assert_int_equal(chart_find(c, text("")), -1);
@@ -236,11 +236,11 @@ static void test_finds_ignoring_case_when_unique(void **state)
     assert_int_equal(seat(b, 0, "xY", "", NULL), 0);
     assert_int_equal(seat(b, 0, "Xy", "", NULL), 1);
     c = finish(b);
-    assert_int_equal(chart_find(c, text("xy")), -1); /* two would do */
+    assert_int_equal(chart_find(c, text("xy")), -1); /* ambiguous */
     chart_free(c);
 }
 
-/* A slip of one letter is answered with a label that exists. */
+/* A label with one typo gets an existing label as a suggestion. */
 static void test_nearest_label(void **state)
 {
     (void)state;
@@ -264,14 +264,14 @@ static void test_nearest_label(void **state)
     chart_free(c);
 }
 
-/* Each wrong add is refused with BADARG and leaves the builder as it was. */
+/* Every invalid addition fails with ERR_BADARG and leaves the builder unchanged. */
 static void test_builder_refuses(void **state)
 {
     (void)state;
     struct chart_builder *b = one_row();
     struct error e = { 0 };
     struct buf before = BUF_INIT, after = BUF_INIT;
-    assert_int_equal(chart_builder_encode(b, &before, &e), ERR_BADARG); /* nothing in it */
+    assert_int_equal(chart_builder_encode(b, &before, &e), ERR_BADARG); /* The chart is empty. */
     assert_int_equal(chart_add_table(b, text("t"), &e), 0);
     assert_int_equal(chart_add_section(b, text("circle"), &e), 1);
     assert_int_equal(chart_add_row(b, text("B"), 1, &e), 1);
@@ -327,7 +327,7 @@ static void test_builder_refuses(void **state)
         assert_int_equal(e.code, ERR_BADARG);
     }
     assert_int_equal(chart_add_row(b, text("C"), 2, &e), -1);
-    assert_int_equal(chart_add_row(b, text("C"), 0, &e), -1); /* back to an older section */
+    assert_int_equal(chart_add_row(b, text("C"), 0, &e), -1); /* an earlier section */
     assert_int_equal(chart_add_row(b, text("\n"), 1, &e), -1);
     assert_int_equal(chart_add_category(b, text(""), &e), -1);
     assert_int_equal(chart_add_section(b, text("\x01"), &e), -1);
@@ -340,7 +340,8 @@ static void test_builder_refuses(void **state)
     chart_builder_free(b);
 }
 
-/* Names that differ only in case are limited, so that crafted ones cost no time. */
+/* The number of names that differ only in case is limited, so that crafted names cannot slow down
+ * lookups. */
 static void test_refuses_too_many_case_twins(void **state)
 {
     (void)state;
@@ -374,14 +375,15 @@ static struct buf small_chart(void)
     return out;
 }
 
-/* Every truncation and one byte too many is damage, told as such. */
+/* Every truncation, and one extra byte, is reported as ERR_CORRUPT. */
 static void test_decode_refuses_wrong_lengths(void **state)
 {
     (void)state;
     struct buf good = small_chart();
     struct chart *c;
     for (size_t len = 0; len < good.len; len++) {
-        char *exact = mem_must_alloc(len); /* so that ASan sees a read past the end */
+        /* The exact size lets ASan detect a read past the end. */
+        char *exact = mem_must_alloc(len);
         memcpy(exact, good.data, len);
         struct error e = { 0 };
         assert_int_equal(chart_decode(span_make(exact, len), &c, &e), ERR_CORRUPT);
@@ -412,7 +414,7 @@ static void read_all(const struct chart *c)
     }
 }
 
-/* Flipped and random bytes are refused, or make a chart that still keeps its word. */
+/* Flipped bits and random bytes are either rejected or decode to a consistent chart. */
 static void test_decode_survives_any_bytes(void **state)
 {
     (void)state;
@@ -450,7 +452,7 @@ static void test_decode_survives_any_bytes(void **state)
     buf_free(&good);
 }
 
-/* A count far beyond the bytes is refused before memory is asked for. */
+/* A count that far exceeds the input is rejected before any memory is allocated for it. */
 static void test_decode_trusts_no_count(void **state)
 {
     (void)state;
@@ -467,7 +469,7 @@ static void test_decode_trusts_no_count(void **state)
     }
 }
 
-/* Running out of memory at any point is an error, not a leak and not a crash. */
+/* An allocation failure at any point returns an error, without a leak or a crash. */
 static void test_out_of_memory(void **state)
 {
     (void)state;
@@ -510,7 +512,7 @@ static void test_out_of_memory(void **state)
     buf_free(&good);
 }
 
-/* A seat of a large plain house costs at most 16 bytes here: 24 with its event. */
+/* A large plain chart takes at most 16 bytes per seat. */
 static void test_memory_per_seat(void **state)
 {
     (void)state;

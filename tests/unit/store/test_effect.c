@@ -1,4 +1,4 @@
-/* Effects and entries as bytes: both directions agree, and no bytes hurt. */
+/* Tests the encoding and decoding of effects and log entries, including malformed input. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,7 +21,7 @@ static const enum effect_kind kinds[] = {
 #define KINDS (sizeof kinds / sizeof kinds[0])
 
 #define PLACES_MAX 40
-/* An effect with all memory it points to. */
+/* An effect together with the memory that it points to. */
 struct made {
     struct effect f;
     struct place places[PLACES_MAX];
@@ -44,7 +44,7 @@ static struct span random_span(struct rng *r, struct made *m)
     return span_make(at, len);
 }
 
-/* Small, large and zero: each byte length of a varint comes up. */
+/* Returns a random number, distributed so that zero and every varint length occur. */
 static uint64_t random_number(struct rng *r)
 {
     return rng_one_in(r, 4) ? 0 : rng_next(r) >> rng_below(r, 64);
@@ -112,8 +112,8 @@ static void same_places(const struct effect *a, const struct effect *b)
     }
 }
 
-/* Compares the members that effect.h names for the kind: written out here by hand,
- * so that a member missing in the codec's own table is noticed. */
+/* Asserts that two effects are equal in all fields of their kind. The fields are listed here
+ * independently, so that an omission in the codec's table is detected. */
 static void same_effect(const struct effect *a, const struct effect *b)
 {
     assert_int_equal(a->kind, b->kind);
@@ -207,7 +207,7 @@ static void same_effect(const struct effect *a, const struct effect *b)
     }
 }
 
-/* Every kind with random contents comes back equal, and encodes to the same bytes. */
+/* Random effects of every kind decode to equal effects, which encode to the same bytes. */
 static void test_round_trip(void **state)
 {
     (void)state;
@@ -237,7 +237,7 @@ static void test_round_trip(void **state)
     buf_free(&scratch);
 }
 
-/* An effect cut short anywhere is damage, never a shorter effect. */
+/* A truncated effect is always rejected, and never decodes as a shorter one. */
 static void test_truncations_are_refused(void **state)
 {
     (void)state;
@@ -249,7 +249,8 @@ static void test_truncations_are_refused(void **state)
         buf_clear(&out);
         effect_encode(&m.f, &out);
         for (size_t len = 0; len < out.len; len++) {
-            uint8_t *exact = mem_must_alloc(len); /* ASan sees a read past the end */
+            /* The exact size lets ASan detect a read past the end. */
+            uint8_t *exact = mem_must_alloc(len);
             memcpy(exact, out.data, len);
             struct reader in;
             struct effect back;
@@ -262,7 +263,7 @@ static void test_truncations_are_refused(void **state)
     buf_free(&scratch);
 }
 
-/* Flipped bits are refused or give another well-formed effect with the same bytes. */
+/* Input with flipped bits is either rejected or decodes to an effect that can be encoded again. */
 static void test_any_bytes_are_safe(void **state)
 {
     (void)state;
@@ -310,7 +311,8 @@ static void refuse(const char *what, const uint8_t *bytes, size_t len)
 #define REFUSE(what, ...)                                                                          \
     refuse(what, (const uint8_t[]){ __VA_ARGS__ }, sizeof((const uint8_t[]){ __VA_ARGS__ }))
 
-/* Lengths and counts beyond the bytes, unknown kinds and idle members are refused. */
+/* The decoder rejects oversized lengths and counts, unknown kinds, and fields that are present but
+ * zero. */
 static void test_crafted_bytes_are_refused(void **state)
 {
     (void)state;
@@ -334,7 +336,7 @@ static void test_crafted_bytes_are_refused(void **state)
     REFUSE("seat number over 32 bits", EFFECT_UNBLOCK, 1, 1 << 3, 1, 0x80, 0x80, 0x80, 0x80, 0x10);
 }
 
-/* The effects of a booking are small: they travel and are written three times. */
+/* The effects of a booking must stay small, because they are sent to and stored on every node. */
 static void test_hot_effects_are_small(void **state)
 {
     (void)state;
@@ -366,7 +368,8 @@ static void test_hot_effects_are_small(void **state)
     buf_free(&out);
 }
 
-/* Entries come back as they were written; cut short or miscounted they are refused. */
+/* Log entries decode to what was encoded. Truncated entries and wrong transaction counts are
+ * rejected. */
 static void test_entry_round_trip(void **state)
 {
     (void)state;
@@ -408,7 +411,7 @@ static void test_entry_round_trip(void **state)
     }
     entry_end(&out, 0xffffffffu);
     assert_int_equal(entry_open(&r, out.data, out.len, &head, NULL), ERR_CORRUPT);
-    out.data[0] = 2; /* a version of the future */
+    out.data[0] = 2; /* A future version. */
     assert_int_equal(entry_open(&r, out.data, out.len, &head, NULL), ERR_CORRUPT);
     buf_free(&out);
 }

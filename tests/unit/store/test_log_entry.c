@@ -1,10 +1,10 @@
-/* Applying an entry of many transactions: all of it or nothing, wherever it goes wrong. */
+/* Tests that a log entry with many transactions is applied completely or not at all. */
 #include "kit.h"
 
 #define EFFECTS 50
 #define NONE    EFFECTS
 
-/* Order `n` takes two seats of event "long"; those of order `seats_of`. */
+/* Encodes a take in which order `n` requests seat pair number `seats_of` of the event "long". */
 static void put_take(const struct kit *k, uint32_t n, uint32_t seats_of, struct buf *out)
 {
     char id[16];
@@ -18,8 +18,9 @@ static void put_take(const struct kit *k, uint32_t n, uint32_t seats_of, struct 
     effect_encode(&f, out);
 }
 
-/* Transactions of `each` effects, and an empty one behind each. Effect `taken` wants seats that are
- * gone, effect `malformed` is of no kind. */
+/* Applies an entry whose transactions have `each` effects, with an empty transaction after each of
+ * them. Effect number `taken` requests unavailable seats, and effect number `malformed` has an
+ * unknown kind. */
 static int apply(struct kit *k, uint32_t each, uint32_t taken, uint32_t malformed)
 {
     struct buf entry = BUF_INIT, effects = BUF_INIT;

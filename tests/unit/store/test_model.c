@@ -1,20 +1,19 @@
-/* The store against a naive model (lib/store_model.h): a million random effects.
+/* Compares the store with a naive model (lib/store_model.h) over a million random effects.
  *
- * Rounds with seeds of their own run random transactions in random groups: all
- * effects, refused ones too, several events in one transaction, areas, time that
- * passes, marks, transactions, groups and everything undone at random points, groups in
- * flight, rewind and replay, entries applied by a second store whose digest must agree
- * at every index, snapshots taken while all this goes on, loaded and used further.
+ * Each round has its own seed and runs random transactions in random groups. It covers all effects,
+ * including rejected ones, as well as undo at every level, in-flight groups, and rewind and replay.
+ * A second store applies the log entries and must have the same digest at every index. Snapshots
+ * are taken meanwhile, then loaded and used as that second store.
  *
- * A failure prints its seed; USHER_SEED=N runs that round alone. */
+ * A failure prints its seed, and USHER_SEED=N runs only that round. */
 #include "model_world.h"
 
 #define ROUNDS       10
 #define ROUND_OPS    100000
-#define CHECKED_OPS  4000 /* at the start of a round: everything compared each transaction */
-#define CHECK_ONE_IN 60   /* transactions, later */
+#define CHECKED_OPS  4000 /* Compare after every transaction for this many effects. */
+#define CHECK_ONE_IN 60   /* After that, compare after one in this many transactions. */
 
-/* ---- Comparing ---------------------------------------------------------------------- */
+/* ---- Comparing ---- */
 
 static void must_be_sound(const struct store *s)
 {
@@ -40,7 +39,7 @@ static bool model_same_state(const struct model *a, const struct model *b)
     return memcmp((const char *)a + from, (const char *)b + from, sizeof *a - from) == 0;
 }
 
-/* ---- Transactions and groups ---------------------------------------------------------- */
+/* ---- Transactions and groups ---- */
 
 static void some_ops(struct world *w, int depth)
 {
@@ -66,7 +65,7 @@ static void some_ops(struct world *w, int depth)
 
 static bool careful(struct world *w) { return w->ops < CHECKED_OPS || one_in(w, CHECK_ONE_IN); }
 
-/* True when the transaction stays. */
+/* Runs a random transaction. Returns true if it was kept, or false if it was undone. */
 static bool transaction(struct world *w, struct buf *entry)
 {
     struct model copy = w->m;
@@ -123,7 +122,7 @@ static void group(struct world *w)
         stay += transaction(w, &fl->entry);
     }
     if (one_in(w, 40)) {
-        if (one_in(w, 2)) { /* in the middle of a transaction */
+        if (one_in(w, 2)) { /* Undo in the middle of a transaction. */
             store_tx_begin(w->s);
             some_ops(w, 1);
         }
@@ -142,16 +141,17 @@ static void group(struct world *w)
     SAME(store_groups_in_flight(w->s) == w->flights_count, "groups in flight");
 }
 
-/* ---- Commit ----------------------------------------------------------------------- */
+/* ---- Committing ---- */
 
-/* Statuses rebuilt from what the store tells watchers. */
+/* Seat and area states, reconstructed from the changes that store_changes() reports. */
 struct told {
     const struct flight *fl;
     uint8_t seats[M_EVENTS][M_LABELS];
     int64_t held[M_EVENTS][M_AREAS], booked[M_EVENTS][M_AREAS];
 };
 
-/* Event index of an event that is the same, with the same layout, before and after. */
+/* Returns the model's index of an event that exists with the same chart before and after the group,
+ * or -1. */
 static int steady_event(const struct flight *fl, uint32_t number)
 {
     for (int i = 0; i < M_EVENTS; i++) {
@@ -249,7 +249,7 @@ static void commit_oldest(struct world *w)
         buf_put(copy, fl->entry.data, fl->entry.len);
         sr->later_index[sr->later_count++] = fl->index;
     }
-    struct buf entry = fl->entry; /* its memory goes to the end of the queue */
+    struct buf entry = fl->entry; /* Reuse the buffer at the end of the queue. */
     memmove(fl, fl + 1, sizeof *fl * (FLIGHTS_MAX - 1));
     w->flights[FLIGHTS_MAX - 1].entry = entry;
     w->flights_count--;
@@ -271,7 +271,7 @@ static void look_at_committed_view(struct world *w)
     compare_all(w->s, &w->m);
 }
 
-/* ---- Snapshots ---------------------------------------------------------------------- */
+/* ---- Snapshots ---- */
 
 static void snapshot_clear(struct snapshot_run *sr)
 {
@@ -312,8 +312,8 @@ static struct store *load(struct world *w, const struct buf *bytes)
     return s;
 }
 
-/* The loaded store is what the snapshot began with, and takes the replica's place once
- * it has caught up. */
+/* Loads the finished snapshot and checks that it has the state from when it began. The loaded store
+ * then catches up and replaces the replica. */
 static void snapshot_done(struct world *w)
 {
     struct snapshot_run *sr = &w->snapshot;
@@ -336,7 +336,7 @@ static void snapshot_step(struct world *w)
     struct snapshot_run *sr = &w->snapshot;
     struct error e = { 0 };
     bool done = false;
-    if (one_in(w, 100)) { /* given up, as on shutdown */
+    if (one_in(w, 100)) { /* Abandon the snapshot, as on shutdown. */
         store_snapshot_end(sr->snap);
         snapshot_clear(sr);
         return;
@@ -352,7 +352,7 @@ static void snapshot_step(struct world *w)
     }
 }
 
-/* ---- Rounds --------------------------------------------------------------------------- */
+/* ---- Rounds ---- */
 
 static void step(struct world *w)
 {
@@ -373,7 +373,7 @@ static void step(struct world *w)
     } else if (one_in(w, 200)) {
         snapshot_begin(w);
     } else if (w->flights_count == 0 && one_in(w, 100)) {
-        struct store *other = w->s; /* the other one leads from now on */
+        struct store *other = w->s; /* The replica becomes the leader. */
         w->s = w->replica;
         w->replica = other;
         compare_all(w->s, &w->m);
@@ -413,7 +413,7 @@ static void teardown(struct world *w)
     }
 }
 
-/* Random transactions leave the store and the naive model in the same state, always. */
+/* Random transactions always leave the store and the model in the same state. */
 static void test_store_equals_model(void **state)
 {
     (void)state;
@@ -435,7 +435,7 @@ static void test_store_equals_model(void **state)
         teardown(&w);
         assert_int_equal(mem_test_live(), live);
     }
-    /* Proof that the dice reach everything: each kind granted, and refused if it can be. */
+    /* Check the coverage: every kind of effect was accepted, and also rejected if it can be. */
     for (int kind = EXCHANGE; kind <= EFFECT_GIVE; kind++) {
         bool total_kind = kind == EFFECT_AMEND || kind == EFFECT_KV_SET || kind == EFFECT_EMIT ||
                           kind == EFFECT_RESULT_DROP || kind == EFFECT_RECORD_SET;
@@ -447,8 +447,8 @@ static void test_store_equals_model(void **state)
     assert_true(total >= ROUND_OPS && out_of_memory >= 20);
 }
 
-/* What the dice hardly ever throw: an exchange that names a kept seat twice in place of
- * one of two equal area places. */
+/* Covers a case that random testing rarely hits: an exchange that lists a kept seat twice, in place
+ * of one of two equal standing places. */
 static void test_exchange_pairs_places(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* Snapshots: what is written while the store lives on is the committed view at begin;
- * what is read back is that state, or nothing. */
+/* Tests the store's snapshots. A snapshot must contain the committed state from when it began,
+ * despite later changes, and loading must either restore that state or fail. */
 #include "kit.h"
 
 static int take_snapshot(struct store *s, struct buf *out)
@@ -48,8 +48,8 @@ static void loads_to(const struct buf *b, uint64_t digest, uint64_t index)
     store_free(s);
 }
 
-/* One of everything: orders in every status, at one and two events and at one that is
- * gone, areas, blocks, kv, results with and without their orders, policies, records. */
+/* Fills the store with every kind of object: orders in every status and at one, two or removed
+ * events, areas, blocked seats, key-value data, results, policies and cluster records. */
 static void fill(struct kit *k)
 {
     struct place places[4];
@@ -87,7 +87,7 @@ static void fill(struct kit *k)
                          .set = SET_ATTRIBUTES | SET_RULESET | SET_OPEN,
                          .ruleset = sp("late") };
     assert_int_equal(kit_do(k, f), 0);
-    for (int i = 0; i < 1200; i++) { /* results on three pages */
+    for (int i = 0; i < 1200; i++) { /* The results span three pages. */
         char key[32];
         (void)snprintf(key, sizeof key, "k:%d", i * 37 % 1200);
         f = (struct effect){ .kind = EFFECT_KV_SET, .id = sp(key), .text = sp("{}") };
@@ -116,7 +116,8 @@ static void fill(struct kit *k)
     assert_int_equal(kit_do(k, f), 0);
 }
 
-/* A seed for tests/fuzz/fuzz_snapshot.c: its mode byte, then the snapshot. */
+/* If $USHER_SNAPSHOT_SEEDS is set, saves a seed input for tests/fuzz/fuzz_snapshot.c there: a mode
+ * byte followed by the snapshot. */
 static void save_seed(const struct buf *b, const char *name)
 {
     const char *dir = getenv("USHER_SNAPSHOT_SEEDS");
@@ -130,9 +131,8 @@ static void save_seed(const struct buf *b, const char *name)
     }
 }
 
-/* A round trip gives the same digest and invariants, and a store that behaves the same:
- * results find their orders, holds expire in the same order, both accept the same next
- * effect with the same digest. */
+/* A loaded snapshot has the same digest and behaves like the original: results find their orders,
+ * the same hold expires next, and further effects lead to the same digest. */
 static void test_round_trip(void **state)
 {
     struct kit *k = *state;
@@ -166,8 +166,8 @@ static void test_round_trip(void **state)
     buf_free(&b);
 }
 
-/* What happens in every kind of object between two slices leaves the snapshot as the
- * state was at begin, however the slices fall. */
+/* Changes to any kind of object between two steps do not affect the snapshot, whatever the step
+ * size. */
 static void test_writes_meanwhile(void **state)
 {
     struct kit *k = *state;
@@ -222,7 +222,8 @@ static void test_writes_meanwhile(void **state)
     }
 }
 
-/* Entries in flight are not part of it, whether they commit or are undone while it runs. */
+/* In-flight entries are not part of a snapshot, whether they are committed or undone while it is
+ * written. */
 static void test_in_flight(void **state)
 {
     struct kit *k = *state;
@@ -275,7 +276,7 @@ static void test_in_flight(void **state)
     }
 }
 
-/* A snapshot cut anywhere, or with any bit flipped, or with more behind it, is refused. */
+/* A snapshot that is truncated, has a flipped bit or has trailing bytes is rejected. */
 static void test_damage(void **state)
 {
     struct kit *k = *state;
@@ -298,8 +299,8 @@ static void test_damage(void **state)
     buf_free(&b);
 }
 
-/* A forged snapshot whose checksums are right is still refused when its content is not:
- * every byte of every block is changed in turn and the chain computed anew. */
+/* Invalid content is rejected even if the checksums are correct. The test modifies each byte in
+ * turn and recomputes the checksums. */
 static void test_forged(void **state)
 {
     struct kit *k = *state;
@@ -328,7 +329,7 @@ static void test_forged(void **state)
                 p += 13 + (size_t)len;
             }
             int rc = load(copy.data, copy.len, copy.len, &s, &e);
-            if (rc == 0) { /* the time and index are nobody's to verify */
+            if (rc == 0) { /* The loader cannot verify the time and the index. */
                 accepted++;
                 store_free(s);
             } else {
@@ -337,14 +338,16 @@ static void test_forged(void **state)
             buf_free(&copy);
         }
     }
-    /* 16 bytes of time and index, and checksums that were computed anew: 8 per block. */
+    /* Only changes to the time and index (16 bytes) and to the recomputed checksums (8 bytes per
+     * block) may pass. */
     print_message("%u of %zu forgeries only changed time, index or a checksum\n", accepted,
                   (b.len - 12) * 3);
     assert_true(accepted <= (16 + 8 * 12) * 3);
     buf_free(&b);
 }
 
-/* A million seats are written and read in slices; the chart travels in pieces. */
+/* A snapshot with a chart of 200,000 seats, which spans many blocks, is written and loaded in
+ * pieces. */
 static void test_large(void **state)
 {
     struct kit *k = *state;
@@ -370,8 +373,8 @@ static void test_large(void **state)
     buf_free(&b);
 }
 
-/* Without memory the writer and the loader say so, at whatever allocation, and the store
- * is none the worse. */
+/* The writer and the loader report an allocation failure at any point, and the store is
+ * unaffected. */
 static void test_no_memory(void **state)
 {
     struct kit *k = *state;
@@ -401,7 +404,8 @@ static void test_no_memory(void **state)
         if (rc == 0) {
             assert_true(store_digest(s) == digest);
             store_free(s);
-            rc = hit ? ERR_NOMEM : 0; /* a table only grew later: go on */
+            /* A hash table tolerated the failure, so continue with the next allocation. */
+            rc = hit ? ERR_NOMEM : 0;
         }
     }
     buf_free(&b);

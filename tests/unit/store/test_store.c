@@ -1,8 +1,8 @@
-/* Every effect on orders and seats, and every refusal with its words. */
+/* Tests the effects on orders and seats, and their error messages. */
 #include "kit.h"
 
-/* A taken seat is refused by name and state, for a hold and for a booking, and never by
- * naming who has it. */
+/* Requesting a held or booked seat fails with an error that names the seat and its status, but not
+ * the customer. */
 static void test_taken(void **state)
 {
     struct kit *k = *state;
@@ -16,7 +16,7 @@ static void test_taken(void **state)
     assert_int_equal(kit_take(k, "o3", "bob", "2", "A1", 0), 0);
 }
 
-/* What a taken order looks like from all sides. */
+/* A new order is visible through all of the store's accessors. */
 static void test_order_shows(void **state)
 {
     struct kit *k = *state;
@@ -63,7 +63,7 @@ static void test_order_shows(void **state)
     assert_int_equal(map[o->places[1].number], SEAT_HELD);
 }
 
-/* Arguments that make no sense are refused before anything is looked at. */
+/* A take with invalid arguments is rejected. */
 static void test_take_bad_arguments(void **state)
 {
     struct kit *k = *state;
@@ -113,8 +113,8 @@ static void test_take_bad_arguments(void **state)
                    "order o exists already");
 }
 
-/* A closed event lets nothing new in, but holds may be confirmed; an order counts in one
- * currency, which the first order fixes. */
+/* A closed event rejects new orders, but its holds can be confirmed. An order has one currency, and
+ * an event's first order fixes its currency. */
 static void test_closed_and_currency(void **state)
 {
     struct kit *k = *state;
@@ -140,7 +140,7 @@ static void test_closed_and_currency(void **state)
     assert_int_equal(kit_do(k, (struct effect){ .kind = EFFECT_CONFIRM, .id = sp("o1") }), 0);
 }
 
-/* A hold is confirmed or extended only before its end, and only once. */
+/* A hold can be confirmed or extended only before it expires, and confirmed only once. */
 static void test_hold(void **state)
 {
     struct kit *k = *state;
@@ -167,7 +167,8 @@ static void test_hold(void **state)
     assert_refused(k, kit_do(k, confirm), ERR_CONFLICT, "order o2 is booked already");
 }
 
-/* Ends free the seats, keep the order's list of them, and happen once. */
+/* Finishing an order frees its seats but keeps its list of places. An order can be finished only
+ * once. */
 static void test_finish(void **state)
 {
     struct kit *k = *state;
@@ -203,7 +204,8 @@ static void test_finish(void **state)
     assert_int_equal(store_customer(k->s, store_event(k->s, sp("1")), sp("ann"), -1).booked, 0);
 }
 
-/* The price of places that leave goes with them, also of some of an area's. */
+/* Cancelling some places subtracts their price, including a share of the price of standing
+ * places. */
 static void test_prices(void **state)
 {
     struct kit *k = *state;
@@ -229,7 +231,7 @@ static void test_prices(void **state)
     assert_true(span_is(order_metadata(store_order(k->s, sp("o1"))), "{}"));
 }
 
-/* A late confirm takes the expired order's own seats again, if they are free. */
+/* A late confirm takes the expired order's seats again if they are still free. */
 static void test_late_confirm(void **state)
 {
     struct kit *k = *state;
@@ -254,7 +256,7 @@ static void test_late_confirm(void **state)
     assert_int_equal(kit_seat(k, "1", "A1"), SEAT_BOOKED);
 }
 
-/* A reseat counts the order's own seats as free and may cross events. */
+/* A reseat treats the order's own seats as free, and can move it to another event. */
 static void test_reseat(void **state)
 {
     struct kit *k = *state;
@@ -274,7 +276,7 @@ static void test_reseat(void **state)
     assert_int_equal(store_customer(k->s, store_event(k->s, sp("2")), sp("ann"), -1).held, 1);
 }
 
-/* Some places become a new order with a price of its own; both stay live. */
+/* A split moves some places to a new order with its own price, and both orders stay live. */
 static void test_split(void **state)
 {
     struct kit *k = *state;
@@ -301,7 +303,7 @@ static void test_split(void **state)
     assert_refused(k, kit_do(k, f), ERR_BADARG, "a split must leave a seat in order o2");
 }
 
-/* Areas end at their capacity unless the effect says overbook. */
+/* An area's capacity is enforced unless the effect allows overbooking. */
 static void test_areas(void **state)
 {
     struct kit *k = *state;
@@ -323,7 +325,7 @@ static void test_areas(void **state)
     assert_int_equal(store_customer(k->s, store_event(k->s, sp("1")), sp("ann"), 1).booked, 0);
 }
 
-/* Blocked seats keep their reason, cannot be taken, and only free ones can be blocked. */
+/* A blocked seat keeps its reason and cannot be taken. Only free seats can be blocked. */
 static void test_block(void **state)
 {
     struct kit *k = *state;
@@ -348,7 +350,7 @@ static void test_block(void **state)
                    "an area cannot be blocked; its capacity is the chart's");
 }
 
-/* Only ended orders can be dropped; a dropped one is gone, and its result says so. */
+/* Only ended orders can be dropped. A stored result then no longer names the order. */
 static void test_drop(void **state)
 {
     struct kit *k = *state;
@@ -368,12 +370,12 @@ static void test_drop(void **state)
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_CANCELLED, "1", ""), 0);
     assert_int_equal(kit_do(k, drop), 0);
     assert_null(store_order(k->s, sp("o1")));
-    assert_int_equal(kit_take(k, "o9", "bob", "1", "A1", 0), 0); /* takes over the slot */
+    assert_int_equal(kit_take(k, "o9", "bob", "1", "A1", 0), 0); /* This order reuses the slot. */
     assert_true(store_result(k->s, sp("u"), sp("r1"), &r));
     assert_int_equal(r.order.len, 0);
 }
 
-/* Forgetting replaces a customer on all orders, live and ended, and drops metadata. */
+/* Forgetting a customer replaces the customer ID on both live and ended orders. */
 static void test_forget(void **state)
 {
     struct kit *k = *state;
@@ -416,7 +418,8 @@ static const char *list(const struct kit *k, struct order_filter f, int limit)
     return c.text;
 }
 
-/* Lists come in order of creation whatever the filter, and resume after an order. */
+/* Orders are listed in order of creation with every filter, and a listing can resume after a given
+ * order. */
 static void test_lists(void **state)
 {
     struct kit *k = *state;
@@ -450,7 +453,7 @@ static void test_lists(void **state)
     assert_string_equal(list(k, (struct order_filter){ .status = -1, .event = two }, 9), "o3 o4 ");
 }
 
-/* A list of all orders goes past the scan's window without loss or repetition. */
+/* Listing all orders works across the boundaries of the scan window, without gaps or duplicates. */
 static void test_long_list(void **state)
 {
     struct kit *k = *state;
@@ -482,8 +485,8 @@ static void test_long_list(void **state)
     assert_int_equal(strncmp(list(k, f, 9999), "n0 n1 n2 n3 n4 n5 n6 ", 21), 0);
 }
 
-/* Whatever was taken, extended or released in between, holds come up for expiry in order
- * of their time, and ended orders in order of their end; equal times by age. */
+/* After a random mix of holds, confirmations and extensions, holds are returned in order of expiry,
+ * and ended orders in the order in which they ended. */
 static void test_queues(void **state)
 {
     struct kit *k = *state;

@@ -1,8 +1,8 @@
-/* Charts, events, kv, results, policies, records: effects, refusals, limits. */
+/* Tests the effects on charts, events, key-value data, results, policies and cluster records,
+ * including their errors and limits. */
 #include "kit.h"
 
-/* A chart in use is immutable; the same bytes again are no change; an unused one may be
- * replaced. */
+/* A chart can be replaced only while it is unused. Adding an identical chart changes nothing. */
 static void test_charts(void **state)
 {
     struct kit *k = *state;
@@ -25,7 +25,7 @@ static void test_charts(void **state)
     buf_free(&b);
 }
 
-/* Events have serial numbers that never come back, and go only without live orders. */
+/* Event numbers are never reused, and an event can be removed only if it has no live orders. */
 static void test_events(void **state)
 {
     struct kit *k = *state;
@@ -68,7 +68,8 @@ static void test_events(void **state)
                    ERR_CONFLICT, "order o1 is cancelled, not expired");
 }
 
-/* Seats by label: chart "back" has the rows of "hall" in another order, and no A5, A6. */
+/* Adds the chart "back", which has the rows of "hall" in reverse order and lacks the seats A5 and
+ * A6. */
 static void add_back(struct kit *k)
 {
     struct error e;
@@ -96,8 +97,8 @@ static void add_back(struct kit *k)
     buf_free(&out);
 }
 
-/* A new chart carries taken and blocked seats over by label, and everything that speaks of
- * them; one that lacks any of them is refused. */
+/* Changing an event's chart moves the taken and blocked seats by label and updates the orders. A
+ * chart that lacks one of those seats is rejected. */
 static void test_new_chart(void **state)
 {
     struct kit *k = *state;
@@ -131,16 +132,16 @@ static void test_new_chart(void **state)
     assert_int_equal(kit_seat(k, "1", "B4"), SEAT_BLOCKED);
     const struct order *o = store_order(k->s, sp("o1"));
     assert_true(span_is(chart_label(ev->chart, o->places[0].number), "A1"));
-    assert_int_equal(store_order(k->s, sp("o3"))->places_count, 0); /* LAWN is gone */
+    assert_int_equal(store_order(k->s, sp("o3"))->places_count, 0); /* The new chart has no LAWN. */
     o = store_order(k->s, sp("o4"));
-    assert_int_equal(o->places_count, 2); /* A6 is gone, and it began with it */
+    assert_int_equal(o->places_count, 2); /* The order lost its first seat, A6. */
     assert_true(span_is(chart_label(ev->chart, o->places[1].number), "A2"));
     assert_int_equal(store_check(k->s, &k->e), 0);
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_RELEASED, "1", ""), 0);
     assert_int_equal(kit_seat(k, "1", "C3"), SEAT_FREE);
 }
 
-/* The same, undone and rewound: seats, orders and digest are as before. */
+/* Rewinding or undoing a chart change restores the seats, the orders and the digest. */
 static void test_new_chart_undone(void **state)
 {
     struct kit *k = *state;
@@ -178,7 +179,7 @@ static bool keys(void *arg, const struct kv *kv)
     return strlen(out) < 20;
 }
 
-/* Keys are sorted bytewise, found by prefix, resumed after any key; an empty value deletes. */
+/* Keys are listed in bytewise order, by prefix and after a cursor. An empty value deletes a key. */
 static void test_kv(void **state)
 {
     struct kit *k = *state;
@@ -217,7 +218,7 @@ static void test_kv(void **state)
     free(big);
 }
 
-/* Results are by user and request, once, dropped by time in bounded steps. */
+/* A result is stored once per user and request ID. Old results are dropped in bounded steps. */
 static void test_results(void **state)
 {
     struct kit *k = *state;
@@ -261,7 +262,7 @@ static void test_results(void **state)
     assert_false(store_result(k->s, sp("u"), sp("n0"), &r));
 }
 
-/* Beyond RESULTS_MAX the oldest goes, also when a group of them is undone and done again. */
+/* Beyond RESULTS_MAX, each new result evicts the oldest, and an undo restores it. */
 static void test_results_full(void **state)
 {
     struct kit *k = *state;
@@ -292,7 +293,7 @@ static void test_results_full(void **state)
     assert_true(store_result(k->s, sp("u"), sp("n10"), &r));
 }
 
-/* Policies count up by one, the last 16 are kept, also across undo. */
+/* Policy versions increase by one. The last 16 are kept, and an undo restores evicted ones. */
 static void test_policies(void **state)
 {
     struct kit *k = *state;
@@ -326,7 +327,7 @@ static void test_policies(void **state)
     assert_true(store_policy(k->s, 1, &p) && p.version == 1 && span_is(p.author, "op"));
 }
 
-/* Cluster records are few, named, replaced and deleted. */
+/* The number of cluster records is limited, and an empty value deletes a record. */
 static void test_records(void **state)
 {
     struct kit *k = *state;

@@ -1,6 +1,6 @@
-/* Memory and time: 24 bytes for a free seat, 200 for an order of two seats with all its
- * indices, 64 for a result, as the store itself counts what it has taken from the
- * system. Prints the numbers; times are printed only, machines differ. */
+/* Tests the store's memory budgets, according to its own accounting: 24 bytes per free seat, 200
+ * per two-seat order with its indexes, and 71 per result. Timings are only printed, because they
+ * depend on the machine. */
 #include <time.h>
 
 #include "kit.h"
@@ -21,7 +21,7 @@ static uint64_t bytes_of(const struct kit *k)
     return st.bytes;
 }
 
-/* An event and its chart, all seats free: at most 24 bytes a seat. */
+/* A chart and an event take at most 24 bytes per free seat. */
 static void test_free_seat(void **state)
 {
     struct kit *k = *state;
@@ -71,10 +71,12 @@ static void take_many(struct kit *k, uint32_t event, uint32_t orders, uint32_t p
     *ns = (now_s() - start) * 1e9 / orders;
 }
 
-/* The bytes of customers themselves: their ids, not the counts of their orders. */
+/* Returns the estimated memory of the customer objects, which does not count toward an order's
+ * budget. */
 static double customer_bytes(uint32_t orders, uint32_t per_customer)
 {
-    return 60.0 * orders / per_customer; /* 40 with an id of 15 bytes, 16 for the number, 4 */
+    /* 40 for the object with a 15-byte ID, 16 for its pool element and 4 for the hash table. */
+    return 60.0 * orders / per_customer;
 }
 
 static double measure(uint32_t per_customer, uint64_t until, double *ns)
@@ -89,8 +91,8 @@ static double measure(uint32_t per_customer, uint64_t until, double *ns)
     return (all - customer_bytes(ORDERS, per_customer)) / ORDERS;
 }
 
-/* 200,000 orders of two seats with ids of 16 characters, two orders to a customer and
- * event, booked or held; and the harder case of a customer for every order. */
+/* Measures 200,000 booked or held two-seat orders with 16-character IDs, both with two orders per
+ * customer and with one. */
 static void test_order(void **state)
 {
     (void)state;
@@ -100,12 +102,12 @@ static void test_order(void **state)
     print_message("an order of two seats: %.1f bytes booked, %.1f held (two of a customer at an "
                   "event); %.1f booked, %.1f held (one); a take: %.0f to %.0f ns\n",
                   booked, held, alone, alone_held, ns[0], ns[3]);
-#ifndef __SANITIZE_ADDRESS__ /* there, blocks are rounded as the sanitizer likes */
+#ifndef __SANITIZE_ADDRESS__ /* ASan builds do not use the slab allocator. */
     assert_true(booked <= 200.0 && held <= 205.0 && alone <= 210.0 && alone_held <= 220.0);
 #endif
 }
 
-/* A remembered result: 71 bytes, its place in the index included. */
+/* A stored result takes at most 71 bytes, including its share of the hash table. */
 static void test_result(void **state)
 {
     struct kit *k = *state;
@@ -115,7 +117,7 @@ static void test_result(void **state)
     kit_group(k);
     for (uint32_t i = 0; i < 101376 + 1024; i++) {
         char id[32];
-        if (i == 1024) { /* undo records and pages are there */
+        if (i == 1024) { /* Start measuring once the undo records and first pages are allocated. */
             before = bytes_of(k);
             start = now_s();
         }
@@ -134,10 +136,11 @@ static void test_result(void **state)
     kit_commit(k);
     double per = (double)(bytes_of(k) - before) / 101376.0;
     print_message("a result: %.1f bytes, %.0f ns\n", per, (now_s() - start) * 1e9 / 101376);
-    assert_true(per <= 71.0); /* 60, its share of a bucket, and the lists of pages */
+    /* 60 for the entry, and the rest for the hash table and the page lists. */
+    assert_true(per <= 71.0);
 }
 
-/* Expiry, confirm and rewinding at speed; numbers to look at. */
+/* Prints the time that holds, confirmations, and rewind and replay take. */
 static void test_speed(void **state)
 {
     (void)state;

@@ -1,9 +1,9 @@
-/* Transactions, groups, marks, the committed view, the feed of changes; and what is left
- * of all that when memory runs out at any point. */
+/* Tests transactions, groups, savepoints, rewinding and change reporting, also when allocations
+ * fail. */
 #include "kit.h"
 
-/* A refused effect in the middle of a transaction changes nothing and leaves what came
- * before; its bytes are not among the transaction's effects. */
+/* A rejected effect changes nothing, keeps the transaction's earlier effects, and is not added to
+ * its encoded effects. */
 static void test_refused_inside(void **state)
 {
     struct kit *k = *state;
@@ -23,7 +23,7 @@ static void test_refused_inside(void **state)
     assert_non_null(store_order(k->s, sp("o1")));
 }
 
-/* A mark takes back what came after it, effects included, and only that. */
+/* Undoing to a savepoint removes exactly the changes and encoded effects that came after it. */
 static void test_marks(void **state)
 {
     struct kit *k = *state;
@@ -56,8 +56,8 @@ static void test_marks(void **state)
     assert_false(store_kv(k->s, sp("a"), &v));
 }
 
-/* Event numbers, serials and names that an undone transaction used are used again, so a
- * replica that never saw it agrees. */
+/* Event numbers, serials and name IDs from an undone transaction are reused, so the store agrees
+ * with a replica that never saw it. */
 static void test_numbers_come_back(void **state)
 {
     struct kit *k = *state;
@@ -108,8 +108,8 @@ static const char *changes(struct kit *k)
     return s.text;
 }
 
-/* The changes of the oldest group, though later groups have changed the same seats and
- * even taken the event away. */
+/* store_changes() reports the oldest group correctly, even after later groups have changed the same
+ * seats and removed the event. */
 static void test_changes(void **state)
 {
     struct kit *k = *state;
@@ -148,8 +148,8 @@ static void test_changes(void **state)
     assert_string_equal(changes(k), "");
 }
 
-/* A tampered store differs in its digest, and is itself consistent, as a replica would be
- * that had applied something else. */
+/* A tampered store has a different digest but is consistent in itself, like a replica that has
+ * diverged. */
 static void test_tamper(void **state)
 {
     struct kit *k = *state;
@@ -157,7 +157,7 @@ static void test_tamper(void **state)
     store_tamper(k->s);
     assert_true(store_digest(k->s) != digest);
     assert_int_equal(store_check(k->s, &k->e), 0);
-    /* The entry that was computed on the state before is not applied on this one. */
+    /* An entry that was computed on the original state is rejected. */
     struct buf entry = BUF_INIT;
     entry_begin(&entry, k->time_ms, digest, 1);
     entry_end(&entry, 0);
@@ -172,11 +172,12 @@ static void test_tamper(void **state)
     buf_free(&entry);
 }
 
-/* ---- Out of memory ------------------------------------------------------------------- */
+/* ---- Out of memory ---- */
 
 #define STEPS 27
 
-/* A session of every effect; fills f[step], whose places lie in p. */
+/* Returns effect number `step` of a scripted session that uses most kinds of effect. Its places are
+ * stored in p. */
 static struct effect script(const struct kit *k, int step, struct place *p, const struct buf *chart)
 {
     static char sha[65];
@@ -280,8 +281,8 @@ static struct effect script(const struct kit *k, int step, struct place *p, cons
     return f;
 }
 
-/* Every effect is tried with its first, second, ... allocation failing until it succeeds:
- * each failure is ERR_NOMEM and leaves digest and invariants alone. */
+/* Retries every effect with its first, second, ... allocation failing, until it succeeds. Each
+ * failure returns ERR_NOMEM and preserves the digest and the invariants. */
 static void test_no_memory(void **state)
 {
     struct kit *k = *state;
@@ -310,12 +311,13 @@ static void test_no_memory(void **state)
         }
     }
     print_message("%u failed allocations in %d effects\n", failures, STEPS);
-    assert_true(failures > 5); /* many more under ASan, where each object is an allocation */
+    /* There are many more under ASan, where every object is a separate allocation. */
+    assert_true(failures > 5);
     buf_free(&chart);
 }
 
-/* The whole session as groups in flight, rewound and replayed after each step, then undone
- * from every length. */
+/* Runs each prefix of the session as in-flight groups, rewinds and replays after every step, and
+ * finally undoes everything. */
 static void test_session_undone(void **state)
 {
     struct kit *k = *state;
@@ -344,7 +346,7 @@ static void test_session_undone(void **state)
     buf_free(&chart);
 }
 
-/* With memory gone for good, undo and commit still work: they take none. */
+/* Rewind, replay, undo and commit allocate no memory. */
 static void test_undo_takes_no_memory(void **state)
 {
     struct kit *k = *state;
@@ -376,7 +378,7 @@ static void test_undo_takes_no_memory(void **state)
     buf_free(&chart);
 }
 
-/* store_new itself fails cleanly at each of its allocations. */
+/* store_new() handles a failure of each of its allocations. */
 static void test_new_without_memory(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* The hash table against a plain array, with hashes that spread and hashes that collide. */
+/* Compares the hash table with a plain array, using both well-distributed and colliding hashes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +14,7 @@
 
 static uint32_t chain[ELEMENTS + 1];
 static bool there[ELEMENTS + 1];
-static size_t touched; /* how often the table has looked into an element */
+static size_t touched; /* Number of times that the table has accessed an element. */
 
 static uint64_t hash_of(const void *mask, uint32_t n)
 {
@@ -59,14 +59,15 @@ static void run_life(uint64_t mask, bool has_memory)
     slab_close(&memory);
 }
 
-/* What was put in is found through every split, until it is removed. */
+/* An inserted element can be found across all bucket splits, until it is removed. */
 static void test_spread(void **state)
 {
     (void)state;
     run_life(UINT64_MAX, true);
 }
 
-/* Long chains: equal hashes, equal marks, and hashes that differ in their marks alone. */
+/* Tests long overflow chains, with equal hashes, equal mark bits, and hashes that differ only in
+ * their mark bits. */
 static void test_collisions(void **state)
 {
     (void)state;
@@ -74,14 +75,14 @@ static void test_collisions(void **state)
     run_life(0xf0003f03, true);
 }
 
-/* A table that cannot grow still takes everything. */
+/* Insertion still works when the table cannot grow. */
 static void test_no_memory(void **state)
 {
     (void)state;
     run_life(UINT64_MAX, false);
 }
 
-/* Each look into an element is a wait for memory: few insertions may cause one. */
+/* Only a few insertions may access an element, because each access is a likely cache miss. */
 static void test_growth_leaves_elements_alone(void **state)
 {
     (void)state;

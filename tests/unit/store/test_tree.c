@@ -1,4 +1,4 @@
-/* The order of keys, and going down the tree with several at once. */
+/* Tests the search tree's key order and its prefetching. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +14,8 @@
 
 static char texts[KEYS][KEY_BYTES_MAX];
 
-/* Of every length, mostly equal, with bytes on either side of the sign. */
+/* Returns test key n. The keys have all lengths, share most of their bytes, and include bytes above
+ * 0x7f. */
 static struct span make_key(uint32_t n)
 {
     static const char bytes[] = { 0, 'a', 0x7f, (char)0x80, (char)0xff };
@@ -27,7 +28,8 @@ static struct span make_key(uint32_t n)
 
 static int sign(int c) { return (c > 0) - (c < 0); }
 
-/* Snapshots and `keys` have the order of memcmp, a prefix first. */
+/* Keys sort as with memcmp(), and a prefix sorts first. Snapshots and key listings depend on this
+ * order. */
 static void test_order_is_bytewise(void **state)
 {
     (void)state;
@@ -38,7 +40,8 @@ static void test_order_is_bytewise(void **state)
     }
 }
 
-/* It ends at an empty tree, at leaves and at keys that are there, and changes nothing. */
+/* tree_fetch() handles an empty tree, absent keys and present keys, and does not modify the
+ * tree. */
 static void test_fetch_changes_nothing(void **state)
 {
     (void)state;
