@@ -248,7 +248,7 @@ return {
     {
         name = "failure-not-told", breaks = "what waits for space is told when the journal fails",
         file = "src/raftio/journal/journal.c",
-        from = "    pump_later(j); /* what waits for space is told, too */\n", to = "",
+        from = "    pump_later(j); /* The pump fails the operations that are waiting for disk space. */\n", to = "",
         test = "test_journal_crash", case = "test_failure_without_space",
     },
     {
