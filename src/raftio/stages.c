@@ -10,7 +10,7 @@ struct stage_clock {
     uint64_t until_ns; /* End of the measurement, or 0 if profiling is off. */
     enum stage now;
     struct stage_times at;       /* Clock values when the current stage began. */
-    struct stage_times look;     /* Cost of reading both clocks once. */
+    struct stage_times overhead; /* Cost of reading both clocks once. */
     uint64_t began_ns, slept_ns; /* slept_ns is the total time that the event loop has slept. */
     struct stage_report sum;
 };
@@ -25,20 +25,20 @@ static uint64_t clock_ns(clockid_t which)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-static struct stage_times look(void)
+static struct stage_times read_clocks(void)
 {
     return (struct stage_times){ clock_ns(CLOCK_MONOTONIC), clock_ns(CLOCK_THREAD_CPUTIME_ID) };
 }
 
-static uint64_t less(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
+static uint64_t saturating_sub(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
 
 enum stage stage_switch(enum stage to)
 {
     struct stage_clock *c = &stage_clock;
-    struct stage_times now = look(), *sum = &c->sum.stages[c->now];
+    struct stage_times now = read_clocks(), *sum = &c->sum.stages[c->now];
     enum stage before = c->now;
-    sum->ns += less(now.ns - c->at.ns, c->look.ns);
-    sum->cpu_ns += less(now.cpu_ns - c->at.cpu_ns, c->look.cpu_ns);
+    sum->ns += saturating_sub(now.ns - c->at.ns, c->overhead.ns);
+    sum->cpu_ns += saturating_sub(now.cpu_ns - c->at.cpu_ns, c->overhead.cpu_ns);
     c->at = now;
     c->now = to;
     return before;
@@ -54,11 +54,11 @@ void stage_waited(enum wait w, uint64_t ns, uint64_t count)
 
 /* Measures the cost of reading both clocks. Returns the minimum of several samples, because the
  * longer ones were interrupted. */
-static struct stage_times measure_look(void)
+static struct stage_times measure_overhead(void)
 {
-    struct stage_times least = { UINT64_MAX, UINT64_MAX }, before = look();
+    struct stage_times least = { UINT64_MAX, UINT64_MAX }, before = read_clocks();
     for (int i = 0; i < 64; i++) {
-        struct stage_times now = look();
+        struct stage_times now = read_clocks();
         uint64_t ns = now.ns - before.ns, cpu_ns = now.cpu_ns - before.cpu_ns;
         least.ns = ns < least.ns ? ns : least.ns;
         least.cpu_ns = cpu_ns < least.cpu_ns ? cpu_ns : least.cpu_ns;
@@ -76,12 +76,12 @@ void stages_measure(uint64_t ms, struct stage_report *out)
     stages_measured = false;
 }
 
-static void begin(struct stage_clock *c, uint64_t slept_ns)
+static void begin_measurement(struct stage_clock *c, uint64_t slept_ns)
 {
     *c = (struct stage_clock){ .until_ns = c->until_ns,
-                               .look = measure_look(),
+                               .overhead = measure_overhead(),
                                .slept_ns = slept_ns };
-    c->at = look();
+    c->at = read_clocks();
     c->began_ns = c->at.ns;
     stages_measured = true;
 }
@@ -93,7 +93,7 @@ void stages_turn(uint64_t slept_ns)
         return;
     }
     if (!stages_measured) {
-        begin(c, slept_ns);
+        begin_measurement(c, slept_ns);
         return;
     }
     (void)stage_switch(STAGE_READ);
@@ -101,7 +101,7 @@ void stages_turn(uint64_t slept_ns)
     c->slept_ns = slept_ns;
     c->sum.idle_ns += slept;
     c->sum.wall_ns = c->at.ns - c->began_ns;
-    c->sum.stages[STAGE_READ].ns = less(c->sum.stages[STAGE_READ].ns, slept);
+    c->sum.stages[STAGE_READ].ns = saturating_sub(c->sum.stages[STAGE_READ].ns, slept);
     if (c->at.ns >= c->until_ns) {
         stages_measured = false;
         c->until_ns = 0;

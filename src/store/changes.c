@@ -12,10 +12,10 @@ struct change_feed {
     struct store *s;
     void (*cb)(void *arg, const struct change *c);
     void *arg;
-    bool told; /* A change has been reported for the current order. */
+    bool reported; /* A change has been reported for the current order. */
 };
 
-static const struct event *find_event_then(const struct store *s, uint32_t number)
+static const struct event *find_event_even_if_removed(const struct store *s, uint32_t number)
 {
     const struct event_object *ev = event_at(s, number);
     for (unsigned i = 0; ev == NULL && i < s->groups_len; i++) {
@@ -34,11 +34,14 @@ static void report_change(struct change_feed *f, const struct place *p, uint32_t
                           int to, const struct order *o)
 {
     if (count > 0) {
-        struct change c = {
-            find_event_then(f->s, p->event), p->number, count, (uint8_t)from, (uint8_t)to, o
-        };
+        struct change c = { find_event_even_if_removed(f->s, p->event),
+                            p->number,
+                            count,
+                            (uint8_t)from,
+                            (uint8_t)to,
+                            o };
         f->cb(f->arg, &c);
-        f->told = true;
+        f->reported = true;
     }
 }
 
@@ -55,7 +58,7 @@ static uint32_t count_places(const struct order *o, const struct place *p)
     return n;
 }
 
-static bool is_named_before(const struct order *o, uint32_t before, const struct place *p)
+static bool is_listed_earlier(const struct order *o, uint32_t before, const struct place *p)
 {
     if (o == NULL || !order_live(o)) {
         return false;
@@ -71,7 +74,7 @@ static bool is_named_before(const struct order *o, uint32_t before, const struct
     return false;
 }
 
-static int status_of_seats(const struct order *o)
+static int seat_status_for_order(const struct order *o)
 {
     return o->status == ORDER_HELD ? SEAT_HELD : SEAT_BOOKED;
 }
@@ -84,32 +87,32 @@ static void report_place(struct change_feed *f, const struct order *from, const 
     uint32_t both = had < has ? had : has;
     ASSERT((had == 0 || from != NULL) && (has == 0 || to != NULL));
     if (both > 0 && from->status != to->status) {
-        report_change(f, p, both, status_of_seats(from), status_of_seats(to), o);
+        report_change(f, p, both, seat_status_for_order(from), seat_status_for_order(to), o);
     }
     if (had > both) {
-        report_change(f, p, had - both, status_of_seats(from), SEAT_FREE, o);
+        report_change(f, p, had - both, seat_status_for_order(from), SEAT_FREE, o);
     }
     if (has > both) {
-        report_change(f, p, has - both, SEAT_FREE, status_of_seats(to), o);
+        report_change(f, p, has - both, SEAT_FREE, seat_status_for_order(to), o);
     }
 }
 
 static void report_order(struct change_feed *f, const struct order *from, const struct order *to)
 {
-    f->told = false;
+    f->reported = false;
     for (uint32_t i = 0; from != NULL && order_live(from) && i < from->places_count; i++) {
-        if (!is_named_before(from, i, &from->places[i])) {
+        if (!is_listed_earlier(from, i, &from->places[i])) {
             report_place(f, from, to, &from->places[i]);
         }
     }
     for (uint32_t i = 0; to != NULL && order_live(to) && i < to->places_count; i++) {
-        if (!is_named_before(to, i, &to->places[i]) && count_places(from, &to->places[i]) == 0) {
+        if (!is_listed_earlier(to, i, &to->places[i]) && count_places(from, &to->places[i]) == 0) {
             report_place(f, from, to, &to->places[i]);
         }
     }
 }
 
-static bool is_same_but_for_time(const struct order *a, const struct order *b)
+static bool same_details(const struct order *a, const struct order *b)
 {
     return a->price == b->price && a->places_count == b->places_count &&
            memcmp(a->places, b->places, a->places_count * sizeof a->places[0]) == 0 &&
@@ -119,23 +122,25 @@ static bool is_same_but_for_time(const struct order *a, const struct order *b)
 
 /* Reports, with a count of 0, the places of a live order that kept its seats but changed its
  * customer, metadata, price or ticket types. */
-static void report_rest(const struct change_feed *f, const struct order *from,
-                        const struct order *to)
+static void report_details_changed(const struct change_feed *f, const struct order *from,
+                                   const struct order *to)
 {
     if (from == NULL || to == NULL || !order_live(from) || !order_live(to) ||
-        is_same_but_for_time(from, to)) {
+        same_details(from, to)) {
         return;
     }
     for (uint32_t i = 0; i < to->places_count; i++) {
         const struct place *p = &to->places[i];
-        uint8_t status = (uint8_t)status_of_seats(to);
-        struct change c = { find_event_then(f->s, p->event), p->number, 0, status, status, to };
+        uint8_t status = (uint8_t)seat_status_for_order(to);
+        struct change c = {
+            find_event_even_if_removed(f->s, p->event), p->number, 0, status, status, to
+        };
         f->cb(f->arg, &c);
     }
 }
 
-static void report_group(struct store *s, bool rest, void (*cb)(void *arg, const struct change *c),
-                         void *arg)
+static void report_group(struct store *s, bool with_details,
+                         void (*cb)(void *arg, const struct change *c), void *arg)
 {
     ASSERT(store_groups_in_flight(s) > 0);
     struct change_feed f = { s, cb, arg, false };
@@ -144,8 +149,8 @@ static void report_group(struct store *s, bool rest, void (*cb)(void *arg, const
         const struct undo *u = &g->records[i];
         if (u->kind == UNDO_ORDER) {
             report_order(&f, u->old.p, u->new.p);
-            if (rest && !f.told) {
-                report_rest(&f, u->old.p, u->new.p);
+            if (with_details && !f.reported) {
+                report_details_changed(&f, u->old.p, u->new.p);
             }
         } else if (u->kind == UNDO_SEAT) {
             struct place p = { .event = u->number, .number = u->word, .count = 1 };

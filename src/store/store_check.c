@@ -7,7 +7,7 @@
 #include "store/records/records.h"
 #include "store/undo.h"
 
-static int report_broken(struct error *e, const char *invariant, const char *what, struct span id)
+static int fail_invariant(struct error *e, const char *invariant, const char *what, struct span id)
 {
     return error_set(e, ERR_CORRUPT, "%s: %s (%.*s)", invariant, what, SPAN_ARG(id));
 }
@@ -20,22 +20,22 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
         return 0;
     }
     if (o->places_count == 0) {
-        return report_broken(e, "S1", "a live order without a seat", id);
+        return fail_invariant(e, "S1", "a live order without a seat", id);
     }
     uint32_t status = o->status == ORDER_HELD ? SEAT_HELD : SEAT_BOOKED;
     for (uint32_t i = 0; i < o->places_count; i++) {
         const struct place *p = &o->places[i];
         const struct event_object *ev = event_at(s, p->event);
         if (ev == NULL) {
-            return report_broken(e, "S1", "a live order at an event that is not there", id);
+            return fail_invariant(e, "S1", "a live order at an event that is not there", id);
         }
         if (p->number & PLACE_AREA) {
             if ((p->number & ~PLACE_AREA) >= chart_areas(ev->pub.chart) || p->count == 0) {
-                return report_broken(e, "S1", "an order has places of an unknown area", id);
+                return fail_invariant(e, "S1", "an order has places of an unknown area", id);
             }
         } else if (p->number >= chart_seats(ev->pub.chart) || p->count != 1 ||
                    ev->body->seats[p->number] != (status << WORD_SHIFT | slot)) {
-            return report_broken(e, "S1", "an order's seat does not point at it", id);
+            return fail_invariant(e, "S1", "an order's seat does not point at it", id);
         }
     }
     return 0;
@@ -47,18 +47,18 @@ int check_order(const struct store *s, uint32_t slot, struct error *e)
     const struct order *o = r->v;
     struct span id = order_id(o);
     if (order_find(s, id) != slot) {
-        return report_broken(e, "S1", "an order is not found by its id", id);
+        return fail_invariant(e, "S1", "an order is not found by its id", id);
     }
     if (o->status > ORDER_EXPIRED || r->serial >= s->next_serial) {
-        return report_broken(e, "S1", "an order has an impossible status or serial", id);
+        return fail_invariant(e, "S1", "an order has an impossible status or serial", id);
     }
     const struct heap *h = o->status == ORDER_HELD ? &s->held : &s->ended;
     bool queued = o->status != ORDER_BOOKED;
     if (queued && (r->pos >= h->len || h->entries[r->pos].slot != slot)) {
-        return report_broken(e, "S4", "an order is not in its queue", id);
+        return fail_invariant(e, "S4", "an order is not in its queue", id);
     }
     if ((o->status == ORDER_HELD) != (o->expires_ms != 0)) {
-        return report_broken(e, "S4", "an expiry without a hold, or a hold without one", id);
+        return fail_invariant(e, "S4", "an expiry without a hold, or a hold without one", id);
     }
     return check_places(s, slot, o, e);
 }
@@ -83,10 +83,10 @@ static int check_orders(const struct store *s, uint64_t *seats, struct error *e)
     }
     struct span all = span_of("orders");
     if (live != s->orders_live || ended != s->orders_ended || live + ended != s->orders.count) {
-        return report_broken(e, "S3", "orders are miscounted", all);
+        return fail_invariant(e, "S3", "orders are miscounted", all);
     }
     if (held != s->held.len || ended != s->ended.len) {
-        return report_broken(e, "S4", "the queues hold something else", all);
+        return fail_invariant(e, "S4", "the queues hold something else", all);
     }
     return 0;
 }
@@ -102,12 +102,12 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
         const struct order_record *r = record_at(s, slot);
         if (r->v == NULL || r->v->customer != c->id || r->customer_prev != before ||
             (before != 0 && record_at(s, before)->serial >= r->serial)) {
-            return report_broken(e, "S3", "a customer's list is broken", id);
+            return fail_invariant(e, "S3", "a customer's list is broken", id);
         }
         before = slot;
         ++*listed;
     }
-    return c->last == before ? 0 : report_broken(e, "S3", "a customer's list ends elsewhere", id);
+    return c->last == before ? 0 : fail_invariant(e, "S3", "a customer's list ends elsewhere", id);
 }
 
 static void count_place(struct customer_use *use, const struct order *o, const struct place *p)
@@ -115,7 +115,7 @@ static void count_place(struct customer_use *use, const struct order *o, const s
     *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
 }
 
-static int check_home(const struct store *s, const struct customer *c, struct error *e)
+static int check_home_counts(const struct store *s, const struct customer *c, struct error *e)
 {
     struct customer_use use = { 0, 0 };
     for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
@@ -126,10 +126,10 @@ static int check_home(const struct store *s, const struct customer *c, struct er
             }
         }
     }
-    return use.held == c->at_home.held && use.booked == c->at_home.booked
+    return use.held == c->home_use.held && use.booked == c->home_use.booked
                ? 0
-               : report_broken(e, "S3", "a customer's count differs from the orders",
-                               span_make(c->id, c->len));
+               : fail_invariant(e, "S3", "a customer's count differs from the orders",
+                                span_make(c->id, c->len));
 }
 
 /* Adds place p to the entry of `use` for its (event, customer) pair. Returns false if the store has
@@ -148,12 +148,12 @@ static int count_in_pairs(const struct store *s, struct customer_use *use, const
     const struct customer *c = customer_of(o);
     for (const struct place *p = o->places; p < o->places + o->places_count; p++) {
         if (p->event != c->home && !count_in_pair(s, use, o, p, c->number)) {
-            return report_broken(e, "S3", "a live order is not counted for its customer",
-                                 order_id(o));
+            return fail_invariant(e, "S3", "a live order is not counted for its customer",
+                                  order_id(o));
         }
-        if (p->type != 0 && !count_in_pair(s, use, o, p, ticket_holders(p->type))) {
-            return report_broken(e, "S3", "a live order is not counted for its ticket type",
-                                 order_id(o));
+        if (p->type != 0 && !count_in_pair(s, use, o, p, ticket_type_customer(p->type))) {
+            return fail_invariant(e, "S3", "a live order is not counted for its ticket type",
+                                  order_id(o));
         }
     }
     return 0;
@@ -176,13 +176,13 @@ static int check_pairs(const struct store *s, struct error *e)
     for (uint32_t i = 1; i < n && rc == 0; i++) {
         const struct pair *p = pool_at(&s->pairs, i);
         if (p->event != 0 && (p->held != use[i].held || p->booked != use[i].booked)) {
-            rc = report_broken(e, "S3", "a customer's count differs from the orders",
-                               span_of("pair"));
+            rc = fail_invariant(e, "S3", "a customer's count differs from the orders",
+                                span_of("pair"));
         }
         used += p->event != 0;
     }
     if (rc == 0 && used != s->pair_table.count) {
-        rc = report_broken(e, "S3", "customers' counts are left over", span_of("pair"));
+        rc = fail_invariant(e, "S3", "customers' counts are left over", span_of("pair"));
     }
     slab_free((struct slab *)(uintptr_t)&s->slab, use, sizeof *use * n);
     return rc;
@@ -195,14 +195,15 @@ static int check_customers(const struct store *s, struct error *e)
         const struct customer_ref *r = pool_at(&s->customers, i);
         int rc = r->customer != NULL ? check_customer(s, r->customer, &listed, e) : 0;
         if (rc == 0 && r->customer != NULL) {
-            rc = check_home(s, r->customer, e);
+            rc = check_home_counts(s, r->customer, e);
         }
         if (rc != 0) {
             return rc;
         }
     }
     if (listed != s->orders.count) {
-        return report_broken(e, "S3", "customers' lists do not hold all orders", span_of("orders"));
+        return fail_invariant(e, "S3", "customers' lists do not hold all orders",
+                              span_of("orders"));
     }
     return check_pairs(s, e);
 }
@@ -229,7 +230,7 @@ static int check_lists(const struct store *s, const struct event_object *ev, str
         const struct order_record *r = record_at(s, slot);
         if (r->v == NULL || r->v->places_count == 0 || r->v->places[0].event != ev->pub.number ||
             r->event_prev != before || (before != 0 && record_at(s, before)->serial >= r->serial)) {
-            return report_broken(e, "S3", "an event's list is broken", ev->pub.id);
+            return fail_invariant(e, "S3", "an event's list is broken", ev->pub.id);
         }
         add_areas(r->v, ev->pub.number, use, over);
         before = slot;
@@ -238,13 +239,13 @@ static int check_lists(const struct store *s, const struct event_object *ev, str
         const struct order_record *r = record_at(s, ev->extra[i]);
         if (r->v == NULL || r->v->places[0].event == ev->pub.number ||
             (i > 0 && record_at(s, ev->extra[i - 1])->serial >= r->serial)) {
-            return report_broken(e, "S3", "an event's further orders are broken", ev->pub.id);
+            return fail_invariant(e, "S3", "an event's further orders are broken", ev->pub.id);
         }
         add_areas(r->v, ev->pub.number, use, over);
     }
     return before == ev->last
                ? 0
-               : report_broken(e, "S3", "an event's list ends elsewhere", ev->pub.id);
+               : fail_invariant(e, "S3", "an event's list ends elsewhere", ev->pub.id);
 }
 
 static int check_areas(const struct store *s, const struct event_object *ev, struct error *e)
@@ -262,10 +263,10 @@ static int check_areas(const struct store *s, const struct event_object *ev, str
     for (uint32_t i = 0; i < n && rc == 0; i++) {
         struct area_use have = ev->body->areas[i];
         if (have.held != use[i].held || have.booked != use[i].booked) {
-            rc = report_broken(e, "S7", "area places differ from the orders", ev->pub.id);
+            rc = fail_invariant(e, "S7", "area places differ from the orders", ev->pub.id);
         } else if ((uint64_t)have.held + have.booked > chart_area(ev->pub.chart, i).capacity &&
                    !over[i]) {
-            rc = report_broken(e, "S7", "an area is over its capacity", ev->pub.id);
+            rc = fail_invariant(e, "S7", "an area is over its capacity", ev->pub.id);
         }
     }
     slab_free(slab, use, bytes);
@@ -284,18 +285,18 @@ int check_event(const struct store *s, const struct event_object *ev, struct err
         bool taken = status == SEAT_HELD || status == SEAT_BOOKED;
         if (taken && (slot == 0 || slot >= s->records.next || record_at(s, slot)->v == NULL ||
                       !order_live(record_at(s, slot)->v))) {
-            return report_broken(e, "S1", "a taken seat points at no live order", ev->pub.id);
+            return fail_invariant(e, "S1", "a taken seat points at no live order", ev->pub.id);
         }
         if ((status == SEAT_FREE && slot != 0) ||
             (status == SEAT_BLOCKED && slot >= s->names_len)) {
-            return report_broken(e, "S1", "a seat's word is malformed", ev->pub.id);
+            return fail_invariant(e, "S1", "a seat's word is malformed", ev->pub.id);
         }
     }
     if (memcmp(counts, ev->pub.counts, sizeof counts) != 0) {
-        return report_broken(e, "S2", "counts do not add up to the seats", ev->pub.id);
+        return fail_invariant(e, "S2", "counts do not add up to the seats", ev->pub.id);
     }
     if (sum != ev->seat_sum) {
-        return report_broken(e, "S6", "the digest of an event's seats is wrong", ev->pub.id);
+        return fail_invariant(e, "S6", "the digest of an event's seats is wrong", ev->pub.id);
     }
     return check_areas(s, ev, e);
 }
@@ -369,10 +370,10 @@ int store_check(const struct store *s, struct error *e)
             (uint64_t)s->events[n]->pub.counts[SEAT_HELD] + s->events[n]->pub.counts[SEAT_BOOKED];
     }
     if (rc == 0 && taken != seats) {
-        rc = report_broken(e, "S1", "seats are taken that no order holds", span_of("seats"));
+        rc = fail_invariant(e, "S1", "seats are taken that no order holds", span_of("seats"));
     }
     if (rc == 0 && digest_sum(s) != s->sum) {
-        rc = report_broken(e, "S6", "the digest is not that of the state", span_of("digest"));
+        rc = fail_invariant(e, "S6", "the digest is not that of the state", span_of("digest"));
     }
     return rc;
 }

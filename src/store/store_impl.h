@@ -54,7 +54,8 @@ struct store {
     size_t tx_start; /* Index of the open transaction's first undo record in the open group. */
     uint32_t effect_start;
     struct buf effects;
-    uint64_t time_now, index_now; /* The time and index to restore after a rewind. */
+    uint64_t time_before_rewind,
+        index_before_rewind; /* The time and index to restore after a rewind. */
 
     struct snapshot *snapshot; /* The snapshot that is being written, or NULL. */
     uint32_t snapshot_epoch;
@@ -87,7 +88,7 @@ uint64_t digest_of(const struct store *s, uint64_t sum);
 /* The snapshot's write barrier (snapshot_write.c). Call these before an object changes. */
 void snapshot_before_order(struct store *s, uint32_t slot);
 void snapshot_before_event(struct store *s, struct event_object *ev);
-void snapshot_before_blocks(struct store *s, struct event_object *ev);
+void snapshot_before_blocked_seats(struct store *s, struct event_object *ev);
 void snapshot_before_kv(struct store *s, struct kv_node *old, struct kv_node *fresh);
 /* Returns the position of the oldest result that a snapshot still needs, or UINT64_MAX if none. */
 uint64_t snapshot_results_keep(const struct store *s);

@@ -146,7 +146,7 @@ void undo_discard(struct store *s, const struct undo *u, bool committed)
     case UNDO_RESULT_DROP:
         if (committed) {
             s->results.committed += u->word;
-            results_forget(s);
+            results_free_dropped(s);
         }
         break;
     case UNDO_RESULT:
@@ -171,7 +171,7 @@ void snapshot_barrier(struct store *s, const struct undo *u)
             snapshot_before_event(s, ev);
         }
         if (ev != NULL && u->kind != UNDO_TOUCH) {
-            snapshot_before_blocks(s, ev);
+            snapshot_before_blocked_seats(s, ev);
         }
         break;
     }
@@ -186,7 +186,7 @@ void snapshot_barrier(struct store *s, const struct undo *u)
     }
 }
 
-void change(struct store *s, struct undo u)
+void apply_change(struct store *s, struct undo u)
 {
     struct undo_group *g = group_newest(s);
     ASSERT(g->len < g->cap);
@@ -375,8 +375,8 @@ void store_tx_undo(struct store *s)
 void store_rewind(struct store *s)
 {
     ASSERT(!s->rewound);
-    s->time_now = s->time_ms;
-    s->index_now = s->index;
+    s->time_before_rewind = s->time_ms;
+    s->index_before_rewind = s->index;
     for (unsigned i = s->groups_len; i-- > 0;) {
         struct undo_group *g = group_nth(s, i);
         for (size_t k = g->len; k-- > 0;) {
@@ -397,7 +397,7 @@ void store_replay(struct store *s)
             undo_apply(s, &g->records[k], true, false);
         }
     }
-    s->time_ms = s->time_now;
-    s->index = s->index_now;
+    s->time_ms = s->time_before_rewind;
+    s->index = s->index_before_rewind;
     s->rewound = false;
 }

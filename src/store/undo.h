@@ -43,7 +43,7 @@ bool undo_reserve(struct store *s, size_t count);
  * true when the change is made for the first time. */
 void undo_apply(struct store *s, const struct undo *u, bool forward, bool first);
 /* Makes a new change and appends its undo record to the open group. Call undo_reserve() first. */
-void change(struct store *s, struct undo u);
+void apply_change(struct store *s, struct undo u);
 void undo_discard(struct store *s, const struct undo *u, bool committed);
 /* Lets a snapshot in progress save the object that u is about to change. */
 void snapshot_barrier(struct store *s, const struct undo *u);

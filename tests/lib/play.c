@@ -108,8 +108,8 @@ void play_match(struct play *p, const char *line, struct span want, struct span 
     }
 }
 
-static void play_refusal(struct play *p, const char *line, const char *want,
-                         const struct policy_answer *a)
+static void play_match_error(struct play *p, const char *line, const char *want,
+                             const struct policy_answer *a)
 {
     char code[20], text[1000], got[1000];
     size_t n = strcspn(want, " ");
@@ -274,7 +274,7 @@ void play(struct play *p, const char *text, const char *want_text)
             fail_msg("%s\n   got %.*s\n  want %s", shown, (int)a.json.len, (char *)a.json.data,
                      want);
         }
-        play_refusal(p, shown, want + 1, &a);
+        play_match_error(p, shown, want + 1, &a);
     } else {
         if (a.code != 0) {
             char got[1000];

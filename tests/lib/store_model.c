@@ -103,10 +103,10 @@ static uint64_t chart_put(struct model *m, const struct m_op *op)
 static uint64_t event_put(struct model *m, const struct m_op *op)
 {
     struct m_event *ev = &m->events[op->event];
-    uint64_t faults = ev->used || op->number != m->next_event ? BIT(ERR_CONFLICT) : 0;
-    faults |= m->charts[op->chart] == 0 ? BIT(ERR_NOTFOUND) : 0;
-    if (faults != 0) {
-        return faults;
+    uint64_t errors = ev->used || op->number != m->next_event ? BIT(ERR_CONFLICT) : 0;
+    errors |= m->charts[op->chart] == 0 ? BIT(ERR_NOTFOUND) : 0;
+    if (errors != 0) {
+        return errors;
     }
     memset(ev, 0, sizeof *ev);
     ev->used = true;
@@ -206,17 +206,17 @@ static uint64_t event_set(struct model *m, const struct m_op *op)
         return BIT(ERR_NOTFOUND);
     }
     bool moves = (op->set & SET_CHART) && op->chart != ev->chart;
-    uint64_t faults = 0;
+    uint64_t errors = 0;
     if ((op->set & SET_CURRENCY) && ev->sold && op->currency != ev->currency) {
-        faults |= BIT(ERR_CONFLICT);
+        errors |= BIT(ERR_CONFLICT);
     }
     if ((op->set & SET_CHART) && m->charts[op->chart] == 0) {
-        faults |= BIT(ERR_NOTFOUND);
+        errors |= BIT(ERR_NOTFOUND);
     } else if (moves && !chart_fits(m, ev, &m_layouts[m->charts[op->chart] - 1], NULL)) {
-        faults |= BIT(ERR_CONFLICT);
+        errors |= BIT(ERR_CONFLICT);
     }
-    if (faults != 0) {
-        return faults;
+    if (errors != 0) {
+        return errors;
     }
     ev->attributes = op->set & SET_ATTRIBUTES ? op->text : ev->attributes;
     ev->ruleset = op->set & SET_RULESET ? op->ruleset : ev->ruleset;
@@ -294,7 +294,7 @@ static uint64_t event_remove(struct model *m, const struct m_op *op)
 static uint64_t block(struct model *m, const struct m_op *op)
 {
     bool on = op->kind == EFFECT_BLOCK;
-    uint64_t faults = op->places_count == 0 ? BIT(ERR_BADARG) : 0;
+    uint64_t errors = op->places_count == 0 ? BIT(ERR_BADARG) : 0;
     for (uint32_t i = 0; i < op->places_count; i++) {
         const struct m_place *p = &op->places[i];
         const struct m_event *ev = model_event(m, p->event);
@@ -304,24 +304,24 @@ static uint64_t block(struct model *m, const struct m_op *op)
             again |= op->places[j].event == p->event && op->places[j].number == p->number;
         }
         if (ev == NULL) {
-            faults |= BIT(ERR_NOTFOUND);
+            errors |= BIT(ERR_NOTFOUND);
         } else if (p->number & PLACE_AREA) {
-            faults |= BIT(ERR_BADARG);
+            errors |= BIT(ERR_BADARG);
         } else if (p->number >= m_layouts[ev->layout].seats) {
-            faults |= BIT(ERR_NOTFOUND);
+            errors |= BIT(ERR_NOTFOUND);
         } else if (again ||
                    model_seat(m, ev, p->number, &order) != (on ? SEAT_FREE : SEAT_BLOCKED)) {
-            faults |= BIT(on ? ERR_TAKEN : ERR_CONFLICT);
+            errors |= BIT(on ? ERR_TAKEN : ERR_CONFLICT);
         }
     }
-    for (uint32_t i = 0; faults == 0 && i < op->places_count; i++) {
+    for (uint32_t i = 0; errors == 0 && i < op->places_count; i++) {
         model_event_of(m, op->places[i].event)->blocked[op->places[i].number] =
             on ? (uint8_t)(op->text + 1) : 0;
     }
-    if (faults == 0) {
+    if (errors == 0) {
         model_touch(m, op->places, op->places_count, false);
     }
-    return faults;
+    return errors;
 }
 
 /* ---- Results and policies ---- */

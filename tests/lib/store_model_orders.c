@@ -5,10 +5,10 @@
 
 /* Returns the mask of errors that prevent taking these places. The places of order `own` (-1 for
  * none) count as free. */
-static uint64_t place_faults(const struct model *m, int own, const struct m_place *places,
+static uint64_t place_errors(const struct model *m, int own, const struct m_place *places,
                              uint32_t count, bool overbook)
 {
-    uint64_t faults = count == 0 ? BIT(ERR_BADARG) : 0;
+    uint64_t errors = count == 0 ? BIT(ERR_BADARG) : 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct m_place *p = &places[i];
         const struct m_event *ev = model_event(m, p->event);
@@ -16,7 +16,7 @@ static uint64_t place_faults(const struct model *m, int own, const struct m_plac
         uint32_t number = p->number & ~PLACE_AREA, same = 0;
         const struct m_layout *l = ev != NULL ? &m_layouts[ev->layout] : NULL;
         if (l == NULL || number >= (area ? l->areas : l->seats)) {
-            faults |= BIT(ERR_NOTFOUND);
+            errors |= BIT(ERR_NOTFOUND);
             continue;
         }
         for (uint32_t j = 0; j <= i; j++) {
@@ -26,37 +26,37 @@ static uint64_t place_faults(const struct model *m, int own, const struct m_plac
         }
         if (area) {
             struct area_use use = model_area_without(m, ev, number, own);
-            faults |= p->count == 0 ? BIT(ERR_BADARG) : 0;
+            errors |= p->count == 0 ? BIT(ERR_BADARG) : 0;
             if (!overbook && use.held + use.booked + same > l->capacity[number]) {
-                faults |= BIT(ERR_TAKEN);
+                errors |= BIT(ERR_TAKEN);
             }
         } else {
             int order;
             bool free_seat = model_seat_without(m, ev, number, own, &order) == SEAT_FREE;
-            faults |= (same > 1 ? BIT(ERR_BADARG) : 0) | (free_seat ? 0 : BIT(ERR_TAKEN));
+            errors |= (same > 1 ? BIT(ERR_BADARG) : 0) | (free_seat ? 0 : BIT(ERR_TAKEN));
         }
     }
-    return faults;
+    return errors;
 }
 
 /* Returns the mask of errors for events that are missing, closed, or use different currencies. */
-static uint64_t event_faults(const struct model *m, const struct m_place *places, uint32_t count,
+static uint64_t event_errors(const struct model *m, const struct m_place *places, uint32_t count,
                              bool must_be_open)
 {
-    uint64_t faults = 0;
+    uint64_t errors = 0;
     int currency = 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct m_event *ev = model_event(m, places[i].event);
         if (ev == NULL) {
-            faults |= BIT(ERR_NOTFOUND);
+            errors |= BIT(ERR_NOTFOUND);
             continue;
         }
-        faults |= must_be_open && !ev->open ? BIT(ERR_DENIED) : 0;
-        faults |=
+        errors |= must_be_open && !ev->open ? BIT(ERR_DENIED) : 0;
+        errors |=
             ev->currency != 0 && currency != 0 && ev->currency != currency ? BIT(ERR_CONFLICT) : 0;
         currency = ev->currency != 0 ? ev->currency : currency;
     }
-    return faults;
+    return errors;
 }
 
 /* ---- Orders ---- */
@@ -77,16 +77,16 @@ void model_set_places(struct m_order *o, const struct m_place *places, uint32_t 
 uint64_t model_take(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order];
-    uint64_t faults = op->until != 0 && op->until <= m->time ? BIT(ERR_BADARG) : 0;
+    uint64_t errors = op->until != 0 && op->until <= m->time ? BIT(ERR_BADARG) : 0;
     const struct m_place *places = op->places;
     uint32_t count = op->places_count;
     if (!op->late) {
-        faults |= o->used ? BIT(ERR_CONFLICT) : 0;
-        faults |= event_faults(m, places, count, true);
+        errors |= o->used ? BIT(ERR_CONFLICT) : 0;
+        errors |= event_errors(m, places, count, true);
     } else if (!o->used) {
-        return faults | BIT(ERR_NOTFOUND);
+        return errors | BIT(ERR_NOTFOUND);
     } else {
-        faults |= o->status != ORDER_EXPIRED || o->customer != op->customer ? BIT(ERR_CONFLICT) : 0;
+        errors |= o->status != ORDER_EXPIRED || o->customer != op->customer ? BIT(ERR_CONFLICT) : 0;
         if (count == 0) {
             places = o->places;
             count = o->places_count;
@@ -96,11 +96,11 @@ uint64_t model_take(struct model *m, const struct m_op *op)
             same = places[i].event == o->places[i].event &&
                    places[i].number == o->places[i].number && places[i].count == o->places[i].count;
         }
-        faults |= (same ? 0 : BIT(ERR_BADARG)) | event_faults(m, places, count, false);
+        errors |= (same ? 0 : BIT(ERR_BADARG)) | event_errors(m, places, count, false);
     }
-    faults |= place_faults(m, -1, places, count, op->overbook);
-    if (faults != 0) {
-        return faults;
+    errors |= place_errors(m, -1, places, count, op->overbook);
+    if (errors != 0) {
+        return errors;
     }
     if (!op->late) {
         memset(o, 0, sizeof *o);
@@ -128,7 +128,7 @@ uint64_t model_take(struct model *m, const struct m_op *op)
 
 /* Returns 0 if the order exists and is live and unexpired, or else the bit of the applicable
  * error. */
-static uint64_t live_faults(const struct model *m, const struct m_order *o)
+static uint64_t live_errors(const struct model *m, const struct m_order *o)
 {
     if (!o->used) {
         return BIT(ERR_NOTFOUND);
@@ -143,11 +143,11 @@ uint64_t model_confirm_or_extend(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order];
     bool confirm = op->kind == EFFECT_CONFIRM;
-    uint64_t faults = live_faults(m, o);
-    faults |= o->used && o->status == ORDER_BOOKED ? BIT(ERR_CONFLICT) : 0;
-    faults |= !confirm && op->until <= m->time ? BIT(ERR_BADARG) : 0;
-    if (faults != 0) {
-        return faults;
+    uint64_t errors = live_errors(m, o);
+    errors |= o->used && o->status == ORDER_BOOKED ? BIT(ERR_CONFLICT) : 0;
+    errors |= !confirm && op->until <= m->time ? BIT(ERR_BADARG) : 0;
+    if (errors != 0) {
+        return errors;
     }
     o->expires = confirm ? 0 : op->until;
     stamp(m, o);
@@ -201,20 +201,20 @@ uint64_t model_finish(struct model *m, const struct m_op *op)
     struct m_order *o = &m->orders[op->order];
     struct m_order kept = *o, taken = *o;
     bool part = false;
-    uint64_t faults = op->code < ORDER_RELEASED || op->code > ORDER_EXPIRED ? BIT(ERR_BADARG) : 0;
+    uint64_t errors = op->code < ORDER_RELEASED || op->code > ORDER_EXPIRED ? BIT(ERR_BADARG) : 0;
     if (!o->used) {
-        return faults | BIT(ERR_NOTFOUND);
+        return errors | BIT(ERR_NOTFOUND);
     }
     if (!model_live(o)) {
-        return faults | BIT(o->status == ORDER_EXPIRED ? ERR_EXPIRED : ERR_CONFLICT);
+        return errors | BIT(o->status == ORDER_EXPIRED ? ERR_EXPIRED : ERR_CONFLICT);
     }
-    faults |= o->status == ORDER_BOOKED && op->code != ORDER_CANCELLED ? BIT(ERR_CONFLICT) : 0;
+    errors |= o->status == ORDER_BOOKED && op->code != ORDER_CANCELLED ? BIT(ERR_CONFLICT) : 0;
     if (op->places_count > 0) {
-        faults |= divide(&kept, &taken, op->places, op->places_count) ? 0 : BIT(ERR_NOTFOUND);
+        errors |= divide(&kept, &taken, op->places, op->places_count) ? 0 : BIT(ERR_NOTFOUND);
         part = kept.places_count > 0;
     }
-    if (faults != 0) {
-        return faults;
+    if (errors != 0) {
+        return errors;
     }
     model_touch(m, o->places, o->places_count, true);
     if (part) {
@@ -230,16 +230,17 @@ uint64_t model_finish(struct model *m, const struct m_op *op)
     return 0;
 }
 
-static bool same_spot(const struct m_place *a, const struct m_place *b)
+static bool same_place(const struct m_place *a, const struct m_place *b)
 {
     return a->event == b->event && a->number == b->number && a->count == b->count;
 }
 
-static uint32_t times_in(const struct m_place *list, uint32_t count, const struct m_place *p)
+static uint32_t count_occurrences(const struct m_place *list, uint32_t count,
+                                  const struct m_place *p)
 {
     uint32_t n = 0;
     for (uint32_t i = 0; i < count; i++) {
-        n += same_spot(&list[i], p);
+        n += same_place(&list[i], p);
     }
     return n;
 }
@@ -248,16 +249,16 @@ static uint32_t times_in(const struct m_place *list, uint32_t count, const struc
 static uint64_t exchange(struct model *m, const struct m_op *op)
 {
     struct m_order *a = &m->orders[op->order], *b = &m->orders[op->order2];
-    uint64_t faults = live_faults(m, a) | live_faults(m, b) | (a == b ? BIT(ERR_BADARG) : 0);
+    uint64_t errors = live_errors(m, a) | live_errors(m, b) | (a == b ? BIT(ERR_BADARG) : 0);
     if (!a->used || !b->used || a == b) {
-        return faults;
+        return errors;
     }
     struct m_place second[2 * M_PLACES];
     uint32_t count = 0, given = 0, gained = 0;
     int64_t balance = 0;
     for (uint32_t i = 0; i < b->places_count; i++) {
-        if (times_in(op->places, op->places_count, &b->places[i]) == 0 ||
-            times_in(a->places, a->places_count, &b->places[i]) > 0) {
+        if (count_occurrences(op->places, op->places_count, &b->places[i]) == 0 ||
+            count_occurrences(a->places, a->places_count, &b->places[i]) > 0) {
             second[count++] = b->places[i];
         } else {
             balance -= b->places[i].price;
@@ -266,32 +267,32 @@ static uint64_t exchange(struct model *m, const struct m_op *op)
     }
     for (uint32_t i = 0; i < a->places_count; i++) {
         const struct m_place *own = &a->places[i];
-        uint32_t kept = times_in(op->places, op->places_count, own);
+        uint32_t kept = count_occurrences(op->places, op->places_count, own);
         if (kept == 0) {
-            faults |= own->number & PLACE_AREA ? BIT(ERR_BADARG) : 0;
+            errors |= own->number & PLACE_AREA ? BIT(ERR_BADARG) : 0;
             second[count++] = *own;
             balance += own->price;
             given++;
-        } else if (kept != times_in(a->places, a->places_count, own)) {
-            faults |= BIT(ERR_BADARG);
+        } else if (kept != count_occurrences(a->places, a->places_count, own)) {
+            errors |= BIT(ERR_BADARG);
         }
     }
     for (uint32_t i = 0; i < op->places_count; i++) {
         const struct m_place *p = &op->places[i];
-        uint32_t there = times_in(b->places, b->places_count, p);
-        if (times_in(a->places, a->places_count, p) == 0 &&
+        uint32_t there = count_occurrences(b->places, b->places_count, p);
+        if (count_occurrences(a->places, a->places_count, p) == 0 &&
             (p->number & PLACE_AREA || there == 0 ||
-             times_in(op->places, op->places_count, p) != there)) {
-            faults |= BIT(ERR_CONFLICT);
+             count_occurrences(op->places, op->places_count, p) != there)) {
+            errors |= BIT(ERR_CONFLICT);
         }
     }
     bool even = gained == given && gained > 0 && op->places_count == a->places_count;
-    faults |=
+    errors |=
         even && op->price == a->price - balance && b->price + balance >= 0 ? 0 : BIT(ERR_BADARG);
-    faults |= event_faults(m, op->places, op->places_count, false) & BIT(ERR_CONFLICT);
-    faults |= event_faults(m, second, count, false) & BIT(ERR_CONFLICT);
-    if (faults != 0) {
-        return faults;
+    errors |= event_errors(m, op->places, op->places_count, false) & BIT(ERR_CONFLICT);
+    errors |= event_errors(m, second, count, false) & BIT(ERR_CONFLICT);
+    if (errors != 0) {
+        return errors;
     }
     model_set_places(a, op->places, op->places_count);
     model_set_places(b, second, count);
@@ -312,11 +313,11 @@ uint64_t model_reseat(struct model *m, const struct m_op *op)
         return exchange(m, op);
     }
     struct m_order *o = &m->orders[op->order];
-    uint64_t faults = live_faults(m, o);
-    faults |= event_faults(m, op->places, op->places_count, false);
-    faults |= place_faults(m, op->order, op->places, op->places_count, op->overbook);
-    if (faults != 0) {
-        return faults;
+    uint64_t errors = live_errors(m, o);
+    errors |= event_errors(m, op->places, op->places_count, false);
+    errors |= place_errors(m, op->order, op->places, op->places_count, op->overbook);
+    if (errors != 0) {
+        return errors;
     }
     bool same = o->places_count == op->places_count &&
                 memcmp(o->places, op->places, sizeof *op->places * op->places_count) == 0;
@@ -336,21 +337,21 @@ uint64_t model_reseat(struct model *m, const struct m_op *op)
 uint64_t model_split(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order], *fresh = &m->orders[op->order2];
-    uint64_t faults = live_faults(m, o);
-    faults |= fresh->used ? BIT(ERR_CONFLICT) : 0;
-    faults |= op->places_count == 0 ? BIT(ERR_BADARG) : 0;
+    uint64_t errors = live_errors(m, o);
+    errors |= fresh->used ? BIT(ERR_CONFLICT) : 0;
+    errors |= op->places_count == 0 ? BIT(ERR_BADARG) : 0;
     if (!o->used) {
-        return faults;
+        return errors;
     }
     struct m_order kept = *o, taken = *o;
     memset(taken.places, 0, sizeof taken.places);
     if (!divide(&kept, &taken, op->places, op->places_count)) {
-        faults |= BIT(ERR_NOTFOUND);
+        errors |= BIT(ERR_NOTFOUND);
     } else if (kept.places_count == 0) {
-        faults |= BIT(ERR_BADARG);
+        errors |= BIT(ERR_BADARG);
     }
-    if (faults != 0) {
-        return faults;
+    if (errors != 0) {
+        return errors;
     }
     model_touch(m, o->places, o->places_count, true);
     kept.price -= op->price;
@@ -385,13 +386,13 @@ uint64_t model_amend_or_drop(struct model *m, const struct m_op *op)
 uint64_t model_give(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order];
-    uint64_t faults = live_faults(m, o);
-    faults |= o->used && o->customer == op->customer ? BIT(ERR_CONFLICT) : 0;
-    if (faults == 0) {
+    uint64_t errors = live_errors(m, o);
+    errors |= o->used && o->customer == op->customer ? BIT(ERR_CONFLICT) : 0;
+    if (errors == 0) {
         o->customer = op->customer;
         stamp(m, o);
     }
-    return faults;
+    return errors;
 }
 
 uint64_t model_forget(struct model *m, const struct m_op *op)

@@ -138,7 +138,7 @@ static void run_deferred(struct env_uv *u, struct env_defer *d)
     d->cb(d->arg);
 }
 
-static void turn_end(struct env_uv *u)
+static void run_queued_work(struct env_uv *u)
 {
     for (;;) {
         if (u->readable.first != NULL) {
@@ -159,20 +159,20 @@ static void turn_end(struct env_uv *u)
         }
     }
     uv_unref((uv_handle_t *)&u->prepare);
-    env_uv_jobs_idle(u);
+    env_uv_notify_if_idle(u);
 }
 
 static void on_prepare(uv_prepare_t *h)
 {
-    turn_end(h->data);
+    run_queued_work(h->data);
     stages_turn(uv_metrics_idle_time(h->loop));
-    env_uv_awake_turn(h->data);
+    env_uv_awake_before_sleep(h->data);
 }
 
 static void on_check(uv_check_t *h)
 {
     (void)stage_enter(STAGE_READ); /* Leave the POLL stage if the loop was polling. */
-    turn_end(h->data);
+    run_queued_work(h->data);
 }
 
 /* ---- Creating and freeing the env ---- */

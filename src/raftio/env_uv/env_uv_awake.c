@@ -18,7 +18,7 @@
 
 /* A yield that takes longer than this means that the CPU is contended. A client or another node on
  * the same machine does not run this long at a time. */
-#define CROWDED_NS   (UINT64_C(1000) * 1000)
+#define CONTENDED_NS (UINT64_C(1000) * 1000)
 /* Polling is suspended for this multiple of the time lost in a slow yield, so that only one commit
  * in several hundred is delayed. */
 #define PAUSE_FACTOR 200
@@ -51,9 +51,9 @@ void env_uv_stay_awake(struct env *env, uint64_t until_ns)
     }
 }
 
-void env_uv_awake_gave_way(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns)
+void env_uv_awake_record_yield(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns)
 {
-    if (to_ns - from_ns > CROWDED_NS) {
+    if (to_ns - from_ns > CONTENDED_NS) {
         uint64_t pause_ns = (to_ns - from_ns) * PAUSE_FACTOR;
         a->not_before_ns = to_ns + (pause_ns < PAUSE_NS_MAX ? pause_ns : PAUSE_NS_MAX);
         a->until_ns = 0;
@@ -63,7 +63,7 @@ void env_uv_awake_gave_way(struct env_uv_awake *a, uint64_t from_ns, uint64_t to
 /* While an idle handle is active, libuv polls without waiting. */
 static void on_idle(uv_idle_t *idle) { (void)idle; }
 
-void env_uv_awake_turn(struct env_uv *u)
+void env_uv_awake_before_sleep(struct env_uv *u)
 {
     struct env_uv_awake *a = &u->awake;
     uint64_t now_ns = a->until_ns != 0 ? uv_hrtime() : 0;
@@ -75,5 +75,5 @@ void env_uv_awake_turn(struct env_uv *u)
     (void)stage_enter(STAGE_POLL);
     (void)uv_idle_start(&a->idle, on_idle);
     (void)sched_yield();
-    env_uv_awake_gave_way(a, now_ns, uv_hrtime());
+    env_uv_awake_record_yield(a, now_ns, uv_hrtime());
 }

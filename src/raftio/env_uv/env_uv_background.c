@@ -10,7 +10,7 @@
  *   busy node:  work for 100 us, sleep for 1600 us
  *
  * The load is the CPU time that the other threads have used since the start of the previous sleep,
- * averaged over about AVERAGE bursts. */
+ * averaged over about AVERAGE_SAMPLES bursts. */
 #include <pthread.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -19,12 +19,12 @@
 
 #include "raftio/env_uv/env_uv_impl.h"
 
-#define NICE      10
+#define NICE            10
 /* Load thresholds, in thousandths of a core used by the other threads. The node counts as idle up
- * to QUIET_MIL and as busy from BUSY_MIL. */
-#define QUIET_MIL 20
-#define BUSY_MIL  60
-#define AVERAGE   16
+ * to IDLE_PERMILLE and as busy from BUSY_PERMILLE. */
+#define IDLE_PERMILLE   20
+#define BUSY_PERMILLE   60
+#define AVERAGE_SAMPLES 16
 
 static uint64_t clock_ns(clockid_t clock)
 {
@@ -33,29 +33,31 @@ static uint64_t clock_ns(clockid_t clock)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-static uint64_t others_ns(void)
+static uint64_t other_threads_cpu_ns(void)
 {
     uint64_t all = clock_ns(CLOCK_PROCESS_CPUTIME_ID), own = clock_ns(CLOCK_THREAD_CPUTIME_ID);
     return all > own ? all - own : 0;
 }
 
 /* Adds the CPU use of the other threads since the last measurement to the moving average. */
-static void measure_others(struct env_uv_background *b, uint64_t now_ns)
+static void measure_load(struct env_uv_background *b, uint64_t now_ns)
 {
-    uint64_t others = others_ns(), passed = now_ns - b->seen_ns;
-    uint64_t mil =
-        others > b->others_ns && passed > 0 ? (others - b->others_ns) * 1000 / passed : 0;
-    b->busy_mil = (b->busy_mil * (AVERAGE - 1) + mil + AVERAGE / 2) / AVERAGE;
-    b->others_ns = others;
-    b->seen_ns = now_ns;
+    uint64_t others = other_threads_cpu_ns(), elapsed_ns = now_ns - b->measured_at_ns;
+    uint64_t load = others > b->other_threads_cpu_ns && elapsed_ns > 0
+                        ? (others - b->other_threads_cpu_ns) * 1000 / elapsed_ns
+                        : 0;
+    b->load_permille =
+        (b->load_permille * (AVERAGE_SAMPLES - 1) + load + AVERAGE_SAMPLES / 2) / AVERAGE_SAMPLES;
+    b->other_threads_cpu_ns = others;
+    b->measured_at_ns = now_ns;
 }
 
 /* Starts measuring the load. The node counts as busy until the real load is known. */
 static void start_measuring(struct env_uv_background *b)
 {
-    b->awake_ns = b->seen_ns = clock_ns(CLOCK_MONOTONIC);
-    b->others_ns = others_ns();
-    b->busy_mil = BUSY_MIL;
+    b->woke_at_ns = b->measured_at_ns = clock_ns(CLOCK_MONOTONIC);
+    b->other_threads_cpu_ns = other_threads_cpu_ns();
+    b->load_permille = BUSY_PERMILLE;
 }
 
 static void *run_background_thread(void *arg)
@@ -82,34 +84,37 @@ void env_uv_background_run(struct env_job *job)
 }
 
 /* Interpolates linearly between the values for an idle and a busy node, according to the load. */
-static uint64_t interpolate(uint64_t quiet, uint64_t busy, uint64_t mil)
+static uint64_t interpolate(uint64_t idle_value, uint64_t busy_value, uint64_t load)
 {
-    uint64_t all = BUSY_MIL - QUIET_MIL;
-    if (mil <= QUIET_MIL) {
-        return quiet;
+    uint64_t all = BUSY_PERMILLE - IDLE_PERMILLE;
+    if (load <= IDLE_PERMILLE) {
+        return idle_value;
     }
-    if (mil >= BUSY_MIL) {
-        return busy;
+    if (load >= BUSY_PERMILLE) {
+        return busy_value;
     }
-    uint64_t part = mil - QUIET_MIL;
-    return (quiet * (all - part) + busy * part) / all;
+    uint64_t part = load - IDLE_PERMILLE;
+    return (idle_value * (all - part) + busy_value * part) / all;
 }
 
-uint64_t env_uv_background_burst(uint64_t busy_mil)
+uint64_t env_uv_background_burst_ns(uint64_t load_permille)
 {
-    return interpolate(400000, 100000, busy_mil);
+    return interpolate(400000, 100000, load_permille);
 }
-uint64_t env_uv_background_nap(uint64_t busy_mil) { return interpolate(400000, 1600000, busy_mil); }
+uint64_t env_uv_background_sleep_ns(uint64_t load_permille)
+{
+    return interpolate(400000, 1600000, load_permille);
+}
 
 void env_uv_rest(struct env *env, struct env_job *job)
 {
     struct env_uv_background *b = job->naps;
     uint64_t now = clock_ns(CLOCK_MONOTONIC);
     (void)env;
-    if (now - b->awake_ns >= env_uv_background_burst(b->busy_mil)) {
-        measure_others(b, now);
-        const struct timespec t = { .tv_nsec = (long)env_uv_background_nap(b->busy_mil) };
+    if (now - b->woke_at_ns >= env_uv_background_burst_ns(b->load_permille)) {
+        measure_load(b, now);
+        const struct timespec t = { .tv_nsec = (long)env_uv_background_sleep_ns(b->load_permille) };
         (void)nanosleep(&t, NULL);
-        b->awake_ns = clock_ns(CLOCK_MONOTONIC);
+        b->woke_at_ns = clock_ns(CLOCK_MONOTONIC);
     }
 }

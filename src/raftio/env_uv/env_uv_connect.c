@@ -21,12 +21,13 @@ struct connecting {
     uv_getaddrinfo_t lookup;
     /* Timeout of the current step. It also reports early errors from the event loop. */
     uv_timer_t timer;
-    struct addrinfo *all, *now; /* The resolved addresses, and the next one to try. */
-    struct env_stream *stream;  /* Stream of the current attempt. */
-    int status;                 /* Error code of the last failure. */
-    bool looking;
+    struct addrinfo *addresses,
+        *next_address;         /* The resolved addresses, and the next one to try. */
+    struct env_stream *stream; /* Stream of the current attempt. */
+    int status;                /* Error code of the last failure. */
+    bool resolving;
     char address[256], host[256], port[ADDRESS_PORT_BYTES];
-    bool fallen_back; /* The host name from address_fallback() has been tried. */
+    bool tried_fallback; /* The host name from address_fallback() has been tried. */
 };
 
 /* Frees c, unless a libuv request or handle still points to it. */
@@ -41,11 +42,11 @@ static void connect_timer_closed(uv_handle_t *h)
 
 static void connect_release(struct connecting *c)
 {
-    if (c->looking || c->timer.data != NULL) {
+    if (c->resolving || c->timer.data != NULL) {
         return;
     }
-    if (c->all != NULL) {
-        uv_freeaddrinfo(c->all);
+    if (c->addresses != NULL) {
+        uv_freeaddrinfo(c->addresses);
     }
     mem_free(c);
 }
@@ -69,7 +70,7 @@ static void attempt_failed(struct connecting *c, int rc)
     c->status = rc == UV_ENOMEM ? ERR_NOMEM : ERR_IO;
     if (c->stream != NULL) {
         /* The stream was never started, so it is freed without a callback. */
-        env_uv_stream_end(c->stream, 0);
+        env_uv_stream_close_with(c->stream, 0);
         c->stream = NULL;
     }
 }
@@ -124,7 +125,7 @@ static void connect_expired(uv_timer_t *t)
     connect_report(c, c->status != 0 ? c->status : ERR_IO, NULL);
 }
 
-static void connect_deadline(struct connecting *c, uint64_t after_ms)
+static void start_timeout(struct connecting *c, uint64_t after_ms)
 {
     uv_update_time(c->u->loop);
     int rc = uv_timer_start(&c->timer, connect_expired, after_ms, 0);
@@ -134,12 +135,12 @@ static void connect_deadline(struct connecting *c, uint64_t after_ms)
 /* Tries the next address, or reports the last failure if no address is left. */
 static void connect_next(struct connecting *c)
 {
-    while (c->now != NULL) {
-        struct addrinfo *a = c->now;
-        c->now = a->ai_next;
+    while (c->next_address != NULL) {
+        struct addrinfo *a = c->next_address;
+        c->next_address = a->ai_next;
         int rc = attempt_start(c, a);
         if (rc == 0) {
-            connect_deadline(c, CONNECT_TIMEOUT_MS);
+            start_timeout(c, CONNECT_TIMEOUT_MS);
             return;
         }
         attempt_failed(c, rc);
@@ -156,22 +157,22 @@ static int start_lookup(struct connecting *c, const char *host)
                               .ai_flags = AI_NUMERICSERV };
     c->lookup.data = c;
     int rc = uv_getaddrinfo(c->u->loop, &c->lookup, lookup_done, host, c->port, &hints);
-    c->looking = rc == 0;
+    c->resolving = rc == 0;
     return rc;
 }
 
 static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
 {
     struct connecting *c = req->data;
-    c->looking = false;
-    c->all = res;
+    c->resolving = false;
+    c->addresses = res;
     if (c->cb == NULL) {
         connect_release(c);
         return;
     }
-    const char *other = c->fallen_back ? NULL : address_fallback(c->host);
+    const char *other = c->tried_fallback ? NULL : address_fallback(c->host);
     if (rc != 0 && other != NULL) {
-        c->fallen_back = true;
+        c->tried_fallback = true;
         rc = start_lookup(c, other);
         if (rc == 0) {
             return;
@@ -182,7 +183,7 @@ static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
         connect_report(c, ERR_NOTFOUND, NULL);
         return;
     }
-    c->now = res;
+    c->next_address = res;
     c->status = ERR_NOTFOUND;
     connect_next(c);
 }
@@ -200,15 +201,15 @@ void env_uv_connect(struct env *env, const char *address, env_connect_cb cb, voi
     if (address_split(address, c->host, sizeof c->host, c->port) == 0) {
         c->status = ERR_BADARG;
         /* The callback must run from the event loop, not from inside this call. */
-        connect_deadline(c, 0);
+        start_timeout(c, 0);
         return;
     }
     rc = start_lookup(c, c->host);
     if (rc != 0) {
         log_debug("look-up of %s: %s", c->address, uv_strerror(rc));
         c->status = ERR_NOTFOUND;
-        connect_deadline(c, 0);
+        start_timeout(c, 0);
         return;
     }
-    connect_deadline(c, LOOKUP_TIMEOUT_MS);
+    start_timeout(c, LOOKUP_TIMEOUT_MS);
 }

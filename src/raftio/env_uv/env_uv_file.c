@@ -79,8 +79,8 @@ int env_uv_file_open(struct env *env, const char *path, int flags, struct env_fi
     }
     memcpy(f->path, path, len);
     f->direct_fd = -1;
-    atomic_init(&f->direct_cannot, false);
-    f->direct_later = 0;
+    atomic_init(&f->direct_disabled, false);
+    f->direct_eagain_count = 0;
     f->fd = open_retry(path, mode);
     if (f->fd < 0) {
         int err = errno;
@@ -157,7 +157,7 @@ int env_uv_file_sync(struct env_file *f, struct error *e)
     if (rc != 0) {
         return env_uv_sys_error(e, "sync", f->path, errno);
     }
-    if (f->direct_fd >= 0 && !atomic_load_explicit(&f->direct_cannot, memory_order_relaxed)) {
+    if (f->direct_fd >= 0 && !atomic_load_explicit(&f->direct_disabled, memory_order_relaxed)) {
         /* Drop the file's cached pages, because a cached page would make later direct writes to it
          * fail with EAGAIN. */
         (void)posix_fadvise(f->fd, 0, 0, POSIX_FADV_DONTNEED);

@@ -40,10 +40,10 @@ struct env_uv {
     struct env_uv_awake awake;
     /* Jobs and the dedicated thread for urgent jobs (env_uv_job.c). */
     QUEUE(struct env_job) jobs; /* Jobs to start at the end of the event loop iteration. */
-    size_t jobs_out;            /* Number of jobs that were submitted and have not finished. */
+    size_t jobs_pending;        /* Number of jobs that were submitted and have not finished. */
     void (*idle)(void *arg);    /* Callback of env_uv_when_idle(), or NULL. */
     void *idle_arg;
-    enum { THREAD_NONE, THREAD_RUNS, THREAD_FAILED } thread_state;
+    enum { THREAD_NONE, THREAD_RUNNING, THREAD_FAILED } thread_state;
     pthread_t thread;
     int wake_fd;
     bool thread_busy;
@@ -54,9 +54,9 @@ struct env_uv {
     enum { WRITES_NONE, WRITES_READY, WRITES_FAILED } writes_state;
     struct io_context *writes;
     int writes_fd; /* An eventfd that the kernel signals when a write completes. */
-    size_t writes_out;
+    size_t writes_pending;
     /* Asynchronous writes are suspended until this time, and workers write instead. */
-    uint64_t writes_pause_ns;
+    uint64_t writes_paused_until_ns;
     uv_poll_t writes_poll;
 };
 
@@ -65,8 +65,9 @@ struct env_file {
     int fd;
     int direct_fd; /* A second descriptor opened with O_DIRECT, or -1. */
     /* The kernel rejects asynchronous writes to this file, so a worker must do them. */
-    atomic_bool direct_cannot;
-    unsigned direct_later; /* Number of consecutive asynchronous writes that failed with EAGAIN. */
+    atomic_bool direct_disabled;
+    unsigned direct_eagain_count; /* Number of consecutive asynchronous writes that failed with
+                                     EAGAIN. */
     char path[];
 };
 
@@ -77,25 +78,25 @@ void env_uv_job(struct env *env, struct env_job *job);
 void env_uv_jobs_start(struct env_uv *u);
 /* Calls the job's done() callback. */
 void env_uv_job_finish(struct env_uv *u, struct env_job *job);
-void env_uv_job_by_worker(struct env_uv *u, struct env_job *job);
+void env_uv_job_run_on_worker(struct env_uv *u, struct env_job *job);
 /* Close callback for every handle counted in env_uv.handles. The last call frees the env. */
 void env_uv_handle_closed(uv_handle_t *h);
 /* Calls the env_uv_when_idle() callback if no job is outstanding. */
-void env_uv_jobs_idle(struct env_uv *u);
+void env_uv_notify_if_idle(struct env_uv *u);
 
 /* ---- Background jobs (env_uv_background.c) ---- */
 /* Throttling state of a background job. env_job.naps points to it. */
 struct env_uv_background {
-    uint64_t awake_ns; /* Monotonic time at which the thread last woke up. */
-    uint64_t seen_ns, others_ns;
+    uint64_t woke_at_ns; /* Monotonic time at which the thread last woke up. */
+    uint64_t measured_at_ns, other_threads_cpu_ns; /* As of the last load measurement. */
     /* Average CPU use of the other threads of the process, in thousandths of a core. */
-    uint64_t busy_mil;
+    uint64_t load_permille;
 };
 /* Runs the job on a low-priority thread and blocks until it is finished. */
 void env_uv_background_run(struct env_job *job);
 /* Returns how long a background job may work before it sleeps, in nanoseconds. */
-uint64_t env_uv_background_burst(uint64_t busy_mil);
-uint64_t env_uv_background_nap(uint64_t busy_mil);
+uint64_t env_uv_background_burst_ns(uint64_t load_permille);
+uint64_t env_uv_background_sleep_ns(uint64_t load_permille);
 void env_uv_rest(struct env *env, struct env_job *job);
 
 /* ---- Busy polling (env_uv_awake.c) ---- */
@@ -103,10 +104,10 @@ void env_uv_awake_open(struct env_uv *u);
 void env_uv_awake_close(struct env_uv *u);
 void env_uv_stay_awake(struct env *env, uint64_t until_ns);
 /* Starts or stops polling. It is called just before the loop would sleep. */
-void env_uv_awake_turn(struct env_uv *u);
+void env_uv_awake_before_sleep(struct env_uv *u);
 /* Records that other threads had the core from from_ns to to_ns. Suspends polling if that was
  * long. */
-void env_uv_awake_gave_way(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns);
+void env_uv_awake_record_yield(struct env_uv_awake *a, uint64_t from_ns, uint64_t to_ns);
 
 /* ---- Asynchronous writes (env_uv_write.c) ---- */
 /* Submits job->write to the kernel. Returns false if that is not possible, in which case a worker

@@ -20,7 +20,7 @@
  * Invariants
  *   1 `todo` and `done` are each set by one side and taken by the other, with release/acquire.
  *   2 The async handle keeps the loop alive exactly while the dedicated thread has a job.
- *   3 jobs_out counts a job from env_uv_job() until just before its done() callback. */
+ *   3 jobs_pending counts a job from env_uv_job() until just before its done() callback. */
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
@@ -41,8 +41,8 @@ _Static_assert(sizeof(struct pool_work) <= sizeof((struct env_job *)0)->impl,
 
 void env_uv_job_finish(struct env_uv *u, struct env_job *job)
 {
-    ASSERT(u->jobs_out > 0);
-    u->jobs_out--;
+    ASSERT(u->jobs_pending > 0);
+    u->jobs_pending--;
     job->done(job);
 }
 
@@ -135,12 +135,12 @@ static bool thread_ready(struct env_uv *u)
         u->thread_state = THREAD_FAILED;
         u->wake_fd = eventfd(0, EFD_CLOEXEC);
         if (u->wake_fd >= 0 && thread_create(u) == 0) {
-            u->thread_state = THREAD_RUNS;
+            u->thread_state = THREAD_RUNNING;
         } else if (u->wake_fd >= 0) {
             (void)close(u->wake_fd);
         }
     }
-    return u->thread_state == THREAD_RUNS && !u->thread_busy;
+    return u->thread_state == THREAD_RUNNING && !u->thread_busy;
 }
 
 int env_uv_jobs_open(struct env_uv *u)
@@ -158,8 +158,8 @@ int env_uv_jobs_open(struct env_uv *u)
 
 void env_uv_jobs_close(struct env_uv *u)
 {
-    ASSERT(u->jobs_out == 0);
-    if (u->thread_state == THREAD_RUNS) {
+    ASSERT(u->jobs_pending == 0);
+    if (u->thread_state == THREAD_RUNNING) {
         atomic_store_explicit(&u->thread_stop, true, memory_order_release);
         wake_thread(u);
         (void)pthread_join(u->thread, NULL);
@@ -177,10 +177,10 @@ void env_uv_job(struct env *env, struct env_job *job)
         uv_ref((uv_handle_t *)&u->prepare);
     }
     QUEUE_PUSH(&u->jobs, job, next);
-    u->jobs_out++;
+    u->jobs_pending++;
 }
 
-void env_uv_job_by_worker(struct env_uv *u, struct env_job *job)
+void env_uv_job_run_on_worker(struct env_uv *u, struct env_job *job)
 {
     if (job->urgent && thread_ready(u)) {
         u->thread_busy = true;
@@ -198,7 +198,7 @@ void env_uv_jobs_start(struct env_uv *u)
         struct env_job *job = u->jobs.first;
         QUEUE_POP(&u->jobs, next);
         if (job->write == NULL || !env_uv_write_start(u, job)) {
-            env_uv_job_by_worker(u, job);
+            env_uv_job_run_on_worker(u, job);
         }
     }
 }
@@ -214,10 +214,10 @@ void env_uv_when_idle(struct env *env, void (*cb)(void *arg), void *arg)
     uv_ref((uv_handle_t *)&u->prepare); /* Makes even an idle loop run one more iteration. */
 }
 
-void env_uv_jobs_idle(struct env_uv *u)
+void env_uv_notify_if_idle(struct env_uv *u)
 {
     void (*cb)(void *arg) = u->idle;
-    if (cb != NULL && u->jobs_out == 0) {
+    if (cb != NULL && u->jobs_pending == 0) {
         u->idle = NULL;
         cb(u->idle_arg);
     }

@@ -26,72 +26,72 @@ void env_uv_receive_cancel(struct env_stream *s)
         s->is_readable = false;
         QUEUE_REMOVE(&s->u->readable, s, readable_next);
     }
-    buf_free(&s->early);
+    buf_free(&s->buffered);
 }
 
 void env_uv_stream_pause(struct env_stream *s, bool paused)
 {
     s->paused = paused;
-    if (!paused && s->early.len > 0) {
+    if (!paused && s->buffered.len > 0) {
         env_uv_receive_soon(s);
     }
-    env_uv_stream_watch(s);
+    env_uv_stream_update_poll(s);
 }
 
-static void take_end(struct env_stream *s)
+static void handle_eof(struct env_stream *s)
 {
     if (s->events.ended == NULL) {
-        env_uv_stream_end(s, 0);
+        env_uv_stream_close_with(s, 0);
         return;
     }
     s->ended = true;
-    env_uv_stream_watch(s);
+    env_uv_stream_update_poll(s);
     s->events.ended(s->arg);
 }
 
 /* Delivers the result of one read. The callback of an earlier stream in the same batch may already
  * have paused or closed this stream. */
-static void take_result(struct env_stream *s, const struct socket_call *call)
+static void handle_read_result(struct env_stream *s, const struct socket_call *call)
 {
     if (s->closing || call->result == -EAGAIN) {
         return;
     }
     if (call->result < 0) {
         log_debug("read failed: %s", uv_strerror((int)call->result));
-        env_uv_stream_end(s, ERR_IO);
+        env_uv_stream_close_with(s, ERR_IO);
         /* An end of file is not saved, because the next read reports it again. */
     } else if (s->paused) {
-        buf_put(&s->early, call->data, (size_t)call->result);
-        if (s->early.failed) {
-            env_uv_stream_end(s, ERR_NOMEM);
+        buf_put(&s->buffered, call->data, (size_t)call->result);
+        if (s->buffered.failed) {
+            env_uv_stream_close_with(s, ERR_NOMEM);
         }
     } else if (call->result > 0) {
         s->events.data(s->arg, call->data, (size_t)call->result);
     } else {
-        take_end(s);
+        handle_eof(s);
     }
 }
 
 static bool may_read(const struct env_stream *s)
 {
-    return !s->closing && !s->paused && s->early.len == 0;
+    return !s->closing && !s->paused && s->buffered.len == 0;
 }
 
-static void read_rest(struct env_stream *s, struct socket_call call)
+static void read_remaining(struct env_stream *s, struct socket_call call)
 {
     for (int i = 1; i < READS_MAX && call.result == (ssize_t)call.len && may_read(s); i++) {
         call = (struct socket_call){ s->fd, s->u->read_buffer, READ_BYTES, 0 };
         socket_calls_run(s->u->ring, SOCKET_RECV, &call, 1);
-        take_result(s, &call);
+        handle_read_result(s, &call);
     }
 }
 
-static void give_early(struct env_stream *s)
+static void deliver_buffered(struct env_stream *s)
 {
-    struct buf early = s->early;
-    buf_init(&s->early);
-    s->events.data(s->arg, early.data, early.len);
-    buf_free(&early);
+    struct buf buffered = s->buffered;
+    buf_init(&s->buffered);
+    s->events.data(s->arg, buffered.data, buffered.len);
+    buf_free(&buffered);
 }
 
 static struct env_stream *next_readable(struct env_uv *u)
@@ -114,7 +114,7 @@ void env_uv_receive(struct env_uv *u)
     if (count == 0) {
         struct env_stream *s = next_readable(u);
         if (!s->paused) {
-            give_early(s);
+            deliver_buffered(s);
         }
         return;
     }
@@ -124,9 +124,9 @@ void env_uv_receive(struct env_uv *u)
     }
     socket_calls_run(u->ring, SOCKET_RECV, calls, count);
     for (size_t i = 0; i < count; i++) {
-        take_result(streams[i], &calls[i]);
+        handle_read_result(streams[i], &calls[i]);
     }
     for (size_t i = 0; i < count; i++) {
-        read_rest(streams[i], calls[i]);
+        read_remaining(streams[i], calls[i]);
     }
 }

@@ -116,10 +116,10 @@ void env_uv_stream_push(struct env_stream *s)
     }
 }
 
-static void tell_end(struct env_stream *s)
+static void shutdown_if_drained(struct env_stream *s)
 {
     if (s->finishing && s->queued == 0 && shutdown(s->fd, SHUT_WR) != 0) {
-        env_uv_stream_end(s, ERR_IO);
+        env_uv_stream_close_with(s, ERR_IO);
     }
 }
 
@@ -128,46 +128,46 @@ void env_uv_stream_finish(struct env_stream *s)
     if (!s->closing && !s->finishing) {
         s->finishing = true;
         if (!s->is_dirty) {
-            tell_end(s);
+            shutdown_if_drained(s);
         }
     }
 }
 
 /* Updates the stream after a send. `result` is the number of sent bytes that must still be removed
  * from the queue, or -errno. */
-static void take_result(struct env_stream *s, ssize_t result)
+static void handle_send_result(struct env_stream *s, ssize_t result)
 {
     if (result < 0 && result != -EAGAIN && result != -EINTR && result != -ENOBUFS) {
         log_debug("write failed: %s", uv_strerror((int)result));
-        env_uv_stream_end(s, ERR_IO);
+        env_uv_stream_close_with(s, ERR_IO);
         return;
     }
     drop_sent_bytes(s, result > 0 ? (size_t)result : 0);
     s->full = s->queued > 0;
-    tell_end(s);
-    env_uv_stream_watch(s);
+    shutdown_if_drained(s);
+    env_uv_stream_update_poll(s);
 }
 
 /* Sends the queued data of the given streams. A response to a client is usually a single chunk, and
  * all such streams share one system call. */
 static void send_all(struct env_uv *u, struct env_stream **streams, size_t count)
 {
-    struct env_stream *sharing[SOCKET_CALLS_MAX];
+    struct env_stream *batched[SOCKET_CALLS_MAX];
     struct socket_call calls[SOCKET_CALLS_MAX];
     size_t n = 0;
     for (size_t i = 0; i < count; i++) {
         struct env_stream *s = streams[i];
         const struct stream_chunk *c = s->chunks.first;
         if (s->outgoing || c == NULL || c->next != NULL || c->len > INT32_MAX) {
-            take_result(s, send_queue(s));
+            handle_send_result(s, send_queue(s));
         } else {
-            sharing[n] = s;
+            batched[n] = s;
             calls[n++] = (struct socket_call){ s->fd, c->data + c->sent, s->queued, 0 };
         }
     }
     socket_calls_run(u->ring, SOCKET_SEND, calls, n);
     for (size_t i = 0; i < n; i++) {
-        take_result(sharing[i], calls[i].result);
+        handle_send_result(batched[i], calls[i].result);
     }
 }
 

@@ -56,7 +56,7 @@ static void on_ready(uv_poll_t *h, int status, int events)
     }
 }
 
-void env_uv_stream_watch(struct env_stream *s)
+void env_uv_stream_update_poll(struct env_stream *s)
 {
     bool reads = s->started && !s->paused && !s->ended;
     int events = (reads ? UV_READABLE : 0) | (s->full ? UV_WRITABLE : 0);
@@ -65,7 +65,7 @@ void env_uv_stream_watch(struct env_stream *s)
     }
     s->watched = events;
     if ((events != 0 ? uv_poll_start(&s->poll, events, on_ready) : uv_poll_stop(&s->poll)) != 0) {
-        env_uv_stream_end(s, ERR_IO);
+        env_uv_stream_close_with(s, ERR_IO);
     }
 }
 
@@ -75,7 +75,7 @@ void env_uv_stream_start(struct env_stream *s, const struct env_stream_events *e
     s->events = *events;
     s->arg = arg;
     s->started = true;
-    env_uv_stream_watch(s);
+    env_uv_stream_update_poll(s);
 }
 
 static void on_closed(uv_handle_t *h)
@@ -87,7 +87,7 @@ static void on_closed(uv_handle_t *h)
     mem_free(s);
 }
 
-void env_uv_stream_end(struct env_stream *s, int status)
+void env_uv_stream_close_with(struct env_stream *s, int status)
 {
     if (s->closing) {
         return;
@@ -103,5 +103,5 @@ void env_uv_stream_end(struct env_stream *s, int status)
 void env_uv_stream_close(struct env_stream *s)
 {
     env_uv_stream_push(s);
-    env_uv_stream_end(s, 0);
+    env_uv_stream_close_with(s, 0);
 }

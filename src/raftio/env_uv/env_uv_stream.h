@@ -29,7 +29,7 @@ struct env_stream {
     bool is_readable, paused, ended;
     struct env_stream *readable_next;
     /* Data that had already been read when another stream's callback paused this stream. */
-    struct buf early;
+    struct buf buffered;
     /* State for writing. */
     bool is_dirty;
     bool full;      /* The socket's send buffer is full. */
@@ -44,10 +44,10 @@ struct env_stream {
 /* Creates a stream for fd. Returns 0, after which the stream owns fd, or a libuv error code. */
 int env_uv_stream_new(struct env_uv *u, int fd, struct env_stream **out);
 /* Updates the events that the stream polls for after its state has changed. */
-void env_uv_stream_watch(struct env_stream *s);
+void env_uv_stream_update_poll(struct env_stream *s);
 /* Closes the stream with `status`. No callback runs inside this call, and the stream's memory stays
  * valid until the end of the event loop iteration. */
-void env_uv_stream_end(struct env_stream *s, int status);
+void env_uv_stream_close_with(struct env_stream *s, int status);
 
 /* Queues the stream to be read at the end of this event loop iteration. */
 void env_uv_receive_soon(struct env_stream *s);

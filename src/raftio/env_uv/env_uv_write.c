@@ -28,7 +28,7 @@
 #define WRITES_MAX    8
 /* After this many consecutive EAGAIN results, asynchronous writes are no longer tried for the file.
  * XFS, for example, rejects every write that changes the modification time. */
-#define LATER_MAX     8
+#define EAGAIN_MAX    8
 /* A submission that takes longer than SLOW_NS must have blocked. Workers then do the writes for
  * SLOW_PAUSE_NS. */
 #define SLOW_NS       (UINT64_C(10) * 1000000)
@@ -50,33 +50,33 @@ static bool is_aligned(const struct env_write *w)
 
 /* Returns true if `err` only means that the kernel cannot do this write asynchronously, so a worker
  * should do it. Disables asynchronous writes for the file if the problem is permanent. */
-static bool is_refusal(struct env_file *f, int err)
+static bool should_retry_on_worker(struct env_file *f, int err)
 {
-    if (err == EAGAIN && ++f->direct_later < LATER_MAX) {
+    if (err == EAGAIN && ++f->direct_eagain_count < EAGAIN_MAX) {
         return true;
     }
     if (err != EAGAIN && err != EOPNOTSUPP && err != EINVAL && err != ENOSYS) {
         return false;
     }
-    atomic_store_explicit(&f->direct_cannot, true, memory_order_relaxed);
+    atomic_store_explicit(&f->direct_disabled, true, memory_order_relaxed);
     return true;
 }
 
 static void finish_write(struct env_uv *u, struct env_job *job, long res)
 {
     struct env_write *w = job->write;
-    if (res < 0 && is_refusal(w->file, (int)-res)) {
-        env_uv_job_by_worker(u, job);
+    if (res < 0 && should_retry_on_worker(w->file, (int)-res)) {
+        env_uv_job_run_on_worker(u, job);
         return;
     }
-    w->file->direct_later = 0;
+    w->file->direct_eagain_count = 0;
     w->status = res == (long)w->len ? 0
                                     : env_uv_sys_error(&w->error, "write and sync", w->file->path,
                                                        res < 0 ? (int)-res : EIO);
     env_uv_job_finish(u, job);
 }
 
-static void on_writes(uv_poll_t *poll, int status, int events)
+static void on_writes_completed(uv_poll_t *poll, int status, int events)
 {
     struct env_uv *u = poll->data;
     struct io_event done[WRITES_MAX];
@@ -96,8 +96,8 @@ static void on_writes(uv_poll_t *poll, int status, int events)
         return;
     }
     for (int i = 0; i < n; i++) {
-        ASSERT(u->writes_out > 0);
-        if (--u->writes_out == 0) {
+        ASSERT(u->writes_pending > 0);
+        if (--u->writes_pending == 0) {
             uv_unref((uv_handle_t *)&u->writes_poll);
         }
         finish_write(u, done[i].data, (long)done[i].res);
@@ -116,13 +116,13 @@ static bool open_poll(struct env_uv *u)
     }
     u->writes_poll.data = u;
     u->handles++;
-    int rc = uv_poll_start(&u->writes_poll, UV_READABLE, on_writes);
+    int rc = uv_poll_start(&u->writes_poll, UV_READABLE, on_writes_completed);
     ASSERT(rc == 0);
     uv_unref((uv_handle_t *)&u->writes_poll);
     return true;
 }
 
-static bool is_ready(struct env_uv *u)
+static bool ensure_aio_context(struct env_uv *u)
 {
     if (u->writes_state == WRITES_NONE) {
         u->writes_state = WRITES_FAILED;
@@ -137,17 +137,17 @@ static bool is_ready(struct env_uv *u)
     return u->writes_state == WRITES_READY;
 }
 
-static bool may_start(struct env_uv *u, const struct env_write *w)
+static bool can_submit(struct env_uv *u, const struct env_write *w)
 {
-    return w->file->direct_fd >= 0 && is_aligned(w) && u->writes_out < WRITES_MAX &&
-           !atomic_load_explicit(&w->file->direct_cannot, memory_order_relaxed) && is_ready(u) &&
-           uv_hrtime() >= u->writes_pause_ns;
+    return w->file->direct_fd >= 0 && is_aligned(w) && u->writes_pending < WRITES_MAX &&
+           !atomic_load_explicit(&w->file->direct_disabled, memory_order_relaxed) &&
+           ensure_aio_context(u) && uv_hrtime() >= u->writes_paused_until_ns;
 }
 
 bool env_uv_write_start(struct env_uv *u, struct env_job *job)
 {
     struct env_write *w = job->write;
-    if (!may_start(u, w)) {
+    if (!can_submit(u, w)) {
         return false;
     }
     struct async_write *a = (struct async_write *)(void *)job->impl;
@@ -160,13 +160,13 @@ bool env_uv_write_start(struct env_uv *u, struct env_job *job)
     int rc = io_submit(u->writes, 1, &cb);
     uint64_t now_ns = uv_hrtime();
     if (now_ns - began_ns > SLOW_NS) {
-        u->writes_pause_ns = now_ns + SLOW_PAUSE_NS;
+        u->writes_paused_until_ns = now_ns + SLOW_PAUSE_NS;
     }
     if (rc != 1) {
-        (void)is_refusal(w->file, -rc);
+        (void)should_retry_on_worker(w->file, -rc);
         return false;
     }
-    if (u->writes_out++ == 0) {
+    if (u->writes_pending++ == 0) {
         uv_ref((uv_handle_t *)&u->writes_poll);
     }
     return true;
@@ -174,7 +174,7 @@ bool env_uv_write_start(struct env_uv *u, struct env_job *job)
 
 void env_uv_write_close(struct env_uv *u)
 {
-    ASSERT(u->writes_out == 0);
+    ASSERT(u->writes_pending == 0);
     if (u->writes_state == WRITES_READY) {
         (void)io_destroy(u->writes);
         (void)uv_poll_stop(&u->writes_poll);

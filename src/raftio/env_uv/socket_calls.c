@@ -25,8 +25,8 @@ struct socket_ring {
 struct socket_ring *socket_ring_new(void)
 {
     struct socket_ring *r = mem_zalloc(sizeof *r);
-    const char *wanted = getenv("USHER_IO_URING");
-    if (r != NULL && wanted != NULL && strcmp(wanted, "0") == 0) {
+    const char *setting = getenv("USHER_IO_URING");
+    if (r != NULL && setting != NULL && strcmp(setting, "0") == 0) {
         r->state = RING_NONE;
     }
     return r;
@@ -60,7 +60,7 @@ static bool open_ring(struct socket_ring *r)
     return r->state == RING_OPEN;
 }
 
-static void take_result(struct socket_ring *r)
+static void reap_completion(struct socket_ring *r)
 {
     struct io_uring_cqe *done;
     int rc;
@@ -88,15 +88,15 @@ static size_t run_in_ring(struct socket_ring *r, enum socket_verb verb, struct s
         io_uring_sqe_set_data(entry, c);
     }
     int rc = io_uring_submit(&r->uring);
-    size_t taken = rc > 0 ? (size_t)rc : 0;
-    for (size_t i = 0; i < taken; i++) {
-        take_result(r);
+    size_t submitted = rc > 0 ? (size_t)rc : 0;
+    for (size_t i = 0; i < submitted; i++) {
+        reap_completion(r);
     }
-    if (taken < count) {
+    if (submitted < count) {
         /* The remaining calls are still in the ring. Close it so that they do not run twice. */
         close_ring(r);
     }
-    return taken;
+    return submitted;
 }
 
 void socket_calls_run(struct socket_ring *r, enum socket_verb verb, struct socket_call *calls,

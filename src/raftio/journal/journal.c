@@ -60,7 +60,7 @@ void journal_fail(struct journal *j, const struct error *e)
 
 /* ---- Tracking the size of the log ---- */
 
-void journal_account(struct journal *j, uint64_t index, size_t bytes)
+void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes)
 {
     uint64_t before = j->bytes_total;
     j->bytes_total += bytes;
@@ -110,7 +110,7 @@ uint64_t journal_free_bytes(const struct journal *j) { return j->free_bytes; }
 
 bool journal_has_space(const struct journal *j) { return !j->low_space && j->failed == 0; }
 
-static void answer_ops(struct op *op, int status)
+static void complete_ops(struct op *op, int status)
 {
     while (op != NULL) {
         struct op *next = op->next;
@@ -124,11 +124,11 @@ static void answer_ops(struct op *op, int status)
     }
 }
 
-void journal_drop_queue(struct journal *j, int status)
+void journal_fail_queued(struct journal *j, int status)
 {
     struct op *op = j->waiting.first;
     j->waiting.first = j->waiting.last = NULL;
-    answer_ops(op, status);
+    complete_ops(op, status);
 }
 
 /* ---- The write job ---- */
@@ -216,15 +216,15 @@ static void write_done(struct env_job *job)
     /* This job failed, or another job failed meanwhile. The pump then fails the rest of the
      * queue. */
     if (j->failed != 0) {
-        answer_ops(done, status);
+        complete_ops(done, status);
         journal_pump(j);
     } else {
-        journal_remove_old(j);
+        journal_remove_old_segments(j);
         journal_pump(j); /* Start the next batch before the callbacks run. */
-        answer_ops(done, 0);
+        complete_ops(done, 0);
     }
     stage_leave(before);
-    journal_progress(j);
+    journal_continue_close(j);
 }
 
 static void run_nothing(struct env_job *job) { (void)job; }
@@ -246,14 +246,14 @@ static void direct_done(struct env_job *job)
 static uint64_t batch_limit(const struct journal *j)
 {
     const struct log_writer *w = &j->log;
-    uint64_t room = log_room(w->capacity, w->offset);
-    uint64_t spare = w->spare != NULL ? log_room(w->spare_capacity, 0) : 0;
-    return room > spare ? room : spare;
+    uint64_t current_space = log_space_left(w->capacity, w->offset);
+    uint64_t spare = w->spare != NULL ? log_space_left(w->spare_capacity, 0) : 0;
+    return current_space > spare ? current_space : spare;
 }
 
 /* Moves only the queued votes to `running`, in order, past the appends that are waiting for disk
  * space. Returns false if there are no votes. */
-static bool take_votes(struct journal *j)
+static bool dequeue_votes(struct journal *j)
 {
     QUEUE(struct op) votes = { NULL, NULL };
     for (struct op *op = j->waiting.first, *after; op != NULL; op = after) {
@@ -269,7 +269,7 @@ static bool take_votes(struct journal *j)
 
 /* Moves the next batch from the queue to `running`. Returns false if everything queued must wait
  * for a spare segment. Sets *direct if the batch can be written without a worker. */
-static bool take_batch(struct journal *j, bool *direct)
+static bool dequeue_batch(struct journal *j, bool *direct)
 {
     uint64_t limit = batch_limit(j), bytes = 0;
     bool votes = false;
@@ -285,9 +285,9 @@ static bool take_batch(struct journal *j, bool *direct)
     }
     *direct = !votes && log_is_direct(&j->log, bytes);
     if (batch.first == NULL) {
-        journal_want_spare(j, j->waiting.first->bytes + SEGMENT_HEADER_BYTES + record_bytes(0));
+        journal_request_spare(j, j->waiting.first->bytes + SEGMENT_HEADER_BYTES + record_bytes(0));
         *direct = false;
-        return take_votes(j);
+        return dequeue_votes(j);
     }
     j->running = batch.first;
     return true;
@@ -332,13 +332,13 @@ void journal_pump(struct journal *j)
         return;
     }
     if (j->failed != 0) {
-        journal_drop_queue(j, j->failed);
+        journal_fail_queued(j, j->failed);
         return;
     }
     if (!j->closing && j->log.spare == NULL && j->log.offset > j->log.capacity / 4) {
-        journal_want_spare(j, 0);
+        journal_request_spare(j, 0);
     }
-    if (j->waiting.first == NULL || !take_batch(j, &direct)) {
+    if (j->waiting.first == NULL || !dequeue_batch(j, &direct)) {
         return;
     }
     start_write(j, direct);
@@ -370,7 +370,7 @@ void journal_append(struct journal *j, uint64_t index, const struct journal_entr
     for (size_t i = 0; i < n; i++) {
         size_t bytes = record_bytes(entries[i].len);
         op->bytes += bytes;
-        journal_account(j, index + i, bytes);
+        journal_track_entry_size(j, index + i, bytes);
     }
     j->next_index += n;
 }
@@ -408,7 +408,7 @@ void journal_compact(struct journal *j, uint64_t index)
         j->compact_index = index;
     }
     compact_samples(j, index);
-    journal_remove_old(j);
+    journal_remove_old_segments(j);
 }
 
 /* Asserts that the term does not decrease and that the vote does not change within a term.
@@ -449,18 +449,18 @@ int journal_set_identity(struct journal *j, const struct journal_identity *id, s
 
 /* ---- Starting and closing ---- */
 
-static void on_turn_end(void *arg)
+static void on_deferred_pump(void *arg)
 {
     struct journal *j = arg;
     enum stage before = stage_enter(STAGE_JOURNAL);
     journal_pump(j);
     stage_leave(before);
-    journal_progress(j);
+    journal_continue_close(j);
 }
 
 int journal_start(struct journal *j, struct error *e)
 {
-    j->pump = (struct env_defer){ .cb = on_turn_end, .arg = j };
+    j->pump = (struct env_defer){ .cb = on_deferred_pump, .arg = j };
     uint64_t free_bytes = 0;
     int rc = j->env->ops->free_bytes(j->env, j->dir, &free_bytes, e);
     if (rc != 0) {
@@ -468,7 +468,7 @@ int journal_start(struct journal *j, struct error *e)
     }
     j->spare_ready = j->log.spare != NULL;
     j->free_bytes = free_bytes;
-    j->low_space = journal_is_low(j, free_bytes);
+    j->low_space = journal_space_is_low(j, free_bytes);
     j->timer = j->env->ops->timer_new(j->env, journal_on_timer, j);
     j->env->ops->timer_start(j->timer, JOURNAL_TICK_MS);
     return 0;
@@ -499,21 +499,21 @@ static bool is_idle(const struct journal *j)
            !j->removal.running && !j->tick.running && j->snapshots == 0;
 }
 
-void journal_progress(struct journal *j)
+void journal_continue_close(struct journal *j)
 {
     if (!j->closing) {
         return;
     }
-    if (j->spare_waits && !j->write.running) {
+    if (j->spare_postponed && !j->write.running) {
         /* The last attempt to create the next segment has failed. */
-        journal_drop_queue(j, j->spare_failed);
+        journal_fail_queued(j, j->spare_error);
     }
     if (!is_idle(j)) {
         return;
     }
-    if (!j->closed_started) {
+    if (!j->final_tick_started) {
         /* A final tick writes the durable mark and then calls this function again. */
-        j->closed_started = true;
+        j->final_tick_started = true;
         journal_start_tick(j);
         return;
     }
@@ -528,14 +528,14 @@ static void close_later(void *arg)
 {
     struct journal *j = arg;
     j->env->ops->timer_stop(j->timer);
-    on_turn_end(j);
+    on_deferred_pump(j);
 }
 
 void journal_close(struct journal *j, void (*cb)(void *arg), void *arg)
 {
     ASSERT(!j->closing);
     j->closing = true;
-    j->spare_waits = false; /* Allow one last attempt to create the next segment. */
+    j->spare_postponed = false; /* Allow one last attempt to create the next segment. */
     j->close_cb = cb;
     j->close_arg = arg;
     /* Defer the close, because the caller may be inside one of the journal's callbacks. */

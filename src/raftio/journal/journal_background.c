@@ -58,11 +58,11 @@ static void removal_done(struct env_job *job)
     } else if (j->removal.status != 0) {
         journal_fail(j, &j->removal.error);
     }
-    journal_remove_old(j);
-    journal_progress(j);
+    journal_remove_old_segments(j);
+    journal_continue_close(j);
 }
 
-void journal_remove_old(struct journal *j)
+void journal_remove_old_segments(struct journal *j)
 {
     struct log_writer *w = &j->log;
     if (j->removal.running || j->write.running || j->failed != 0) {
@@ -95,15 +95,15 @@ static void spare_run(struct env_job *job)
                                      &j->spare_file, &j->spare.error);
 }
 
-static void spare_put_off(struct journal *j)
+static void postpone_spare(struct journal *j)
 {
     int status = j->spare.status;
-    if (j->spare_failed != status) {
+    if (j->spare_error != status) {
         log_warn("no %s for the next log segment: %s; trying again every second",
                  status == ERR_NOSPACE ? "space" : "descriptor", j->spare.error.message);
     }
-    j->spare_failed = status;
-    j->spare_waits = true;
+    j->spare_error = status;
+    j->spare_postponed = true;
     j->low_space = j->low_space || status == ERR_NOSPACE;
 }
 
@@ -116,30 +116,30 @@ static void spare_done(struct env_job *job)
         j->log.spare = j->spare_file;
         j->log.spare_capacity = j->spare_bytes;
         j->spare_ready = true;
-        j->spare_failed = 0;
-        j->spare_want = 0;
-    } else if (journal_passes(j->spare.status)) {
-        spare_put_off(j);
+        j->spare_error = 0;
+        j->spare_min_bytes = 0;
+    } else if (journal_error_is_transient(j->spare.status)) {
+        postpone_spare(j);
     } else {
         journal_fail(j, &j->spare.error);
     }
     journal_pump(j);
-    journal_progress(j);
+    journal_continue_close(j);
 }
 
-void journal_want_spare(struct journal *j, uint64_t bytes)
+void journal_request_spare(struct journal *j, uint64_t bytes)
 {
     struct log_writer *w = &j->log;
     bytes = bytes > j->options.segment_bytes ? bytes : j->options.segment_bytes;
-    bytes = block_end(bytes);
-    if (bytes > j->spare_want) {
-        j->spare_want = bytes;
+    bytes = round_up_to_block(bytes);
+    if (bytes > j->spare_min_bytes) {
+        j->spare_min_bytes = bytes;
     }
-    if (j->spare.running || j->spare_waits || j->write.running || j->failed != 0) {
+    if (j->spare.running || j->spare_postponed || j->write.running || j->failed != 0) {
         return;
     }
     if (w->spare != NULL) {
-        if (w->spare_capacity >= j->spare_want) {
+        if (w->spare_capacity >= j->spare_min_bytes) {
             return;
         }
         j->env->ops->file_close(w->spare); /* The spare is too small, so create it again. */
@@ -147,7 +147,7 @@ void journal_want_spare(struct journal *j, uint64_t bytes)
         j->spare_ready = false;
     }
     j->spare_number = w->number + 1;
-    j->spare_bytes = j->spare_want;
+    j->spare_bytes = j->spare_min_bytes;
     j->spare.running = true;
     j->spare.job = (struct env_job){ .run = spare_run, .done = spare_done, .arg = j };
     j->env->ops->job(j->env, &j->spare.job);
@@ -160,13 +160,14 @@ static void tick_run(struct env_job *job)
     struct journal *j = job->arg;
     struct error e = { 0 };
     j->tick_free_known = j->env->ops->free_bytes(j->env, j->dir, &j->tick_free_bytes, &e) == 0;
-    j->tick.status = j->tick_marks ? slots_write_mark(&j->slots, j->tick_mark, &j->tick.error) : 0;
+    j->tick.status =
+        j->tick_writes_mark ? slots_write_mark(&j->slots, j->tick_mark, &j->tick.error) : 0;
 }
 
-bool journal_is_low(const struct journal *j, uint64_t free_bytes)
+bool journal_space_is_low(const struct journal *j, uint64_t free_bytes)
 {
-    bool made = j->spare_ready || j->spare.running;
-    return free_bytes < j->options.reserve_bytes + (made ? 0 : j->options.segment_bytes);
+    bool has_spare = j->spare_ready || j->spare.running;
+    return free_bytes < j->options.reserve_bytes + (has_spare ? 0 : j->options.segment_bytes);
 }
 
 static void tick_done(struct env_job *job)
@@ -178,7 +179,7 @@ static void tick_done(struct env_job *job)
     }
     if (j->tick_free_known) {
         j->free_bytes = j->tick_free_bytes;
-        bool low = journal_is_low(j, j->tick_free_bytes) || j->spare_failed == ERR_NOSPACE;
+        bool low = journal_space_is_low(j, j->tick_free_bytes) || j->spare_error == ERR_NOSPACE;
         if (low && !j->low_space) {
             log_warn("%s: the disk is nearly full (%" PRIu64 " MiB free): new requests are refused",
                      j->dir, j->tick_free_bytes >> 20);
@@ -189,22 +190,22 @@ static void tick_done(struct env_job *job)
         j->low_space = low;
     }
     if (!j->closing) {
-        j->spare_waits = false;
-        if (j->spare_failed != 0) {
-            journal_want_spare(j, 0);
+        j->spare_postponed = false;
+        if (j->spare_error != 0) {
+            journal_request_spare(j, 0);
         }
         j->env->ops->timer_start(j->timer, JOURNAL_TICK_MS);
     }
-    journal_progress(j);
+    journal_continue_close(j);
 }
 
 void journal_start_tick(struct journal *j)
 {
     /* Update the mark only if the log is idle. During a write the worker owns `log.durable`, and
      * the next record will store the durable position anyway. */
-    bool quiet = !j->write.running && j->waiting.first == NULL && j->failed == 0;
-    j->tick_mark = quiet ? j->log.durable : 0;
-    j->tick_marks = quiet && j->tick_mark != j->slots.mark_now.a;
+    bool idle = !j->write.running && j->waiting.first == NULL && j->failed == 0;
+    j->tick_mark = idle ? j->log.durable : 0;
+    j->tick_writes_mark = idle && j->tick_mark != j->slots.current_mark.a;
     j->tick.running = true;
     j->tick.job = (struct env_job){ .run = tick_run, .done = tick_done, .arg = j };
     j->env->ops->job(j->env, &j->tick.job);

@@ -40,8 +40,11 @@ void journal_hint_disk(struct error *e);
 #define LOG_DIRECT_BYTES ((size_t)128 * 1024)
 
 /* These round an offset down and up to a block boundary. */
-static inline uint64_t block_begin(uint64_t at) { return at - at % ENV_BLOCK_BYTES; }
-static inline uint64_t block_end(uint64_t at) { return block_begin(at + ENV_BLOCK_BYTES - 1); }
+static inline uint64_t round_down_to_block(uint64_t at) { return at - at % ENV_BLOCK_BYTES; }
+static inline uint64_t round_up_to_block(uint64_t at)
+{
+    return round_down_to_block(at + ENV_BLOCK_BYTES - 1);
+}
 
 struct segment {
     uint64_t number;
@@ -72,7 +75,7 @@ struct log_writer {
 
 /* Returns how many bytes of records fit after `offset` in a segment of the given capacity, leaving
  * space for the seal record. */
-uint64_t log_room(uint64_t capacity, uint64_t offset);
+uint64_t log_space_left(uint64_t capacity, uint64_t offset);
 /* Buffers a record at the end of the log. If it does not fit, seals the current segment and
  * switches to the spare. The caller must ensure that a large enough spare exists. */
 int log_put(struct log_writer *w, const struct log_record *r, struct error *e);
@@ -102,7 +105,6 @@ struct replay {
     uint64_t node_id;
     uint64_t mark; /* The durable mark. The log had been synced up to this position. */
     uint64_t first_index, next_index;
-    uint64_t last_term;            /* Term of the last entry, or 0 if unknown. */
     struct journal_entry *entries; /* The entries [first_index, next_index). */
     size_t *sizes;                 /* Record size of each entry. */
     size_t entries_count, entries_cap;
@@ -153,7 +155,7 @@ struct opening {
 int opening_list(struct opening *o);
 /* Checks that the log and the newest snapshot fit together, and returns ERR_CORRUPT if they do not.
  * Sets *restart if the log must be restarted after the snapshot. */
-int opening_join_snapshot(struct opening *o, bool *restart);
+int opening_check_snapshot(struct opening *o, bool *restart);
 int opening_lock(struct opening *o, int flags);
 /* These record a snapshot or an unknown file for journal_inspect(). The first returns false if out
  * of memory. */
@@ -170,10 +172,10 @@ struct slots {
     struct env *env;
     uint64_t node_id;
     struct env_file *vote[2], *mark;
-    struct file_slot vote_now, mark_now;
+    struct file_slot current_vote, current_mark;
     int vote_bad; /* Index of the damaged vote file, or -1. */
     /* Index of the vote file that is damaged or outdated and needs repair, or -1. */
-    int vote_behind;
+    int vote_stale;
 };
 
 int slots_create(struct slots *s, const char *dir, struct error *e);
@@ -256,14 +258,14 @@ struct journal {
     struct env_defer pump;
     uint64_t next_index, term, vote; /* The values as they will be after all queued operations. */
 
-    struct background spare; /* The job that creates the next segment. */
-    uint64_t spare_want;     /* Required capacity of the next segment, or 0 if none is needed. */
+    struct background spare;  /* The job that creates the next segment. */
+    uint64_t spare_min_bytes; /* Required capacity of the next segment, or 0 if none is needed. */
     uint64_t spare_number;
     uint64_t spare_bytes; /* Capacity of the segment that is being created. */
     struct env_file *spare_file;
     bool spare_ready; /* Copy of `log.spare != NULL` that is safe to read while a write job runs. */
-    int spare_failed; /* Transient error of the last attempt to create the next segment, or 0. */
-    bool spare_waits; /* The next attempt is postponed until the next tick. */
+    int spare_error;  /* Transient error of the last attempt to create the next segment, or 0. */
+    bool spare_postponed; /* The next attempt is postponed until the next tick. */
 
     struct background removal; /* The job that deletes old segments. */
     uint64_t compact_index;
@@ -272,7 +274,7 @@ struct journal {
     struct env_timer *timer;
     struct background tick;
     uint64_t tick_free_bytes, free_bytes;
-    bool tick_free_known, tick_marks;
+    bool tick_free_known, tick_writes_mark;
     uint64_t tick_mark;
     bool low_space;
 
@@ -285,7 +287,7 @@ struct journal {
     struct log_limit snapshot_log;
 
     int failed; /* The error code passed to the fatal callback, or 0. */
-    bool closing, closed_started;
+    bool closing, final_tick_started;
     void (*close_cb)(void *arg);
     void *close_arg;
 
@@ -296,7 +298,7 @@ struct journal {
 
 /* Returns true for errors that are temporary and leave nothing half written: a full disk, or no
  * free file descriptors. Any other error is treated as a broken disk. */
-static inline bool journal_passes(int status)
+static inline bool journal_error_is_transient(int status)
 {
     return status == ERR_NOSPACE || status == ERR_BUSY;
 }
@@ -304,12 +306,12 @@ static inline bool journal_passes(int status)
 void journal_fail(struct journal *j, const struct error *e);
 /* Continues closing the journal if journal_close() has been called. Call it whenever a job
  * finishes. It may free the journal. */
-void journal_progress(struct journal *j);
+void journal_continue_close(struct journal *j);
 /* Starts the next write job if operations are queued and no write job is running. */
 void journal_pump(struct journal *j);
 /* Fails all queued operations with `status`, without writing them. */
-void journal_drop_queue(struct journal *j, int status);
-void journal_account(struct journal *j, uint64_t index, size_t bytes);
+void journal_fail_queued(struct journal *j, int status);
+void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes);
 /* Completes opening: sets up the queue, measures the free space and starts the tick timer. */
 int journal_start(struct journal *j, struct error *e);
 /* Closes all files and frees the journal. No job may be running. */
@@ -321,14 +323,14 @@ void journal_destroy(struct journal *j);
 
 /* Starts deleting the segments that precede the last segment whose first index is at or below
  * compact_index. */
-void journal_remove_old(struct journal *j);
+void journal_remove_old_segments(struct journal *j);
 /* Requests a spare segment of at least `bytes`. No batch that could need the spare starts while it
  * is being created (see batch_limit()), so the current segment does not change meanwhile. */
-void journal_want_spare(struct journal *j, uint64_t bytes);
+void journal_request_spare(struct journal *j, uint64_t bytes);
 void journal_start_tick(struct journal *j);
 void journal_on_timer(void *arg);
 /* Returns true if free_bytes is less than the reserve, plus the size of the next segment if that
  * does not exist yet. */
-bool journal_is_low(const struct journal *j, uint64_t free_bytes);
+bool journal_space_is_low(const struct journal *j, uint64_t free_bytes);
 
 #endif

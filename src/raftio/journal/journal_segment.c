@@ -80,7 +80,7 @@ done:
     return rc;
 }
 
-uint64_t log_room(uint64_t capacity, uint64_t offset)
+uint64_t log_space_left(uint64_t capacity, uint64_t offset)
 {
     uint64_t used = (offset == 0 ? SEGMENT_HEADER_BYTES : offset) + record_bytes(0);
     return capacity > used ? capacity - used : 0;
@@ -108,14 +108,14 @@ static int no_memory(struct error *e)
 
 /* ---- Writing ---- */
 
-static uint64_t range_begin(const struct log_writer *w) { return block_begin(w->range_at); }
+static uint64_t range_begin(const struct log_writer *w) { return round_down_to_block(w->range_at); }
 
 /* Returns the offset at which the write of the buffered range ends, normally the next block
  * boundary. A segment created by an older version may end inside that block. A truncated segment
  * has no space for the seal record, which then extends the file. */
 static uint64_t range_end(const struct log_writer *w)
 {
-    uint64_t end = block_end(w->offset);
+    uint64_t end = round_up_to_block(w->offset);
     if (end <= w->capacity) {
         return end;
     }
@@ -125,9 +125,9 @@ static uint64_t range_end(const struct log_writer *w)
 
 int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e)
 {
-    size_t before = (size_t)(w->offset - block_begin(w->offset));
-    w->direct = mem_alloc_aligned(ENV_BLOCK_BYTES,
-                                  (size_t)block_end(LOG_DIRECT_BYTES) + 2 * ENV_BLOCK_BYTES);
+    size_t before = (size_t)(w->offset - round_down_to_block(w->offset));
+    w->direct = mem_alloc_aligned(ENV_BLOCK_BYTES, (size_t)round_up_to_block(LOG_DIRECT_BYTES) +
+                                                       2 * ENV_BLOCK_BYTES);
     if (before > 0) {
         buf_put(&w->range, segment + (w->offset - before), before);
     }
@@ -136,8 +136,9 @@ int log_open_range(struct log_writer *w, const uint8_t *segment, struct error *e
 
 bool log_is_direct(const struct log_writer *w, uint64_t bytes)
 {
-    return bytes > 0 && bytes <= LOG_DIRECT_BYTES && bytes <= log_room(w->capacity, w->offset) &&
-           block_end(w->offset + SEGMENT_HEADER_BYTES + bytes) <= w->capacity;
+    return bytes > 0 && bytes <= LOG_DIRECT_BYTES &&
+           bytes <= log_space_left(w->capacity, w->offset) &&
+           round_up_to_block(w->offset + SEGMENT_HEADER_BYTES + bytes) <= w->capacity;
 }
 
 int log_prepare(struct log_writer *w, struct env_write *out, struct error *e)
@@ -157,7 +158,7 @@ int log_prepare(struct log_writer *w, struct env_write *out, struct error *e)
 void log_written(struct log_writer *w)
 {
     uint8_t last[ENV_BLOCK_BYTES];
-    size_t keep = (size_t)(w->offset - block_begin(w->offset));
+    size_t keep = (size_t)(w->offset - round_down_to_block(w->offset));
     if (keep > 0) {
         memcpy(last, w->range.data + w->range.len - keep, keep);
     }
@@ -196,7 +197,7 @@ int log_flush(struct log_writer *w, struct error *e)
 /* ---- Appending records ---- */
 
 /* Buffers record r in the current segment. The caller has checked that it fits. */
-static void put_here(struct log_writer *w, const struct log_record *r)
+static void buffer_record(struct log_writer *w, const struct log_record *r)
 {
     struct log_record placed = *r;
     placed.durable = position_make(w->number, w->range_at);
@@ -216,10 +217,10 @@ static int begin_segment(struct log_writer *w, struct error *e)
     return 0;
 }
 
-static int change_segment(struct log_writer *w, struct error *e)
+static int switch_to_spare(struct log_writer *w, struct error *e)
 {
     ASSERT(w->spare != NULL);
-    put_here(w, &(struct log_record){ .kind = RECORD_SEAL, .index = w->next_index });
+    buffer_record(w, &(struct log_record){ .kind = RECORD_SEAL, .index = w->next_index });
     int rc = log_flush(w, e);
     if (rc != 0) {
         return rc;
@@ -238,9 +239,9 @@ static int change_segment(struct log_writer *w, struct error *e)
 int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
 {
     int rc = 0;
-    if (record_bytes(r->len) > log_room(w->capacity, w->offset)) {
-        rc = change_segment(w, e);
-        ASSERT(rc != 0 || record_bytes(r->len) <= log_room(w->capacity, w->offset));
+    if (record_bytes(r->len) > log_space_left(w->capacity, w->offset)) {
+        rc = switch_to_spare(w, e);
+        ASSERT(rc != 0 || record_bytes(r->len) <= log_space_left(w->capacity, w->offset));
     }
     if (rc == 0 && w->offset == 0) {
         rc = begin_segment(w, e);
@@ -248,7 +249,7 @@ int log_put(struct log_writer *w, const struct log_record *r, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    put_here(w, r);
+    buffer_record(w, r);
     switch (r->kind) {
     case RECORD_ENTRY: w->next_index = r->index + 1; break;
     case RECORD_TRUNCATE: w->next_index = r->index; break;

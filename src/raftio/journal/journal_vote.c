@@ -86,24 +86,24 @@ static int write_slot(struct slots *s, struct env_file *f, uint64_t at, enum slo
 
 int slots_write_vote(struct slots *s, uint64_t term, uint64_t vote, struct error *e)
 {
-    struct file_slot next = { s->vote_now.sequence + 1, term, vote };
+    struct file_slot next = { s->current_vote.sequence + 1, term, vote };
     int rc = write_slot(s, s->vote[0], 0, SLOT_VOTE, &next, e);
     if (rc == 0) {
         rc = write_slot(s, s->vote[1], 0, SLOT_VOTE, &next, e);
     }
     if (rc == 0) {
-        s->vote_now = next;
+        s->current_vote = next;
     }
     return rc;
 }
 
 int slots_write_mark(struct slots *s, uint64_t position, struct error *e)
 {
-    struct file_slot next = { s->mark_now.sequence + 1, position, 0 };
+    struct file_slot next = { s->current_mark.sequence + 1, position, 0 };
     uint64_t at = (next.sequence & 1) * MARK_SLOT_STRIDE;
     int rc = write_slot(s, s->mark, at, SLOT_MARK, &next, e);
     if (rc == 0) {
-        s->mark_now = next;
+        s->current_mark = next;
     }
     return rc;
 }
@@ -137,8 +137,8 @@ static int read_slot(struct slots *s, struct env_file *f, uint64_t at, enum slot
 
 /* Returns ERR_CORRUPT if the slot belongs to another node or has an unknown version. A torn write
  * or bit rot cannot cause that, so it is an error even if the other slot is valid. */
-static int refuse_slot(const char *dir, const char *name, uint64_t at, enum format_status status,
-                       struct error *e)
+static int reject_foreign_slot(const char *dir, const char *name, uint64_t at,
+                               enum format_status status, struct error *e)
 {
     if (status != FORMAT_FOREIGN && status != FORMAT_VERSION) {
         return 0;
@@ -157,7 +157,7 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
     for (int i = 0; i < 2; i++) {
         int rc = read_slot(s, s->vote[i], 0, SLOT_VOTE, &slot[i], &status[i], e);
         if (rc == 0) {
-            rc = refuse_slot(dir, vote_names[i], 0, status[i], e);
+            rc = reject_foreign_slot(dir, vote_names[i], 0, status[i], e);
         }
         if (rc != 0) {
             return rc;
@@ -172,10 +172,10 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
     if (status[0] == FORMAT_OK && status[1] == FORMAT_OK) {
         best = slot[1].sequence > slot[0].sequence;
     }
-    s->vote_now = slot[best];
+    s->current_vote = slot[best];
     int other = !best;
     s->vote_bad = status[other] == FORMAT_OK ? -1 : other;
-    s->vote_behind =
+    s->vote_stale =
         status[other] == FORMAT_OK && slot[other].sequence == slot[best].sequence ? -1 : other;
     return 0;
 }
@@ -183,15 +183,15 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
 /* Overwrites a damaged or outdated vote file with the current vote. */
 static int repair_vote(struct slots *s, const char *dir, struct error *e)
 {
-    int other = s->vote_behind;
+    int other = s->vote_stale;
     if (other < 0) {
         return 0;
     }
     if (s->vote_bad >= 0) {
         log_warn("%s/%s was damaged; repaired from %s", dir, vote_names[other], vote_names[!other]);
     }
-    s->vote_bad = s->vote_behind = -1;
-    return write_slot(s, s->vote[other], 0, SLOT_VOTE, &s->vote_now, e);
+    s->vote_bad = s->vote_stale = -1;
+    return write_slot(s, s->vote[other], 0, SLOT_VOTE, &s->current_vote, e);
 }
 
 static int read_mark(struct slots *s, const char *dir, struct error *e)
@@ -203,13 +203,13 @@ static int read_mark(struct slots *s, const char *dir, struct error *e)
         uint64_t at = (uint64_t)i * MARK_SLOT_STRIDE;
         int rc = read_slot(s, s->mark, at, SLOT_MARK, &slot, &status, e);
         if (rc == 0) {
-            rc = refuse_slot(dir, "mark", at, status, e);
+            rc = reject_foreign_slot(dir, "mark", at, status, e);
         }
         if (rc != 0) {
             return rc;
         }
-        if (status == FORMAT_OK && (!found || slot.sequence > s->mark_now.sequence)) {
-            s->mark_now = slot;
+        if (status == FORMAT_OK && (!found || slot.sequence > s->current_mark.sequence)) {
+            s->current_mark = slot;
             found = true;
         }
     }

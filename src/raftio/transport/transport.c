@@ -13,7 +13,7 @@
  * second is the cluster's admit callback, and the third compares the cluster IDs. The reason for a
  * rejection is sent to the peer, so that it appears in both logs.
  *
- * A link is freed once it is marked `gone` and no dial, connection or running callback refers to
+ * A link is freed once it is marked `removed` and no dial, connection or running callback refers to
  * it.
  *
  * Invariants
@@ -46,11 +46,12 @@ struct link {
     char *address;
     struct peer_conn *conn;
     struct env_timer *retry;
-    uint64_t pause_ms;
-    bool dialling, up, gone;
-    unsigned busy;                  /* Number of running callbacks that use this link. */
-    char said[ERROR_MESSAGE_BYTES]; /* The failure that was last reported to the owner. */
-    uint64_t said_id;               /* ID of the authenticated peer in that report, or 0. */
+    uint64_t retry_delay_ms;
+    bool dialing, up, removed;
+    unsigned callbacks_running; /* Number of running callbacks that use this link. */
+    char
+        reported_reason[ERROR_MESSAGE_BYTES]; /* The failure that was last reported to the owner. */
+    uint64_t reported_node_id; /* ID of the authenticated peer in that report, or 0. */
     struct link *next;
 };
 
@@ -99,10 +100,10 @@ static bool may_log(struct transport *t, const char *text)
 }
 
 /* Writes a description of the peer to `out`, for use in a log line. */
-static void conn_name(const struct peer_conn *c, char *out, size_t cap)
+static void describe_peer(const struct peer_conn *c, char *out, size_t cap)
 {
     const struct link *l = c->link;
-    if (l != NULL || c->proved) {
+    if (l != NULL || c->authenticated) {
         (void)snprintf(out, cap, "%s", l != NULL ? l->address : c->peer.address);
     } else if (c->peer.address[0] != 0) {
         (void)snprintf(out, cap, "somebody who claims to be %s", c->peer.address);
@@ -112,12 +113,12 @@ static void conn_name(const struct peer_conn *c, char *out, size_t cap)
 }
 
 static void log_reason(struct transport *t, enum log_level level, const struct peer_conn *c,
-                       bool told, const struct error *why)
+                       bool from_peer, const struct error *why)
 {
     char text[1000], who[300];
-    conn_name(c, who, sizeof who);
-    (void)snprintf(text, sizeof text, "%s%s: %s%s%s", who, told ? " refuses us" : "", why->message,
-                   why->hint[0] != 0 ? "; " : "", why->hint);
+    describe_peer(c, who, sizeof who);
+    (void)snprintf(text, sizeof text, "%s%s: %s%s%s", who, from_peer ? " refuses us" : "",
+                   why->message, why->hint[0] != 0 ? "; " : "", why->hint);
     if (may_log(t, text)) {
         log_write(level, LOG_MODULE, "%s", text);
     }
@@ -125,7 +126,7 @@ static void log_reason(struct transport *t, enum log_level level, const struct p
 
 /* ---- Admission ---- */
 
-static int judge_peer(void *arg, struct peer_conn *c, struct error *e)
+static int admit_peer(void *arg, struct peer_conn *c, struct error *e)
 {
     struct transport *t = arg;
     const struct link *l = c->link;
@@ -170,7 +171,7 @@ static int judge_peer(void *arg, struct peer_conn *c, struct error *e)
 static struct link *link_find(const struct transport *t, const char *address)
 {
     struct link *l = t->links;
-    while (l != NULL && (l->gone || strcmp(l->address, address) != 0)) {
+    while (l != NULL && (l->removed || strcmp(l->address, address) != 0)) {
         l = l->next;
     }
     return l;
@@ -183,10 +184,10 @@ static void finish_closing(struct transport *t)
     }
 }
 
-static void link_release(struct link *l)
+static void link_free_if_unused(struct link *l)
 {
     struct transport *t = l->t;
-    if (!l->gone || l->dialling || l->conn != NULL || l->busy > 0) {
+    if (!l->removed || l->dialing || l->conn != NULL || l->callbacks_running > 0) {
         return;
     }
     struct link **at = &t->links;
@@ -200,33 +201,34 @@ static void link_release(struct link *l)
     finish_closing(t);
 }
 
-static void link_tell(struct link *l, bool up, const struct transport_peer *peer,
-                      const struct error *why)
+static void link_notify(struct link *l, bool up, const struct transport_peer *peer,
+                        const struct error *why)
 {
     struct transport *t = l->t;
-    if (l->gone || t->closing) {
+    if (l->removed || t->closing) {
         return;
     }
-    (void)snprintf(l->said, sizeof l->said, "%s", up ? "" : why->message);
-    l->said_id = peer != NULL ? peer->node_id : 0;
-    l->busy++;
+    (void)snprintf(l->reported_reason, sizeof l->reported_reason, "%s", up ? "" : why->message);
+    l->reported_node_id = peer != NULL ? peer->node_id : 0;
+    l->callbacks_running++;
     t->o.link(t->o.arg, l->address, up, peer, why);
-    l->busy--;
+    l->callbacks_running--;
 }
 
-/* Schedules the next dial after a random delay between pause_ms / 2 and pause_ms, and doubles
- * pause_ms up to its limit. */
+/* Schedules the next dial after a random delay between retry_delay_ms / 2 and retry_delay_ms, and
+ * doubles retry_delay_ms up to its limit. */
 static void link_retry(struct link *l)
 {
     struct transport *t = l->t;
-    if (l->gone || t->closing) {
+    if (l->removed || t->closing) {
         return;
     }
     uint16_t random = 0;
     t->env->ops->random(t->env, &random, sizeof random);
-    uint64_t half = l->pause_ms / 2;
+    uint64_t half = l->retry_delay_ms / 2;
     t->env->ops->timer_start(l->retry, half + half * random / UINT16_MAX);
-    l->pause_ms = l->pause_ms * 2 > LINK_RETRY_MAX_MS ? LINK_RETRY_MAX_MS : l->pause_ms * 2;
+    l->retry_delay_ms =
+        l->retry_delay_ms * 2 > LINK_RETRY_MAX_MS ? LINK_RETRY_MAX_MS : l->retry_delay_ms * 2;
 }
 
 /* Marks the link as down and notifies the owner, unless the same failure has already been
@@ -236,8 +238,9 @@ static void link_down(struct link *l, const struct transport_peer *peer, const s
     bool was_up = l->up;
     l->up = false;
     uint64_t id = peer != NULL ? peer->node_id : 0;
-    if (was_up || id != l->said_id || strncmp(l->said, why->message, sizeof l->said - 1) != 0) {
-        link_tell(l, false, peer, why);
+    if (was_up || id != l->reported_node_id ||
+        strncmp(l->reported_reason, why->message, sizeof l->reported_reason - 1) != 0) {
+        link_notify(l, false, peer, why);
     }
 }
 
@@ -256,13 +259,13 @@ static void on_connected(void *arg, int status, struct env_stream *stream)
 {
     struct link *l = arg;
     struct transport *t = l->t;
-    l->dialling = false;
+    l->dialing = false;
     t->dials--;
-    if (l->gone) {
+    if (l->removed) {
         if (stream != NULL) {
             t->env->ops->stream_close(stream);
         }
-        link_release(l);
+        link_free_if_unused(l);
         return;
     }
     struct error e;
@@ -272,7 +275,7 @@ static void on_connected(void *arg, int status, struct env_stream *stream)
         log_debug("cannot reach %s: %s", l->address, e.message);
         link_down(l, NULL, &e);
         link_retry(l);
-        link_release(l);
+        link_free_if_unused(l);
         return;
     }
     struct peer_conn *c = conn_new(&t->shared, &hooks, t, stream, true);
@@ -290,8 +293,8 @@ static void link_dial(void *arg)
 {
     struct link *l = arg;
     struct transport *t = l->t;
-    ASSERT(!l->dialling && l->conn == NULL && !l->gone);
-    l->dialling = true;
+    ASSERT(!l->dialing && l->conn == NULL && !l->removed);
+    l->dialing = true;
     t->dials++;
     t->env->ops->connect(t->env, l->address, on_connected, l);
 }
@@ -305,8 +308,8 @@ static void on_up(void *arg, struct peer_conn *c)
     if (l != NULL) {
         l->up = true;
         log_info("link to %s is up", l->address);
-        link_tell(l, true, &c->peer, NULL);
-        link_release(l);
+        link_notify(l, true, &c->peer, NULL);
+        link_free_if_unused(l);
         return;
     }
     for (struct peer_conn *other = t->conns; other != NULL; other = other->next) {
@@ -327,14 +330,14 @@ static void on_frame(void *arg, struct peer_conn *c, enum transport_channel ch, 
     }
 }
 
-static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool told,
+static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool from_peer,
                     const struct error *why)
 {
     struct transport *t = arg;
     struct link *l = c->link;
-    bool lost = fault == FAULT_LOST || fault == FAULT_SILENT;
+    bool lost = fault == FAULT_LOST || fault == FAULT_TIMEOUT;
     if (!lost) {
-        log_reason(t, LOG_WARN, c, told, why);
+        log_reason(t, LOG_WARN, c, from_peer, why);
     } else if (l != NULL && l->up) {
         log_reason(t, LOG_INFO, c, false, why);
     } else {
@@ -345,12 +348,12 @@ static void on_down(void *arg, struct peer_conn *c, enum conn_fault fault, bool 
          * immediately is not redialed in a tight loop. */
         uint64_t held_ms = t->env->ops->mono_ms(t->env) - c->up_ms;
         if (l->up && held_ms >= LINK_RETRY_MAX_MS) {
-            l->pause_ms = LINK_RETRY_MIN_MS;
+            l->retry_delay_ms = LINK_RETRY_MIN_MS;
         }
         if (!lost) {
-            l->pause_ms = LINK_RETRY_MAX_MS;
+            l->retry_delay_ms = LINK_RETRY_MAX_MS;
         }
-        link_down(l, c->proved ? &c->peer : NULL, why);
+        link_down(l, c->authenticated ? &c->peer : NULL, why);
     }
 }
 
@@ -370,12 +373,12 @@ static void on_gone(void *arg, struct peer_conn *c)
         l->conn = NULL;
         l->up = false;
         link_retry(l);
-        link_release(l);
+        link_free_if_unused(l);
     }
     finish_closing(t);
 }
 
-static const struct conn_hooks hooks = { judge_peer, on_up, on_frame, on_down, on_gone };
+static const struct conn_hooks hooks = { admit_peer, on_up, on_frame, on_down, on_gone };
 
 static void on_tick(void *arg)
 {
@@ -435,15 +438,15 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     return 0;
 }
 
-static void link_end(struct link *l)
+static void link_remove(struct link *l)
 {
-    l->gone = true;
+    l->removed = true;
     l->up = false;
     l->t->env->ops->timer_stop(l->retry);
     if (l->conn != NULL) {
         conn_close(l->conn);
     }
-    link_release(l);
+    link_free_if_unused(l);
 }
 
 void transport_close(struct transport *t, void (*cb)(void *arg), void *arg)
@@ -455,7 +458,7 @@ void transport_close(struct transport *t, void (*cb)(void *arg), void *arg)
     t->env->ops->timer_stop(t->tick);
     for (struct link *l = t->links, *next; l != NULL; l = next) {
         next = l->next;
-        link_end(l);
+        link_remove(l);
     }
     for (struct peer_conn *c = t->conns; c != NULL; c = c->next) {
         conn_close(c);
@@ -475,7 +478,7 @@ void transport_connect(struct transport *t, const char *address)
     size_t bytes = strlen(address) + 1;
     l->address = mem_must_alloc(bytes);
     memcpy(l->address, address, bytes);
-    l->pause_ms = LINK_RETRY_MIN_MS;
+    l->retry_delay_ms = LINK_RETRY_MIN_MS;
     l->retry = t->env->ops->timer_new(t->env, link_dial, l);
     l->next = t->links;
     t->links = l;
@@ -486,7 +489,7 @@ void transport_disconnect(struct transport *t, const char *address)
 {
     struct link *l = link_find(t, address);
     if (l != NULL) {
-        link_end(l);
+        link_remove(l);
     }
 }
 
@@ -528,15 +531,15 @@ void transport_accept(struct transport *t, struct env_stream *stream)
         t->env->ops->stream_close(stream);
         return;
     }
-    unsigned strangers = 0;
+    unsigned handshakes = 0;
     struct peer_conn *oldest = NULL;
     for (struct peer_conn *c = t->conns; c != NULL; c = c->next) {
         if (!c->dialer && c->state != CONN_UP && c->state != CONN_CLOSED) {
-            strangers++;
+            handshakes++;
             oldest = c;
         }
     }
-    if (strangers >= HANDSHAKES_MAX) {
+    if (handshakes >= HANDSHAKES_MAX) {
         conn_close(oldest);
     }
     struct peer_conn *c = conn_new(&t->shared, &hooks, t, stream, false);

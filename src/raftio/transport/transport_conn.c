@@ -75,14 +75,14 @@ uint64_t conn_now_ms(const struct peer_conn *c)
     return c->shared->env->ops->mono_ms(c->shared->env);
 }
 
-void conn_move(struct peer_conn *c, enum conn_state to)
+void conn_set_state(struct peer_conn *c, enum conn_state to)
 {
     ASSERT((allowed[c->state] & (1u << to)) != 0);
     c->state = to;
-    c->since_ms = conn_now_ms(c);
+    c->state_since_ms = conn_now_ms(c);
 }
 
-bool conn_is_over(const struct peer_conn *c)
+bool conn_is_closing(const struct peer_conn *c)
 {
     return c->state == CONN_LINGER || c->state == CONN_CLOSED;
 }
@@ -92,16 +92,16 @@ bool conn_is_over(const struct peer_conn *c)
 void conn_close(struct peer_conn *c)
 {
     if (c->state != CONN_CLOSED) {
-        conn_move(c, CONN_CLOSED);
+        conn_set_state(c, CONN_CLOSED);
         c->shared->env->ops->stream_close(c->stream);
     }
 }
 
-void conn_end(struct peer_conn *c, enum conn_fault fault, bool told, const struct error *why)
+void conn_end(struct peer_conn *c, enum conn_fault fault, bool from_peer, const struct error *why)
 {
-    if (!conn_is_over(c)) {
+    if (!conn_is_closing(c)) {
         conn_close(c);
-        c->hooks->down(c->arg, c, fault, told, why);
+        c->hooks->down(c->arg, c, fault, from_peer, why);
     }
 }
 
@@ -124,8 +124,8 @@ void conn_out_of_memory(struct peer_conn *c)
 
 void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error *why)
 {
-    if (!conn_is_over(c)) {
-        conn_move(c, CONN_LINGER);
+    if (!conn_is_closing(c)) {
+        conn_set_state(c, CONN_LINGER);
         buf_free(&c->in);
         c->hooks->down(c->arg, c, fault, false, why);
     }
@@ -140,7 +140,7 @@ void conn_write(struct peer_conn *c, struct buf *b)
         conn_out_of_memory(c);
         return;
     }
-    c->said_ms = conn_now_ms(c);
+    c->last_sent_ms = conn_now_ms(c);
     c->shared->env->ops->stream_write(c->stream, b);
 }
 
@@ -162,7 +162,7 @@ static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
     struct buf *last = small ? &head : b;
     uint8_t *out = small ? head.data + head.len : b->data;
     if (head.failed || b->failed ||
-        !seal_close(c->seal_out, buf_span(&head), b->data, b->len, out)) {
+        !frame_cipher_seal(c->cipher_out, buf_span(&head), b->data, b->len, out)) {
         buf_free(&head);
         buf_free(b);
         conn_out_of_memory(c);
@@ -190,7 +190,7 @@ bool conn_send(struct peer_conn *c, enum transport_channel ch, struct buf *b)
     return c->state == CONN_UP;
 }
 
-void conn_control(struct peer_conn *c, enum control_type type, const struct error *why)
+void conn_send_control(struct peer_conn *c, enum control_type type, const struct error *why)
 {
     struct buf b = BUF_INIT;
     buf_put_u8(&b, (uint8_t)type);
@@ -202,24 +202,24 @@ void conn_control(struct peer_conn *c, enum control_type type, const struct erro
     send_frame(c, CHANNEL_CONTROL, &b);
 }
 
-void conn_refuse(struct peer_conn *c, const struct error *why)
+void conn_reject(struct peer_conn *c, const struct error *why)
 {
-    if (!conn_is_over(c)) {
-        conn_control(c, CONTROL_REFUSE, why);
-        conn_linger(c, FAULT_REFUSED, why);
+    if (!conn_is_closing(c)) {
+        conn_send_control(c, CONTROL_REFUSE, why);
+        conn_linger(c, FAULT_REJECTED, why);
     }
 }
 
-void conn_go_up(struct peer_conn *c)
+void conn_set_up(struct peer_conn *c)
 {
-    conn_move(c, CONN_UP);
-    c->up_ms = c->since_ms;
+    conn_set_state(c, CONN_UP);
+    c->up_ms = c->state_since_ms;
     c->hooks->up(c->arg, c);
 }
 
 /* ---- Receiving frames ---- */
 
-static void got_control(struct peer_conn *c, const uint8_t *data, size_t len)
+static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
 {
     struct reader r;
     reader_init(&r, data, len);
@@ -230,7 +230,7 @@ static void got_control(struct peer_conn *c, const uint8_t *data, size_t len)
         return;
     }
     if (type == CONTROL_WELCOME && c->state == CONN_VERDICT && len == 1) {
-        conn_go_up(c);
+        conn_set_up(c);
         return;
     }
     if (type == CONTROL_REFUSE) {
@@ -241,18 +241,18 @@ static void got_control(struct peer_conn *c, const uint8_t *data, size_t len)
             (void)error_set(&e, code != 0 && code < ERR_COUNT_ ? code : ERR_INTERNAL, "%.*s",
                             SPAN_ARG(message));
             error_hint(&e, "%.*s", SPAN_ARG(hint));
-            conn_end(c, FAULT_REFUSED, true, &e);
+            conn_end(c, FAULT_REJECTED, true, &e);
             return;
         }
     }
-    conn_fail(c, FAULT_BROKEN, ERR_CORRUPT, "control frame %u in state %s", type,
+    conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "control frame %u in state %s", type,
               conn_state_name(c->state));
 }
 
 /* Handles a frame with a different cluster ID than the peer had before. A peer that has just joined
  * a cluster goes through admission again, and a peer that switched clusters is rejected. Returns
  * true if the connection is still open. */
-static bool cluster_changed(struct peer_conn *c, uint64_t cluster_id)
+static bool handle_cluster_change(struct peer_conn *c, uint64_t cluster_id)
 {
     struct error e;
     error_clear(&e);
@@ -261,22 +261,24 @@ static bool cluster_changed(struct peer_conn *c, uint64_t cluster_id)
         rv = error_set(&e, ERR_CONFLICT, "%s changed from one cluster to another", c->peer.address);
     } else {
         c->peer.cluster_id = cluster_id;
-        rv = c->hooks->judge(c->arg, c, &e);
+        rv = c->hooks->admit(c->arg, c, &e);
     }
     if (rv != 0) {
-        conn_refuse(c, &e);
+        conn_reject(c, &e);
     }
-    return !conn_is_over(c);
+    return !conn_is_closing(c);
 }
 
-/* Verifies and dispatches a complete frame. `room` receives the plaintext and may point into the
- * frame itself. */
-static void got_frame(struct peer_conn *c, const uint8_t *frame, size_t body_len, uint8_t *room)
+/* Verifies and dispatches a complete frame. `plaintext` receives the plaintext and may point into
+ * the frame itself. */
+static void handle_frame(struct peer_conn *c, const uint8_t *frame, size_t body_len,
+                         uint8_t *plaintext)
 {
-    const uint8_t *body = seal_open(c->seal_in, span_make((const char *)frame, FRAME_HEAD_BYTES),
-                                    frame + FRAME_HEAD_BYTES, body_len, room);
+    const uint8_t *body =
+        frame_cipher_open(c->cipher_in, span_make((const char *)frame, FRAME_HEAD_BYTES),
+                          frame + FRAME_HEAD_BYTES, body_len, plaintext);
     if (body == NULL) {
-        conn_fail(c, FAULT_BROKEN, ERR_CORRUPT, "a frame failed its check (altered or replayed)");
+        conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "a frame failed its check (altered or replayed)");
         return;
     }
     struct reader r;
@@ -284,16 +286,16 @@ static void got_frame(struct peer_conn *c, const uint8_t *frame, size_t body_len
     uint8_t channel = reader_u8(&r);
     uint64_t cluster_id = reader_u64(&r);
     if (channel == CHANNEL_CONTROL && body_len > 0 && body[0] == CONTROL_REFUSE) {
-        got_control(c, body, body_len);
+        handle_control(c, body, body_len);
         return;
     }
-    if (cluster_id != c->peer.cluster_id && !cluster_changed(c, cluster_id)) {
+    if (cluster_id != c->peer.cluster_id && !handle_cluster_change(c, cluster_id)) {
         return;
     }
     if (channel == CHANNEL_CONTROL) {
-        got_control(c, body, body_len);
+        handle_control(c, body, body_len);
     } else if (channel > CHANNEL_SERVICE || c->dialer || c->state != CONN_UP) {
-        conn_fail(c, FAULT_BROKEN, ERR_CORRUPT, "a frame on channel %u in state %s", channel,
+        conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "a frame on channel %u in state %s", channel,
                   conn_state_name(c->state));
     } else {
         c->hooks->frame(c->arg, c, (enum transport_channel)channel, body, body_len);
@@ -308,7 +310,7 @@ static bool frame_length(struct peer_conn *c, const uint8_t *head, size_t *len)
     /* A dialer, and any connection that is not UP yet, receives only short control frames. */
     size_t max = c->state == CONN_UP && !c->dialer ? FRAME_BYTES_MAX : HANDSHAKE_BYTES_MAX;
     if (*len > max) {
-        conn_fail(c, FAULT_BROKEN, ERR_TOOBIG, "a frame of %zu bytes (at most %zu)", *len, max);
+        conn_fail(c, FAULT_PROTOCOL, ERR_TOOBIG, "a frame of %zu bytes (at most %zu)", *len, max);
         return false;
     }
     return true;
@@ -316,7 +318,7 @@ static bool frame_length(struct peer_conn *c, const uint8_t *head, size_t *len)
 
 /* Consumes input up to the end of one frame and returns the number of bytes used. A complete frame
  * is handled directly, and a partial one is collected in c->in. */
-static size_t take_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
+static size_t feed_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
 {
     size_t body;
     if (c->in.len == 0 && len >= FRAME_HEAD_BYTES) {
@@ -330,7 +332,7 @@ static size_t take_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
                 conn_out_of_memory(c);
                 return len;
             }
-            got_frame(c, bytes, body, c->text.data);
+            handle_frame(c, bytes, body, c->text.data);
             return whole;
         }
     }
@@ -343,7 +345,7 @@ static size_t take_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
     }
     size_t n = want - c->in.len < len ? want - c->in.len : len;
     if (c->in.len == 0) {
-        c->in_since_ms = c->heard_ms;
+        c->in_since_ms = c->last_received_ms;
     }
     buf_put(&c->in, bytes, n);
     if (c->in.failed) {
@@ -355,9 +357,9 @@ static size_t take_frame(struct peer_conn *c, const uint8_t *bytes, size_t len)
          * c->in. */
         struct buf whole = c->in;
         buf_init(&c->in);
-        got_frame(c, whole.data, want - FRAME_HEAD_BYTES - MAC_BYTES,
-                  whole.data + FRAME_HEAD_BYTES);
-        if (whole.cap <= KEEP_BUFFER_BYTES && c->in.data == NULL && !conn_is_over(c)) {
+        handle_frame(c, whole.data, want - FRAME_HEAD_BYTES - MAC_BYTES,
+                     whole.data + FRAME_HEAD_BYTES);
+        if (whole.cap <= KEEP_BUFFER_BYTES && c->in.data == NULL && !conn_is_closing(c)) {
             c->in = whole;
             buf_clear(&c->in);
         } else {
@@ -373,11 +375,11 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct peer_conn *c = arg;
     enum stage before = stage_enter(STAGE_PARSE);
-    c->heard_ms = conn_now_ms(c);
-    while (len > 0 && !conn_is_over(c)) {
-        bool shaking =
+    c->last_received_ms = conn_now_ms(c);
+    while (len > 0 && !conn_is_closing(c)) {
+        bool in_handshake =
             c->state == CONN_ANSWER || c->state == CONN_GREETING || c->state == CONN_PROOF;
-        size_t used = shaking ? handshake_take(c, bytes, len) : take_frame(c, bytes, len);
+        size_t used = in_handshake ? handshake_feed(c, bytes, len) : feed_frame(c, bytes, len);
         bytes += used;
         len -= used;
     }
@@ -389,18 +391,18 @@ static void on_closed(void *arg, int status)
     struct peer_conn *c = arg;
     struct error e;
     error_clear(&e);
-    if (!conn_is_over(c)) {
+    if (!conn_is_closing(c)) {
         bool early = c->state != CONN_UP;
-        conn_move(c, CONN_CLOSED);
+        conn_set_state(c, CONN_CLOSED);
         const char *closed = early ? "the other side closed the connection during the handshake"
                                    : "the other side closed the connection";
         (void)error_set(&e, ERR_IO, "%s", status != 0 ? "the connection was cut" : closed);
         c->hooks->down(c->arg, c, FAULT_LOST, false, &e);
     }
     c->hooks->gone(c->arg, c);
-    seal_free(c->seal_out);
-    seal_free(c->seal_in);
-    crypto_wipe(c->own_key, sizeof c->own_key);
+    frame_cipher_free(c->cipher_out);
+    frame_cipher_free(c->cipher_in);
+    crypto_wipe(c->private_key, sizeof c->private_key);
     buf_free(&c->in);
     buf_free(&c->text);
     mem_free(c);
@@ -420,18 +422,18 @@ void conn_tick(struct peer_conn *c, uint64_t now)
     switch (c->state) {
     case CONN_CLOSED: break;
     case CONN_LINGER:
-        if (now - c->since_ms >= LINGER_MS) {
+        if (now - c->state_since_ms >= LINGER_MS) {
             conn_close(c);
         }
         break;
     case CONN_UP:
-        if (now - c->heard_ms >= LINK_SILENT_MS) {
-            conn_fail(c, FAULT_SILENT, ERR_IO, "nothing heard for %d s", LINK_SILENT_MS / 1000);
+        if (now - c->last_received_ms >= LINK_SILENT_MS) {
+            conn_fail(c, FAULT_TIMEOUT, ERR_IO, "nothing heard for %d s", LINK_SILENT_MS / 1000);
         } else if (frame_is_overdue(c, now)) {
-            conn_fail(c, FAULT_BROKEN, ERR_IO, "only %zu bytes of a frame in %llu ms", c->in.len,
+            conn_fail(c, FAULT_PROTOCOL, ERR_IO, "only %zu bytes of a frame in %llu ms", c->in.len,
                       (unsigned long long)(now - c->in_since_ms));
-        } else if (now - c->said_ms >= LINK_KEEP_MS) {
-            conn_control(c, CONTROL_KEEP, NULL);
+        } else if (now - c->last_sent_ms >= LINK_KEEP_MS) {
+            conn_send_control(c, CONTROL_KEEP, NULL);
         }
         break;
     case CONN_ANSWER:
@@ -439,7 +441,7 @@ void conn_tick(struct peer_conn *c, uint64_t now)
     case CONN_GREETING:
     case CONN_PROOF:
         if (now - c->opened_ms >= HANDSHAKE_MS) {
-            conn_fail(c, FAULT_SILENT, ERR_IO, "no answer in the handshake for %d s",
+            conn_fail(c, FAULT_TIMEOUT, ERR_IO, "no answer in the handshake for %d s",
                       HANDSHAKE_MS / 1000);
         }
         break;
@@ -462,7 +464,7 @@ struct peer_conn *conn_new(const struct conn_shared *shared, const struct conn_h
     c->stream = stream;
     c->dialer = dialer;
     c->state = dialer ? CONN_ANSWER : CONN_GREETING;
-    c->opened_ms = c->since_ms = c->heard_ms = c->said_ms = conn_now_ms(c);
+    c->opened_ms = c->state_since_ms = c->last_received_ms = c->last_sent_ms = conn_now_ms(c);
     return c;
 }
 

@@ -34,12 +34,12 @@ enum conn_state {
 
 /* The reason why a connection closed. It determines the log level and the reconnect delay. */
 enum conn_fault {
-    FAULT_LOST,    /* The network failed or the peer closed the connection. */
-    FAULT_SILENT,  /* A timeout expired. */
-    FAULT_BROKEN,  /* The peer violated the protocol, for example with a bad length or MAC. */
-    FAULT_VERSION, /* The peer uses a different protocol version. */
-    FAULT_SECRET,  /* The peer has a different secret. */
-    FAULT_REFUSED, /* One side did not admit the other after authentication. */
+    FAULT_LOST,     /* The network failed or the peer closed the connection. */
+    FAULT_TIMEOUT,  /* A timeout expired. */
+    FAULT_PROTOCOL, /* The peer violated the protocol, for example with a bad length or MAC. */
+    FAULT_VERSION,  /* The peer uses a different protocol version. */
+    FAULT_SECRET,   /* The peer has a different secret. */
+    FAULT_REJECTED, /* One side did not admit the other after authentication. */
 };
 
 struct peer_conn;
@@ -47,14 +47,14 @@ struct peer_conn;
 struct conn_hooks {
     /* Decides whether to admit a peer that has proved the secret. It is called again when the
      * peer's cluster ID changes from 0. Returns 0, or an error that is sent to the peer. */
-    int (*judge)(void *arg, struct peer_conn *c, struct error *e);
+    int (*admit)(void *arg, struct peer_conn *c, struct error *e);
     void (*up)(void *arg, struct peer_conn *c);
     void (*frame)(void *arg, struct peer_conn *c, enum transport_channel ch, const uint8_t *data,
                   size_t len);
     /* Reports that the connection is down. It is called exactly once, unless conn_close() was
-     * called first. If `told` is true, the peer sent the reason, which can be trusted only if
-     * c->proved. */
-    void (*down)(void *arg, struct peer_conn *c, enum conn_fault fault, bool told,
+     * called first. If `from_peer` is true, the peer sent the reason, which can be trusted only if
+     * c->authenticated. */
+    void (*down)(void *arg, struct peer_conn *c, enum conn_fault fault, bool from_peer,
                  const struct error *why);
     /* The last hook to be called. The connection is freed when it returns. */
     void (*gone)(void *arg, struct peer_conn *c);
@@ -84,20 +84,20 @@ struct peer_conn {
     void *link; /* Reserved for the owner: the outgoing link, or NULL. */
     struct env_stream *stream;
     enum conn_state state;
-    bool dialer, proved; /* `proved` is set once the peer has proved the secret. */
+    bool dialer, authenticated; /* `authenticated` is set once the peer has proved the secret. */
     struct transport_peer peer;
     /* When the connection was opened, and when it entered its current state. */
-    uint64_t opened_ms, since_ms;
-    uint64_t up_ms, heard_ms, said_ms;
+    uint64_t opened_ms, state_since_ms;
+    uint64_t up_ms, last_received_ms, last_sent_ms;
     /* Handshake state: the transcript (both greetings as sent) and the incomplete incoming
      * message. */
     uint8_t hello[GREETING_BYTES_MAX], answer[GREETING_BYTES_MAX];
     size_t hello_len, answer_len;
-    uint8_t own_key[KEY_BYTES]; /* Ephemeral X25519 private key. Its public key is our nonce. */
-    uint8_t small[HANDSHAKE_BYTES_MAX];
-    size_t small_len;
+    uint8_t private_key[KEY_BYTES]; /* Ephemeral X25519 private key. Its public key is our nonce. */
+    uint8_t handshake_in[HANDSHAKE_BYTES_MAX];
+    size_t handshake_in_len;
     /* State for sending and receiving frames. */
-    struct seal *seal_out, *seal_in;
+    struct frame_cipher *cipher_out, *cipher_in;
     struct buf in;                 /* The incomplete incoming frame. */
     struct buf text;               /* Plaintext of the last frame that arrived in a single read. */
     uint64_t in_since_ms;          /* When the first byte of `in` arrived. */
@@ -117,7 +117,7 @@ bool conn_send(struct peer_conn *c, enum transport_channel ch, struct buf *b);
 void conn_close(struct peer_conn *c);
 /* Sends the peer the reason for rejecting it and calls the `down` hook. The peer must already be
  * authenticated. */
-void conn_refuse(struct peer_conn *c, const struct error *why);
+void conn_reject(struct peer_conn *c, const struct error *why);
 /* Checks timeouts and sends keep-alives. The owner calls it periodically. */
 void conn_tick(struct peer_conn *c, uint64_t now_ms);
 

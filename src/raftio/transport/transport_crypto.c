@@ -12,11 +12,11 @@
 #include "base/mem.h"
 
 /* GCM's native nonce size. A nonce of this size is used directly, without being hashed. */
-#define SEAL_NONCE_BYTES 12
+#define GCM_NONCE_BYTES 12
 
-struct seal {
+struct frame_cipher {
     EVP_CIPHER_CTX *ctx;
-    enum seal_form form;
+    enum frame_cipher_mode mode;
     uint64_t count; /* Number of frames processed so far. */
 };
 
@@ -80,21 +80,22 @@ void crypto_wipe(void *p, size_t len) { OPENSSL_cleanse(p, len); }
 
 /* ---- Key agreement (X25519, RFC 7748) ---- */
 
-bool crypto_public_key(const uint8_t own[KEY_BYTES], uint8_t out[KEY_BYTES])
+bool crypto_public_key(const uint8_t private_key[KEY_BYTES], uint8_t out[KEY_BYTES])
 {
     size_t len = KEY_BYTES;
-    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, NULL, own, KEY_BYTES);
+    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, NULL, private_key, KEY_BYTES);
     bool ok = key != NULL && EVP_PKEY_get_raw_public_key(key, out, &len) == 1 && len == KEY_BYTES;
     EVP_PKEY_free(key);
     return ok;
 }
 
-bool crypto_agree(const uint8_t own[KEY_BYTES], const uint8_t public[KEY_BYTES],
-                  uint8_t out[KEY_BYTES])
+bool crypto_shared_secret(const uint8_t private_key[KEY_BYTES],
+                          const uint8_t peer_public_key[KEY_BYTES], uint8_t out[KEY_BYTES])
 {
     size_t len = KEY_BYTES;
-    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, NULL, own, KEY_BYTES);
-    EVP_PKEY *other = EVP_PKEY_new_raw_public_key(EVP_PKEY_X25519, NULL, public, KEY_BYTES);
+    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, NULL, private_key, KEY_BYTES);
+    EVP_PKEY *other =
+        EVP_PKEY_new_raw_public_key(EVP_PKEY_X25519, NULL, peer_public_key, KEY_BYTES);
     EVP_PKEY_CTX *ctx = key != NULL ? EVP_PKEY_CTX_new(key, NULL) : NULL;
     bool ok = ctx != NULL && other != NULL && EVP_PKEY_derive_init(ctx) == 1 &&
               EVP_PKEY_derive_set_peer(ctx, other) == 1 && EVP_PKEY_derive(ctx, out, &len) == 1 &&
@@ -107,25 +108,25 @@ bool crypto_agree(const uint8_t own[KEY_BYTES], const uint8_t public[KEY_BYTES],
 
 /* ---- Frames ---- */
 
-struct seal *seal_new(const uint8_t key[KEY_BYTES], enum seal_form form)
+struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_cipher_mode mode)
 {
-    struct seal *s = mem_zalloc(sizeof *s);
+    struct frame_cipher *s = mem_zalloc(sizeof *s);
     EVP_CIPHER *aes = EVP_CIPHER_fetch(NULL, "AES-256-GCM", NULL);
     if (s != NULL) {
-        s->form = form;
+        s->mode = mode;
         s->ctx = EVP_CIPHER_CTX_new();
     }
     bool ok = s != NULL && s->ctx != NULL && aes != NULL &&
               EVP_CipherInit_ex2(s->ctx, aes, key, NULL, 1, NULL) == 1;
     EVP_CIPHER_free(aes); /* The context keeps its own reference. */
     if (!ok) {
-        seal_free(s);
+        frame_cipher_free(s);
         return NULL;
     }
     return s;
 }
 
-void seal_free(struct seal *s)
+void frame_cipher_free(struct frame_cipher *s)
 {
     if (s != NULL) {
         EVP_CIPHER_CTX_free(s->ctx);
@@ -135,52 +136,53 @@ void seal_free(struct seal *s)
 
 /* Starts encrypting or decrypting the next frame. Sets the nonce to the frame's sequence number,
  * and adds `head` as data that is authenticated but not encrypted. */
-static bool begin_frame(struct seal *s, bool closes, struct span head)
+static bool begin_frame(struct frame_cipher *s, bool encrypting, struct span head)
 {
-    uint8_t nonce[SEAL_NONCE_BYTES] = { 0 };
+    uint8_t nonce[GCM_NONCE_BYTES] = { 0 };
     uint64_t number = s->count++;
     int len;
     for (unsigned i = 0; i < 8; i++) {
         nonce[i] = (uint8_t)(number >> (8 * i));
     }
-    return EVP_CipherInit_ex2(s->ctx, NULL, NULL, nonce, closes, NULL) == 1 &&
+    return EVP_CipherInit_ex2(s->ctx, NULL, NULL, nonce, encrypting, NULL) == 1 &&
            EVP_CipherUpdate(s->ctx, NULL, &len, (const uint8_t *)head.data, (int)head.len) == 1;
 }
 
 /* Encrypts or decrypts `text` into `to`. If `to` is NULL, the data is authenticated but not
  * encrypted. */
-static bool pass_text(struct seal *s, uint8_t *to, const uint8_t *text, size_t len)
+static bool cipher_update(struct frame_cipher *s, uint8_t *to, const uint8_t *text, size_t len)
 {
     int done;
     ASSERT(len <= INT_MAX);
     return len == 0 || EVP_CipherUpdate(s->ctx, to, &done, text, (int)len) == 1;
 }
 
-bool seal_close(struct seal *s, struct span head, const uint8_t *text, size_t len, uint8_t *out)
+bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *text, size_t len,
+                       uint8_t *out)
 {
     uint8_t nothing[16];
     int none;
-    if (s->form == SEAL_PLAIN && out != text && len > 0) {
+    if (s->mode == CIPHER_AUTH_ONLY && out != text && len > 0) {
         memcpy(out, text, len);
     }
     return begin_frame(s, true, head) &&
-           pass_text(s, s->form == SEAL_SECRET ? out : NULL, text, len) &&
+           cipher_update(s, s->mode == CIPHER_ENCRYPT ? out : NULL, text, len) &&
            EVP_CipherFinal_ex(s->ctx, nothing, &none) == 1 &&
            EVP_CIPHER_CTX_ctrl(s->ctx, EVP_CTRL_AEAD_GET_TAG, MAC_BYTES, out + len) == 1;
 }
 
-const uint8_t *seal_open(struct seal *s, struct span head, const uint8_t *sealed, size_t len,
-                         uint8_t *room)
+const uint8_t *frame_cipher_open(struct frame_cipher *s, struct span head, const uint8_t *sealed,
+                                 size_t len, uint8_t *plaintext)
 {
     uint8_t nothing[16], tag[MAC_BYTES];
     int none;
     memcpy(tag, sealed + len, MAC_BYTES);
     bool genuine = begin_frame(s, false, head) &&
-                   pass_text(s, s->form == SEAL_SECRET ? room : NULL, sealed, len) &&
+                   cipher_update(s, s->mode == CIPHER_ENCRYPT ? plaintext : NULL, sealed, len) &&
                    EVP_CIPHER_CTX_ctrl(s->ctx, EVP_CTRL_AEAD_SET_TAG, MAC_BYTES, tag) == 1 &&
                    EVP_CipherFinal_ex(s->ctx, nothing, &none) == 1;
     if (!genuine) {
         return NULL;
     }
-    return s->form == SEAL_SECRET && len > 0 ? room : sealed;
+    return s->mode == CIPHER_ENCRYPT && len > 0 ? plaintext : sealed;
 }

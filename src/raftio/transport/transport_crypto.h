@@ -25,37 +25,39 @@ bool crypto_derive(const uint8_t key[KEY_BYTES], const char *label, const struct
 bool crypto_equal(const void *a, const void *b, size_t len); /* Compares in constant time. */
 void crypto_wipe(void *p, size_t len);
 
-/* Computes the X25519 public key for the private key `own`, which can be any 32 random bytes. */
-bool crypto_public_key(const uint8_t own[KEY_BYTES], uint8_t out[KEY_BYTES]);
+/* Computes the X25519 public key for the private key `private_key`, which can be any 32 random
+ * bytes. */
+bool crypto_public_key(const uint8_t private_key[KEY_BYTES], uint8_t out[KEY_BYTES]);
 /* Computes the X25519 shared secret from our private key and the peer's public key. Returns false
  * if libcrypto fails or the public key is invalid. */
-bool crypto_agree(const uint8_t own[KEY_BYTES], const uint8_t public[KEY_BYTES],
-                  uint8_t out[KEY_BYTES]);
+bool crypto_shared_secret(const uint8_t private_key[KEY_BYTES],
+                          const uint8_t peer_public_key[KEY_BYTES], uint8_t out[KEY_BYTES]);
 
 /* ---- Frames ---- */
 
 /* The AES-GCM state for sending or receiving the frames of one connection. It counts the frames and
  * uses the count as the nonce. A nonce is therefore never reused with a key, and a frame is valid
  * only at its own position in the sequence. */
-struct seal;
+struct frame_cipher;
 
-enum seal_form {
-    SEAL_PLAIN, /* Frames are authenticated but not encrypted. */
-    SEAL_SECRET,
+enum frame_cipher_mode {
+    CIPHER_AUTH_ONLY, /* Frames are authenticated but not encrypted. */
+    CIPHER_ENCRYPT,
 };
 
 /* Returns NULL on failure. */
-struct seal *seal_new(const uint8_t key[KEY_BYTES], enum seal_form form);
-void seal_free(struct seal *s);
+struct frame_cipher *frame_cipher_new(const uint8_t key[KEY_BYTES], enum frame_cipher_mode mode);
+void frame_cipher_free(struct frame_cipher *s);
 /* Seals the next frame: writes `text`, encrypted if required, and its MAC to `out` (len + MAC_BYTES
  * bytes, at most INT_MAX). `out` may be the same as `text`. `head` is authenticated but not
  * written. Returns false if libcrypto fails. */
-bool seal_close(struct seal *s, struct span head, const uint8_t *text, size_t len, uint8_t *out);
+bool frame_cipher_seal(struct frame_cipher *s, struct span head, const uint8_t *text, size_t len,
+                       uint8_t *out);
 /* Verifies the next frame, which consists of len bytes at `sealed` followed by the MAC, and returns
- * its plaintext. An encrypted frame is decrypted into `room` (len bytes, which may be the same as
- * `sealed`). Returns NULL if verification or libcrypto fails, and the connection must then be
+ * its plaintext. An encrypted frame is decrypted into `plaintext` (len bytes, which may be the same
+ * as `sealed`). Returns NULL if verification or libcrypto fails, and the connection must then be
  * closed. */
-const uint8_t *seal_open(struct seal *s, struct span head, const uint8_t *sealed, size_t len,
-                         uint8_t *room);
+const uint8_t *frame_cipher_open(struct frame_cipher *s, struct span head, const uint8_t *sealed,
+                                 size_t len, uint8_t *plaintext);
 
 #endif

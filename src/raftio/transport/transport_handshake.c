@@ -42,8 +42,8 @@ static size_t put_identity(struct peer_conn *c, uint8_t *out)
 {
     const struct conn_shared *s = c->shared;
     uint8_t nonce[NONCE_BYTES];
-    s->env->ops->random(s->env, c->own_key, sizeof c->own_key);
-    if (!crypto_public_key(c->own_key, nonce)) {
+    s->env->ops->random(s->env, c->private_key, sizeof c->private_key);
+    if (!crypto_public_key(c->private_key, nonce)) {
         return 0;
     }
     struct buf b = BUF_INIT;
@@ -86,32 +86,33 @@ static int peer_decode(const uint8_t *data, size_t len, struct transport_peer *p
     return 0;
 }
 
-/* Computes the HMAC of `label`, the handshake transcript and the extra data `more`. */
-static bool derive(const struct peer_conn *c, const char *label, struct span more,
+/* Computes the HMAC of `label`, the handshake transcript and the extra data `extra`. */
+static bool derive(const struct peer_conn *c, const char *label, struct span extra,
                    uint8_t out[PROOF_BYTES])
 {
     struct span parts[3] = { span_make((const char *)c->hello, c->hello_len),
-                             span_make((const char *)c->answer, c->answer_len), more };
+                             span_make((const char *)c->answer, c->answer_len), extra };
     return crypto_derive(c->shared->key, label, parts, 3, out);
 }
 
 #define LABEL_ANSWER "acceptor's proof"
 #define LABEL_PROOF  "dialer's proof"
 
-/* Creates the cipher for the frames that the dialer or the acceptor sends. `agreed` is the X25519
- * shared secret, or NULL for an older peer, whose frames are only authenticated. Returns NULL on
- * failure. */
-static struct seal *make_seal(const struct peer_conn *c, bool of_dialer, const struct span *agreed)
+/* Creates the cipher for the frames that the dialer or the acceptor sends. `shared_secret` is the
+ * X25519 shared secret, or NULL for an older peer, whose frames are only authenticated. Returns
+ * NULL on failure. */
+static struct frame_cipher *create_cipher(const struct peer_conn *c, bool of_dialer,
+                                          const struct span *shared_secret)
 {
     uint8_t key[KEY_BYTES];
     static const char *const labels[2][2] = {
         { "frames of the acceptor", "frames of the dialer" },
         { "secret frames of the acceptor", "secret frames of the dialer" },
     };
-    const char *label = labels[agreed != NULL][of_dialer];
-    struct seal *s = NULL;
-    if (derive(c, label, agreed != NULL ? *agreed : SPAN_EMPTY, key)) {
-        s = seal_new(key, agreed != NULL ? SEAL_SECRET : SEAL_PLAIN);
+    const char *label = labels[shared_secret != NULL][of_dialer];
+    struct frame_cipher *s = NULL;
+    if (derive(c, label, shared_secret != NULL ? *shared_secret : SPAN_EMPTY, key)) {
+        s = frame_cipher_new(key, shared_secret != NULL ? CIPHER_ENCRYPT : CIPHER_AUTH_ONLY);
     }
     crypto_wipe(key, sizeof key);
     return s;
@@ -119,25 +120,26 @@ static struct seal *make_seal(const struct peer_conn *c, bool of_dialer, const s
 
 /* Derives the frame keys for both directions once the peer is authenticated, and wipes the private
  * key. Returns false on failure. */
-static bool make_seals(struct peer_conn *c)
+static bool create_ciphers(struct peer_conn *c)
 {
-    uint8_t agreed[KEY_BYTES] = { 0 };
-    const struct span text = span_make((const char *)agreed, sizeof agreed);
+    uint8_t shared_secret[KEY_BYTES] = { 0 };
+    const struct span text = span_make((const char *)shared_secret, sizeof shared_secret);
     bool secret = c->shared->feature_level >= TRANSPORT_SECRET_LEVEL &&
                   c->peer.feature_level >= TRANSPORT_SECRET_LEVEL;
-    const uint8_t *theirs = c->dialer ? c->answer : c->hello + TRANSPORT_MAGIC_BYTES + HEAD_BYTES;
-    if (!secret || crypto_agree(c->own_key, theirs, agreed)) {
-        c->seal_out = make_seal(c, c->dialer, secret ? &text : NULL);
-        c->seal_in = make_seal(c, !c->dialer, secret ? &text : NULL);
+    const uint8_t *peer_public_key =
+        c->dialer ? c->answer : c->hello + TRANSPORT_MAGIC_BYTES + HEAD_BYTES;
+    if (!secret || crypto_shared_secret(c->private_key, peer_public_key, shared_secret)) {
+        c->cipher_out = create_cipher(c, c->dialer, secret ? &text : NULL);
+        c->cipher_in = create_cipher(c, !c->dialer, secret ? &text : NULL);
     }
-    crypto_wipe(agreed, sizeof agreed);
-    crypto_wipe(c->own_key, sizeof c->own_key);
-    return c->seal_out != NULL && c->seal_in != NULL;
+    crypto_wipe(shared_secret, sizeof shared_secret);
+    crypto_wipe(c->private_key, sizeof c->private_key);
+    return c->cipher_out != NULL && c->cipher_in != NULL;
 }
 
 static void fail_malformed(struct peer_conn *c)
 {
-    conn_fail(c, FAULT_BROKEN, ERR_CORRUPT, "malformed handshake (state %s)",
+    conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "malformed handshake (state %s)",
               conn_state_name(c->state));
 }
 
@@ -163,13 +165,13 @@ void handshake_greet(struct peer_conn *c)
     conn_write(c, &b);
 }
 
-static void got_hello(struct peer_conn *c, const uint8_t *body, size_t len)
+static void handle_hello(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     if (peer_decode(body, len, &c->peer) != 0) {
         fail_malformed(c);
         return;
     }
-    memcpy(c->hello, c->small, TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len);
+    memcpy(c->hello, c->handshake_in, TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len);
     c->hello_len = TRANSPORT_MAGIC_BYTES + HEAD_BYTES + len;
     c->answer_len = put_identity(c, c->answer);
     uint8_t proof[PROOF_BYTES];
@@ -181,11 +183,11 @@ static void got_hello(struct peer_conn *c, const uint8_t *body, size_t len)
     put_head(&b, MESSAGE_ANSWER, c->answer_len + PROOF_BYTES);
     buf_put(&b, c->answer, c->answer_len);
     buf_put(&b, proof, PROOF_BYTES);
-    conn_move(c, CONN_PROOF);
+    conn_set_state(c, CONN_PROOF);
     conn_write(c, &b);
 }
 
-static void got_answer(struct peer_conn *c, const uint8_t *body, size_t len)
+static void handle_answer(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     if (len <= PROOF_BYTES || len - PROOF_BYTES > sizeof c->answer ||
         peer_decode(body, len - PROOF_BYTES, &c->peer) != 0) {
@@ -207,47 +209,48 @@ static void got_answer(struct peer_conn *c, const uint8_t *body, size_t len)
         send_reject(c, FAULT_SECRET, &e);
         return;
     }
-    if (!make_seals(c)) {
+    if (!create_ciphers(c)) {
         conn_crypto_failed(c);
         return;
     }
-    c->proved = true;
-    int verdict = c->hooks->judge(c->arg, c, &e);
-    if (conn_is_over(c)) {
+    c->authenticated = true;
+    int verdict = c->hooks->admit(c->arg, c, &e);
+    if (conn_is_closing(c)) {
         return;
     }
-    struct buf more = BUF_INIT;
-    buf_put_u8(&more, (uint8_t)verdict);
-    buf_put(&more, e.message, verdict != 0 ? strlen(e.message) : 0);
+    struct buf extra = BUF_INIT;
+    buf_put_u8(&extra, (uint8_t)verdict);
+    buf_put(&extra, e.message, verdict != 0 ? strlen(e.message) : 0);
     struct buf b = BUF_INIT;
-    bool ok = !more.failed && derive(c, LABEL_PROOF, span_make((char *)more.data, more.len), proof);
-    put_head(&b, MESSAGE_PROOF, PROOF_BYTES + more.len);
+    bool ok =
+        !extra.failed && derive(c, LABEL_PROOF, span_make((char *)extra.data, extra.len), proof);
+    put_head(&b, MESSAGE_PROOF, PROOF_BYTES + extra.len);
     buf_put(&b, proof, PROOF_BYTES);
-    buf_put(&b, more.data, more.len);
-    buf_free(&more);
+    buf_put(&b, extra.data, extra.len);
+    buf_free(&extra);
     if (!ok) {
         buf_free(&b);
         conn_crypto_failed(c);
         return;
     }
     if (verdict == 0) {
-        conn_move(c, CONN_VERDICT);
+        conn_set_state(c, CONN_VERDICT);
     }
     conn_write(c, &b);
     if (verdict != 0) {
-        conn_linger(c, FAULT_REFUSED, &e);
+        conn_linger(c, FAULT_REJECTED, &e);
     }
 }
 
-static void got_proof(struct peer_conn *c, const uint8_t *body, size_t len)
+static void handle_proof(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     uint8_t proof[PROOF_BYTES];
     if (len <= PROOF_BYTES) {
         fail_malformed(c);
         return;
     }
-    struct span more = span_make((const char *)body + PROOF_BYTES, len - PROOF_BYTES);
-    if (!derive(c, LABEL_PROOF, more, proof)) {
+    struct span extra = span_make((const char *)body + PROOF_BYTES, len - PROOF_BYTES);
+    if (!derive(c, LABEL_PROOF, extra, proof)) {
         conn_crypto_failed(c);
         return;
     }
@@ -256,40 +259,40 @@ static void got_proof(struct peer_conn *c, const uint8_t *body, size_t len)
     if (!crypto_equal(proof, body, PROOF_BYTES)) {
         /* A real node with a different secret would have rejected our proof instead of sending a
          * wrong one. */
-        conn_fail(c, FAULT_BROKEN, ERR_NOAUTH, "a wrong proof of the secret");
+        conn_fail(c, FAULT_PROTOCOL, ERR_NOAUTH, "a wrong proof of the secret");
         return;
     }
-    if (!make_seals(c)) {
+    if (!create_ciphers(c)) {
         conn_crypto_failed(c);
         return;
     }
-    c->proved = true;
+    c->authenticated = true;
     uint8_t verdict = body[PROOF_BYTES];
     if (verdict != 0) {
         (void)error_set(&e, verdict < ERR_COUNT_ ? verdict : ERR_INTERNAL, "%.*s",
-                        (int)(more.len - 1), more.data + 1);
-        conn_end(c, FAULT_REFUSED, true, &e);
+                        (int)(extra.len - 1), extra.data + 1);
+        conn_end(c, FAULT_REJECTED, true, &e);
         return;
     }
-    if (c->hooks->judge(c->arg, c, &e) != 0) {
-        conn_refuse(c, &e);
+    if (c->hooks->admit(c->arg, c, &e) != 0) {
+        conn_reject(c, &e);
         return;
     }
-    if (!conn_is_over(c)) {
-        conn_control(c, CONTROL_WELCOME, NULL);
-        if (!conn_is_over(c)) {
-            conn_go_up(c);
+    if (!conn_is_closing(c)) {
+        conn_send_control(c, CONTROL_WELCOME, NULL);
+        if (!conn_is_closing(c)) {
+            conn_set_up(c);
         }
     }
 }
 
-static void got_reject(struct peer_conn *c, const uint8_t *body, size_t len)
+static void handle_reject(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     if (len < 1) {
         fail_malformed(c);
         return;
     }
-    enum conn_fault fault = FAULT_BROKEN;
+    enum conn_fault fault = FAULT_PROTOCOL;
     if (body[0] == FAULT_VERSION || body[0] == FAULT_SECRET) {
         fault = (enum conn_fault)body[0];
     }
@@ -299,68 +302,70 @@ static void got_reject(struct peer_conn *c, const uint8_t *body, size_t len)
     conn_end(c, fault, true, &e);
 }
 
-static void got_message(struct peer_conn *c, uint8_t type, const uint8_t *body, size_t len)
+static void handle_message(struct peer_conn *c, uint8_t type, const uint8_t *body, size_t len)
 {
-    bool ours = (type == MESSAGE_HELLO && c->state == CONN_GREETING) ||
-                (type == MESSAGE_ANSWER && c->state == CONN_ANSWER) ||
-                (type == MESSAGE_PROOF && c->state == CONN_PROOF) ||
-                (type == MESSAGE_REJECT && c->state != CONN_GREETING);
-    if (!ours) {
+    bool expected = (type == MESSAGE_HELLO && c->state == CONN_GREETING) ||
+                    (type == MESSAGE_ANSWER && c->state == CONN_ANSWER) ||
+                    (type == MESSAGE_PROOF && c->state == CONN_PROOF) ||
+                    (type == MESSAGE_REJECT && c->state != CONN_GREETING);
+    if (!expected) {
         fail_malformed(c);
         return;
     }
     switch ((enum message_type)type) {
-    case MESSAGE_HELLO: got_hello(c, body, len); break;
-    case MESSAGE_ANSWER: got_answer(c, body, len); break;
-    case MESSAGE_PROOF: got_proof(c, body, len); break;
-    case MESSAGE_REJECT: got_reject(c, body, len); break;
+    case MESSAGE_HELLO: handle_hello(c, body, len); break;
+    case MESSAGE_ANSWER: handle_answer(c, body, len); break;
+    case MESSAGE_PROOF: handle_proof(c, body, len); break;
+    case MESSAGE_REJECT: handle_reject(c, body, len); break;
     }
 }
 
-size_t handshake_take(struct peer_conn *c, const uint8_t *bytes, size_t len)
+size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
 {
     size_t magic = c->state == CONN_GREETING ? TRANSPORT_MAGIC_BYTES : 0;
     size_t head = magic + HEAD_BYTES;
     size_t used = 0;
     for (;;) {
         size_t want = head;
-        if (c->small_len >= head) {
-            size_t body = c->small[magic + 2] | (size_t)c->small[magic + 3] << 8;
-            if (c->small[magic + 1] < MESSAGE_HELLO || c->small[magic + 1] > MESSAGE_REJECT) {
+        if (c->handshake_in_len >= head) {
+            size_t body = c->handshake_in[magic + 2] | (size_t)c->handshake_in[magic + 3] << 8;
+            if (c->handshake_in[magic + 1] < MESSAGE_HELLO ||
+                c->handshake_in[magic + 1] > MESSAGE_REJECT) {
                 /* The other side is not an Usher node. It may be a web server, for example. */
                 fail_malformed(c);
                 return len;
             }
-            if (c->small[magic] != PROTOCOL_VERSION) {
+            if (c->handshake_in[magic] != PROTOCOL_VERSION) {
                 struct error e;
                 error_clear(&e);
                 (void)error_set(&e, ERR_CONFLICT, "peer protocol %u here, %u there",
-                                PROTOCOL_VERSION, c->small[magic]);
+                                PROTOCOL_VERSION, c->handshake_in[magic]);
                 error_hint(&e, "run the same major version on every node");
                 send_reject(c, FAULT_VERSION, &e);
                 return len;
             }
-            if (head + body > sizeof c->small || (magic > 0 && head + body > GREETING_BYTES_MAX)) {
+            if (head + body > sizeof c->handshake_in ||
+                (magic > 0 && head + body > GREETING_BYTES_MAX)) {
                 fail_malformed(c);
                 return len;
             }
             want = head + body;
-            if (c->small_len == want) {
-                c->small_len = 0;
-                got_message(c, c->small[magic + 1], c->small + head, body);
+            if (c->handshake_in_len == want) {
+                c->handshake_in_len = 0;
+                handle_message(c, c->handshake_in[magic + 1], c->handshake_in + head, body);
                 return used;
             }
         }
         if (used == len) {
             return used;
         }
-        size_t n = want - c->small_len;
+        size_t n = want - c->handshake_in_len;
         n = n < len - used ? n : len - used;
-        memcpy(c->small + c->small_len, bytes + used, n);
-        c->small_len += n;
+        memcpy(c->handshake_in + c->handshake_in_len, bytes + used, n);
+        c->handshake_in_len += n;
         used += n;
-        size_t seen = c->small_len < magic ? c->small_len : magic;
-        if (memcmp(c->small, TRANSPORT_MAGIC, seen) != 0) {
+        size_t seen = c->handshake_in_len < magic ? c->handshake_in_len : magic;
+        if (memcmp(c->handshake_in, TRANSPORT_MAGIC, seen) != 0) {
             fail_malformed(c);
             return len;
         }

@@ -102,7 +102,7 @@ void chart_seat(const struct chart *c, uint32_t seat, struct chart_seat *out)
 struct chart_row chart_row(const struct chart *c, uint32_t row)
 {
     ASSERT(row < c->rows_count);
-    const struct chart_row_at *r = &c->rows[row];
+    const struct chart_row_entry *r = &c->rows[row];
     return (struct chart_row){ r->name, r->section, r->first, r->count };
 }
 
@@ -194,16 +194,16 @@ static bool read_count(struct reader *r, uint64_t max, size_t least, uint32_t *o
     return true;
 }
 
-static int read_titles(struct chart *c, struct reader *r, uint32_t count, bool may_be_empty,
-                       struct span **out, struct error *e)
+static int read_names(struct chart *c, struct reader *r, uint32_t count, bool may_be_empty,
+                      struct span **out, struct error *e)
 {
-    struct span *titles = *out = counted_alloc(c, sizeof *titles * count);
-    if (titles == NULL) {
+    struct span *names = *out = counted_alloc(c, sizeof *names * count);
+    if (names == NULL) {
         return error_set(e, ERR_NOMEM, "chart: out of memory");
     }
     for (uint32_t i = 0; i < count; i++) {
-        titles[i] = reader_bytes(r);
-        if (r->failed || !chart_title_ok(titles[i], may_be_empty)) {
+        names[i] = reader_bytes(r);
+        if (r->failed || !chart_name_is_valid(names[i], may_be_empty)) {
             return fail_corrupt(e, "bad title");
         }
     }
@@ -218,11 +218,11 @@ static int read_rows(struct chart *c, struct reader *r, struct error *e)
     }
     uint64_t seats = 0, section = 0;
     for (uint32_t i = 0; i < c->rows_count; i++) {
-        struct chart_row_at *row = &c->rows[i];
+        struct chart_row_entry *row = &c->rows[i];
         row->name = reader_bytes(r);
         uint64_t step = reader_varint(r), count = reader_varint(r);
         if (r->failed || step > UINT32_MAX || count > CHART_SEATS_MAX ||
-            !chart_title_ok(row->name, true)) {
+            !chart_name_is_valid(row->name, true)) {
             return fail_corrupt(e, "bad row");
         }
         section += step;
@@ -239,7 +239,7 @@ static int read_rows(struct chart *c, struct reader *r, struct error *e)
 
 /* Initializes n from an array of name lengths, which must each be between `shortest` and `longest`.
  * Sets *bytes to the total length of the names. */
-static int mark_names(struct chart *c, struct chart_names *n, const uint8_t *lens, uint32_t count,
+static int init_names(struct chart *c, struct chart_names *n, const uint8_t *lens, uint32_t count,
                       unsigned shortest, unsigned longest, uint64_t *bytes, struct error *e)
 {
     n->lens = lens;
@@ -283,7 +283,7 @@ static int index_names(struct chart *c, struct chart_index *ix, const struct cha
     return 0;
 }
 
-static bool is_taken_elsewhere(const struct chart_index *ix, const struct chart_names *n,
+static bool names_another_seat(const struct chart_index *ix, const struct chart_names *n,
                                struct span name, int64_t self)
 {
     int64_t found = chart_index_find(ix, n, name, chart_hash(name)).exact;
@@ -310,14 +310,14 @@ static int check_names(struct chart *c, struct error *e)
         }
         struct span alias = c->aliases.count > 0 ? chart_name(&c->aliases, i) : SPAN_EMPTY;
         if (alias.len > 0 &&
-            (!text_is_id(alias) || is_taken_elsewhere(&c->by_label, &c->labels, alias, i))) {
+            (!text_is_id(alias) || names_another_seat(&c->by_label, &c->labels, alias, i))) {
             return fail_corrupt(e, "bad alias");
         }
     }
     for (uint32_t i = 0; i < c->areas_count; i++) {
         struct span name = c->areas[i].name;
-        if (!text_is_label(name) || is_taken_elsewhere(&c->by_label, &c->labels, name, -1) ||
-            is_taken_elsewhere(&c->by_alias, &c->aliases, name, -1)) {
+        if (!text_is_label(name) || names_another_seat(&c->by_label, &c->labels, name, -1) ||
+            names_another_seat(&c->by_alias, &c->aliases, name, -1)) {
             return fail_corrupt(e, "bad area name");
         }
     }
@@ -375,7 +375,7 @@ static int read_areas(struct chart *c, struct reader *r, struct error *e)
     }
     uint64_t bytes = 0;
     int rc =
-        mark_names(c, &c->area_names, lens, c->areas_count, 1, SEAT_LABEL_BYTES_MAX, &bytes, e);
+        init_names(c, &c->area_names, lens, c->areas_count, 1, SEAT_LABEL_BYTES_MAX, &bytes, e);
     if (rc != 0) {
         return rc;
     }
@@ -402,9 +402,9 @@ static int read_seats(struct chart *c, struct reader *r, unsigned has, struct er
     if (r->failed) {
         return fail_corrupt(e, "short");
     }
-    int rc = mark_names(c, &c->labels, lens, c->seats, 1, SEAT_LABEL_BYTES_MAX, &labels_bytes, e);
+    int rc = init_names(c, &c->labels, lens, c->seats, 1, SEAT_LABEL_BYTES_MAX, &labels_bytes, e);
     if (rc == 0 && alias_lens != NULL) {
-        rc = mark_names(c, &c->aliases, alias_lens, c->seats, 0, ID_BYTES_MAX, &aliases_bytes, e);
+        rc = init_names(c, &c->aliases, alias_lens, c->seats, 0, ID_BYTES_MAX, &aliases_bytes, e);
     }
     if (rc != 0) {
         return rc;
@@ -431,12 +431,12 @@ static int decode_parts(struct chart *c, struct error *e)
         !read_count(&r, CHART_AREAS_MAX, 3, &c->areas_count)) {
         return fail_corrupt(e, "bad count");
     }
-    int rc = read_titles(c, &r, c->sections_count, true, &c->sections, e);
+    int rc = read_names(c, &r, c->sections_count, true, &c->sections, e);
     if (rc == 0) {
-        rc = read_titles(c, &r, c->categories_count, false, &c->categories, e);
+        rc = read_names(c, &r, c->categories_count, false, &c->categories, e);
     }
     if (rc == 0) {
-        rc = read_titles(c, &r, c->tables_count, true, &c->tables, e);
+        rc = read_names(c, &r, c->tables_count, true, &c->tables, e);
     }
     if (rc == 0) {
         rc = read_rows(c, &r, e);

@@ -26,14 +26,14 @@ struct name_set {
     uint32_t present; /* Number of non-empty names, which are the indexed ones. */
 };
 
-struct row_made {
+struct builder_row {
     uint32_t section, count;
 };
 
 struct chart_builder {
     struct buf sections, categories, tables, row_names; /* Lists of length-prefixed names. */
     uint32_t sections_count, categories_count, tables_count, rows_count, seats, areas_count;
-    struct buf rows;       /* Array of struct row_made. */
+    struct buf rows;       /* Array of struct builder_row. */
     struct buf attrs;      /* One u16 per seat. */
     struct buf seat_table; /* One u32 per seat. */
     struct buf xs, ys;     /* One f32 per seat. */
@@ -43,7 +43,7 @@ struct chart_builder {
     uint32_t seat_row; /* Row of the most recently added seat. */
 };
 
-bool chart_title_ok(struct span name, bool may_be_empty)
+bool chart_name_is_valid(struct span name, bool may_be_empty)
 {
     if (name.len > ID_BYTES_MAX || (name.len == 0 && !may_be_empty) || !text_is_utf8(name)) {
         return false;
@@ -173,21 +173,21 @@ void chart_builder_free(struct chart_builder *b)
     mem_free(b);
 }
 
-static int64_t refuse_name(struct error *e, const char *what, struct span name, const char *why)
+static int64_t reject_item(struct error *e, const char *what, struct span name, const char *why)
 {
     (void)error_set(e, ERR_BADARG, "%s %.*s: %s", what, (int)(name.len > 80 ? 80 : name.len),
                     name.data != NULL ? name.data : "", why);
     return -1;
 }
 
-static int64_t add_title(struct buf *list, uint32_t *count, uint32_t max, struct span name,
-                         bool may_be_empty, const char *what, struct error *e)
+static int64_t add_name(struct buf *list, uint32_t *count, uint32_t max, struct span name,
+                        bool may_be_empty, const char *what, struct error *e)
 {
-    if (!chart_title_ok(name, may_be_empty)) {
-        return refuse_name(e, what, name, "the name must be 1 to 128 bytes of text");
+    if (!chart_name_is_valid(name, may_be_empty)) {
+        return reject_item(e, what, name, "the name must be 1 to 128 bytes of text");
     }
     if (*count >= max) {
-        return refuse_name(e, what, name, "too many");
+        return reject_item(e, what, name, "too many");
     }
     buf_put_span(list, name);
     return list->failed ? fail_no_memory(e) : (int64_t)(*count)++;
@@ -195,12 +195,12 @@ static int64_t add_title(struct buf *list, uint32_t *count, uint32_t max, struct
 
 int64_t chart_add_section(struct chart_builder *b, struct span name, struct error *e)
 {
-    return add_title(&b->sections, &b->sections_count, CHART_SEATS_MAX, name, true, "section", e);
+    return add_name(&b->sections, &b->sections_count, CHART_SEATS_MAX, name, true, "section", e);
 }
 
 int64_t chart_add_table(struct chart_builder *b, struct span name, struct error *e)
 {
-    return add_title(&b->tables, &b->tables_count, CHART_SEATS_MAX, name, true, "table", e);
+    return add_name(&b->tables, &b->tables_count, CHART_SEATS_MAX, name, true, "table", e);
 }
 
 int64_t chart_add_category(struct chart_builder *b, struct span name, struct error *e)
@@ -212,35 +212,35 @@ int64_t chart_add_category(struct chart_builder *b, struct span name, struct err
             return i;
         }
     }
-    return add_title(&b->categories, &b->categories_count, CHART_CATEGORIES_MAX, name, false,
-                     "category", e);
+    return add_name(&b->categories, &b->categories_count, CHART_CATEGORIES_MAX, name, false,
+                    "category", e);
 }
 
-static struct row_made *row_at(struct chart_builder *b, uint32_t row)
+static struct builder_row *row_at(struct chart_builder *b, uint32_t row)
 {
-    return (struct row_made *)(void *)b->rows.data + row;
+    return (struct builder_row *)(void *)b->rows.data + row;
 }
 
 int64_t chart_add_row(struct chart_builder *b, struct span name, uint32_t section, struct error *e)
 {
     if (section >= b->sections_count) {
-        return refuse_name(e, "row", name, "no such section");
+        return reject_item(e, "row", name, "no such section");
     }
     if (b->rows_count > 0 && section < row_at(b, b->rows_count - 1)->section) {
-        return refuse_name(e, "row", name, "rows must come section by section");
+        return reject_item(e, "row", name, "rows must come section by section");
     }
-    struct row_made row = { section, 0 };
+    struct builder_row row = { section, 0 };
     if (!buf_reserve(&b->rows, sizeof row)) {
         return fail_no_memory(e);
     }
-    int64_t n = add_title(&b->row_names, &b->rows_count, CHART_SEATS_MAX, name, true, "row", e);
+    int64_t n = add_name(&b->row_names, &b->rows_count, CHART_SEATS_MAX, name, true, "row", e);
     if (n >= 0) {
         buf_put(&b->rows, &row, sizeof row);
     }
     return n;
 }
 
-static const char *find_seat_fault(const struct chart_builder *b, const struct chart_seat *seat)
+static const char *validate_seat(const struct chart_builder *b, const struct chart_seat *seat)
 {
     if (b->seats >= CHART_SEATS_MAX) {
         return "too many seats";
@@ -289,9 +289,9 @@ static void put_f32(struct buf *b, float f)
 
 int64_t chart_add_seat(struct chart_builder *b, const struct chart_seat *seat, struct error *e)
 {
-    const char *fault = find_seat_fault(b, seat);
+    const char *fault = validate_seat(b, seat);
     if (fault != NULL) {
-        return refuse_name(e, "seat", seat->label, fault);
+        return reject_item(e, "seat", seat->label, fault);
     }
     if (!buf_reserve(&b->attrs, 2) || !buf_reserve(&b->seat_table, 4) || !buf_reserve(&b->xs, 4) ||
         !buf_reserve(&b->ys, 4)) {
@@ -320,20 +320,20 @@ int64_t chart_add_seat(struct chart_builder *b, const struct chart_seat *seat, s
 int64_t chart_add_area(struct chart_builder *b, const struct chart_area *area, struct error *e)
 {
     if (b->areas_count >= CHART_AREAS_MAX) {
-        return refuse_name(e, "area", area->name, "too many areas");
+        return reject_item(e, "area", area->name, "too many areas");
     }
     if (!text_is_label(area->name)) {
-        return refuse_name(e, "area", area->name,
+        return reject_item(e, "area", area->name,
                            "a name is 1 to 64 printable bytes without blanks or : * = / ,");
     }
     if (area->category >= b->categories_count) {
-        return refuse_name(e, "area", area->name, "no such category");
+        return reject_item(e, "area", area->name, "no such category");
     }
     if (area->capacity == 0 || area->capacity > CHART_AREA_CAPACITY_MAX) {
-        return refuse_name(e, "area", area->name, "the capacity must be 1 to 10000000");
+        return reject_item(e, "area", area->name, "the capacity must be 1 to 10000000");
     }
     if (set_find(&b->labels, area->name) >= 0 || set_find(&b->aliases, area->name) >= 0) {
-        return refuse_name(e, "area", area->name, "is the label or alias of a seat");
+        return reject_item(e, "area", area->name, "is the label or alias of a seat");
     }
     struct chart_area copy = { { NULL, 0 }, area->category, area->capacity };
     if (!buf_reserve(&b->areas, sizeof copy)) {
@@ -353,7 +353,7 @@ static void encode_rows(struct chart_builder *b, struct buf *out)
     reader_init(&names, b->row_names.data, b->row_names.len);
     uint32_t section = 0;
     for (uint32_t i = 0; i < b->rows_count; i++) {
-        struct row_made *row = row_at(b, i);
+        struct builder_row *row = row_at(b, i);
         buf_put_span(out, reader_bytes(&names));
         buf_put_varint(out, row->section - section);
         buf_put_varint(out, row->count);

@@ -39,7 +39,7 @@ struct chart_match {
     uint32_t folded_count;
 };
 
-struct chart_row_at {
+struct chart_row_entry {
     struct span name;
     uint32_t section, first, count;
 };
@@ -55,7 +55,7 @@ struct chart {
     struct chart_names labels, aliases, area_names;
     struct chart_index by_label, by_alias, by_area;
     uint32_t *row_marks; /* Row numbers of seats 0, 16, 32, and so on. */
-    struct chart_row_at *rows;
+    struct chart_row_entry *rows;
     struct span *sections, *categories, *tables;
     struct chart_area *areas;
     uint64_t bytes;
@@ -96,6 +96,6 @@ struct chart_match chart_index_find(const struct chart_index *ix, const struct c
 
 /* Returns true if `name` is valid for a section, row, table or category. The builder and the
  * decoder both use it, so they accept the same names. */
-bool chart_title_ok(struct span name, bool may_be_empty);
+bool chart_name_is_valid(struct span name, bool may_be_empty);
 
 #endif

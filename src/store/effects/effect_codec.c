@@ -54,10 +54,10 @@ enum member {
     M_PLACES,
 };
 
-/* `lists` gives the fields of each kind of effect. It defines the log format, so fields may only be
- * appended. Frequent fields come first, so that `present` usually fits in one byte. */
+/* `members_by_kind` gives the fields of each kind of effect. It defines the log format, so fields
+ * may only be appended. Frequent fields come first, so that `present` usually fits in one byte. */
 #define MEMBERS_MAX 14
-static const uint8_t lists[][MEMBERS_MAX + 1] = {
+static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_CHART_PUT] = { M_ID, M_TEXT },
     [EFFECT_EVENT_PUT] = { M_ID, M_ID2, M_NUMBER, M_OPEN, M_TEXT, M_RULESET, M_CURRENCY },
     [EFFECT_EVENT_SET] = { M_ID, M_SET, M_OPEN, M_TEXT, M_RULESET, M_ID2, M_CURRENCY },
@@ -84,7 +84,7 @@ static const uint8_t lists[][MEMBERS_MAX + 1] = {
     [EFFECT_EVENT_RECHART] = { M_ID, M_ID2, M_TEXT },
     [EFFECT_GIVE] = { M_ID, M_CUSTOMER },
 };
-#define KINDS_END (sizeof lists / sizeof lists[0])
+#define KINDS_END (sizeof members_by_kind / sizeof members_by_kind[0])
 
 #define CODE_MAX 0xffff
 
@@ -198,9 +198,9 @@ static void put_member(const struct effect *f, enum member m, struct buf *out)
 
 void effect_encode(const struct effect *f, struct buf *out)
 {
-    ASSERT((size_t)f->kind < KINDS_END && lists[f->kind][0] != M_END);
+    ASSERT((size_t)f->kind < KINDS_END && members_by_kind[f->kind][0] != M_END);
     ASSERT(f->code >= 0 && f->code <= CODE_MAX);
-    const uint8_t *list = lists[f->kind];
+    const uint8_t *list = members_by_kind[f->kind];
     unsigned present = 0;
     for (unsigned i = 0; list[i] != M_END; i++) {
         present |= (unsigned)is_present(f, (enum member)list[i]) << i;
@@ -227,7 +227,7 @@ static uint64_t get_at_most(struct reader *r, uint64_t max)
 
 /* Reads a number from 1 to max. Zero is malformed, because the encoder omits fields that are
  * zero. */
-static uint64_t get_number(struct reader *r, uint64_t max)
+static uint64_t get_nonzero(struct reader *r, uint64_t max)
 {
     uint64_t v = get_at_most(r, max);
     if (v == 0) {
@@ -288,12 +288,12 @@ static void get_places(struct reader *r, struct effect *f, struct buf *scratch)
 static void get_member(struct reader *r, struct effect *f, enum member m, struct buf *scratch)
 {
     switch (m) {
-    case M_SET: f->set = (unsigned)get_number(r, 0xffff); break;
-    case M_NUMBER: f->number = (uint32_t)get_number(r, UINT32_MAX); break;
-    case M_VERSION: f->version = (uint32_t)get_number(r, UINT32_MAX); break;
-    case M_UNTIL: f->until_ms = get_number(r, UINT64_MAX); break;
-    case M_TIME: f->time_ms = get_number(r, UINT64_MAX); break;
-    case M_CODE: f->code = (int)get_number(r, CODE_MAX); break;
+    case M_SET: f->set = (unsigned)get_nonzero(r, 0xffff); break;
+    case M_NUMBER: f->number = (uint32_t)get_nonzero(r, UINT32_MAX); break;
+    case M_VERSION: f->version = (uint32_t)get_nonzero(r, UINT32_MAX); break;
+    case M_UNTIL: f->until_ms = get_nonzero(r, UINT64_MAX); break;
+    case M_TIME: f->time_ms = get_nonzero(r, UINT64_MAX); break;
+    case M_CODE: f->code = (int)get_nonzero(r, CODE_MAX); break;
     case M_PLACES: get_places(r, f, scratch); break;
     case M_ARGS:
         f->args_digest = reader_u64(r);
@@ -321,11 +321,11 @@ int effect_decode(struct reader *r, struct effect *f, struct buf *scratch, struc
     memset(f, 0, sizeof *f);
     uint8_t tag = reader_u8(r);
     uint64_t present = reader_varint(r);
-    if (r->failed || tag >= KINDS_END || lists[tag][0] == M_END) {
+    if (r->failed || tag >= KINDS_END || members_by_kind[tag][0] == M_END) {
         r->failed = true;
         return error_set(e, ERR_CORRUPT, "effect: unknown kind %u", tag);
     }
-    const uint8_t *list = lists[tag];
+    const uint8_t *list = members_by_kind[tag];
     f->kind = (enum effect_kind)tag;
     unsigned i = 0;
     for (; list[i] != M_END && !r->failed; i++) {

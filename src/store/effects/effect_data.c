@@ -28,7 +28,7 @@ int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e
         return no_memory(e);
     }
     *id = n->id;
-    change(s, (struct undo){ .kind = UNDO_NAME, .new.p = n });
+    apply_change(s, (struct undo){ .kind = UNDO_NAME, .new.p = n });
     return 0;
 }
 
@@ -54,7 +54,7 @@ int do_kv_set(struct store *s, const struct effect *f, struct error *e)
         kv_free(s, fresh);
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_KV, .old.p = old, .new.p = fresh });
+    apply_change(s, (struct undo){ .kind = UNDO_KV, .old.p = old, .new.p = fresh });
     return 0;
 }
 
@@ -68,7 +68,7 @@ static int drop_results(struct store *s, uint32_t count, struct error *e)
     if (!undo_reserve(s, 1)) {
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_RESULT_DROP, .word = count });
+    apply_change(s, (struct undo){ .kind = UNDO_RESULT_DROP, .word = count });
     return 0;
 }
 
@@ -107,7 +107,7 @@ int do_result(struct store *s, const struct effect *f, struct error *e)
     r->code = (uint16_t)f->code;
     set_result_order(s, r, 0, f->id2);
     set_result_order(s, r, 1, f->id3);
-    change(s, (struct undo){ .kind = UNDO_RESULT });
+    apply_change(s, (struct undo){ .kind = UNDO_RESULT });
     return 0;
 }
 
@@ -149,12 +149,12 @@ int do_policy_put(struct store *s, const struct effect *f, struct error *e)
         return error_set(e, ERR_BADARG, "a policy needs its SHA-256 and an author's name");
     }
     struct policy_record pub = { f->version, s->time_ms, f->user, f->sha256, f->text };
-    struct policy_object *fallen = s->policies_len == POLICIES_KEPT ? s->policies[0] : NULL;
+    struct policy_object *evicted = s->policies_len == POLICIES_KEPT ? s->policies[0] : NULL;
     struct policy_object *p = undo_reserve(s, 1) ? policy_make(s, &pub) : NULL;
     if (p == NULL) {
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_POLICY, .old.p = fallen, .new.p = p });
+    apply_change(s, (struct undo){ .kind = UNDO_POLICY, .old.p = evicted, .new.p = p });
     return 0;
 }
 
@@ -177,6 +177,6 @@ int do_record_set(struct store *s, const struct effect *f, struct error *e)
         (f->text.len > 0 && (fresh = blob_make(s, f->id, f->text)) == NULL)) {
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_RECORD, .old.p = old, .new.p = fresh });
+    apply_change(s, (struct undo){ .kind = UNDO_RECORD, .old.p = old, .new.p = fresh });
     return 0;
 }

@@ -35,7 +35,7 @@ int do_chart_put(struct store *s, const struct effect *f, struct error *e)
         chart_free(chart);
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_CHART, .old.p = old, .new.p = cell });
+    apply_change(s, (struct undo){ .kind = UNDO_CHART, .old.p = old, .new.p = cell });
     return 0;
 }
 
@@ -62,7 +62,7 @@ int do_chart_remove(struct store *s, const struct effect *f, struct error *e)
     if (!undo_reserve(s, 1)) {
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_CHART, .old.p = cell });
+    apply_change(s, (struct undo){ .kind = UNDO_CHART, .old.p = cell });
     return 0;
 }
 
@@ -122,7 +122,7 @@ int do_event_put(struct store *s, const struct effect *f, struct error *e)
         event_free(s, ev);
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_EVENT, .number = f->number, .new.p = ev });
+    apply_change(s, (struct undo){ .kind = UNDO_EVENT, .number = f->number, .new.p = ev });
     return 0;
 }
 
@@ -139,7 +139,7 @@ int do_event_remove(struct store *s, const struct effect *f, struct error *e)
     if (!undo_reserve(s, 1)) {
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_EVENT, .number = ev->pub.number, .old.p = ev });
+    apply_change(s, (struct undo){ .kind = UNDO_EVENT, .number = ev->pub.number, .old.p = ev });
     return 0;
 }
 
@@ -152,7 +152,7 @@ struct chart_move {
 };
 
 /* Returns the number that a seat or area has in the new chart, or -1 if it is not there. */
-static int64_t same_place(const struct chart_move *move, uint32_t number)
+static int64_t map_to_new_chart(const struct chart_move *move, uint32_t number)
 {
     const struct chart *from = move->from, *to = move->to;
     if (!(number & PLACE_AREA) && move->seats != NULL) {
@@ -168,8 +168,8 @@ static int64_t same_place(const struct chart_move *move, uint32_t number)
     return n >= 0 && span_eq(chart_label(to, (uint32_t)n), label) ? n : -1;
 }
 
-static int carry_seats(const struct event_object *ev, const struct chart_move *move,
-                       struct body *to, struct error *e)
+static int copy_seats_to_chart(const struct event_object *ev, const struct chart_move *move,
+                               struct body *to, struct error *e)
 {
     const struct chart *old = move->from;
     for (uint32_t i = 0; i < chart_seats(old); i++) {
@@ -177,7 +177,7 @@ static int carry_seats(const struct event_object *ev, const struct chart_move *m
         if (word == 0) {
             continue;
         }
-        int64_t n = same_place(move, i);
+        int64_t n = map_to_new_chart(move, i);
         if (n < 0) {
             struct span label = chart_label(old, i);
             return error_set(e, ERR_CONFLICT, "the new chart has no seat %.*s, which is %s",
@@ -191,8 +191,8 @@ static int carry_seats(const struct event_object *ev, const struct chart_move *m
     return 0;
 }
 
-static int carry_areas(const struct event_object *ev, const struct chart_move *move,
-                       struct body *to, struct error *e)
+static int copy_areas_to_chart(const struct event_object *ev, const struct chart_move *move,
+                               struct body *to, struct error *e)
 {
     const struct chart *old = move->from, *chart = move->to;
     for (uint32_t i = 0; i < chart_areas(old); i++) {
@@ -201,7 +201,7 @@ static int carry_areas(const struct event_object *ev, const struct chart_move *m
         if (use.held == 0 && use.booked == 0) {
             continue;
         }
-        int64_t n = same_place(move, i | PLACE_AREA);
+        int64_t n = map_to_new_chart(move, i | PLACE_AREA);
         if (n < 0) {
             return error_set(e, ERR_CONFLICT, "the new chart has no area %.*s, which is in use",
                              SPAN_ARG(area.name));
@@ -231,10 +231,10 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
     for (uint32_t i = 0; i < o->places_count; i++) {
         places[n] = o->places[i];
         if (places[n].event == event) {
-            int64_t number = same_place(move, places[n].number);
+            int64_t number = map_to_new_chart(move, places[n].number);
             if (number < 0) {
-                /* This happens only for ended orders, because carry_seats() has checked the live
-                 * ones. */
+                /* This happens only for ended orders, because copy_seats_to_chart() has checked the
+                 * live ones. */
                 continue;
             }
             places[n].number = (uint32_t)number;
@@ -247,18 +247,18 @@ static int renumber_order(struct store *s, uint32_t slot, uint32_t event,
         order_free(s, to);
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = order_live(o) ? UNDO_RENUMBER : UNDO_ORDER,
-                             .number = slot,
-                             .old.p = o,
-                             .new.p = to });
+    apply_change(s, (struct undo){ .kind = order_live(o) ? UNDO_RENUMBER : UNDO_ORDER,
+                                   .number = slot,
+                                   .old.p = o,
+                                   .new.p = to });
     return 0;
 }
 
 /* Renumbers the places of all orders at the event. Renumbering can remove an order from the `extra`
  * array or move it to another event's list, so the array is traversed backward and each list link
  * is read in advance. */
-static int renumber_all(struct store *s, struct event_object *ev, const struct chart_move *move,
-                        struct error *e)
+static int renumber_orders(struct store *s, struct event_object *ev, const struct chart_move *move,
+                           struct error *e)
 {
     int rc = 0;
     for (uint32_t i = ev->extra_len; i-- > 0 && rc == 0;) {
@@ -283,9 +283,9 @@ static int change_body(struct store *s, struct event_object *ev, struct body *to
     } else if (!body_alloc_seats(s, to)) {
         rc = no_memory(e);
     } else {
-        rc = carry_seats(ev, &move, to, e);
+        rc = copy_seats_to_chart(ev, &move, to, e);
         if (rc == 0) {
-            rc = carry_areas(ev, &move, to, e);
+            rc = copy_areas_to_chart(ev, &move, to, e);
         }
     }
     if (rc == 0 && !undo_reserve(s, 1)) {
@@ -295,9 +295,10 @@ static int change_body(struct store *s, struct event_object *ev, struct body *to
         body_free(s, to, ev->body);
         return rc;
     }
-    change(s, (struct undo){
-                  .kind = UNDO_BODY, .number = ev->pub.number, .old.p = ev->body, .new.p = to });
-    return new_chart ? renumber_all(s, ev, &move, e) : 0;
+    apply_change(s,
+                 (struct undo){
+                     .kind = UNDO_BODY, .number = ev->pub.number, .old.p = ev->body, .new.p = to });
+    return new_chart ? renumber_orders(s, ev, &move, e) : 0;
 }
 
 int do_event_set(struct store *s, const struct effect *f, struct error *e)
@@ -333,24 +334,24 @@ int do_event_set(struct store *s, const struct effect *f, struct error *e)
         return no_memory(e);
     }
     rc = change_body(s, ev, to, NULL, e);
-    return rc != 0 ? rc : touch_event(s, ev, false, e);
+    return rc != 0 ? rc : mark_event_changed(s, ev, false, e);
 }
 
 /* Decodes the seat mapping of an EFFECT_EVENT_RECHART, and checks that no two seats map to the same
  * one. The caller frees *out with mem_free(). */
-static int read_seats(struct span text, const struct chart *from, const struct chart *to,
-                      uint32_t **out, struct error *e)
+static int decode_seat_mapping(struct span text, const struct chart *from, const struct chart *to,
+                               uint32_t **out, struct error *e)
 {
-    uint32_t count = chart_seats(from), most = chart_seats(to);
+    uint32_t count = chart_seats(from), new_count = chart_seats(to);
     uint32_t *seats = mem_alloc(sizeof *seats * ((size_t)count + 1));
-    bool *taken = mem_zalloc((size_t)most + 1);
+    bool *taken = mem_zalloc((size_t)new_count + 1);
     bool ok = seats != NULL && taken != NULL;
     int rc = ok ? 0 : no_memory(e);
     struct reader r;
     reader_init(&r, text.data, text.len);
     for (uint32_t i = 0; i < count && ok; i++) {
         uint64_t n = reader_varint(&r);
-        ok = !r.failed && n <= most && (n == 0 || !taken[n]);
+        ok = !r.failed && n <= new_count && (n == 0 || !taken[n]);
         if (ok) {
             seats[i] = (uint32_t)n;
             taken[n] = true;
@@ -381,7 +382,7 @@ int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
         rc = error_set(e, ERR_CONFLICT, "event %.*s has that chart", SPAN_ARG(f->id));
     }
     if (rc == 0) {
-        rc = read_seats(f->text, ev->pub.chart, cell->chart, &seats, e);
+        rc = decode_seat_mapping(f->text, ev->pub.chart, cell->chart, &seats, e);
     }
     if (rc != 0) {
         return rc;
@@ -390,7 +391,7 @@ int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
         body_make(s, cell, ev->pub.attributes, ev->pub.ruleset, ev->pub.currency, ev->pub.open);
     rc = to != NULL ? change_body(s, ev, to, seats, e) : no_memory(e);
     mem_free(seats);
-    return rc != 0 ? rc : touch_event(s, ev, false, e);
+    return rc != 0 ? rc : mark_event_changed(s, ev, false, e);
 }
 
 /* ---- Blocking and unblocking seats ---- */
@@ -418,12 +419,12 @@ static int change_seat(struct store *s, struct event_object *ev, uint32_t seat, 
     if (!undo_reserve(s, 1)) {
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_SEAT,
-                             .number = ev->pub.number,
-                             .word = seat,
-                             .old.u = ev->body->seats[seat],
-                             .new.u = word });
-    return touch_event(s, ev, false, e);
+    apply_change(s, (struct undo){ .kind = UNDO_SEAT,
+                                   .number = ev->pub.number,
+                                   .word = seat,
+                                   .old.u = ev->body->seats[seat],
+                                   .new.u = word });
+    return mark_event_changed(s, ev, false, e);
 }
 
 int do_block(struct store *s, const struct effect *f, struct error *e)
@@ -438,7 +439,7 @@ int do_block(struct store *s, const struct effect *f, struct error *e)
         uint32_t seat = f->places[i].number;
         rc = find_seat(s, &f->places[i], &ev, e);
         if (rc == 0 && ev->body->seats[seat] != 0) {
-            rc = seat_refuse(ev, seat, ev->body->seats[seat], e);
+            rc = fail_seat_taken(ev, seat, ev->body->seats[seat], e);
         }
         if (rc == 0) {
             rc = change_seat(s, ev, seat, (uint32_t)SEAT_BLOCKED << WORD_SHIFT | reason, e);

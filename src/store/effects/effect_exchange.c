@@ -40,16 +40,16 @@ static uint32_t count_same_places(const struct place *list, uint32_t count, cons
 
 /* Divides the first order's places into those that it keeps, which are listed in p, and those that
  * go to the second order. A kept place must be listed as often as the order has it. */
-static int give_places(struct exchange *x, const struct order *first, const struct party *p,
-                       struct error *e)
+static int divide_first_order(struct exchange *x, const struct order *first,
+                              const struct place_list *p, struct error *e)
 {
     for (uint32_t i = 0; i < first->places_count; i++) {
         const struct place *own = &first->places[i];
-        uint32_t named = count_same_places(p->places, p->count, own);
-        if (named > 0 && named != count_same_places(first->places, first->places_count, own)) {
+        uint32_t listed = count_same_places(p->places, p->count, own);
+        if (listed > 0 && listed != count_same_places(first->places, first->places_count, own)) {
             return error_set(e, ERR_BADARG, "an exchange names a seat more than once");
         }
-        if (named > 0) {
+        if (listed > 0) {
             x->kept[x->kept_count++] = *own;
         } else if (own->number & PLACE_AREA) {
             return error_set(e, ERR_BADARG, "only numbered seats are exchanged");
@@ -64,8 +64,8 @@ static int give_places(struct exchange *x, const struct order *first, const stru
 
 /* Removes the seat `want` from the second order's places, of which the first `own` are its original
  * ones. Returns ERR_CONFLICT if it does not have that seat. */
-static int gain_place(struct exchange *x, const struct order *second, uint32_t own,
-                      const struct place *want, struct error *e)
+static int take_from_second(struct exchange *x, const struct order *second, uint32_t own,
+                            const struct place *want, struct error *e)
 {
     for (uint32_t i = 0; i < own; i++) {
         if (same_place(&x->second[i], want) && !(want->number & PLACE_AREA)) {
@@ -81,7 +81,7 @@ static int gain_place(struct exchange *x, const struct order *second, uint32_t o
 }
 
 static int exchange_init(struct store *s, const struct order *first, const struct order *second,
-                         const struct party *p, struct exchange *x, struct error *e)
+                         const struct place_list *p, struct exchange *x, struct error *e)
 {
     memset(x, 0, sizeof *x);
     x->bytes = sizeof(struct place) * (first->places_count * 2u + second->places_count);
@@ -92,10 +92,10 @@ static int exchange_init(struct store *s, const struct order *first, const struc
     x->second = x->kept + first->places_count;
     memcpy(x->second, second->places, sizeof(struct place) * second->places_count);
     x->second_count = second->places_count;
-    int rc = give_places(x, first, p, e);
+    int rc = divide_first_order(x, first, p, e);
     for (uint32_t i = 0; i < p->count && rc == 0; i++) {
         if (count_same_places(first->places, first->places_count, &p->places[i]) == 0) {
-            rc = gain_place(x, second, second->places_count, &p->places[i], e);
+            rc = take_from_second(x, second, second->places_count, &p->places[i], e);
         }
     }
     uint32_t n = 0;
@@ -113,13 +113,13 @@ static int exchange_init(struct store *s, const struct order *first, const struc
 
 static void mark_exchanged(const struct store *s, const struct effect *f, struct order *o)
 {
-    stamp(s, o);
+    set_changed_now(s, o);
     o->policy = f->version;
     o->unjudged = f->unjudged;
 }
 
 static int exchange_orders(struct store *s, const struct effect *f, const uint32_t slot[2],
-                           const struct party *p, const struct exchange *x, struct error *e)
+                           const struct place_list *p, const struct exchange *x, struct error *e)
 {
     const struct order *a = record_at(s, slot[0])->v, *b = record_at(s, slot[1])->v;
     int64_t price = b->price + x->balance;
@@ -151,13 +151,13 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e)
 {
     const uint32_t slot[2] = { order_find(s, f->id), order_find(s, f->id2) };
     if (slot[0] == 0 || slot[1] == 0) {
-        return no_order(slot[0] == 0 ? f->id : f->id2, e);
+        return fail_no_order(slot[0] == 0 ? f->id : f->id2, e);
     }
     if (slot[0] == slot[1]) {
         return error_set(e, ERR_BADARG, "an order cannot exchange seats with itself");
     }
     const struct order *first = record_at(s, slot[0])->v, *second = record_at(s, slot[1])->v;
-    struct party p;
+    struct place_list p;
     int rc = check_live(s, first, e);
     if (rc == 0) {
         rc = check_live(s, second, e);
@@ -167,7 +167,7 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e)
                        ORDER_SEATS_MAX);
     }
     if (rc == 0) {
-        rc = party_init(s, f, &p, e);
+        rc = place_list_init(s, f, &p, e);
     }
     if (rc != 0) {
         return rc;
@@ -186,6 +186,6 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e)
     if (x.kept != NULL) {
         slab_free(&s->slab, x.kept, x.bytes);
     }
-    party_free(s, &p);
+    place_list_free(s, &p);
     return rc;
 }

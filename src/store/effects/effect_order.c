@@ -10,12 +10,12 @@
 
 #include "base/text.h"
 
-int no_order(struct span id, struct error *e)
+int fail_no_order(struct span id, struct error *e)
 {
     return error_set(e, ERR_NOTFOUND, "order %.*s does not exist", SPAN_ARG(id));
 }
 
-int touch_event(struct store *s, struct event_object *ev, bool sold, struct error *e)
+int mark_event_changed(struct store *s, struct event_object *ev, bool sold, struct error *e)
 {
     sold |= ev->sold;
     if (ev->pub.index == s->index && ev->sold == sold) {
@@ -24,22 +24,22 @@ int touch_event(struct store *s, struct event_object *ev, bool sold, struct erro
     if (!undo_reserve(s, 1)) {
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_TOUCH,
-                             .flags_old = ev->sold,
-                             .flags_new = sold,
-                             .number = ev->pub.number,
-                             .old.u = ev->pub.index,
-                             .new.u = s->index });
+    apply_change(s, (struct undo){ .kind = UNDO_TOUCH,
+                                   .flags_old = ev->sold,
+                                   .flags_new = sold,
+                                   .number = ev->pub.number,
+                                   .old.u = ev->pub.index,
+                                   .new.u = s->index });
     return 0;
 }
 
-static int touch_events(struct store *s, const struct order *o, struct error *e)
+static int mark_events_changed(struct store *s, const struct order *o, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; o != NULL && i < o->places_count && rc == 0; i++) {
         struct event_object *ev = event_at(s, o->places[i].event);
         bool again = i > 0 && o->places[i].event == o->places[i - 1].event;
-        rc = ev == NULL || again ? 0 : touch_event(s, ev, true, e);
+        rc = ev == NULL || again ? 0 : mark_event_changed(s, ev, true, e);
     }
     return rc;
 }
@@ -64,12 +64,13 @@ int change_order(struct store *s, uint32_t slot, struct order *to, struct error 
         }
         return no_memory(e);
     }
-    change(s, (struct undo){ .kind = UNDO_ORDER, .number = slot, .old.p = from, .new.p = to });
+    apply_change(s,
+                 (struct undo){ .kind = UNDO_ORDER, .number = slot, .old.p = from, .new.p = to });
     if (!seats_differ(from, to)) {
         return 0;
     }
-    int rc = touch_events(s, from, e);
-    return rc != 0 ? rc : touch_events(s, to, e);
+    int rc = mark_events_changed(s, from, e);
+    return rc != 0 ? rc : mark_events_changed(s, to, e);
 }
 
 /* Returns a copy of order o with the given metadata and the current time and log index, or NULL if
@@ -79,7 +80,7 @@ static struct order *next_version(struct store *s, const struct order *o, struct
     struct order *to =
         order_make(s, o, order_id(o), customer_of(o), o->places, o->places_count, metadata);
     if (to != NULL) {
-        stamp(s, to);
+        set_changed_now(s, to);
     }
     return to;
 }
@@ -111,7 +112,7 @@ int check_price(int64_t price, struct error *e)
     return 0;
 }
 
-int check_fresh(const struct store *s, struct span id, struct error *e)
+int check_new_order_id(const struct store *s, struct span id, struct error *e)
 {
     int rc = check_id(id, "the order's id", e);
     if (rc == 0 && order_find(s, id) != 0) {
@@ -133,7 +134,7 @@ int check_live(const struct store *s, const struct order *o, struct error *e)
     return 0;
 }
 
-int check_until(const struct store *s, uint64_t until_ms, struct error *e)
+int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
 {
     if (until_ms <= s->time_ms) {
         return error_set(e, ERR_BADARG, "the hold would end before it begins");
@@ -171,15 +172,15 @@ int check_events(const struct store *s, const struct place *places, uint32_t cou
 
 /* ---- Resolving an effect's ticket types to name IDs ---- */
 
-void party_free(struct store *s, struct party *p)
+void place_list_free(struct store *s, struct place_list *p)
 {
     slab_free(&s->slab, p->own, sizeof *p->own * p->count);
     p->own = NULL;
 }
 
-int party_init(struct store *s, const struct effect *f, struct party *p, struct error *e)
+int place_list_init(struct store *s, const struct effect *f, struct place_list *p, struct error *e)
 {
-    *p = (struct party){ f->places, f->places_count, NULL };
+    *p = (struct place_list){ f->places, f->places_count, NULL };
     if (p->count > ORDER_SEATS_MAX) {
         return error_set(e, ERR_TOOBIG, "%u places in one order; at most %d", p->count,
                          ORDER_SEATS_MAX);
@@ -204,7 +205,7 @@ int party_init(struct store *s, const struct effect *f, struct party *p, struct 
         rc = intern_name(s, f->types[i], &p->own[i].type, e);
     }
     if (rc != 0) {
-        party_free(s, p);
+        place_list_free(s, p);
     }
     return rc;
 }
@@ -215,7 +216,7 @@ static int find_held(struct store *s, struct span id, uint32_t *slot, struct err
 {
     *slot = order_find(s, id);
     if (*slot == 0) {
-        return no_order(id, e);
+        return fail_no_order(id, e);
     }
     const struct order *o = record_at(s, *slot)->v;
     int rc = check_live(s, o, e);
@@ -247,7 +248,7 @@ int do_extend(struct store *s, const struct effect *f, struct error *e)
     uint32_t slot;
     int rc = find_held(s, f->id, &slot, e);
     if (rc == 0) {
-        rc = check_until(s, f->until_ms, e);
+        rc = check_expiry_time(s, f->until_ms, e);
     }
     if (rc != 0) {
         return rc;
@@ -282,7 +283,7 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
     if (slot == 0) {
-        return no_order(f->id, e);
+        return fail_no_order(f->id, e);
     }
     const struct order *o = record_at(s, slot)->v;
     int rc = check_finish(o, f->code, e);
@@ -291,7 +292,7 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
     }
     struct parts parts = { 0 };
     if (f->places_count > 0) {
-        rc = parts_init(s, o, f, &parts, e);
+        rc = divide_places(s, o, f, &parts, e);
         if (rc != 0) {
             return rc;
         }
@@ -306,7 +307,7 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
     if (to == NULL) {
         rc = no_memory(e);
     } else {
-        stamp(s, to);
+        set_changed_now(s, to);
         to->price = o->price - (parts.kept_count > 0 ? parts.taken_price : 0);
         to->status = parts.kept_count > 0 ? o->status : (uint8_t)f->code;
         to->expires_ms = parts.kept_count > 0 ? o->expires_ms : 0;
@@ -321,10 +322,10 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
     if (f->id2.len > 0) {
         return do_exchange(s, f, e);
     }
-    struct party p;
+    struct place_list p;
     uint32_t slot = order_find(s, f->id);
     if (slot == 0) {
-        return no_order(f->id, e);
+        return fail_no_order(f->id, e);
     }
     const struct order *o = record_at(s, slot)->v;
     int rc = check_live(s, o, e);
@@ -338,7 +339,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
         rc = places_check(s, slot, f->places, f->places_count, f->overbook, e);
     }
     if (rc == 0) {
-        rc = party_init(s, f, &p, e);
+        rc = place_list_init(s, f, &p, e);
     }
     if (rc != 0) {
         return rc;
@@ -348,14 +349,14 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
     if (to == NULL) {
         rc = no_memory(e);
     } else {
-        stamp(s, to);
+        set_changed_now(s, to);
         to->price = f->price;
         to->policy = f->version;
         to->unjudged = f->unjudged;
         to->overbook |= f->overbook;
         rc = change_order(s, slot, to, e);
     }
-    party_free(s, &p);
+    place_list_free(s, &p);
     return rc;
 }
 
@@ -363,7 +364,7 @@ int do_amend(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
     if (slot == 0) {
-        return no_order(f->id, e);
+        return fail_no_order(f->id, e);
     }
     const struct order *o = record_at(s, slot)->v;
     bool metadata = (f->set & SET_METADATA) != 0;
@@ -386,7 +387,7 @@ int do_order_drop(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
     if (slot == 0) {
-        return no_order(f->id, e);
+        return fail_no_order(f->id, e);
     }
     const struct order *o = record_at(s, slot)->v;
     if (order_live(o)) {

@@ -52,16 +52,16 @@ static int take_part(const struct store *s, const struct order *o, struct parts 
     return left > 0 || want->count == 0 ? fail_not_held(s, o, want, e) : 0;
 }
 
-int parts_init(struct store *s, const struct order *o, const struct effect *f, struct parts *p,
-               struct error *e)
+int divide_places(struct store *s, const struct order *o, const struct effect *f, struct parts *p,
+                  struct error *e)
 {
     memset(p, 0, sizeof *p);
     if (f->places_count > ORDER_SEATS_MAX) {
         return error_set(e, ERR_TOOBIG, "%u places of one order; at most %d", f->places_count,
                          ORDER_SEATS_MAX);
     }
-    uint32_t room = o->places_count * 2u + f->places_count;
-    p->bytes = sizeof(struct place) * room;
+    uint32_t capacity = o->places_count * 2u + f->places_count;
+    p->bytes = sizeof(struct place) * capacity;
     p->kept = slab_alloc(&s->slab, p->bytes);
     if (p->kept == NULL) {
         return no_memory(e);
@@ -90,37 +90,37 @@ static int split_off(struct store *s, const struct order *o, uint32_t slot, cons
     struct span metadata = order_metadata(o);
     struct order *rest =
         order_make(s, o, order_id(o), customer_of(o), p->kept, p->kept_count, metadata);
-    struct order *fresh =
+    struct order *new_order =
         order_make(s, o, f->id2, customer_of(o), p->taken, p->taken_count, metadata);
-    uint32_t fresh_slot = rest != NULL && fresh != NULL ? order_slot(s) : 0;
-    if (fresh_slot == 0) {
+    uint32_t new_slot = rest != NULL && new_order != NULL ? order_slot(s) : 0;
+    if (new_slot == 0) {
         order_free(s, rest);
-        order_free(s, fresh);
+        order_free(s, new_order);
         return no_memory(e);
     }
-    stamp(s, rest);
-    stamp(s, fresh);
+    set_changed_now(s, rest);
+    set_changed_now(s, new_order);
     rest->price = o->price - f->price;
-    fresh->price = f->price;
+    new_order->price = f->price;
     int rc = change_order(s, slot, rest, e);
     if (rc != 0) {
-        order_free(s, fresh);
-        pool_put(&s->records, fresh_slot);
+        order_free(s, new_order);
+        pool_put(&s->records, new_slot);
         return rc;
     }
-    return change_order(s, fresh_slot, fresh, e);
+    return change_order(s, new_slot, new_order, e);
 }
 
 int do_split(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
     if (slot == 0) {
-        return no_order(f->id, e);
+        return fail_no_order(f->id, e);
     }
     const struct order *o = record_at(s, slot)->v;
     int rc = check_live(s, o, e);
     if (rc == 0) {
-        rc = check_fresh(s, f->id2, e);
+        rc = check_new_order_id(s, f->id2, e);
     }
     if (rc == 0) {
         rc = check_price(f->price, e);
@@ -130,7 +130,7 @@ int do_split(struct store *s, const struct effect *f, struct error *e)
     }
     struct parts p;
     if (rc == 0) {
-        rc = parts_init(s, o, f, &p, e);
+        rc = divide_places(s, o, f, &p, e);
     }
     if (rc != 0) {
         return rc;
@@ -152,7 +152,7 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
     if (slot == 0) {
-        return no_order(f->id, e);
+        return fail_no_order(f->id, e);
     }
     const struct order *o = record_at(s, slot)->v;
     int rc = check_live(s, o, e);
@@ -172,7 +172,7 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
     if (v == NULL) {
         rc = no_memory(e);
     } else {
-        stamp(s, v);
+        set_changed_now(s, v);
         rc = change_order(s, slot, v, e);
     }
     if (to != NULL) {
@@ -183,7 +183,8 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Forget ---- */
 
-static int forget_all(struct store *s, struct customer *from, struct customer *to, struct error *e)
+static int anonymize_orders(struct store *s, struct customer *from, struct customer *to,
+                            struct error *e)
 {
     int rc = 0;
     while (rc == 0 && from->first != 0) {
@@ -217,7 +218,7 @@ int do_forget(struct store *s, const struct effect *f, struct error *e)
     if (to == NULL) {
         return no_memory(e);
     }
-    rc = forget_all(s, from, to, e);
+    rc = anonymize_orders(s, from, to, e);
     customer_unref(s, to);
     return rc;
 }

@@ -2,9 +2,9 @@
  * store's hottest path. It allocates only the order and, for a new customer, the customer. */
 #include "store/effects/effects_impl.h"
 
-static void fill_take(const struct store *s, const struct effect *f, struct order *o)
+static void set_take_fields(const struct store *s, const struct effect *f, struct order *o)
 {
-    stamp(s, o);
+    set_changed_now(s, o);
     o->status = f->until_ms != 0 ? ORDER_HELD : ORDER_BOOKED;
     o->expires_ms = f->until_ms;
     o->price = f->price;
@@ -13,7 +13,8 @@ static void fill_take(const struct store *s, const struct effect *f, struct orde
     o->overbook |= f->overbook;
 }
 
-static int take_new(struct store *s, const struct effect *f, const struct party *p, struct error *e)
+static int create_order(struct store *s, const struct effect *f, const struct place_list *p,
+                        struct error *e)
 {
     struct customer *customer = customer_intern(s, f->customer);
     if (customer == NULL) {
@@ -24,7 +25,7 @@ static int take_new(struct store *s, const struct effect *f, const struct party 
     if (o == NULL) {
         return no_memory(e);
     }
-    fill_take(s, f, o);
+    set_take_fields(s, f, o);
     o->first_held_ms = s->time_ms;
     uint32_t slot = order_slot(s);
     if (slot == 0) {
@@ -34,7 +35,7 @@ static int take_new(struct store *s, const struct effect *f, const struct party 
     return change_order(s, slot, o, e);
 }
 
-static bool same_seats(const struct party *p, const struct order *o)
+static bool same_seats(const struct place_list *p, const struct order *o)
 {
     bool same = p->count == o->places_count;
     for (uint32_t i = 0; same && i < p->count; i++) {
@@ -45,11 +46,12 @@ static bool same_seats(const struct party *p, const struct order *o)
 }
 
 /* Confirms an expired order late, by taking the same seats again in a new version of that order. */
-static int take_late(struct store *s, const struct effect *f, struct party *p, struct error *e)
+static int confirm_late(struct store *s, const struct effect *f, struct place_list *p,
+                        struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
     if (slot == 0) {
-        return no_order(f->id, e);
+        return fail_no_order(f->id, e);
     }
     const struct order *o = record_at(s, slot)->v;
     struct span id = order_id(o);
@@ -78,7 +80,7 @@ static int take_late(struct store *s, const struct effect *f, struct party *p, s
     if (to == NULL) {
         return no_memory(e);
     }
-    fill_take(s, f, to);
+    set_take_fields(s, f, to);
     return change_order(s, slot, to, e);
 }
 
@@ -97,16 +99,16 @@ void effect_prefetch_take(const struct store *s, const struct effect *f, struct 
 
 int do_take(struct store *s, const struct effect *f, struct error *e)
 {
-    struct party p;
+    struct place_list p;
     int rc = check_json(f->text, "metadata", e);
     if (rc == 0) {
         rc = check_price(f->price, e);
     }
     if (rc == 0 && f->until_ms != 0) {
-        rc = check_until(s, f->until_ms, e);
+        rc = check_expiry_time(s, f->until_ms, e);
     }
     if (rc == 0 && !f->late) {
-        rc = check_fresh(s, f->id, e);
+        rc = check_new_order_id(s, f->id, e);
         if (rc == 0) {
             rc = check_id(f->customer, "the customer", e);
         }
@@ -118,14 +120,14 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
         }
     }
     if (rc == 0) {
-        rc = party_init(s, f, &p, e);
+        rc = place_list_init(s, f, &p, e);
     }
     if (rc != 0) {
         return rc;
     }
     uint32_t count = p.count;
-    rc = f->late ? take_late(s, f, &p, e) : take_new(s, f, &p, e);
+    rc = f->late ? confirm_late(s, f, &p, e) : create_order(s, f, &p, e);
     p.count = count;
-    party_free(s, &p);
+    place_list_free(s, &p);
     return rc;
 }

@@ -34,18 +34,18 @@ int do_record_set(struct store *s, const struct effect *f, struct error *e);
 /* Installs `to` as the new version of the order in `slot`, or drops the order if `to` is NULL, and
  * updates the index of the affected events. It takes ownership of `to`, even on error. */
 int change_order(struct store *s, uint32_t slot, struct order *to, struct error *e);
-int touch_event(struct store *s, struct event_object *ev, bool sold, struct error *e);
+int mark_event_changed(struct store *s, struct event_object *ev, bool sold, struct error *e);
 int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e);
 
 /* An effect's places, with their ticket types as name IDs. It points to the effect's own array, or
  * to a copy if the types were given as text. */
-struct party {
+struct place_list {
     const struct place *places;
     uint32_t count;
     struct place *own;
 };
-int party_init(struct store *s, const struct effect *f, struct party *p, struct error *e);
-void party_free(struct store *s, struct party *p);
+int place_list_init(struct store *s, const struct effect *f, struct place_list *p, struct error *e);
+void place_list_free(struct store *s, struct place_list *p);
 
 /* An order's places, divided into those that an effect names (`taken`) and the rest (`kept`). */
 struct parts {
@@ -54,11 +54,11 @@ struct parts {
     int64_t taken_price; /* Total price of the `taken` places. */
     size_t bytes;        /* Size of the allocation that holds both arrays. */
 };
-int parts_init(struct store *s, const struct order *o, const struct effect *f, struct parts *p,
-               struct error *e);
+int divide_places(struct store *s, const struct order *o, const struct effect *f, struct parts *p,
+                  struct error *e);
 void parts_free(struct store *s, struct parts *p);
 
-static inline void stamp(const struct store *s, struct order *o)
+static inline void set_changed_now(const struct store *s, struct order *o)
 {
     o->changed_ms = s->time_ms;
     o->index = s->index;
@@ -67,16 +67,16 @@ static inline void stamp(const struct store *s, struct order *o)
 /* Applies an EFFECT_RESEAT that exchanges seats with a second order (effect_exchange.c). */
 int do_exchange(struct store *s, const struct effect *f, struct error *e);
 
-int no_order(struct span id, struct error *e);
+int fail_no_order(struct span id, struct error *e);
 int check_id(struct span id, const char *what, struct error *e);
 int check_json(struct span text, const char *what, struct error *e);
 int check_price(int64_t price, struct error *e);
-int check_fresh(const struct store *s, struct span id, struct error *e);
+int check_new_order_id(const struct store *s, struct span id, struct error *e);
 /* Checks that the events of the given places exist, use the same currency and, if must_be_open is
  * set, are open for sale. */
 int check_events(const struct store *s, const struct place *places, uint32_t count,
                  bool must_be_open, struct error *e);
-int check_until(const struct store *s, uint64_t until_ms, struct error *e);
+int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e);
 int check_live(const struct store *s, const struct order *o, struct error *e);
 
 #endif

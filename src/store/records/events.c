@@ -96,9 +96,9 @@ struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart
     return c;
 }
 
-void chart_cell_link(struct store *s, struct chart_cell *c, bool there)
+void chart_cell_link(struct store *s, struct chart_cell *c, bool present)
 {
-    if (there) {
+    if (present) {
         tree_insert(&s->charts, &c->node);
         s->sum += c->hash;
         s->charts_total++;
@@ -258,10 +258,10 @@ struct event_object *event_make(struct store *s, uint32_t number, struct span id
     return ev;
 }
 
-void event_link(struct store *s, struct event_object *ev, bool there)
+void event_link(struct store *s, struct event_object *ev, bool present)
 {
     uint32_t n = ev->pub.number;
-    if (there) {
+    if (present) {
         if (ev->pub.chart == NULL) { /* The event is new, not restored by an undo. */
             memcpy(ev->pub.counts, ev->body->counts, sizeof ev->pub.counts);
             ev->seat_sum = ev->body->seat_sum;

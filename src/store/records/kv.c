@@ -29,10 +29,10 @@ uint64_t kv_hash(const struct kv_node *n)
     return hash_mix(h, n->node.key.len);
 }
 
-void kv_link(struct store *s, struct kv_node *n, bool there)
+void kv_link(struct store *s, struct kv_node *n, bool present)
 {
-    s->kv_newest = there ? n : NULL;
-    if (there) {
+    s->kv_newest = present ? n : NULL;
+    if (present) {
         tree_insert(&s->kv, &n->node);
         s->sum += kv_hash(n);
         s->kv_total++;
@@ -72,15 +72,16 @@ bool store_kv(const struct store *s, struct span key, struct span *value)
 
 void store_prefetch_keys(const struct store *s, const struct span *keys, size_t count)
 {
-    for (size_t i = 0; i < count; i += TREE_FETCH_MAX) {
-        tree_fetch(s->kv, keys + i, count - i < TREE_FETCH_MAX ? count - i : TREE_FETCH_MAX);
+    for (size_t i = 0; i < count; i += TREE_PREFETCH_MAX) {
+        tree_prefetch(s->kv, keys + i,
+                      count - i < TREE_PREFETCH_MAX ? count - i : TREE_PREFETCH_MAX);
     }
 }
 
 void store_keys(const struct store *s, struct span prefix, struct span after,
                 bool (*cb)(void *arg, const struct kv *kv), void *arg)
 {
-    bool from_prefix = after.len == 0 || span_order(after, prefix) < 0;
+    bool from_prefix = after.len == 0 || span_compare(after, prefix) < 0;
     const struct tree_node *at =
         from_prefix ? tree_after(s->kv, prefix, true) : tree_after(s->kv, after, false);
     while (at != NULL && at->key.len >= prefix.len &&

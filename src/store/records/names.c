@@ -65,10 +65,10 @@ uint64_t name_hash(const struct name *n)
     return hash_mix(text_hash(span_make(n->text, n->len)), n->id);
 }
 
-void name_link(struct store *s, struct name *n, bool there)
+void name_link(struct store *s, struct name *n, bool present)
 {
     uint64_t hash = text_hash(span_make(n->text, n->len));
-    if (there) {
+    if (present) {
         ASSERT(n->id == s->names_len && n->id < s->names_cap);
         s->names[s->names_len++] = n;
         table_insert(&s->name_table, hash, n->id);

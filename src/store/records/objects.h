@@ -30,7 +30,7 @@ struct customer {
     uint32_t first, last;  /* List of the customer's orders, sorted by serial. */
     /* The first event at which the customer had places, or 0. It never changes once set. */
     uint32_t home;
-    struct customer_use at_home; /* Places in live orders at the `home` event. */
+    struct customer_use home_use; /* Places in live orders at the `home` event. */
     uint8_t len;
     char id[];
 };
@@ -85,10 +85,10 @@ struct event_object {
     uint32_t first, last; /* List of orders whose first place is at this event, by serial. */
     uint32_t *extra;      /* Slots of other orders with places at this event, by serial. */
     uint32_t extra_len, extra_cap;
-    uint32_t next, prev;      /* List of all events, by number. */
-    uint32_t chain;           /* Overflow link of the hash table by ID. */
-    uint32_t snapshot_head;   /* Epoch of the last snapshot that wrote the event's own fields. */
-    uint32_t snapshot_blocks; /* Epoch of the last snapshot that wrote its blocked seats. */
+    uint32_t next, prev;   /* List of all events, by number. */
+    uint32_t chain;        /* Overflow link of the hash table by ID. */
+    uint32_t fields_epoch; /* Epoch of the last snapshot that wrote the event's own fields. */
+    uint32_t blocked_seats_epoch; /* Epoch of the last snapshot that wrote its blocked seats. */
     uint8_t id_len;
     char id[];
 };

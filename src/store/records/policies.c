@@ -37,29 +37,29 @@ void policy_unref(struct store *s, struct policy_object *p)
     }
 }
 
-/* Appends policy p. `fallen` is the oldest policy if it must be evicted to make space, or NULL. */
-void policy_push(struct store *s, struct policy_object *p, struct policy_object *fallen)
+/* Appends policy p. `evicted` is the oldest policy if it must be evicted to make space, or NULL. */
+void policy_push(struct store *s, struct policy_object *p, struct policy_object *evicted)
 {
-    if (fallen != NULL) {
-        ASSERT(s->policies[0] == fallen);
+    if (evicted != NULL) {
+        ASSERT(s->policies[0] == evicted);
         s->policies_len--;
         memmove(s->policies, s->policies + 1, sizeof(void *) * s->policies_len);
-        s->sum -= fallen->hash;
+        s->sum -= evicted->hash;
     }
     ASSERT(s->policies_len < POLICIES_KEPT);
     s->policies[s->policies_len++] = p;
     s->sum += p->hash;
 }
 
-void policy_pop(struct store *s, struct policy_object *p, struct policy_object *fallen)
+void policy_pop(struct store *s, struct policy_object *p, struct policy_object *evicted)
 {
     s->policies_len--;
     s->sum -= p->hash;
-    if (fallen != NULL) {
+    if (evicted != NULL) {
         memmove(s->policies + 1, s->policies, sizeof(void *) * s->policies_len);
-        s->policies[0] = fallen;
+        s->policies[0] = evicted;
         s->policies_len++;
-        s->sum += fallen->hash;
+        s->sum += evicted->hash;
     }
 }
 
@@ -95,9 +95,9 @@ uint64_t blob_hash(const struct blob_object *b)
     return hash_mix(hash64_seed(b->text, b->node.key.len + b->len, SEED_RECORD), b->len);
 }
 
-void blob_link(struct store *s, struct blob_object *b, bool there)
+void blob_link(struct store *s, struct blob_object *b, bool present)
 {
-    if (there) {
+    if (present) {
         tree_insert(&s->blobs, &b->node);
         s->blobs_total++;
         s->sum += blob_hash(b);

@@ -1,6 +1,6 @@
 /* Functions on the store's objects, grouped by file. Private to src/store.
  *
- * The *_link() functions add an object to the store if `there` is true and remove it otherwise.
+ * The *_link() functions add an object to the store if `present` is true and remove it otherwise.
  * They never allocate, so undo can use them. */
 #ifndef USHER_STORE_RECORDS_H
 #define USHER_STORE_RECORDS_H
@@ -17,7 +17,7 @@ static inline enum seat_status word_status(uint32_t word)
 }
 uint64_t seat_hash(uint32_t event, uint32_t seat, uint32_t word);
 void seat_set(struct store *s, struct event_object *ev, uint32_t seat, uint32_t word);
-int seat_refuse(const struct event_object *ev, uint32_t seat, uint32_t word, struct error *e);
+int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word, struct error *e);
 /* Checks that the places are available, without changing anything. `slot` is the order that wants
  * them, whose own places count as free, or 0 for a new order. */
 int places_check(struct store *s, uint32_t slot, const struct place *places, uint32_t count,
@@ -42,7 +42,7 @@ void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, i
 /* Returns the number of the (event, customer) pair, or 0 if it does not exist. */
 uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer);
 /* Returns the pseudo customer number under which all places of a ticket type are counted. */
-static inline uint32_t ticket_holders(uint32_t type) { return 0x80000000u | type; }
+static inline uint32_t ticket_type_customer(uint32_t type) { return 0x80000000u | type; }
 
 /* ---- Orders (orders.c) ---- */
 bool orders_init(struct store *s);
@@ -83,7 +83,7 @@ bool events_init(struct store *s);
 struct event_object *event_at(const struct store *s, uint32_t number);
 struct event_object *event_find(const struct store *s, struct span id);
 uint64_t event_live_places(const struct event_object *ev);
-void event_link(struct store *s, struct event_object *ev, bool there);
+void event_link(struct store *s, struct event_object *ev, bool present);
 void event_swap_body(struct store *s, struct event_object *ev, struct body *to);
 void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, bool sold);
 void event_free(struct store *s, struct event_object *ev);
@@ -94,12 +94,12 @@ bool body_alloc_seats(struct store *s, struct body *b);
 struct event_object *event_make(struct store *s, uint32_t number, struct span id);
 struct chart_cell *chart_cell_find(const struct store *s, struct span id);
 struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart *chart);
-void chart_cell_link(struct store *s, struct chart_cell *c, bool there);
+void chart_cell_link(struct store *s, struct chart_cell *c, bool present);
 void chart_cell_unref(struct store *s, struct chart_cell *c);
 
 /* ---- The policy's key-value data (kv.c) ---- */
 struct kv_node *kv_make(struct store *s, struct span key, struct span value);
-void kv_link(struct store *s, struct kv_node *n, bool there);
+void kv_link(struct store *s, struct kv_node *n, bool present);
 void kv_free(struct store *s, struct kv_node *n);
 
 /* ---- Request results (results.c) ---- */
@@ -115,11 +115,11 @@ void result_key(struct span user, struct span request, uint32_t key[4]);
 struct result_entry *result_find(const struct store *s, const uint32_t key[4]);
 /* Returns the zeroed next entry. Fill it in and then call results_link(). */
 struct result_entry *result_push(struct store *s);
-void results_link(struct store *s, bool there);     /* Adds or removes the newest result. */
+void results_link(struct store *s, bool present);   /* Adds or removes the newest result. */
 void results_drop(struct store *s, uint64_t count); /* Drops the oldest results. */
 void results_restore(struct store *s, uint64_t count);
 /* Frees pages after a drop has committed or a snapshot has ended. */
-void results_forget(struct store *s);
+void results_free_dropped(struct store *s);
 uint64_t result_time(const struct result_entry *r);
 uint64_t result_index(const struct result_entry *r);
 
@@ -129,14 +129,14 @@ uint32_t name_find(const struct store *s, struct span text); /* Returns the name
 /* Allocates a name and reserves the memory that name_link() needs. Returns NULL if out of
  * memory. */
 struct name *name_make(struct store *s, struct span text);
-void name_link(struct store *s, struct name *n, bool there);
+void name_link(struct store *s, struct name *n, bool present);
 void name_free(struct store *s, struct name *n);
 struct policy_object *policy_make(struct store *s, const struct policy_record *p);
 void policy_unref(struct store *s, struct policy_object *p);
-void policy_push(struct store *s, struct policy_object *p, struct policy_object *fallen);
-void policy_pop(struct store *s, struct policy_object *p, struct policy_object *fallen);
+void policy_push(struct store *s, struct policy_object *p, struct policy_object *evicted);
+void policy_pop(struct store *s, struct policy_object *p, struct policy_object *evicted);
 struct blob_object *blob_make(struct store *s, struct span name, struct span bytes);
-void blob_link(struct store *s, struct blob_object *b, bool there);
+void blob_link(struct store *s, struct blob_object *b, bool present);
 void blob_free(struct store *s, struct blob_object *b);
 
 /* ---- Heaps of orders by time (order_times.c) ---- */

@@ -152,9 +152,9 @@ static void remove_from_table(struct store *s, uint64_t at)
     table_remove(&s->result_table, key_hash(r), number_of(at));
 }
 
-void results_link(struct store *s, bool there)
+void results_link(struct store *s, bool present)
 {
-    if (there) {
+    if (present) {
         add_to_table(s, s->results.tail++);
     } else {
         remove_from_table(s, --s->results.tail);
@@ -177,7 +177,7 @@ void results_restore(struct store *s, uint64_t count)
 }
 
 /* Frees the pages of dropped results that neither an undo nor a snapshot can still need. */
-void results_forget(struct store *s)
+void results_free_dropped(struct store *s)
 {
     struct ring *r = &s->results;
     uint64_t pinned = snapshot_results_keep(s);
@@ -202,7 +202,7 @@ uint64_t result_index(const struct result_entry *r)
 
 /* ---- Reading ---- */
 
-static struct span find_named_order(const struct store *s, uint32_t slot, uint32_t serial)
+static struct span result_order_id(const struct store *s, uint32_t slot, uint32_t serial)
 {
     if (slot == 0) {
         return SPAN_EMPTY;
@@ -223,8 +223,8 @@ bool store_result(const struct store *s, struct span user, struct span request, 
     out->index = result_index(r);
     out->time_ms = result_time(r);
     out->code = r->code;
-    out->order = find_named_order(s, r->slot[0], r->serial[0]);
-    out->order2 = find_named_order(s, r->slot[1], r->serial[1]);
+    out->order = result_order_id(s, r->slot[0], r->serial[0]);
+    out->order2 = result_order_id(s, r->slot[1], r->serial[1]);
     return true;
 }
 

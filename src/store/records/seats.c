@@ -43,7 +43,7 @@ void seat_set(struct store *s, struct event_object *ev, uint32_t seat, uint32_t 
     *at = word;
 }
 
-int seat_refuse(const struct event_object *ev, uint32_t seat, uint32_t word, struct error *e)
+int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word, struct error *e)
 {
     struct span label = chart_label(ev->pub.chart, seat);
     return error_set(e, ERR_TAKEN, "seat %.*s of event %.*s is %s", SPAN_ARG(label),
@@ -69,7 +69,7 @@ static int check_seat(struct store *s, struct event_object *ev, const struct pla
     }
     bool own = slot != 0 && word_status(word) != SEAT_BLOCKED && (word & WORD_MASK) == slot;
     if (word != 0 && !own) {
-        return seat_refuse(ev, p->number, word, e);
+        return fail_seat_taken(ev, p->number, word, e);
     }
     s->scratch[i] = word;
     ev->body->seats[p->number] = WORD_MARK;
@@ -78,7 +78,7 @@ static int check_seat(struct store *s, struct event_object *ev, const struct pla
 
 /* Counts the places before places[i] that are in the same area. An order lists an area more than
  * once if it uses several ticket types there. */
-static uint32_t count_named_before(const struct place *places, uint32_t i)
+static uint32_t count_earlier_in_area(const struct place *places, uint32_t i)
 {
     uint32_t n = 0;
     for (uint32_t k = 0; k < i; k++) {
@@ -105,7 +105,7 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
     struct area_use *use = &ev->body->areas[area];
     uint64_t used = (uint64_t)use->held + use->booked;
     if (used + p->count > (overbook ? (uint64_t)UINT32_MAX / 2 : info.capacity)) {
-        uint64_t others = used - count_named_before(places, i);
+        uint64_t others = used - count_earlier_in_area(places, i);
         uint64_t left = others < info.capacity ? info.capacity - others : 0;
         return error_set(e, ERR_TAKEN, "area %.*s of event %.*s has %llu places left",
                          SPAN_ARG(info.name), SPAN_ARG(id), (unsigned long long)left);
@@ -116,7 +116,7 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
 
 /* Temporarily subtracts an order's own standing places from the area counts (`out`), or adds them
  * back. */
-static void leave_out_own_areas(struct store *s, uint32_t slot, bool out)
+static void exclude_own_area_places(struct store *s, uint32_t slot, bool out)
 {
     const struct order *o = slot != 0 ? record_at(s, slot)->v : NULL;
     for (uint32_t i = 0; o != NULL && order_live(o) && i < o->places_count; i++) {
@@ -139,7 +139,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
         return error_set(e, ERR_TOOBIG, "%u places in one order; at most %d", count,
                          ORDER_SEATS_MAX);
     }
-    leave_out_own_areas(s, slot, true);
+    exclude_own_area_places(s, slot, true);
     int rc = 0;
     uint32_t done = 0;
     uint64_t total = 0;
@@ -170,7 +170,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
             b->seats[p->number] = s->scratch[done];
         }
     }
-    leave_out_own_areas(s, slot, false);
+    exclude_own_area_places(s, slot, false);
     return rc;
 }
 
@@ -201,7 +201,7 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
         int64_t count = take ? (int64_t)p->count : -(int64_t)p->count;
         run += count;
         if (p->type != 0) {
-            pair_add(s, p->event, ticket_holders(p->type), booked, count);
+            pair_add(s, p->event, ticket_type_customer(p->type), booked, count);
         }
     }
     if (run != 0) {

@@ -119,7 +119,7 @@ struct store_loader {
  * (snapshot_link.c). */
 int loader_link(struct store_loader *l, struct error *e);
 /* Adds the completely read chart or policy to the store. */
-int loader_blob(struct store_loader *l, struct error *e);
-int loader_bad(struct error *e, const char *what);
+int loader_add_blob(struct store_loader *l, struct error *e);
+int loader_corrupt(struct error *e, const char *what);
 
 #endif

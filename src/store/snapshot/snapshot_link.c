@@ -14,12 +14,12 @@ static int load_chart(struct store_loader *l, struct reader *head, struct error 
     struct span id = reader_bytes(head);
     if (head->failed || reader_left(head) > 0 || !text_is_id(id) ||
         chart_cell_find(s, id) != NULL) {
-        return loader_bad(e, "malformed chart");
+        return loader_corrupt(e, "malformed chart");
     }
     struct chart *chart;
     int rc = chart_decode(buf_span(&l->blob), &chart, e);
     if (rc != 0) {
-        return rc == ERR_NOMEM ? rc : loader_bad(e, "malformed chart");
+        return rc == ERR_NOMEM ? rc : loader_corrupt(e, "malformed chart");
     }
     struct chart_cell *c = chart_cell_make(s, id, chart);
     if (c == NULL) {
@@ -40,7 +40,7 @@ static int load_policy(struct store_loader *l, struct reader *head, struct error
     if (head->failed || reader_left(head) > 0 || version == 0 || version > UINT32_MAX ||
         (before != 0 && version != (uint64_t)before + 1) || s->policies_len == POLICIES_KEPT ||
         author.len > ID_BYTES_MAX || sha256.len != 64 || time_ms > l->meta.time_ms) {
-        return loader_bad(e, "malformed policy");
+        return loader_corrupt(e, "malformed policy");
     }
     struct policy_record pub = { (uint32_t)version, time_ms, author, sha256, buf_span(&l->blob) };
     struct policy_object *p = policy_make(s, &pub);
@@ -51,7 +51,7 @@ static int load_policy(struct store_loader *l, struct reader *head, struct error
     return 0;
 }
 
-int loader_blob(struct store_loader *l, struct error *e)
+int loader_add_blob(struct store_loader *l, struct error *e)
 {
     struct reader head;
     reader_init(&head, l->blob_head.data, l->blob_head.len);
@@ -68,7 +68,7 @@ static int link_event(struct store_loader *l, const struct event_item *it, struc
         !text_is_id(it->id) || event_find(s, it->id) != NULL ||
         it->attributes.len > JSON_TEXT_BYTES_MAX || it->ruleset.len > ID_BYTES_MAX ||
         (it->currency.len != 0 && it->currency.len != 3)) {
-        return loader_bad(e, "an event does not fit");
+        return loader_corrupt(e, "an event does not fit");
     }
     struct event_object *ev = event_make(s, it->number, it->id);
     if (ev == NULL) {
@@ -87,22 +87,22 @@ static int link_event(struct store_loader *l, const struct event_item *it, struc
 
 /* An event's number and its offset in the staging buffer. Events are written in any order but must
  * be added in order of their numbers, so a list of these is sorted first. */
-struct where {
+struct staged_event {
     uint32_t number;
     uint32_t at;
 };
 
 static int compare_numbers(const void *a, const void *b)
 {
-    const struct where *x = a, *y = b;
+    const struct staged_event *x = a, *y = b;
     return (x->number > y->number) - (x->number < y->number);
 }
 
 static int link_events(struct store_loader *l, struct error *e)
 {
     struct store *s = l->store;
-    size_t count = l->counts[ITEM_EVENT], bytes = sizeof(struct where) * count;
-    struct where *list = slab_alloc(&s->slab, bytes);
+    size_t count = l->counts[ITEM_EVENT], bytes = sizeof(struct staged_event) * count;
+    struct staged_event *list = slab_alloc(&s->slab, bytes);
     if (list == NULL) {
         return no_memory(e);
     }
@@ -117,7 +117,7 @@ static int link_events(struct store_loader *l, struct error *e)
     if (count > 0) {
         qsort(list, count, sizeof *list, compare_numbers);
     }
-    int rc = l->events.len > UINT32_MAX ? loader_bad(e, "too many events") : 0;
+    int rc = l->events.len > UINT32_MAX ? loader_corrupt(e, "too many events") : 0;
     for (size_t i = 0; i < count && rc == 0; i++) {
         reader_init(&r, l->events.data + list[i].at, l->events.len - list[i].at);
         (void)item_get_event(&r, &it);
@@ -139,7 +139,7 @@ static int link_blocked(struct store_loader *l, struct error *e)
             uint64_t seat = reader_varint(&r), reason = reader_varint(&r);
             if (r.failed || ev == NULL || seat >= chart_seats(ev->pub.chart) ||
                 ev->body->seats[seat] != 0 || reason >= s->names_len) {
-                return loader_bad(e, "a blocked seat does not fit");
+                return loader_corrupt(e, "a blocked seat does not fit");
             }
             seat_set(s, ev, (uint32_t)seat,
                      (uint32_t)SEAT_BLOCKED << WORD_SHIFT | (uint32_t)reason);
@@ -150,7 +150,7 @@ static int link_blocked(struct store_loader *l, struct error *e)
 
 /* ---- Orders ---- */
 
-static bool places_fit(const struct store_loader *l, const struct order *o)
+static bool places_are_valid(const struct store_loader *l, const struct order *o)
 {
     const struct store *s = l->store;
     for (uint32_t i = 0; i < o->places_count; i++) {
@@ -172,9 +172,10 @@ static int link_order(struct store_loader *l, struct staged_order *staged, struc
 {
     struct store *s = l->store;
     struct order *o = staged->order;
-    if (staged->serial < s->next_serial || order_find(s, order_id(o)) != 0 || !places_fit(l, o) ||
+    if (staged->serial < s->next_serial || order_find(s, order_id(o)) != 0 ||
+        !places_are_valid(l, o) ||
         (order_live(o) && places_check(s, 0, o->places, o->places_count, true, NULL) != 0)) {
-        return loader_bad(e, "an order does not fit");
+        return loader_corrupt(e, "an order does not fit");
     }
     s->next_serial = staged->serial;
     uint32_t slot = order_reserve(s, o) ? order_slot(s) : 0;
@@ -195,7 +196,7 @@ static int compare_serials(const void *a, const void *b)
 
 /* Returns the first slot whose order has a serial of at least `serial`. It relies on the slots
  * being in serial order, as they are right after loading. */
-static uint32_t slot_from(const struct store *s, uint64_t serial)
+static uint32_t first_slot_from_serial(const struct store *s, uint64_t serial)
 {
     uint32_t low = 1, high = s->records.next;
     while (low < high) {
@@ -221,9 +222,9 @@ static void link_results(struct store_loader *l)
             if (serial >= l->meta.next_serial && serial > UINT32_MAX) {
                 serial -= (uint64_t)UINT32_MAX + 1;
             }
-            uint32_t slot = r->serial[i] != 0 ? slot_from(s, serial) : s->records.next;
-            bool there = slot < s->records.next && record_at(s, slot)->serial == serial;
-            r->slot[i] = there ? slot : 0;
+            uint32_t slot = r->serial[i] != 0 ? first_slot_from_serial(s, serial) : s->records.next;
+            bool present = slot < s->records.next && record_at(s, slot)->serial == serial;
+            r->slot[i] = present ? slot : 0;
         }
     }
 }
@@ -258,7 +259,7 @@ int loader_link(struct store_loader *l, struct error *e)
     s->next_event = l->meta.next_event;
     link_results(l);
     if (store_digest(s) != l->meta.digest) {
-        return loader_bad(e, "the state does not have the digest it was written with");
+        return loader_corrupt(e, "the state does not have the digest it was written with");
     }
     rc = store_check(s, e);
     if (rc != 0) {

@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "store/snapshot/snapshot.h"
 
-int loader_bad(struct error *e, const char *what)
+int loader_corrupt(struct error *e, const char *what)
 {
     return error_set(e, ERR_CORRUPT, "snapshot: %s", what);
 }
@@ -55,7 +55,7 @@ static int load_name(struct store_loader *l, struct reader *r, struct error *e)
     struct span text = reader_bytes(r);
     if (r->failed || text.len == 0 || text.len > NAME_BYTES_MAX || s->names_len > NAMES_MAX ||
         name_find(s, text) != 0) {
-        return loader_bad(e, "malformed name");
+        return loader_corrupt(e, "malformed name");
     }
     struct name *n = name_make(s, text);
     if (n == NULL) {
@@ -71,7 +71,7 @@ static int load_record(struct store_loader *l, struct reader *r, struct error *e
     struct span name = reader_bytes(r), bytes = reader_bytes(r);
     if (r->failed || !text_is_id(name) || bytes.len == 0 || bytes.len > RECORD_BYTES_MAX ||
         s->blobs_total >= RECORDS_MAX || tree_find(s->blobs, name) != NULL) {
-        return loader_bad(e, "malformed record");
+        return loader_corrupt(e, "malformed record");
     }
     struct blob_object *b = blob_make(s, name, bytes);
     if (b == NULL) {
@@ -87,7 +87,7 @@ static int load_kv(struct store_loader *l, struct reader *r, struct error *e)
     struct span key = reader_bytes(r), value = reader_bytes(r);
     if (r->failed || key.len == 0 || key.len > KV_KEY_BYTES_MAX || !text_is_utf8(key) ||
         value.len == 0 || value.len > KV_VALUE_BYTES_MAX || tree_find(s->kv, key) != NULL) {
-        return loader_bad(e, "malformed key or value");
+        return loader_corrupt(e, "malformed key or value");
     }
     struct kv_node *n = kv_make(s, key, value);
     if (n == NULL) {
@@ -103,7 +103,7 @@ static int load_result(struct store_loader *l, struct reader *r, struct error *e
     struct result_entry item;
     if (!item_get_result(r, &item) || result_find(s, item.key) != NULL ||
         results_total(s) >= RESULTS_MAX || result_time(&item) > l->meta.time_ms) {
-        return loader_bad(e, "malformed result");
+        return loader_corrupt(e, "malformed result");
     }
     if (!results_reserve(s)) {
         return no_memory(e);
@@ -127,7 +127,7 @@ static int load_event(struct store_loader *l, struct reader *r, struct error *e)
     struct event_item item;
     struct reader before = *r;
     if (!item_get_event(r, &item)) {
-        return loader_bad(e, "malformed event");
+        return loader_corrupt(e, "malformed event");
     }
     return stage_bytes(&l->events, &before, r, e);
 }
@@ -138,16 +138,16 @@ static int load_blocked(struct store_loader *l, struct reader *r, struct error *
     (void)reader_varint(r);
     uint64_t count = reader_varint(r);
     if (count == 0 || count > SNAPSHOT_SEATS_PAGE) {
-        return loader_bad(e, "malformed blocked seats");
+        return loader_corrupt(e, "malformed blocked seats");
     }
     for (uint64_t i = 0; i < count * 2; i++) {
         (void)reader_varint(r);
     }
-    return r->failed ? loader_bad(e, "malformed blocked seats")
+    return r->failed ? loader_corrupt(e, "malformed blocked seats")
                      : stage_bytes(&l->blocked, &before, r, e);
 }
 
-static int keep_order(struct store_loader *l, struct order *o, uint64_t serial, struct error *e)
+static int stage_order(struct store_loader *l, struct order *o, uint64_t serial, struct error *e)
 {
     if (l->orders_len == l->orders_cap) {
         size_t cap = l->orders_cap == 0 ? 64 : l->orders_cap * 2;
@@ -175,7 +175,7 @@ static int load_order(struct store_loader *l, struct reader *r, struct error *e)
         ok = place_get(r, &places[i]);
     }
     if (!ok) {
-        return loader_bad(e, "malformed order");
+        return loader_corrupt(e, "malformed order");
     }
     struct customer *c = customer_intern(s, item.customer);
     if (c == NULL) {
@@ -195,7 +195,7 @@ static int load_order(struct store_loader *l, struct reader *r, struct error *e)
     o->status = item.status;
     o->unjudged = item.unjudged;
     o->overbook = item.overbook;
-    return keep_order(l, o, item.serial, e);
+    return stage_order(l, o, item.serial, e);
 }
 
 static int load_items(struct store_loader *l, struct reader *r, struct error *e)
@@ -211,7 +211,7 @@ static int load_items(struct store_loader *l, struct reader *r, struct error *e)
         case ITEM_ORDER: rc = load_order(l, r, e); break;
         case ITEM_KV: rc = load_kv(l, r, e); break;
         case ITEM_RESULT: rc = load_result(l, r, e); break;
-        default: return loader_bad(e, "unknown kind of object");
+        default: return loader_corrupt(e, "unknown kind of object");
         }
         l->counts[kind]++;
     }
@@ -225,7 +225,7 @@ static int load_blob(struct store_loader *l, struct reader *r, struct error *e)
     uint8_t kind = reader_u8(r);
     l->blob_bytes = reader_u64(r);
     if (r->failed || l->blob_open || (kind != ITEM_CHART && kind != ITEM_POLICY)) {
-        return loader_bad(e, "unexpected large object");
+        return loader_corrupt(e, "unexpected large object");
     }
     l->blob_kind = (enum item_kind)kind;
     l->blob_open = true;
@@ -239,7 +239,7 @@ static int load_data(struct store_loader *l, struct reader *r, struct error *e)
 {
     size_t len = reader_left(r);
     if (!l->blob_open || len == 0 || len > l->blob_bytes - l->blob.len) {
-        return loader_bad(e, "unexpected data");
+        return loader_corrupt(e, "unexpected data");
     }
     buf_put(&l->blob, r->p, len);
     return l->blob.failed ? no_memory(e) : 0;
@@ -252,13 +252,13 @@ static int finish_blob(struct store_loader *l, struct error *e)
     }
     l->blob_open = false;
     l->counts[l->blob_kind]++;
-    return loader_blob(l, e);
+    return loader_add_blob(l, e);
 }
 
 static int load_meta(struct store_loader *l, struct reader *r, struct error *e)
 {
     if (!meta_get(r, &l->meta)) {
-        return loader_bad(e, "malformed first block");
+        return loader_corrupt(e, "malformed first block");
     }
     l->meta_seen = true;
     l->store->time_ms = l->meta.time_ms;
@@ -273,7 +273,7 @@ static int load_counts(struct store_loader *l, struct reader *r, struct error *e
         same = reader_u64(r) == l->counts[i];
     }
     if (!same) {
-        return loader_bad(e, "objects are missing at the end");
+        return loader_corrupt(e, "objects are missing at the end");
     }
     l->ended = true;
     return 0;
@@ -282,7 +282,7 @@ static int load_counts(struct store_loader *l, struct reader *r, struct error *e
 static int load_block(struct store_loader *l, uint8_t type, struct reader *r, struct error *e)
 {
     if (l->ended || (type == BLOCK_META) == l->meta_seen) {
-        return loader_bad(e, "a block out of order");
+        return loader_corrupt(e, "a block out of order");
     }
     int rc;
     switch (type) {
@@ -291,15 +291,15 @@ static int load_block(struct store_loader *l, uint8_t type, struct reader *r, st
     case BLOCK_BLOB: rc = load_blob(l, r, e); break;
     case BLOCK_DATA: rc = load_data(l, r, e); break;
     case BLOCK_END: return load_counts(l, r, e);
-    default: return loader_bad(e, "unknown kind of block");
+    default: return loader_corrupt(e, "unknown kind of block");
     }
     return rc != 0 ? rc : finish_blob(l, e);
 }
 
 /* Processes the header or one block from the start of the input. Sets *used to the number of bytes
  * consumed, or to 0 if more input is needed. */
-static int take_block(struct store_loader *l, const uint8_t *p, size_t len, size_t *used,
-                      struct error *e)
+static int consume_block(struct store_loader *l, const uint8_t *p, size_t len, size_t *used,
+                         struct error *e)
 {
     *used = 0;
     struct reader r;
@@ -309,11 +309,11 @@ static int take_block(struct store_loader *l, const uint8_t *p, size_t len, size
             return 0;
         }
         if (memcmp(p, SNAPSHOT_MAGIC, 8) != 0) {
-            return loader_bad(e, "this is no snapshot");
+            return loader_corrupt(e, "this is no snapshot");
         }
         (void)reader_raw(&r, 8);
         if (reader_u32(&r) != SNAPSHOT_VERSION) {
-            return loader_bad(e, "written by another version");
+            return loader_corrupt(e, "written by another version");
         }
         l->head_seen = true;
         l->checksum = snapshot_checksum(p, SNAPSHOT_HEAD_BYTES, 0);
@@ -323,7 +323,7 @@ static int take_block(struct store_loader *l, const uint8_t *p, size_t len, size
     uint8_t type = reader_u8(&r);
     uint32_t bytes = reader_u32(&r);
     if (!r.failed && bytes > SNAPSHOT_BLOCK_MAX) {
-        return loader_bad(e, "a block is too long");
+        return loader_corrupt(e, "a block is too long");
     }
     if (r.failed || reader_left(&r) < (size_t)bytes + 8) {
         return 0;
@@ -331,7 +331,7 @@ static int take_block(struct store_loader *l, const uint8_t *p, size_t len, size
     const uint8_t *data = reader_raw(&r, bytes);
     l->checksum = snapshot_checksum(p, 5 + (size_t)bytes, l->checksum);
     if (reader_u64(&r) != l->checksum) {
-        return loader_bad(e, "checksum mismatch");
+        return loader_corrupt(e, "checksum mismatch");
     }
     *used = SNAPSHOT_FRAME_BYTES + (size_t)bytes;
     struct reader block;
@@ -348,7 +348,7 @@ int store_load_feed(struct store_loader *l, const void *data, size_t len, struct
     size_t at = 0, used;
     int rc;
     do {
-        rc = take_block(l, l->input.data + at, l->input.len - at, &used, e);
+        rc = consume_block(l, l->input.data + at, l->input.len - at, &used, e);
         at += used;
     } while (rc == 0 && used > 0);
     if (at > 0) {
@@ -361,7 +361,7 @@ int store_load_feed(struct store_loader *l, const void *data, size_t len, struct
 int store_load_end(struct store_loader *l, struct store **out, struct error *e)
 {
     int rc = l->ended && l->input.len == 0 ? loader_link(l, e)
-                                           : loader_bad(e, "it is cut short, or goes on");
+                                           : loader_corrupt(e, "it is cut short, or goes on");
     if (rc == 0) {
         *out = l->store;
         l->store = NULL;

@@ -55,7 +55,7 @@ struct snapshot {
     bool failed;
     struct buf items;  /* The ITEMS block that is being filled. */
     struct buf sealed; /* Finished blocks that are ready to be returned. */
-    size_t handed;     /* Bytes of `sealed` that have already been returned. */
+    size_t returned;   /* Bytes of `sealed` that have already been returned. */
     uint64_t checksum;
     uint64_t counts[ITEM_KINDS];
 
@@ -136,8 +136,8 @@ void snapshot_before_order(struct store *s, uint32_t slot)
 void snapshot_before_event(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
-    if (n != NULL && ev->pub.number < n->meta.next_event && ev->snapshot_head != n->epoch) {
-        ev->snapshot_head = n->epoch;
+    if (n != NULL && ev->pub.number < n->meta.next_event && ev->fields_epoch != n->epoch) {
+        ev->fields_epoch = n->epoch;
         item_put_event(&n->items, ev);
         item_done(n, ITEM_EVENT);
     }
@@ -154,15 +154,15 @@ static bool write_blocked(struct snapshot *n, struct event_object *ev, uint32_t 
     }
     *seat = end;
     if (end == seats) {
-        ev->snapshot_blocks = n->epoch;
+        ev->blocked_seats_epoch = n->epoch;
     }
     return end < seats;
 }
 
-void snapshot_before_blocks(struct store *s, struct event_object *ev)
+void snapshot_before_blocked_seats(struct store *s, struct event_object *ev)
 {
     struct snapshot *n = s->snapshot;
-    if (n == NULL || ev->pub.number >= n->meta.next_event || ev->snapshot_blocks == n->epoch) {
+    if (n == NULL || ev->pub.number >= n->meta.next_event || ev->blocked_seats_epoch == n->epoch) {
         return;
     }
     uint32_t seat = ev->pub.number == n->event ? n->seat : 0;
@@ -190,7 +190,7 @@ uint64_t snapshot_results_keep(const struct store *s)
 
 /* ---- Begin and end ---- */
 
-static bool share_objects(struct snapshot *n)
+static bool reference_shared_objects(struct snapshot *n)
 {
     struct store *s = n->store;
     n->charts_cap = (uint32_t)s->charts_total;
@@ -217,7 +217,7 @@ static bool share_objects(struct snapshot *n)
 
 /* Writes the objects that in-flight groups have touched. The store must be rewound, because their
  * committed versions are not visible afterward. */
-static void write_touched(struct store *s)
+static void write_in_flight_objects(struct store *s)
 {
     for (unsigned i = 0; i < s->groups_len; i++) {
         const struct undo_group *g = group_nth(s, i);
@@ -236,7 +236,7 @@ static void write_records(struct snapshot *n)
     }
 }
 
-static bool write_head(struct snapshot *n)
+static bool start_snapshot(struct snapshot *n)
 {
     struct store *s = n->store;
     n->epoch = ++s->snapshot_epoch;
@@ -246,7 +246,7 @@ static bool write_head(struct snapshot *n)
     n->name = n->slot = n->event = 1;
     n->result = s->results.head;
     n->results_end = s->results.tail;
-    if (!share_objects(n)) {
+    if (!reference_shared_objects(n)) {
         return false;
     }
     struct buf head = BUF_INIT;
@@ -260,7 +260,7 @@ static bool write_head(struct snapshot *n)
     }
     buf_free(&head);
     s->snapshot = n;
-    write_touched(s);
+    write_in_flight_objects(s);
     write_records(n);
     return !n->failed;
 }
@@ -277,7 +277,7 @@ int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e
     }
     n->store = s;
     store_rewind(s);
-    bool ok = write_head(n);
+    bool ok = start_snapshot(n);
     store_replay(s);
     if (!ok) {
         store_snapshot_end(n);
@@ -301,7 +301,7 @@ void store_snapshot_end(struct snapshot *n)
     slab_free(&s->slab, n->written, sizeof(uint64_t) * ((n->slots_end + 63) / 64));
     buf_free(&n->items);
     buf_free(&n->sealed);
-    results_forget(s);
+    results_free_dropped(s);
     mem_free(n);
 }
 
@@ -397,10 +397,10 @@ static void step_events(struct snapshot *n)
             return;
         }
         struct event_object *ev = event_at(s, n->event);
-        if (ev != NULL && (ev->snapshot_head != n->epoch || ev->snapshot_blocks != n->epoch)) {
+        if (ev != NULL && (ev->fields_epoch != n->epoch || ev->blocked_seats_epoch != n->epoch)) {
             work++;
             snapshot_before_event(s, ev);
-            if (ev->snapshot_blocks != n->epoch && write_blocked(n, ev, &n->seat)) {
+            if (ev->blocked_seats_epoch != n->epoch && write_blocked(n, ev, &n->seat)) {
                 return;
             }
         }
@@ -444,7 +444,7 @@ static void step_results(struct snapshot *n)
         if (n->result == n->results_end) {
             n->result = UINT64_MAX;
             n->phase++;
-            results_forget(n->store);
+            results_free_dropped(n->store);
             return;
         }
         item_put_result(&n->items, result_at(n->store, n->result++));
@@ -486,21 +486,21 @@ int store_snapshot_next(struct snapshot *n, size_t bytes, struct buf *out, bool 
                         struct error *e)
 {
     ASSERT(!n->store->rewound);
-    for (int i = 0;
-         i < STEPS_MAX && n->phase != PHASE_DONE && !n->failed && n->sealed.len - n->handed < bytes;
+    for (int i = 0; i < STEPS_MAX && n->phase != PHASE_DONE && !n->failed &&
+                    n->sealed.len - n->returned < bytes;
          i++) {
         write_step(n);
     }
-    size_t len = n->sealed.len - n->handed;
+    size_t len = n->sealed.len - n->returned;
     len = len < bytes ? len : bytes;
-    buf_put(out, n->sealed.data + n->handed, len);
+    buf_put(out, n->sealed.data + n->returned, len);
     if (n->failed || out->failed) {
         return no_memory(e);
     }
-    n->handed += len;
-    if (n->handed == n->sealed.len) {
+    n->returned += len;
+    if (n->returned == n->sealed.len) {
         buf_clear(&n->sealed);
-        n->handed = 0;
+        n->returned = 0;
     }
     *done = n->phase == PHASE_DONE && n->sealed.len == 0;
     return 0;

@@ -32,7 +32,7 @@ static size_t class_of(size_t bytes)
     return bytes == 0 ? 1 : (bytes + SLAB_STEP - 1) / SLAB_STEP;
 }
 
-static void *alloc_uncut(struct slab *m, size_t bytes)
+static void *alloc_direct(struct slab *m, size_t bytes)
 {
     void *p = mem_alloc(bytes);
     if (p != NULL) {
@@ -64,7 +64,7 @@ static bool add_chunk(struct slab *m, size_t class)
 void *slab_alloc(struct slab *m, size_t bytes)
 {
     if (SLAB_DIRECT || bytes > SLAB_MAX) {
-        return alloc_uncut(m, bytes);
+        return alloc_direct(m, bytes);
     }
     size_t class = class_of(bytes), size = class * SLAB_STEP;
     void *p = m->free[class];

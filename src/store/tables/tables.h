@@ -113,14 +113,14 @@ struct tree_node {
 void tree_insert(struct tree_node **root, struct tree_node *n);
 void tree_remove(struct tree_node **root, struct tree_node *n);
 struct tree_node *tree_find(struct tree_node *root, struct span key);
-/* tree_fetch() loads the search paths of up to this many keys into the CPU cache. A single search
- * misses the cache at each of about twenty levels. Descending for all keys together lets those
- * misses overlap. */
-#define TREE_FETCH_MAX 16
-void tree_fetch(const struct tree_node *root, const struct span *keys, size_t count);
+/* tree_prefetch() loads the search paths of up to this many keys into the CPU cache. A single
+ * search misses the cache at each of about twenty levels. Descending for all keys together lets
+ * those misses overlap. */
+#define TREE_PREFETCH_MAX 16
+void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t count);
 /* Returns the first node whose key is greater than `after` (or equal, if `equal` is set), or NULL
  * if there is none. */
 struct tree_node *tree_after(struct tree_node *root, struct span after, bool equal);
-int span_order(struct span a, struct span b);
+int span_compare(struct span a, struct span b);
 
 #endif

@@ -9,10 +9,10 @@
 #include "store/tables/tables.h"
 
 /* Bytes to prefetch per node: the node itself and the start of the key that follows it. */
-#define NODE_BYTES_FETCHED 64
+#define NODE_PREFETCH_BYTES 64
 
 /* Loads eight bytes as a big-endian integer, so that the integers compare like the bytes. */
-static uint64_t sorting_word(const char *text)
+static uint64_t load_big_endian(const char *text)
 {
     uint64_t word;
     memcpy(&word, text, sizeof word);
@@ -22,11 +22,11 @@ static uint64_t sorting_word(const char *text)
 /* Compares two keys bytewise and returns a negative, zero or positive value. It compares eight
  * bytes at a time inline, because keys are short and calls to memcmp() took half the time of a
  * search. */
-int span_order(struct span a, struct span b)
+int span_compare(struct span a, struct span b)
 {
     size_t n = a.len < b.len ? a.len : b.len, at = 0;
     for (; at + sizeof(uint64_t) <= n; at += sizeof(uint64_t)) {
-        uint64_t x = sorting_word(a.data + at), y = sorting_word(b.data + at);
+        uint64_t x = load_big_endian(a.data + at), y = load_big_endian(b.data + at);
         if (x != y) {
             return (x > y) - (x < y);
         }
@@ -40,7 +40,7 @@ static void split_tree(struct tree_node *t, struct span key, struct tree_node **
                        struct tree_node **above)
 {
     while (t != NULL) {
-        if (span_order(t->key, key) < 0) {
+        if (span_compare(t->key, key) < 0) {
             *below = t;
             below = &t->right;
             t = t->right;
@@ -57,7 +57,7 @@ void tree_insert(struct tree_node **root, struct tree_node *n)
 {
     n->rank = hash64(n->key.data, n->key.len);
     while (*root != NULL && (*root)->rank >= n->rank) {
-        root = span_order((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
+        root = span_compare((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
     }
     struct tree_node *t = *root;
     *root = n;
@@ -68,7 +68,7 @@ void tree_remove(struct tree_node **root, struct tree_node *n)
 {
     while (*root != n) {
         ASSERT(*root != NULL);
-        root = span_order((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
+        root = span_compare((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
     }
     struct tree_node *a = n->left, *b = n->right;
     while (a != NULL && b != NULL) {
@@ -89,7 +89,7 @@ void tree_remove(struct tree_node **root, struct tree_node *n)
 struct tree_node *tree_find(struct tree_node *root, struct span key)
 {
     while (root != NULL) {
-        int c = span_order(root->key, key);
+        int c = span_compare(root->key, key);
         if (c == 0) {
             return root;
         }
@@ -98,14 +98,14 @@ struct tree_node *tree_find(struct tree_node *root, struct span key)
     return NULL;
 }
 
-void tree_fetch(const struct tree_node *root, const struct span *keys, size_t count)
+void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t count)
 {
     struct {
         const struct tree_node *at;
         struct span key;
-    } paths[TREE_FETCH_MAX];
+    } paths[TREE_PREFETCH_MAX];
     struct prefetch list;
-    ASSERT(count <= TREE_FETCH_MAX);
+    ASSERT(count <= TREE_PREFETCH_MAX);
     list.count = 0;
     for (size_t i = 0; i < count; i++) {
         paths[i].at = root;
@@ -115,12 +115,12 @@ void tree_fetch(const struct tree_node *root, const struct span *keys, size_t co
         size_t kept = 0;
         for (size_t i = 0; i < count; i++) {
             const struct tree_node *at = paths[i].at;
-            int c = span_order(at->key, paths[i].key);
+            int c = span_compare(at->key, paths[i].key);
             const struct tree_node *const children[] = { at->left, at->right };
             at = children[c < 0]; /* Branchless, because this branch would be unpredictable. */
             if (c != 0 && at != NULL) {
                 prefetch_add(&list, at);
-                prefetch_add(&list, (const void *)((uintptr_t)at + NODE_BYTES_FETCHED - 1));
+                prefetch_add(&list, (const void *)((uintptr_t)at + NODE_PREFETCH_BYTES - 1));
                 paths[kept].key = paths[i].key;
                 paths[kept++].at = at;
             }
@@ -134,7 +134,7 @@ struct tree_node *tree_after(struct tree_node *root, struct span after, bool equ
 {
     struct tree_node *best = NULL;
     while (root != NULL) {
-        int c = span_order(root->key, after);
+        int c = span_compare(root->key, after);
         if (c > 0 || (equal && c == 0)) {
             best = root;
             root = root->left;

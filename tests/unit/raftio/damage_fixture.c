@@ -92,7 +92,7 @@ void damage_append(struct fixture *f, uint64_t from, uint64_t to, uint64_t term)
     settle(f);
 }
 
-void check(struct fixture *f, uint64_t from, uint64_t to, uint64_t term)
+void check_log_entries(struct fixture *f, uint64_t from, uint64_t to, uint64_t term)
 {
     assert_true(f->rec.first_index <= from);
     assert_true(f->rec.first_index + f->rec.entries_count >= to);
@@ -162,7 +162,7 @@ void remove_file(struct fixture *f, const char *name)
     assert_int_equal(f->env->ops->remove(f->env, path, NULL), 0);
 }
 
-void expect_refused(struct fixture *f, const char *name, uint64_t at)
+void expect_corrupt(struct fixture *f, const char *name, uint64_t at)
 {
     struct error e;
     int rc = try_open(f, &e);
@@ -173,14 +173,14 @@ void expect_refused(struct fixture *f, const char *name, uint64_t at)
     assert_true(e.hint[0] != 0);
 }
 
-void expect_refused_flip(struct fixture *f, const char *name, uint64_t at)
+void expect_corrupt_after_flip(struct fixture *f, const char *name, uint64_t at)
 {
     flip(f, name, at);
-    expect_refused(f, name, at);
+    expect_corrupt(f, name, at);
     flip(f, name, at);
 }
 
-void build(struct fixture *f, bool closed)
+void build_journal(struct fixture *f, bool closed)
 {
     damage_open(f);
     for (uint64_t i = 1; i < 121; i += 3) {

@@ -52,7 +52,7 @@ size_t entry_text(char out[64], uint64_t index, uint64_t term);
 void damage_append(struct fixture *f, uint64_t from, uint64_t to, uint64_t term);
 
 /* Asserts that the recovered log contains the entries [from, to) with this term. */
-void check(struct fixture *f, uint64_t from, uint64_t to, uint64_t term);
+void check_log_entries(struct fixture *f, uint64_t from, uint64_t to, uint64_t term);
 uint64_t damage_last_index(const struct fixture *f);
 void path_of(char out[128], const char *name);
 void overwrite(struct fixture *f, const char *name, uint64_t at, const void *data, size_t len);
@@ -68,12 +68,12 @@ void take_image(struct fixture *f);
 void remove_file(struct fixture *f, const char *name);
 
 /* Asserts that opening fails with ERR_CORRUPT, and that the error names the file and has a hint. */
-void expect_refused(struct fixture *f, const char *name, uint64_t at);
-void expect_refused_flip(struct fixture *f, const char *name, uint64_t at);
+void expect_corrupt(struct fixture *f, const char *name, uint64_t at);
+void expect_corrupt_after_flip(struct fixture *f, const char *name, uint64_t at);
 
 /* Builds a journal with three segments, a truncation, a vote and a snapshot, and saves its image.
  * If `closed` is false, the image is taken before closing, so its durable mark is outdated. */
-void build(struct fixture *f, bool closed);
+void build_journal(struct fixture *f, bool closed);
 const uint8_t *file_data(const struct fixture *f, const char *name, size_t *len);
 
 /* Returns the name of the last non-empty segment, and sets *used to the end of its data. */

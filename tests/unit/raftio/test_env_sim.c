@@ -131,7 +131,7 @@ static void names_need_sync_dir(void **state)
 
 /* Data whose fsync failed does not become durable with the next fsync, although it can be read back
  * until the crash. */
-static void failed_sync_is_final(void **state)
+static void failed_sync_is_not_retried(void **state)
 {
     (void)state;
     bool lost = false;
@@ -266,31 +266,31 @@ static void timers_fire_in_order(void **state)
     sim_free(sim);
 }
 
-struct turn {
+struct defer_state {
     struct log *log;
     struct env_defer one, two, three;
 };
 
 static void defer_one(void *arg)
 {
-    struct turn *t = arg;
+    struct defer_state *t = arg;
     struct mark m = { t->log, '1' };
     put_mark(&m);
     t->log->env->ops->defer(t->log->env, &t->three);
 }
 static void defer_two(void *arg)
 {
-    struct mark m = { ((struct turn *)arg)->log, '2' };
+    struct mark m = { ((struct defer_state *)arg)->log, '2' };
     put_mark(&m);
 }
 static void defer_three(void *arg)
 {
-    struct mark m = { ((struct turn *)arg)->log, '3' };
+    struct mark m = { ((struct defer_state *)arg)->log, '3' };
     put_mark(&m);
 }
-static void turn_timer(void *arg)
+static void defer_from_timer(void *arg)
 {
-    struct turn *t = arg;
+    struct defer_state *t = arg;
     struct env *env = t->log->env;
     env->ops->defer(env, &t->two);
     env->ops->defer(env, &t->one);
@@ -300,16 +300,18 @@ static void turn_timer(void *arg)
 
 /* Deferred calls run in order at the end of the current event loop iteration, followed by the calls
  * that they defer. Canceled calls do not run. Calls can also be deferred from outside the loop. */
-static void deferred_calls_end_the_turn(void **state)
+static void deferred_calls_run_at_end_of_iteration(void **state)
 {
     (void)state;
     struct sim *sim = sim_new(5);
     struct env *a = sim_env(sim, "a:1");
     struct log log = { "", a };
-    struct turn t = { &log, { .cb = defer_one }, { .cb = defer_two }, { .cb = defer_three } };
+    struct defer_state t = {
+        &log, { .cb = defer_one }, { .cb = defer_two }, { .cb = defer_three }
+    };
     t.one.arg = t.two.arg = t.three.arg = &t;
     struct mark later = { &log, 'x' };
-    struct env_timer *first = a->ops->timer_new(a, turn_timer, &t);
+    struct env_timer *first = a->ops->timer_new(a, defer_from_timer, &t);
     struct env_timer *second = a->ops->timer_new(a, put_mark, &later);
     a->ops->timer_start(first, 1);
     a->ops->timer_start(second, 1);
@@ -470,7 +472,7 @@ static void end_ended(void *arg) { ((struct end *)arg)->ended++; }
 
 /* After a half-close, the other side receives all data and one `ended` callback, and can still
  * respond. A paused stream receives nothing until it is resumed. */
-static void streams_end_by_halves(void **state)
+static void streams_can_half_close(void **state)
 {
     static const struct env_stream_events half_events = { end_data, end_drained, end_closed,
                                                           end_ended };
@@ -525,7 +527,7 @@ static void seeds_replay(void **state)
 
 /* A blocked direction delays data and delivers it in order when it is unblocked. The other
  * direction keeps working, and new connections time out. */
-static void partitions_hold_bytes(void **state)
+static void partitions_delay_data(void **state)
 {
     (void)state;
     struct pair p;
@@ -551,7 +553,7 @@ static void partitions_hold_bytes(void **state)
 
 /* A killed peer resets its connections immediately. A peer that lost power is silent, and resets a
  * connection when data arrives after its restart. */
-static void crashes_look_right_from_outside(void **state)
+static void peers_see_reset_or_silence_after_crash(void **state)
 {
     (void)state;
     struct pair p;
@@ -606,17 +608,17 @@ int main(void)
         cmocka_unit_test(power_loss_keeps_synced_and_tears_the_rest),
         cmocka_unit_test(kill_keeps_written_bytes),
         cmocka_unit_test(names_need_sync_dir),
-        cmocka_unit_test(failed_sync_is_final),
+        cmocka_unit_test(failed_sync_is_not_retried),
         cmocka_unit_test(crash_at_the_nth_write),
         cmocka_unit_test(full_disk),
         cmocka_unit_test(timers_fire_in_order),
-        cmocka_unit_test(deferred_calls_end_the_turn),
+        cmocka_unit_test(deferred_calls_run_at_end_of_iteration),
         cmocka_unit_test(jobs_run_then_report),
         cmocka_unit_test(streams_keep_order),
-        cmocka_unit_test(streams_end_by_halves),
+        cmocka_unit_test(streams_can_half_close),
         cmocka_unit_test(seeds_replay),
-        cmocka_unit_test(partitions_hold_bytes),
-        cmocka_unit_test(crashes_look_right_from_outside),
+        cmocka_unit_test(partitions_delay_data),
+        cmocka_unit_test(peers_see_reset_or_silence_after_crash),
         cmocka_unit_test(clocks_and_randomness),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

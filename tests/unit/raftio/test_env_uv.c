@@ -55,7 +55,7 @@ static void test_timer_is_not_early(void **state)
 }
 
 /* Starting a running timer reschedules it. A stopped or freed timer does not fire. */
-static void test_timer_moves_and_stops(void **state)
+static void test_timer_restarts_and_stops(void **state)
 {
     struct fixture *f = *state;
     struct tick moved = { .f = f }, stopped = { .f = f }, freed = { .f = f };
@@ -109,7 +109,7 @@ static void on_third(void *arg) { note(arg, '3'); }
 /* Deferred calls run once each, in order and in one iteration, even if nothing else keeps the loop
  * alive. A canceled call does not run, and a call that a callback defers runs after that
  * callback. */
-static void test_defer(void **state)
+static void test_deferred_calls_run_in_order(void **state)
 {
     struct fixture *f = *state;
     struct turn t = { .f = f };
@@ -128,7 +128,7 @@ static void test_defer(void **state)
 }
 
 /* A late call runs after a normal call that was deferred later, and it can be canceled. */
-static void test_defer_late(void **state)
+static void test_late_deferred_call_runs_last(void **state)
 {
     struct fixture *f = *state;
     struct turn t = { .f = f };
@@ -189,7 +189,7 @@ static void work_done(struct env_job *job)
 }
 
 /* A job's run() is called on a worker thread, and its done() on the event loop's thread. */
-static void test_job(void **state)
+static void test_job_runs_on_worker(void **state)
 {
     struct fixture *f = *state;
     struct work w = { .loop_thread = uv_thread_self() };
@@ -202,7 +202,7 @@ static void test_job(void **state)
 }
 
 /* Successive random bytes differ, and the wall clock has a plausible value. */
-static void test_random_and_wall(void **state)
+static void test_random_bytes_and_wall_clock(void **state)
 {
     struct fixture *f = *state;
     uint8_t a[32] = { 0 }, b[32] = { 0 };
@@ -378,12 +378,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_timer_is_not_early, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_timer_moves_and_stops, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_defer, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_defer_late, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_timer_restarts_and_stops, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_deferred_calls_run_in_order, loop_setup,
+                                        loop_teardown),
+        cmocka_unit_test_setup_teardown(test_late_deferred_call_runs_last, loop_setup,
+                                        loop_teardown),
         cmocka_unit_test_setup_teardown(test_defer_from_timer, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_job, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_random_and_wall, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_job_runs_on_worker, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_random_bytes_and_wall_clock, loop_setup,
+                                        loop_teardown),
         cmocka_unit_test_setup_teardown(test_file_round_trip, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_file_allocate, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_file_errors, loop_setup, loop_teardown),

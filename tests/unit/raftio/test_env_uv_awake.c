@@ -24,7 +24,7 @@ static struct env_uv_awake *awake_of(struct fixture *f)
     return &((struct env_uv *)f->env)->awake;
 }
 
-static void test_polls_until_the_time(void **state)
+static void test_polls_until_deadline(void **state)
 {
     struct fixture *f = *state;
     awake_of(f)->not_before_ns = 0; /* Enable polling even on a single core. */
@@ -40,19 +40,19 @@ static void test_polls_until_the_time(void **state)
 
 /* If another thread keeps the core for a whole time slice, polling is suspended for up to a
  * second. */
-static void test_crowded_machine(void **state)
+static void test_contention_suspends_polling(void **state)
 {
     struct fixture *f = *state;
     struct env_uv_awake *a = awake_of(f);
     a->not_before_ns = 0;
     ops->stay_awake(f->env, MINUTE);
-    env_uv_awake_gave_way(a, 0, MS / 2);
+    env_uv_awake_record_yield(a, 0, MS / 2);
     assert_int_equal(a->until_ns, MINUTE);
-    env_uv_awake_gave_way(a, 0, 2 * MS);
+    env_uv_awake_record_yield(a, 0, 2 * MS);
     assert_int_equal(a->until_ns, 0);
     ops->stay_awake(f->env, 400 * MS);
     assert_int_equal(a->until_ns, 0);
-    env_uv_awake_gave_way(a, 0, MINUTE);
+    env_uv_awake_record_yield(a, 0, MINUTE);
     ops->stay_awake(f->env, MINUTE + 1001 * MS);
     assert_int_equal(a->until_ns, MINUTE + 1001 * MS);
 }
@@ -66,7 +66,7 @@ static void free_env(void *fixture)
 
 /* The env can be freed while it is polling, as happens when a node exits right after its last
  * write. */
-static void test_freed_while_awake(void **state)
+static void test_env_freed_while_polling(void **state)
 {
     struct fixture *f = *state;
     awake_of(f)->not_before_ns = 0;
@@ -80,14 +80,14 @@ static void test_freed_while_awake(void **state)
     assert_true(would_sleep(f));
 }
 
-static void test_switched_off(void **state)
+static void test_polling_can_be_disabled(void **state)
 {
     struct fixture *f = *state;
     ops->stay_awake(f->env, ops->mono_ns(f->env) + MINUTE);
     assert_true(would_sleep(f));
 }
 
-static int setup_switched_off(void **state)
+static int setup_polling_disabled(void **state)
 {
     assert_int_equal(setenv("USHER_POLL", "0", 1), 0);
     int rc = loop_setup(state);
@@ -98,10 +98,12 @@ static int setup_switched_off(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_polls_until_the_time, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_crowded_machine, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_freed_while_awake, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_switched_off, setup_switched_off, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_polls_until_deadline, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_contention_suspends_polling, loop_setup,
+                                        loop_teardown),
+        cmocka_unit_test_setup_teardown(test_env_freed_while_polling, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_polling_can_be_disabled, setup_polling_disabled,
+                                        loop_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

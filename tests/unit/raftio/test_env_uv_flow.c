@@ -58,7 +58,7 @@ static void wire_close(struct fixture *f, struct wire *w)
     buf_free(&w->got);
 }
 
-static void turn(struct fixture *f)
+static void run_iterations(struct fixture *f)
 {
     for (int i = 0; i < 5; i++) {
         (void)uv_run(&f->loop, UV_RUN_NOWAIT);
@@ -66,7 +66,7 @@ static void turn(struct fixture *f)
 }
 
 /* A paused stream delivers no data and loses none. */
-static void test_pause(void **state)
+static void test_pause_loses_no_data(void **state)
 {
     struct fixture *f = *state;
     struct wire w;
@@ -74,7 +74,7 @@ static void test_pause(void **state)
     ops->stream_pause(w.s, true);
     ops->stream_pause(w.s, true);
     assert_int_equal(write(w.fd, "one", 3), 3);
-    turn(f);
+    run_iterations(f);
     assert_int_equal(w.got.len, 0);
     ops->stream_pause(w.s, false);
     loop_run_until(f, &w.full);
@@ -83,7 +83,7 @@ static void test_pause(void **state)
 }
 
 /* A peer that has half-closed its connection can still receive a response. */
-static void test_other_side_ends(void **state)
+static void test_responds_after_peer_half_closes(void **state)
 {
     struct fixture *f = *state;
     struct wire w;
@@ -99,13 +99,13 @@ static void test_other_side_ends(void **state)
     ops->stream_pause(w.s, false);
     buf_put_str(&answer, "yes");
     ops->stream_write(w.s, &answer);
-    turn(f);
+    run_iterations(f);
     assert_int_equal(read(w.fd, got, sizeof got), 3);
     wire_close(f, &w);
 }
 
 /* stream_finish() sends the end of file after the queued data, and the stream can still be read. */
-static void test_finish(void **state)
+static void test_finish_sends_eof_after_data(void **state)
 {
     struct fixture *f = *state;
     struct wire w;
@@ -118,7 +118,7 @@ static void test_finish(void **state)
     buf_put_str(&late, "late");
     ops->stream_write(w.s, &late);
     assert_null(late.data);
-    turn(f);
+    run_iterations(f);
     assert_int_equal(read(w.fd, got, sizeof got), 3);
     assert_int_equal(read(w.fd, got, sizeof got), 0);
     assert_int_equal(write(w.fd, "two", 3), 3);
@@ -137,7 +137,7 @@ static void test_finish_and_push(void **state)
     ops->stream_write(w.s, &last);
     ops->stream_push(w.s);
     ops->stream_finish(w.s);
-    turn(*state);
+    run_iterations(*state);
     assert_int_equal(recv(w.fd, got, sizeof got, MSG_DONTWAIT), 3);
     assert_int_equal(recv(w.fd, got, sizeof got, MSG_DONTWAIT), 0);
     wire_close(*state, &w);
@@ -156,20 +156,20 @@ static struct wire *read_together(struct fixture *f, struct wire w[2], void (*th
         w[i].other = &w[1 - i];
         assert_int_equal(write(w[i].fd, "one", 3), 3);
     }
-    turn(f);
+    run_iterations(f);
     assert_int_equal(w[0].got.len + w[1].got.len, 3);
     return w[0].full ? &w[1] : &w[0];
 }
 
 /* Data that was read before another stream's callback paused the stream is delivered on resume,
  * before any newer data. */
-static void test_paused_by_another(void **state)
+static void test_paused_by_another_streams_callback(void **state)
 {
     for (size_t newer = 0; newer <= 3; newer += 3) {
         struct wire w[2], *second = read_together(*state, w, pause_other);
         assert_int_equal(write(second->fd, "two", newer), newer);
         ops->stream_pause(second->s, false);
-        turn(*state);
+        run_iterations(*state);
         assert_int_equal(second->got.len, 3 + newer);
         assert_memory_equal(second->got.data, "onetwo", 3 + newer);
         wire_close(*state, &w[0]);
@@ -177,7 +177,7 @@ static void test_paused_by_another(void **state)
     }
 }
 
-static void test_closed_by_another(void **state)
+static void test_closed_by_another_streams_callback(void **state)
 {
     struct wire w[2], *second = read_together(*state, w, close_other);
     assert_true(second->closed);
@@ -188,12 +188,16 @@ static void test_closed_by_another(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_pause, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_other_side_ends, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_finish, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_pause_loses_no_data, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_responds_after_peer_half_closes, loop_setup,
+                                        loop_teardown),
+        cmocka_unit_test_setup_teardown(test_finish_sends_eof_after_data, loop_setup,
+                                        loop_teardown),
         cmocka_unit_test_setup_teardown(test_finish_and_push, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_paused_by_another, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_closed_by_another, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_paused_by_another_streams_callback, loop_setup,
+                                        loop_teardown),
+        cmocka_unit_test_setup_teardown(test_closed_by_another_streams_callback, loop_setup,
+                                        loop_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

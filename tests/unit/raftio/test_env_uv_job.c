@@ -52,7 +52,7 @@ static void start(struct work *w, bool urgent)
 
 /* An urgent job, such as a journal write, runs even when other jobs occupy the whole thread
  * pool. */
-static void test_urgent_passes_a_full_pool(void **state)
+static void test_urgent_job_bypasses_full_pool(void **state)
 {
     struct fixture *f = *state;
     static struct work blockers[BLOCKERS];
@@ -80,7 +80,7 @@ static void test_urgent_passes_a_full_pool(void **state)
 }
 
 /* A second urgent job runs in the thread pool while the dedicated thread is busy. */
-static void test_urgent_twice_at_once(void **state)
+static void test_second_urgent_job_uses_pool(void **state)
 {
     struct fixture *f = *state;
     atomic_int ran = 0;
@@ -110,7 +110,7 @@ static void closed(void *arg, int status)
 }
 static const struct env_stream_events events = { .data = nothing, .closed = closed };
 
-static void test_starts_behind_the_sends(void **state)
+static void test_jobs_start_after_sends(void **state)
 {
     struct fixture *f = *state;
     int fds[2];
@@ -137,7 +137,7 @@ static void set_flag(void *arg) { *(bool *)arg = true; }
 
 /* The idle callback runs in the next iteration if there are no jobs, and otherwise after the last
  * job. */
-static void test_idle(void **state)
+static void test_idle_callback_waits_for_jobs(void **state)
 {
     struct fixture *f = *state;
     bool idle = false;
@@ -160,7 +160,7 @@ static void test_idle(void **state)
     (void)sem_destroy(&gate);
 }
 
-static void look_at_nice(struct env_job *job)
+static void record_priority(struct env_job *job)
 {
     struct work *w = job->arg;
     atomic_store(w->ran, getpriority(PRIO_PROCESS, (id_t)syscall(SYS_gettid)));
@@ -176,7 +176,7 @@ static void test_background_priority(void **state)
         bool background = i == 0;
         struct work w = { .f = f, .ran = &nice };
         w.job = (struct env_job){
-            .run = look_at_nice, .done = work_done, .arg = &w, .background = background
+            .run = record_priority, .done = work_done, .arg = &w, .background = background
         };
         ops->job(f->env, &w.job);
         loop_run_until(f, &w.done);
@@ -199,7 +199,7 @@ static void rest_often(struct env_job *job)
 }
 
 /* A background job that calls rest() regularly gives up its core. */
-static void test_background_rests(void **state)
+static void test_background_job_sleeps(void **state)
 {
     struct fixture *f = *state;
     atomic_int ran = 0;
@@ -211,28 +211,31 @@ static void test_background_rests(void **state)
 }
 
 /* The busier the other threads are, the shorter a background job works and the longer it sleeps. */
-static void test_background_pace(void **state)
+static void test_background_pace_follows_load(void **state)
 {
     static const uint64_t quiet = 10, between = 40, busy = 60, busier = 2000;
     (void)state;
-    assert_int_equal(env_uv_background_burst(quiet), 400000);
-    assert_int_equal(env_uv_background_nap(quiet), 400000);
-    assert_int_equal(env_uv_background_burst(between), 250000);
-    assert_int_equal(env_uv_background_nap(between), 1000000);
-    assert_int_equal(env_uv_background_burst(busy), 100000);
-    assert_int_equal(env_uv_background_nap(busier), 1600000);
+    assert_int_equal(env_uv_background_burst_ns(quiet), 400000);
+    assert_int_equal(env_uv_background_sleep_ns(quiet), 400000);
+    assert_int_equal(env_uv_background_burst_ns(between), 250000);
+    assert_int_equal(env_uv_background_sleep_ns(between), 1000000);
+    assert_int_equal(env_uv_background_burst_ns(busy), 100000);
+    assert_int_equal(env_uv_background_sleep_ns(busier), 1600000);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_urgent_passes_a_full_pool, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_urgent_twice_at_once, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_starts_behind_the_sends, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_idle, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_urgent_job_bypasses_full_pool, loop_setup,
+                                        loop_teardown),
+        cmocka_unit_test_setup_teardown(test_second_urgent_job_uses_pool, loop_setup,
+                                        loop_teardown),
+        cmocka_unit_test_setup_teardown(test_jobs_start_after_sends, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_idle_callback_waits_for_jobs, loop_setup,
+                                        loop_teardown),
         cmocka_unit_test_setup_teardown(test_background_priority, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_background_rests, loop_setup, loop_teardown),
-        cmocka_unit_test(test_background_pace),
+        cmocka_unit_test_setup_teardown(test_background_job_sleeps, loop_setup, loop_teardown),
+        cmocka_unit_test(test_background_pace_follows_load),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

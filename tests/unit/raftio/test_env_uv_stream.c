@@ -188,7 +188,7 @@ static void test_stream_large(void **state)
 }
 
 /* Data queued just before stream_close() is still sent if the socket has space. */
-static void test_stream_last_words(void **state)
+static void test_close_sends_queued_data(void **state)
 {
     struct fixture *f = *state;
     struct peer a, b;
@@ -301,7 +301,7 @@ static int listen_full(int waiting[2], char *address, size_t cap)
 }
 
 /* A connection attempt that gets no response times out. */
-static void test_connect_deadline(void **state)
+static void test_connect_times_out(void **state)
 {
     struct fixture *f = *state;
     struct peer p = { .f = f };
@@ -317,7 +317,7 @@ static void test_connect_deadline(void **state)
 }
 
 /* Adopting an invalid descriptor fails without creating a stream. */
-static void test_adopt_refuses(void **state)
+static void test_adopt_rejects_invalid_descriptor(void **state)
 {
     struct fixture *f = *state;
     struct error e = { 0 };
@@ -332,12 +332,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_stream_both_ways, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_stream_push, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_stream_large, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_stream_last_words, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_close_sends_queued_data, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_stream_reset, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_connect_v6, loop_setup, loop_teardown),
         cmocka_unit_test_setup_teardown(test_connect_failures, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_connect_deadline, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_adopt_refuses, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_connect_times_out, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_adopt_rejects_invalid_descriptor, loop_setup,
+                                        loop_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

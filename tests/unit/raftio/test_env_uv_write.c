@@ -66,7 +66,7 @@ static struct env_file *segment(struct fixture *f, size_t count)
     return file;
 }
 
-static void assert_holds(struct env_file *file, uint64_t at, int fill)
+static void assert_block_filled(struct env_file *file, uint64_t at, int fill)
 {
     uint8_t out[BLOCK];
     size_t got;
@@ -80,7 +80,7 @@ static void assert_holds(struct env_file *file, uint64_t at, int fill)
 
 /* Returns true on ext4, where direct writes to allocated blocks are known to need no worker. Other
  * file systems give the same results, but may use a worker. */
-static bool is_plain_disk(struct fixture *f)
+static bool is_ext4(struct fixture *f)
 {
     struct statfs fs;
     assert_int_equal(statfs(f->dir, &fs), 0);
@@ -104,13 +104,13 @@ static void write_without_worker(struct fixture *f, struct env_file *file, uint6
                                  const void *data, size_t len, int status)
 {
     uint64_t end = ops->mono_ms(f->env) + DEADLINE_MS;
-    while (!write_now(f, file, at, data, len, status) && is_plain_disk(f)) {
+    while (!write_now(f, file, at, data, len, status) && is_ext4(f)) {
         assert_true(ops->mono_ms(f->env) < end);
     }
 }
 
 /* Writing whole blocks to allocated space needs no worker, and the data can be read back. */
-static void test_without_worker(void **state)
+static void test_aligned_write_needs_no_worker(void **state)
 {
     struct fixture *f = *state;
     struct env_file *file = segment(f, 64);
@@ -118,15 +118,15 @@ static void test_without_worker(void **state)
     for (uint64_t i = 0; i < 32; i++) {
         write_without_worker(f, file, i * 2 * BLOCK, data, 2 * BLOCK, 0);
     }
-    assert_holds(file, 0, 'x');
-    assert_holds(file, 63 * BLOCK, 'x');
+    assert_block_filled(file, 0, 'x');
+    assert_block_filled(file, 63 * BLOCK, 'x');
     ops->file_close(file);
     mem_free(data);
 }
 
 /* A page that a read has cached does not force writes onto a worker permanently, and later reads do
  * not return the stale page. */
-static void test_beside_the_cache(void **state)
+static void test_direct_write_with_cached_page(void **state)
 {
     struct fixture *f = *state;
     struct env_file *file = segment(f, 4);
@@ -134,16 +134,16 @@ static void test_beside_the_cache(void **state)
     for (int i = 0; i < 8; i++) {
         memset(data, 'a' + i, BLOCK);
         write_without_worker(f, file, BLOCK, data, BLOCK, 0);
-        assert_holds(file, BLOCK, 'a' + i);
+        assert_block_filled(file, BLOCK, 'a' + i);
     }
-    assert_holds(file, 0, 0);
-    assert_holds(file, 2 * BLOCK, 0);
+    assert_block_filled(file, 0, 0);
+    assert_block_filled(file, 2 * BLOCK, 0);
     ops->file_close(file);
     mem_free(data);
 }
 
 /* After repeated EAGAIN results, all writes to the file use a worker. */
-static void test_refused_for_good(void **state)
+static void test_repeated_eagain_disables_direct_writes(void **state)
 {
     struct fixture *f = *state;
     struct env_file *file = segment(f, 4);
@@ -152,14 +152,14 @@ static void test_refused_for_good(void **state)
         assert_false(write_now(f, file, (16 + i * 16) * BLOCK, data, BLOCK, 0));
     }
     assert_false(write_now(f, file, 0, data, BLOCK, 0));
-    assert_holds(file, 0, 'x');
+    assert_block_filled(file, 0, 'x');
     ops->file_close(file);
     mem_free(data);
 }
 
 /* A worker handles writes to unallocated space, writes of partial blocks, and files opened without
  * ENV_DIRECT. */
-static void test_by_worker(void **state)
+static void test_falls_back_to_worker(void **state)
 {
     struct fixture *f = *state;
     struct error e = { 0 };
@@ -171,7 +171,7 @@ static void test_by_worker(void **state)
     loop_run_until(f, &w.done);
     assert_int_equal(w.write.status, 0);
     assert_true(w.by_worker);
-    assert_holds(file, 9 * BLOCK, 'x');
+    assert_block_filled(file, 9 * BLOCK, 'x');
     start(f, &w, file, 100, data, 50);
     loop_run_until(f, &w.done);
     assert_int_equal(w.write.status, 0);
@@ -183,13 +183,13 @@ static void test_by_worker(void **state)
     loop_run_until(f, &w.done);
     assert_int_equal(w.write.status, 0);
     assert_true(w.by_worker);
-    assert_holds(plain, 0, 'x');
+    assert_block_filled(plain, 0, 'x');
     ops->file_close(plain);
     ops->file_close(file);
     mem_free(data);
 }
 
-static void test_many_at_once(void **state)
+static void test_many_concurrent_writes(void **state)
 {
     struct fixture *f = *state;
     struct env_file *file = segment(f, 40);
@@ -201,7 +201,7 @@ static void test_many_at_once(void **state)
     for (uint64_t i = 0; i < 40; i++) {
         loop_run_until(f, &w[i].done);
         assert_int_equal(w[i].write.status, 0);
-        assert_holds(file, i * BLOCK, 'x');
+        assert_block_filled(file, i * BLOCK, 'x');
     }
     ops->file_close(file);
     mem_free(data);
@@ -209,7 +209,7 @@ static void test_many_at_once(void **state)
 
 /* A write error includes the path and the system's reason, and a worker does not retry the
  * write. */
-static void test_error(void **state)
+static void test_write_error_is_reported(void **state)
 {
     struct fixture *f = *state;
     struct env_file *file = segment(f, 4);
@@ -228,7 +228,7 @@ static void test_error(void **state)
     assert_int_equal(w.write.status, ERR_IO);
     assert_non_null(strstr(w.write.error.message, "/segment"));
     assert_non_null(strstr(w.write.error.message, "File too large"));
-    assert_holds(file, 2 * BLOCK, 0);
+    assert_block_filled(file, 2 * BLOCK, 0);
     ops->file_close(file);
     mem_free(data);
 }
@@ -236,12 +236,15 @@ static void test_error(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_without_worker, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_beside_the_cache, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_refused_for_good, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_by_worker, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_many_at_once, loop_setup, loop_teardown),
-        cmocka_unit_test_setup_teardown(test_error, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_aligned_write_needs_no_worker, loop_setup,
+                                        loop_teardown),
+        cmocka_unit_test_setup_teardown(test_direct_write_with_cached_page, loop_setup,
+                                        loop_teardown),
+        cmocka_unit_test_setup_teardown(test_repeated_eagain_disables_direct_writes, loop_setup,
+                                        loop_teardown),
+        cmocka_unit_test_setup_teardown(test_falls_back_to_worker, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_many_concurrent_writes, loop_setup, loop_teardown),
+        cmocka_unit_test_setup_teardown(test_write_error_is_reported, loop_setup, loop_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 /* A new directory gets a random, permanent node ID, and starts with term 0 and an empty log. */
-static void test_fresh(void **state)
+static void test_new_directory_is_empty(void **state)
 {
     struct fixture *f = *state;
     open_ok(f);
@@ -275,7 +275,7 @@ struct killed {
     struct fixture *f;
 };
 
-static void report_and_go_on(void *arg, int status)
+static void report_and_append(void *arg, int status)
 {
     struct killed *k = arg;
     uint64_t acked = k->next - 1;
@@ -289,7 +289,7 @@ static void report_and_go_on(void *arg, int status)
                                              .data = entry_data(k->next + i, 1),
                                              .len = entry_len(k->next + i) };
     }
-    journal_append(k->f->j, k->next, entries, 3, report_and_go_on, k);
+    journal_append(k->f->j, k->next, entries, 3, report_and_append, k);
     k->next += 3;
 }
 
@@ -308,13 +308,13 @@ static int child_appends(const char *dir, int pipe)
     }
     k.next = last_index(&f) + 1;
     journal_release_recovery(f.j, &f.rec);
-    report_and_go_on(&k, 0);
+    report_and_append(&k, 0);
     (void)uv_run(&f.loop, UV_RUN_DEFAULT);
     return 3;
 }
 
 /* A process that is repeatedly killed while appending never loses an acknowledged entry. */
-static void test_kill(void **state)
+static void test_kill_loses_no_acknowledged_entry(void **state)
 {
     struct fixture *f = *state;
     for (int round = 0; round < 15; round++) {
@@ -351,7 +351,7 @@ static void test_kill(void **state)
 /* ---- Locking and disk space ---- */
 
 /* A directory that is in use cannot be opened again, by this process or by another. */
-static void test_lock(void **state)
+static void test_directory_cannot_be_opened_twice(void **state)
 {
     struct fixture *f = *state;
     open_ok(f);
@@ -389,7 +389,7 @@ static int full_allocate(struct env_file *f, uint64_t bytes, struct error *e)
 }
 
 /* journal_has_space() returns false when free space is low, and true again when space is freed. */
-static void test_low_space_heals(void **state)
+static void test_recovers_from_low_space(void **state)
 {
     struct fixture *f = *state;
     fake_free = 10ull * 1024 * 1024;
@@ -411,7 +411,7 @@ static void test_low_space_heals(void **state)
 
 /* If the disk is too full for a new segment, appends wait without a fatal error, and resume
  * automatically when space is freed. */
-static void test_full_disk_heals(void **state)
+static void test_recovers_from_full_disk(void **state)
 {
     struct fixture *f = *state;
     open_ok(f);
@@ -454,7 +454,7 @@ static int open_busy(struct env *env, const char *path, int flags, struct env_fi
 
 /* Without free file descriptors, appends that need a new segment wait and later resume
  * automatically. This is neither fatal nor reported as a full disk. */
-static void test_no_descriptors(void **state)
+static void test_recovers_from_lack_of_descriptors(void **state)
 {
     struct fixture *f = *state;
     open_ok(f);
@@ -500,7 +500,8 @@ int main(int argc, char **argv)
         return child_appends(argv[1], atoi(argv[2]));
     }
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_fresh, journal_setup, journal_teardown),
+        cmocka_unit_test_setup_teardown(test_new_directory_is_empty, journal_setup,
+                                        journal_teardown),
         cmocka_unit_test_setup_teardown(test_round_trip, journal_setup, journal_teardown),
         cmocka_unit_test_setup_teardown(test_identity_and_vote, journal_setup, journal_teardown),
         cmocka_unit_test_setup_teardown(test_group_commit, journal_setup, journal_teardown),
@@ -511,11 +512,16 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(test_truncate_across_segments, journal_setup,
                                         journal_teardown),
         cmocka_unit_test_setup_teardown(test_large_entry, journal_setup, journal_teardown),
-        cmocka_unit_test_setup_teardown(test_kill, journal_setup, journal_teardown),
-        cmocka_unit_test_setup_teardown(test_lock, journal_setup, journal_teardown),
-        cmocka_unit_test_setup_teardown(test_low_space_heals, journal_setup, journal_teardown),
-        cmocka_unit_test_setup_teardown(test_full_disk_heals, journal_setup, journal_teardown),
-        cmocka_unit_test_setup_teardown(test_no_descriptors, journal_setup, journal_teardown),
+        cmocka_unit_test_setup_teardown(test_kill_loses_no_acknowledged_entry, journal_setup,
+                                        journal_teardown),
+        cmocka_unit_test_setup_teardown(test_directory_cannot_be_opened_twice, journal_setup,
+                                        journal_teardown),
+        cmocka_unit_test_setup_teardown(test_recovers_from_low_space, journal_setup,
+                                        journal_teardown),
+        cmocka_unit_test_setup_teardown(test_recovers_from_full_disk, journal_setup,
+                                        journal_teardown),
+        cmocka_unit_test_setup_teardown(test_recovers_from_lack_of_descriptors, journal_setup,
+                                        journal_teardown),
         cmocka_unit_test_setup_teardown(test_close_with_full_disk, journal_setup, journal_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -40,11 +40,11 @@ struct world {
     struct journal *j;
     struct journal_options options;
     uint64_t seed;
-    unsigned life; /* Number of the current run. Callbacks from earlier runs are ignored. */
+    unsigned run; /* Number of the current run. Callbacks from earlier runs are ignored. */
     unsigned fatals;
     /* Counts of calls and of their callbacks, which must come in order. Votes are counted
      * separately, because they do not wait for disk space. */
-    uint64_t asked, answered, votes_asked, votes_answered;
+    uint64_t calls, callbacks, vote_calls, vote_callbacks;
     bool closed;
     /* The model. `base` is the content of the log at the start of this run. */
     uint64_t base[INDEX_MAX], base_next;
@@ -61,7 +61,7 @@ struct world {
 
 struct pending {
     struct world *w;
-    unsigned life;
+    unsigned run;
     uint64_t number; /* Sequence number of the call. */
     size_t steps;    /* Number of steps that this call's callback acknowledges. */
     uint64_t term;   /* The term of a vote, or 0. */
@@ -75,9 +75,9 @@ static void on_fatal(void *arg, const struct error *e)
     w->fatals++;
 }
 
-static bool gone(const struct pending *p)
+static bool is_stale(const struct pending *p)
 {
-    return p->life != p->w->life || sim_is_ghost(p->w->env);
+    return p->run != p->w->run || sim_is_ghost(p->w->env);
 }
 
 static void on_done(void *arg, int status)
@@ -85,8 +85,8 @@ static void on_done(void *arg, int status)
     struct pending *p = arg;
     struct world *w = p->w;
     bool vote = p->term > 0;
-    assert_int_equal(p->number, vote ? ++w->votes_answered : ++w->answered);
-    if (!gone(p)) {
+    assert_int_equal(p->number, vote ? ++w->vote_callbacks : ++w->callbacks);
+    if (!is_stale(p)) {
         assert_true(status == 0 || w->fatals > 0);
         if (status == 0) {
             assert_true(vote || p->steps >= w->acked);
@@ -105,8 +105,8 @@ static struct pending *pending(struct world *w, uint64_t term)
 {
     struct pending *p = calloc(1, sizeof *p);
     *p = (struct pending){ .w = w,
-                           .life = w->life,
-                           .number = term > 0 ? ++w->votes_asked : ++w->asked,
+                           .run = w->run,
+                           .number = term > 0 ? ++w->vote_calls : ++w->calls,
                            .steps = w->count,
                            .term = term };
     return p;
@@ -195,7 +195,7 @@ static void on_snapshot(void *arg, int status)
     s->status = status;
 }
 
-static bool snapshot_over(void *arg) { return ((struct snapshot *)arg)->done; }
+static bool snapshot_is_done(void *arg) { return ((struct snapshot *)arg)->done; }
 
 /* Writes a snapshot and waits for it. Returns false if it failed. */
 static bool do_snapshot(struct world *w, uint64_t index)
@@ -212,7 +212,7 @@ static bool do_snapshot(struct world *w, uint64_t index)
     journal_snapshot_write(sw, &b, NULL, NULL);
     journal_snapshot_finish(sw, on_snapshot, &s);
     while (!s.done) {
-        assert_true(sim_run_until(w->sim, 10000, snapshot_over, &s));
+        assert_true(sim_run_until(w->sim, 10000, snapshot_is_done, &s));
     }
     if (s.status == 0 && !sim_is_ghost(w->env)) {
         w->snapshot_done = index;
@@ -244,7 +244,7 @@ static void do_install(struct world *w)
     journal_restart(w->j, index, on_done, pending(w, 0));
 }
 
-static void do_something(struct world *w)
+static void do_random_operation(struct world *w)
 {
     switch (sim_rand(w->sim, 24)) {
     case 0: do_truncate(w); break;
@@ -264,7 +264,7 @@ static void do_something(struct world *w)
 static void on_closed(void *arg) { *(bool *)arg = true; }
 static bool is_true(void *arg) { return *(bool *)arg; }
 
-static void wind_down(struct world *w)
+static void close_journal(struct world *w)
 {
     if (w->j == NULL) {
         return;
@@ -281,8 +281,8 @@ static void crash(struct world *w)
         sim_crash(w->env, sim_rand(w->sim, 2) == 0 ? SIM_KILL : SIM_POWER_LOSS);
     }
     w->crashes++;
-    w->life++; /* Ignore the remaining callbacks of this run. */
-    wind_down(w);
+    w->run++; /* Ignore the remaining callbacks of this run. */
+    close_journal(w);
     w->env = sim_env(w->sim, ADDRESS);
 }
 
@@ -427,8 +427,8 @@ static struct world *world_new(uint64_t seed)
 
 static void world_free(struct world *w)
 {
-    w->life++;
-    wind_down(w);
+    w->run++;
+    close_journal(w);
     sim_free(w->sim);
     free(w);
     assert_int_equal(mem_test_live(), 0);
@@ -440,7 +440,7 @@ static const enum sim_fault faults[] = { SIM_FAIL_IO, SIM_FAIL_NOSPACE, SIM_FAIL
                                          SIM_FAIL_POWER };
 
 /* Runs the node for a random number of bursts of operations, or until a fault stops it. */
-static void live(struct world *w)
+static void run_random_bursts(struct world *w)
 {
     if (sim_rand(w->sim, 3) != 0) {
         sim_fail_at(w->env, SIM_ANY_OP, 1 + sim_rand(w->sim, 60), faults[sim_rand(w->sim, 4)]);
@@ -448,7 +448,7 @@ static void live(struct world *w)
     unsigned bursts = 1 + (unsigned)sim_rand(w->sim, 30);
     for (unsigned b = 0; b < bursts && w->fatals == 0 && !sim_is_ghost(w->env); b++) {
         for (uint64_t n = sim_rand(w->sim, 8); n > 0 && !sim_is_ghost(w->env); n--) {
-            do_something(w);
+            do_random_operation(w);
         }
         sim_run(w->sim, sim_rand(w->sim, 20) == 0 ? 1500 : sim_rand(w->sim, 4));
     }
@@ -456,15 +456,15 @@ static void live(struct world *w)
 
 /* Across many runs with random faults, the journal always opens and never loses acknowledged data.
  * Unacknowledged data may be lost, but is never garbled. */
-static void test_random_lives(void **state)
+static void test_random_crashes_lose_nothing(void **state)
 {
     (void)state;
     unsigned acks = 0, cuts = 0, crashes = 0;
     for (uint64_t seed = 1; seed <= 150; seed++) {
         struct world *w = world_new(seed);
         reopen(w);
-        for (int life = 0; life < 12; life++) {
-            live(w);
+        for (int run = 0; run < 12; run++) {
+            run_random_bursts(w);
             crash(w);
             if (sim_rand(w->sim, 4) == 0) {
                 sim_fail_at(w->env, SIM_ANY_OP, 1 + sim_rand(w->sim, 12),
@@ -581,17 +581,17 @@ static void test_failed_sync_is_not_trusted(void **state)
     do_append(w, 3);
     sim_run(w->sim, 100);
     assert_int_equal(w->fatals, 1);
-    w->life++;
+    w->run++;
     sim_crash(w->env, SIM_KILL); /* The page cache survives a kill. */
-    wind_down(w);
+    close_journal(w);
     w->env = sim_env(w->sim, ADDRESS);
     reopen(w);
     w->acked = w->count = 0;
     uint64_t next = w->base_next;
     assert_int_equal(next, 7); /* All six entries are recovered. */
-    w->life++;
+    w->run++;
     sim_crash(w->env, SIM_POWER_LOSS);
-    wind_down(w);
+    close_journal(w);
     w->env = sim_env(w->sim, ADDRESS);
     reopen(w);
     assert_int_equal(w->base_next, 7); /* The previous open made them durable. */
@@ -628,7 +628,7 @@ static void test_close_without_space(void **state)
         struct world *w = world_without_space(steps, &full);
         /* This fills over a quarter of the segment, so the journal tries to create the next one. */
         do_append(w, 8);
-        while (w->answered == 0) {
+        while (w->callbacks == 0) {
             assert_true(sim_step(w->sim));
         }
         do_append(w, 1);
@@ -636,16 +636,16 @@ static void test_close_without_space(void **state)
         for (unsigned i = 0; i < steps; i++) {
             (void)sim_step(w->sim);
         }
-        w->life++;
-        wind_down(w);
-        assert_int_equal(w->answered, w->asked);
+        w->run++;
+        close_journal(w);
+        assert_int_equal(w->callbacks, w->calls);
         world_free(w);
     }
 }
 
 /* If the disk fails while appends wait for space, they fail immediately. Otherwise the node could
  * never finish shutting down. */
-static void test_failure_without_space(void **state)
+static void test_disk_failure_fails_waiting_appends(void **state)
 {
     (void)state;
     struct env_ops full;
@@ -653,12 +653,12 @@ static void test_failure_without_space(void **state)
     do_append(w, 8);
     do_append(w, 16);
     sim_run(w->sim, 100);
-    assert_int_equal(w->answered, w->asked - 1); /* The second append needs the next segment. */
+    assert_int_equal(w->callbacks, w->calls - 1); /* The second append needs the next segment. */
     sim_fail_at(w->env, SIM_WRITE, 1, SIM_FAIL_IO);
     (void)do_snapshot(w, 3);
     sim_run(w->sim, 100);
     assert_int_equal(w->fatals, 1);
-    assert_int_equal(w->answered, w->asked);
+    assert_int_equal(w->callbacks, w->calls);
     world_free(w);
 }
 
@@ -682,7 +682,7 @@ static void test_open_without_memory(void **state)
         mem_test_fail_at(0);
         if (rc == 0) {
             journal_release_recovery(w->j, &rec);
-            wind_down(w);
+            close_journal(w);
         } else {
             assert_int_equal(rc, ERR_NOMEM);
             w->j = NULL;
@@ -711,8 +711,8 @@ int main(void)
         cmocka_unit_test(test_open_without_memory),
         cmocka_unit_test(test_every_operation_fails),
         cmocka_unit_test(test_close_without_space),
-        cmocka_unit_test(test_failure_without_space),
-        cmocka_unit_test(test_random_lives),
+        cmocka_unit_test(test_disk_failure_fails_waiting_appends),
+        cmocka_unit_test(test_random_crashes_lose_nothing),
         cmocka_unit_test(test_small_write_fails),
     };
     return cmocka_run_group_tests(tests, quiet, NULL);

@@ -6,10 +6,10 @@
 
 /* If only the first k bytes of the last record reached the disk, for any k, the record is dropped
  * and the log continues there. */
-static void test_torn_at_every_byte(void **state)
+static void test_drops_record_torn_at_any_byte(void **state)
 {
     struct fixture *f = *state;
-    build(f, false);
+    build_journal(f, false);
     size_t end = 0, size = last_record_bytes();
     const char *name = last_segment(f, &end);
     static const uint8_t zeros[256];
@@ -18,15 +18,15 @@ static void test_torn_at_every_byte(void **state)
         overwrite(f, name, end - size + k, zeros, size - k);
         damage_open(f);
         assert_int_equal(damage_last_index(f), 103);
-        check(f, 1, 81, 1);
-        check(f, 81, 104, 2);
+        check_log_entries(f, 1, 81, 1);
+        check_log_entries(f, 81, 104, 2);
         assert_true(f->rec.cut_bytes <= k);
         journal_release_recovery(f->j, &f->rec);
         damage_append(f, 104, 106, 6);
         damage_close(f);
         damage_open(f);
         assert_int_equal(damage_last_index(f), 105);
-        check(f, 104, 106, 6);
+        check_log_entries(f, 104, 106, 6);
         assert_int_equal(f->rec.cut_bytes, 0);
         damage_close(f);
     }
@@ -34,7 +34,7 @@ static void test_torn_at_every_byte(void **state)
 
 /* The pages of the last write can reach the disk in any order. If one of its records is damaged,
  * that record and all later ones are dropped permanently, even if they are intact. */
-static void test_torn_in_any_order(void **state)
+static void test_drops_records_after_torn_one(void **state)
 {
     struct fixture *f = *state;
     damage_open(f);
@@ -66,7 +66,7 @@ static void test_torn_in_any_order(void **state)
 }
 
 /* Asserts that the directory opens with an empty log that accepts new entries. */
-static void starts_anew(struct fixture *f)
+static void assert_opens_empty(struct fixture *f)
 {
     damage_open(f);
     assert_int_equal(f->rec.entries_count, 0);
@@ -75,12 +75,12 @@ static void starts_anew(struct fixture *f)
     damage_append(f, 1, 2, 4);
     damage_close(f);
     damage_open(f);
-    check(f, 1, 2, 4);
+    check_log_entries(f, 1, 2, 4);
     damage_close(f);
 }
 
 /* If the header of the first segment is torn, the journal opens with an empty log. */
-static void test_torn_first_header(void **state)
+static void test_torn_first_header_gives_empty_log(void **state)
 {
     struct fixture *f = *state;
     damage_open(f);
@@ -93,13 +93,13 @@ static void test_torn_first_header(void **state)
         }
         restore(f);
         flip(f, "log-0000000000000001", at);
-        starts_anew(f);
+        assert_opens_empty(f);
     }
 }
 
 /* The log is also empty if only a prefix of the first header was written. In particular, a version
  * of 0 must not be mistaken for a newer format. */
-static void test_first_header_in_part(void **state)
+static void test_partial_first_header_gives_empty_log(void **state)
 {
     struct fixture *f = *state;
     damage_open(f);
@@ -109,16 +109,16 @@ static void test_first_header_in_part(void **state)
     for (uint64_t at = 0; at < SEGMENT_HEADER_BYTES; at += 8) {
         restore(f);
         clear_from(f, "log-0000000000000001", at);
-        starts_anew(f);
+        assert_opens_empty(f);
     }
 }
 
 /* Garbage after the last record, as an unacknowledged write leaves it, is dropped without losing an
  * entry. */
-static void test_rubbish_behind_the_end(void **state)
+static void test_drops_garbage_after_last_record(void **state)
 {
     struct fixture *f = *state;
-    build(f, true);
+    build_journal(f, true);
     size_t end = 0;
     const char *name = last_segment(f, &end);
     for (size_t at = end; at < SEGMENT; at += 61) {
@@ -138,10 +138,10 @@ static void test_rubbish_behind_the_end(void **state)
 
 /* In a cleanly closed log, a flipped bit in any byte up to the end of the last record makes opening
  * fail with an error that names the file. */
-static void test_flip_every_log_byte(void **state)
+static void test_detects_flip_in_any_log_byte(void **state)
 {
     struct fixture *f = *state;
-    build(f, true);
+    build_journal(f, true);
     size_t end = 0, segments = 0, flips = 0;
     const char *last = last_segment(f, &end);
     for (size_t i = 0; i < f->image.count; i++) {
@@ -152,7 +152,7 @@ static void test_flip_every_log_byte(void **state)
         segments++;
         size_t len = strcmp(name, last) == 0 ? end : f->image.files[i].len;
         for (size_t at = 0; at < len; at++, flips++) {
-            expect_refused_flip(f, name, at);
+            expect_corrupt_after_flip(f, name, at);
         }
     }
     assert_true(segments >= 3);
@@ -164,15 +164,15 @@ static void test_flip_every_log_byte(void **state)
 
 /* With an outdated durable mark, later records still reveal corruption in all but the last write.
  * Only that write may be dropped. */
-static void test_flip_with_old_mark(void **state)
+static void test_detects_flip_with_outdated_mark(void **state)
 {
     struct fixture *f = *state;
-    build(f, false);
+    build_journal(f, false);
     size_t end = 0;
     const char *last = last_segment(f, &end);
     size_t safe = end - last_record_bytes();
     for (size_t at = 0; at < safe; at++) {
-        expect_refused_flip(f, last, at);
+        expect_corrupt_after_flip(f, last, at);
     }
     for (size_t at = safe; at < end; at++) {
         restore(f);
@@ -202,11 +202,11 @@ static int read_wrong(struct env_file *f, uint64_t at, void *out, size_t len, si
 
 /* If a single read of the last write returns a wrong bit, opening either fails or recovers the
  * whole log. The data on disk is never lost. */
-static void test_read_wrong_once(void **state)
+static void test_single_bad_read_loses_nothing(void **state)
 {
     struct fixture *f = *state;
-    build(f, false);
-    size_t end = 0, refused = 0;
+    build_journal(f, false);
+    size_t end = 0, rejected = 0;
     const char *last = last_segment(f, &end);
     const struct env_ops *ops = f->env->ops;
     struct env_ops wrong = *ops;
@@ -224,7 +224,7 @@ static void test_read_wrong_once(void **state)
         if (try_open(f, &e) != 0) {
             assert_int_equal(e.code, ERR_IO);
             assert_non_null(strstr(e.message, "reads differently each time"));
-            refused++;
+            rejected++;
             f->env->ops = ops;
             damage_open(f);
         }
@@ -233,11 +233,11 @@ static void test_read_wrong_once(void **state)
         assert_int_equal(damage_last_index(f), 104);
         damage_close(f);
     }
-    assert_true(refused > 0);
+    assert_true(rejected > 0);
 }
 
 /* The durable mark covers the last write about a second after the log becomes idle. */
-static void test_mark_follows_when_idle(void **state)
+static void test_mark_is_updated_when_idle(void **state)
 {
     struct fixture *f = *state;
     damage_open(f);
@@ -249,13 +249,13 @@ static void test_mark_follows_when_idle(void **state)
     size_t end = 0;
     const char *name = last_segment(f, &end);
     for (size_t at = 0; at < end; at++) {
-        expect_refused_flip(f, name, at);
+        expect_corrupt_after_flip(f, name, at);
     }
 }
 
 /* A power loss while old segments are deleted can leave a gap in their numbers. That is harmless if
  * the snapshot covers the entries before the gap, and an error otherwise. */
-static void test_gap_below_snapshot(void **state)
+static void test_allows_gap_covered_by_snapshot(void **state)
 {
     struct fixture *f = *state;
     damage_open(f);
@@ -273,19 +273,19 @@ static void test_gap_below_snapshot(void **state)
     assert_int_equal(f->rec.snapshot_index, 150);
     assert_in_range(f->rec.first_index, 51, 151);
     assert_int_equal(damage_last_index(f), 220);
-    check(f, f->rec.first_index, 221, 1);
+    check_log_entries(f, f->rec.first_index, 221, 1);
     damage_close(f);
     take_image(f);
     assert_int_equal(dir_image_find(&f->image, "log-0000000000000001"), -1);
     remove_file(f, "log-0000000000000003");
-    expect_refused(f, "log", 0);
+    expect_corrupt(f, "log", 0);
 }
 
 /* The durable mark reveals a truncated last segment. */
-static void test_lost_end(void **state)
+static void test_detects_truncated_log(void **state)
 {
     struct fixture *f = *state;
-    build(f, true);
+    build_journal(f, true);
     size_t end = 0;
     const char *last = last_segment(f, &end);
     char path[128];
@@ -304,11 +304,11 @@ static void test_lost_end(void **state)
 
 /* Truncating the last segment anywhere after its last record loses nothing. The log continues, even
  * if no space is left for the seal record. */
-static void test_cut_behind_the_end(void **state)
+static void test_allows_truncation_after_last_record(void **state)
 {
     struct fixture *f = *state;
     f->options.segment_bytes = 16 * SEGMENT;
-    build(f, true);
+    build_journal(f, true);
     /* Otherwise opening would extend the file to its previous size. */
     f->options.segment_bytes = SEGMENT;
     size_t end = 0;
@@ -328,16 +328,16 @@ static void test_cut_behind_the_end(void **state)
         damage_close(f);
         damage_open(f);
         assert_int_equal(damage_last_index(f), next + 2);
-        check(f, next, next + 3, 9);
+        check_log_entries(f, next, next + 3, 9);
         damage_close(f);
     }
 }
 
 /* Opening fails if any required file is missing. */
-static void test_missing_files(void **state)
+static void test_detects_missing_files(void **state)
 {
     struct fixture *f = *state;
-    build(f, true);
+    build_journal(f, true);
     size_t end = 0;
     const char *last = last_segment(f, &end);
     for (size_t i = 0; i < f->image.count; i++) {
@@ -347,9 +347,9 @@ static void test_missing_files(void **state)
         remove_file(f, name);
         bool spare = strncmp(name, "log-", 4) == 0 && strcmp(name, last) > 0;
         /* The snapshot is not required here, because the log still has all entries. */
-        bool spared = spare || strcmp(name, "lock") == 0 || strncmp(name, "snapshot-", 9) == 0;
+        bool optional = spare || strcmp(name, "lock") == 0 || strncmp(name, "snapshot-", 9) == 0;
         int rc = try_open(f, &e);
-        if (spared) {
+        if (optional) {
             assert_int_equal(rc, 0);
             assert_int_equal(damage_last_index(f), 104);
             damage_close(f);
@@ -362,19 +362,30 @@ static void test_missing_files(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_torn_at_every_byte, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_torn_in_any_order, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_torn_first_header, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_first_header_in_part, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_rubbish_behind_the_end, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_flip_every_log_byte, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_flip_with_old_mark, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_read_wrong_once, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_mark_follows_when_idle, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_gap_below_snapshot, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_lost_end, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_cut_behind_the_end, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_missing_files, damage_setup, damage_teardown),
+        cmocka_unit_test_setup_teardown(test_drops_record_torn_at_any_byte, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_drops_records_after_torn_one, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_torn_first_header_gives_empty_log, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_partial_first_header_gives_empty_log, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_drops_garbage_after_last_record, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_detects_flip_in_any_log_byte, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_detects_flip_with_outdated_mark, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_single_bad_read_loses_nothing, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_mark_is_updated_when_idle, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_allows_gap_covered_by_snapshot, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_detects_truncated_log, damage_setup, damage_teardown),
+        cmocka_unit_test_setup_teardown(test_allows_truncation_after_last_record, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_detects_missing_files, damage_setup, damage_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

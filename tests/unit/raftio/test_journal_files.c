@@ -4,58 +4,58 @@
 
 /* A damaged identity is rejected, and a used directory without one is not mistaken for a new
  * directory. */
-static void test_identity(void **state)
+static void test_rejects_damaged_or_missing_identity(void **state)
 {
     struct fixture *f = *state;
-    build(f, true);
+    build_journal(f, true);
     size_t len = 0;
     (void)file_data(f, "identity", &len);
     assert_int_equal(len, IDENTITY_BYTES);
     for (size_t at = 0; at < len; at++) {
-        expect_refused_flip(f, "identity", at);
+        expect_corrupt_after_flip(f, "identity", at);
     }
     remove_file(f, "identity");
-    expect_refused(f, "identity", 0);
+    expect_corrupt(f, "identity", 0);
 }
 
 /* A flipped bit in one vote file never changes the vote. The file is repaired from the other, or
  * rejected if the bit is in its version. Opening fails if both files are damaged. */
-static void test_vote_slots(void **state)
+static void test_repairs_one_damaged_vote_file(void **state)
 {
     struct fixture *f = *state;
-    build(f, true);
+    build_journal(f, true);
     for (int slot = 0; slot < 2; slot++) {
         const char *name = slot == 0 ? "vote-0" : "vote-1";
-        const char *twin = slot == 0 ? "vote-1" : "vote-0";
+        const char *other_copy = slot == 0 ? "vote-1" : "vote-0";
         for (size_t at = 0; at < SLOT_BYTES; at++) {
             restore(f);
             flip(f, name, at);
             if (at >= 8 && at < 12) {
-                expect_refused(f, name, at);
+                expect_corrupt(f, name, at);
                 continue;
             }
             damage_open(f);
             assert_int_equal(f->rec.term, 5);
             assert_int_equal(f->rec.vote, 77);
             damage_close(f);
-            flip(f, twin, at); /* Now the vote must come from the repaired file. */
+            flip(f, other_copy, at); /* Now the vote must come from the repaired file. */
             damage_open(f);
             assert_int_equal(f->rec.term, 5);
             assert_int_equal(f->rec.vote, 77);
             damage_close(f);
             restore(f);
             flip(f, name, at);
-            flip(f, twin, 40);
-            expect_refused(f, "vote-0", at);
+            flip(f, other_copy, 40);
+            expect_corrupt(f, "vote-0", at);
         }
     }
 }
 
 /* One damaged slot of the durable mark is tolerated, but not two. */
-static void test_mark_slots(void **state)
+static void test_tolerates_one_damaged_mark_slot(void **state)
 {
     struct fixture *f = *state;
-    build(f, true);
+    build_journal(f, true);
     for (size_t at = 0; at < SLOT_BYTES; at++) {
         restore(f);
         bool version = at >= 8 && at < 12;
@@ -63,7 +63,7 @@ static void test_mark_slots(void **state)
             restore(f);
             flip(f, "mark", at + slot * MARK_SLOT_STRIDE);
             if (version) {
-                expect_refused(f, "mark", at);
+                expect_corrupt(f, "mark", at);
                 continue;
             }
             damage_open(f);
@@ -73,7 +73,7 @@ static void test_mark_slots(void **state)
         restore(f);
         flip(f, "mark", at);
         flip(f, "mark", at + MARK_SLOT_STRIDE);
-        expect_refused(f, "mark", at);
+        expect_corrupt(f, "mark", at);
     }
 }
 
@@ -113,10 +113,10 @@ static int read_snapshot(struct fixture *f, struct error *e)
 
 /* A flipped bit in any byte of a snapshot, or a truncation to any length, is detected before any
  * wrong byte is returned. */
-static void test_snapshot_damage(void **state)
+static void test_detects_damaged_snapshot(void **state)
 {
     struct fixture *f = *state;
-    build(f, true);
+    build_journal(f, true);
     const char *name = "snapshot-000000000000000a-0000000000000001";
     size_t len = 0;
     const uint8_t *whole = file_data(f, name, &len);
@@ -141,11 +141,11 @@ static void test_snapshot_damage(void **state)
     }
     damage_close(f);
     flip(f, name, 20); /* journal_open() itself rejects a damaged header in the newest snapshot. */
-    expect_refused(f, name, 20);
+    expect_corrupt(f, name, 20);
 }
 
 /* Intact snapshot blocks in the wrong order are rejected. */
-static void test_snapshot_blocks_swapped(void **state)
+static void test_detects_swapped_snapshot_blocks(void **state)
 {
     struct fixture *f = *state;
     damage_open(f);
@@ -182,7 +182,7 @@ static void test_snapshot_blocks_swapped(void **state)
 
 /* A payload may contain bytes that look like a valid record of this node. They must not make a torn
  * write look like corruption of durable data. */
-static void test_forged_record_in_payload(void **state)
+static void test_ignores_record_inside_payload(void **state)
 {
     struct fixture *f = *state;
     damage_open(f);
@@ -210,15 +210,15 @@ static void test_forged_record_in_payload(void **state)
 }
 
 /* Intact files from another node are rejected. */
-static void test_foreign_files(void **state)
+static void test_rejects_files_of_another_node(void **state)
 {
     struct fixture *f = *state;
-    build(f, true);
+    build_journal(f, true);
     struct dir_image other = { 0 }, mine = f->image;
     f->image.count = 0;
     struct env *env = f->env;
     f->env = sim_env(f->sim, "b:1");
-    build(f, true);
+    build_journal(f, true);
     other = f->image;
     f->image = mine;
     f->env = env;
@@ -229,29 +229,34 @@ static void test_foreign_files(void **state)
         assert_true(at >= 0);
         restore(f);
         overwrite(f, names[i], 0, other.files[at].data, other.files[at].len);
-        expect_refused(f, names[i], 0);
+        expect_corrupt(f, names[i], 0);
     }
     /* This node's own segment is rejected under the wrong number. */
     size_t len = 0;
     restore(f);
     const uint8_t *first = file_data(f, "log-0000000000000001", &len);
     overwrite(f, "log-0000000000000002", 0, first, len);
-    expect_refused(f, "log-0000000000000002", 0);
+    expect_corrupt(f, "log-0000000000000002", 0);
     dir_image_free(&other);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_identity, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_vote_slots, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_mark_slots, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_snapshot_damage, damage_setup, damage_teardown),
-        cmocka_unit_test_setup_teardown(test_snapshot_blocks_swapped, damage_setup,
+        cmocka_unit_test_setup_teardown(test_rejects_damaged_or_missing_identity, damage_setup,
                                         damage_teardown),
-        cmocka_unit_test_setup_teardown(test_forged_record_in_payload, damage_setup,
+        cmocka_unit_test_setup_teardown(test_repairs_one_damaged_vote_file, damage_setup,
                                         damage_teardown),
-        cmocka_unit_test_setup_teardown(test_foreign_files, damage_setup, damage_teardown),
+        cmocka_unit_test_setup_teardown(test_tolerates_one_damaged_mark_slot, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_detects_damaged_snapshot, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_detects_swapped_snapshot_blocks, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_ignores_record_inside_payload, damage_setup,
+                                        damage_teardown),
+        cmocka_unit_test_setup_teardown(test_rejects_files_of_another_node, damage_setup,
+                                        damage_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -100,7 +100,7 @@ static void assert_untouched(struct world *w)
 }
 
 /* The inspection finds everything that was written, and modifies nothing. */
-static void test_finds_all(void **state)
+static void test_reports_all_files(void **state)
 {
     struct world *w = *state;
     struct journal_inspection in;
@@ -123,7 +123,7 @@ static void test_finds_all(void **state)
 }
 
 /* Damage to one kind of file does not hide damage to another. */
-static void test_tells_all_damage(void **state)
+static void test_reports_all_damage(void **state)
 {
     struct world *w = *state;
     struct journal_inspection in;
@@ -207,8 +207,8 @@ static void test_any_open_fails(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_finds_all, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_tells_all_damage, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_reports_all_files, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_reports_all_damage, setup, teardown),
         cmocka_unit_test_setup_teardown(test_any_allocation_fails, setup, teardown),
         cmocka_unit_test_setup_teardown(test_any_open_fails, setup, teardown),
     };

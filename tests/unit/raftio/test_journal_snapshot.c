@@ -66,7 +66,7 @@ static int count_files(const struct fixture *f, const char *glob)
 }
 
 /* Snapshots of several sizes can be read back, and only the newest two are kept. */
-static void test_snapshots(void **state)
+static void test_keeps_newest_two_snapshots(void **state)
 {
     struct fixture *f = *state;
     open_ok(f);
@@ -148,7 +148,7 @@ static void test_snapshot_no_descriptors(void **state)
 }
 
 /* Opening deletes a .part file left by a crash and does not treat it as a snapshot. */
-static void test_snapshot_part_file(void **state)
+static void test_open_deletes_partial_snapshot(void **state)
 {
     struct fixture *f = *state;
     open_ok(f);
@@ -165,7 +165,7 @@ static void test_snapshot_part_file(void **state)
 }
 
 /* After a snapshot is installed, the log is empty and continues at index + 1. */
-static void test_restart(void **state)
+static void test_log_restarts_after_installed_snapshot(void **state)
 {
     struct fixture *f = *state;
     open_ok(f);
@@ -219,7 +219,7 @@ static void test_snapshot_beyond_log(void **state)
 }
 
 /* Compaction deletes whole segments below the index, and never an entry above it. */
-static void test_compact(void **state)
+static void test_compaction_deletes_old_segments(void **state)
 {
     struct fixture *f = *state;
     open_ok(f);
@@ -244,14 +244,18 @@ static void test_compact(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_snapshots, journal_setup, journal_teardown),
+        cmocka_unit_test_setup_teardown(test_keeps_newest_two_snapshots, journal_setup,
+                                        journal_teardown),
         cmocka_unit_test_setup_teardown(test_snapshot_abandoned, journal_setup, journal_teardown),
         cmocka_unit_test_setup_teardown(test_snapshot_no_descriptors, journal_setup,
                                         journal_teardown),
-        cmocka_unit_test_setup_teardown(test_snapshot_part_file, journal_setup, journal_teardown),
-        cmocka_unit_test_setup_teardown(test_restart, journal_setup, journal_teardown),
+        cmocka_unit_test_setup_teardown(test_open_deletes_partial_snapshot, journal_setup,
+                                        journal_teardown),
+        cmocka_unit_test_setup_teardown(test_log_restarts_after_installed_snapshot, journal_setup,
+                                        journal_teardown),
         cmocka_unit_test_setup_teardown(test_snapshot_beyond_log, journal_setup, journal_teardown),
-        cmocka_unit_test_setup_teardown(test_compact, journal_setup, journal_teardown),
+        cmocka_unit_test_setup_teardown(test_compaction_deletes_old_segments, journal_setup,
+                                        journal_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -146,7 +146,7 @@ static void drops_are_reported(void **state)
 
 /* Links recover from resets, kills and power losses on either side, and no frame is ever modified,
  * repeated or reordered. */
-static void links_come_back(void **state)
+static void links_recover(void **state)
 {
     (void)state;
     for (uint64_t seed = 0; seed < 20; seed++) {
@@ -186,7 +186,7 @@ static void links_come_back(void **state)
 
 /* A peer that has lost power, is paused or is cut off is detected after LINK_SILENT_MS, instead of
  * after TCP's 15 minutes. The owner receives the reason. */
-static void silence_is_noticed(void **state)
+static void silent_peer_times_out(void **state)
 {
     (void)state;
     for (int how = 0; how < 3; how++) {
@@ -220,7 +220,7 @@ static void silence_is_noticed(void **state)
 
 /* The failure to reach an address is reported only once. The link comes up within the maximum retry
  * delay after a node starts listening there. */
-static void pauses_grow(void **state)
+static void unreachable_peer_is_reported_once(void **state)
 {
     (void)state;
     struct world w;
@@ -236,7 +236,7 @@ static void pauses_grow(void **state)
     world_end(&w);
 }
 
-static void turn_away(void *arg, struct env_stream *s)
+static void accept_and_close(void *arg, struct env_stream *s)
 {
     struct tnode *n = arg;
     n->frames++;
@@ -244,14 +244,14 @@ static void turn_away(void *arg, struct env_stream *s)
 }
 
 /* The retry delay also grows for a peer that accepts connections and closes them immediately. */
-static void hanging_up_is_answered_with_patience(void **state)
+static void backs_off_from_peer_that_hangs_up(void **state)
 {
     (void)state;
     struct world w;
     world_make(&w, 5);
     tnode_open(&w.a, w.sim, "a:1");
     w.b.env = sim_env(w.sim, "b:1");
-    sim_listen(w.b.env, turn_away, &w.b);
+    sim_listen(w.b.env, accept_and_close, &w.b);
     transport_connect(w.a.t, "b:1");
     sim_run(w.sim, 60000);
     assert_in_range(w.b.frames, 55, 140);
@@ -261,7 +261,7 @@ static void hanging_up_is_answered_with_patience(void **state)
 
 /* Nodes with different secrets exchange no frames and never reach admission. Both log the reason
  * once. */
-static void other_secret(void **state)
+static void rejects_different_secret(void **state)
 {
     (void)state;
     struct world w;
@@ -296,7 +296,7 @@ static void empty_secret(void **state)
 }
 
 /* Nodes of different clusters do not connect, and the log names the cluster IDs. */
-static void other_cluster(void **state)
+static void rejects_different_cluster(void **state)
 {
     (void)state;
     struct world w;
@@ -312,24 +312,24 @@ static void other_cluster(void **state)
 
 /* A rejection by either side's admit callback reaches the other side and its `link` callback. The
  * link comes up once the peer is admitted. */
-static void refusals_travel(void **state)
+static void rejection_reaches_both_sides(void **state)
 {
     (void)state;
     for (int who = 0; who < 2; who++) {
         struct world w;
         world_make(&w, 9);
-        struct tnode *refuser = who == 0 ? &w.a : &w.b;
-        refuser->refuse = "node 12 is not the node 99 known here";
+        struct tnode *rejecting = who == 0 ? &w.a : &w.b;
+        rejecting->reject_message = "node 12 is not the node 99 known here";
         world_open(&w);
         sim_run(w.sim, 10000);
         assert_int_equal(w.a.ups + w.b.ups, 0);
-        assert_string_equal(w.a.why.message, refuser->refuse);
-        assert_string_equal(w.b.why.message, refuser->refuse);
+        assert_string_equal(w.a.why.message, rejecting->reject_message);
+        assert_string_equal(w.b.why.message, rejecting->reject_message);
         assert_int_equal(w.a.why.code, ERR_DENIED);
         lines_contain("refuses us: node 12 is not the node 99 known here");
         lines_contain("run replace-node");
         assert_true(lines.count <= 6);
-        refuser->refuse = NULL;
+        rejecting->reject_message = NULL;
         assert_true(sim_run_until(w.sim, 2000, both_up, &w));
         world_end(&w);
     }
@@ -337,13 +337,13 @@ static void refusals_travel(void **state)
 
 /* The reason for a rejection arrives on the first attempt, because the connection stays open until
  * the peer has read it. */
-static void refusals_arrive_at_once(void **state)
+static void rejection_arrives_on_first_attempt(void **state)
 {
     (void)state;
     for (uint64_t seed = 0; seed < 20; seed++) {
         struct world w;
         world_make(&w, seed);
-        w.b.refuse = "no";
+        w.b.reject_message = "no";
         tnode_open(&w.a, w.sim, "a:1");
         tnode_open(&w.b, w.sim, "b:1");
         transport_connect(w.a.t, "b:1");
@@ -356,7 +356,7 @@ static void refusals_arrive_at_once(void **state)
 
 /* A node reports a specific error if it dials itself, if a peer has its ID or address, or if it
  * reaches a different node than it dialed. */
-static void mistaken_identity(void **state)
+static void detects_identity_conflicts(void **state)
 {
     (void)state;
     struct world w;
@@ -468,13 +468,13 @@ static void close_at_any_time(void **state)
             (void)sim_step(w.sim);
         }
         (void)tnode_send(&w.a, "b:1", CHANNEL_RAFT, 1, 100000);
-        int told = w.a.ups + w.a.downs;
+        int link_callbacks = w.a.ups + w.a.downs;
         sim_listen(w.a.env, NULL, NULL);
         transport_close(w.a.t, tnode_closed, &w.a);
         assert_true(sim_run_until(w.sim, 60000, tnode_is_closed, &w.a));
         sim_run(w.sim, 5000);
         assert_int_equal(w.a.closed, 1);
-        assert_int_equal(w.a.ups + w.a.downs, told);
+        assert_int_equal(w.a.ups + w.a.downs, link_callbacks);
         w.a.t = NULL;
         world_end(&w);
     }
@@ -500,7 +500,7 @@ static void allocation_failures(void **state)
     }
 }
 
-static bool b_shown(void *arg)
+static bool b_was_reported(void *arg)
 {
     const struct world *w = arg;
     return w->a.down_id == w->b.node_id;
@@ -508,21 +508,21 @@ static bool b_shown(void *arg)
 
 /* A rejected peer with a new node ID is reported to the owner, even if the reason is the same as
  * before. */
-static void test_refused_under_another_id(void **state)
+static void reports_rejected_peer_with_new_id(void **state)
 {
     (void)state;
     struct world w;
     world_make(&w, 41);
-    w.a.refuse = "it is known here with another identity";
+    w.a.reject_message = "it is known here with another identity";
     world_open(&w);
-    assert_true(sim_run_until(w.sim, 5000, b_shown, &w));
+    assert_true(sim_run_until(w.sim, 5000, b_was_reported, &w));
     for (uint64_t id = 90; id < 93; id++) {
         sim_run(w.sim, 2000); /* Let the retry delay grow. */
         tnode_close(&w.b);
         sim_crash(w.b.env, SIM_KILL);
         w.b.node_id = id;
         tnode_open(&w.b, w.sim, w.b.address);
-        assert_true(sim_run_until(w.sim, 10000, b_shown, &w));
+        assert_true(sim_run_until(w.sim, 10000, b_was_reported, &w));
     }
     world_end(&w);
 }
@@ -530,20 +530,20 @@ static void test_refused_under_another_id(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_refused_under_another_id),
+        cmocka_unit_test(reports_rejected_peer_with_new_id),
         cmocka_unit_test(nodes_come_up),
         cmocka_unit_test(frames_arrive_in_order),
         cmocka_unit_test(drops_are_reported),
-        cmocka_unit_test(links_come_back),
-        cmocka_unit_test(silence_is_noticed),
-        cmocka_unit_test(pauses_grow),
-        cmocka_unit_test(hanging_up_is_answered_with_patience),
-        cmocka_unit_test(other_secret),
+        cmocka_unit_test(links_recover),
+        cmocka_unit_test(silent_peer_times_out),
+        cmocka_unit_test(unreachable_peer_is_reported_once),
+        cmocka_unit_test(backs_off_from_peer_that_hangs_up),
+        cmocka_unit_test(rejects_different_secret),
         cmocka_unit_test(empty_secret),
-        cmocka_unit_test(other_cluster),
-        cmocka_unit_test(refusals_travel),
-        cmocka_unit_test(refusals_arrive_at_once),
-        cmocka_unit_test(mistaken_identity),
+        cmocka_unit_test(rejects_different_cluster),
+        cmocka_unit_test(rejection_reaches_both_sides),
+        cmocka_unit_test(rejection_arrives_on_first_attempt),
+        cmocka_unit_test(detects_identity_conflicts),
         cmocka_unit_test(cluster_id_in_every_frame),
         cmocka_unit_test(newer_connection_wins),
         cmocka_unit_test(close_at_any_time),

@@ -47,7 +47,7 @@ struct wire {
     int connections;
     struct relay *relays[64];
     struct buf first; /* Everything that the dialer sent on the first connection. */
-    bool says_old;    /* Rewrite both greetings to claim an older feature level. */
+    bool downgrade;   /* Rewrite both greetings to claim an older feature level. */
 };
 
 static void pass(struct relay *r, int from, const uint8_t *bytes, size_t len)
@@ -79,7 +79,7 @@ static void pass_bytes(struct relay *r, int from, const uint8_t *bytes, size_t l
         uint8_t byte = bytes[i];
         uint64_t place = r->side[from].seen++;
         bool here = r->attacked && place == w->at;
-        if (w->says_old && place == (from == 0 ? HELLO_LEVEL : ANSWER_LEVEL)) {
+        if (w->downgrade && place == (from == 0 ? HELLO_LEVEL : ANSWER_LEVEL)) {
             assert_int_equal(byte, TRANSPORT_SECRET_LEVEL);
             byte = 1;
         }
@@ -268,7 +268,7 @@ static int scene_send(struct scene *s)
 }
 
 /* Asserts that the link delivers frames again after the attack, and ends the scene. */
-static void scene_heals(struct scene *s)
+static void assert_link_recovers(struct scene *s)
 {
     int before = s->b.frames;
     for (int i = 0; i < 200 && s->b.frames == before; i++) {
@@ -281,13 +281,13 @@ static void scene_heals(struct scene *s)
 }
 
 /* Without an attack, the relay delivers everything. This validates the setup of the other tests. */
-static void quiet_wire(void **state)
+static void relay_without_attack_delivers_all(void **state)
 {
     (void)state;
     struct scene s;
     scene_open(&s, 1, ATTACK_NONE, 0);
     assert_int_equal(scene_send(&s), FRAMES);
-    scene_heals(&s);
+    assert_link_recovers(&s);
 }
 
 /* Flips, inserts or deletes a byte, or cuts the connection, at many offsets in the handshake and
@@ -310,7 +310,7 @@ static void altered_bytes(void **state)
         assert_int_equal(s.b.last_number, got);
         in_frames += got > 0 && got < FRAMES;
         in_handshake += got == 0;
-        scene_heals(&s);
+        assert_link_recovers(&s);
     }
     level_a = level_b = 0;
     assert_true(in_frames > 20 && in_handshake > 20);
@@ -328,7 +328,7 @@ static bool wire_shows_text(const struct wire *w)
 
 /* Frames between two current nodes are encrypted. If either node is older, the frames are
  * unencrypted and still arrive. */
-static void secret_frames(void **state)
+static void frames_are_encrypted(void **state)
 {
     (void)state;
     for (unsigned old = 0; old < 4; old++) {
@@ -350,22 +350,22 @@ static void secret_frames(void **state)
 
 /* If an attacker rewrites the feature levels, two current nodes fail to connect instead of falling
  * back to unencrypted frames. */
-static void talked_down(void **state)
+static void downgrade_is_detected(void **state)
 {
     (void)state;
     struct scene s;
     scene_open(&s, 4, ATTACK_NONE, 0);
-    s.wire.says_old = true;
+    s.wire.downgrade = true;
     assert_int_equal(scene_send(&s), 0);
     assert_int_equal(s.a.admits + s.b.admits, 0);
     lines_contain("the two nodes have different secrets");
-    s.wire.says_old = false;
-    scene_heals(&s);
+    s.wire.downgrade = false;
+    assert_link_recovers(&s);
 }
 
 /* The MAC covers every byte of a frame's header, so its length, channel and cluster ID cannot be
  * modified. */
-static void altered_heads(void **state)
+static void altered_frame_headers(void **state)
 {
     (void)state;
     for (uint64_t at = FIRST_FRAME; at < FIRST_FRAME + 13; at++) {
@@ -373,7 +373,7 @@ static void altered_heads(void **state)
         scene_open(&s, at, ATTACK_FLIP, at);
         s.wire.bit = 1;
         assert_int_equal(scene_send(&s), 0);
-        scene_heals(&s);
+        assert_link_recovers(&s);
     }
 }
 
@@ -386,17 +386,17 @@ static void oversize_lengths(void **state)
     scene_open(&s, 7, ATTACK_FLIP, FIRST_FRAME + 3);
     assert_int_equal(scene_send(&s), 0);
     lines_contain("a frame of 2147483672 bytes (at most 41943040)");
-    scene_heals(&s);
+    assert_link_recovers(&s);
     scene_open(&s, 7, ATTACK_FLIP_BACK, WELCOME + 1);
     assert_int_equal(scene_send(&s), 0);
     lines_contain("a frame of 32769 bytes (at most 1024)");
-    scene_heals(&s);
+    assert_link_recovers(&s);
 }
 
 /* If a corrupted length is still within the limit, later small frames slowly fill the supposed
  * large one. The minimum transfer rate must detect this within seconds, or the link would deliver
  * nothing for half a minute. */
-static void trickling_frames(void **state)
+static void slow_frame_times_out(void **state)
 {
     (void)state;
     for (unsigned bit = 0; bit < 5; bit++) {
@@ -424,57 +424,57 @@ static void repeated_swapped_and_missing_frames(void **state)
         scene_open(&s, k, ATTACK_DUPLICATE, k + 1); /* Messages 0 and 1 are the handshake. */
         assert_int_equal(scene_send(&s), k);
         lines_contain("a frame failed its check");
-        scene_heals(&s);
+        assert_link_recovers(&s);
         scene_open(&s, k, ATTACK_SWAP, k + 1);
         assert_int_equal(scene_send(&s), k - 1);
-        scene_heals(&s);
+        assert_link_recovers(&s);
         scene_open(&s, k, ATTACK_DROP, k + 1);
         assert_int_equal(scene_send(&s), k - 1);
-        scene_heals(&s);
+        assert_link_recovers(&s);
     }
 }
 
 /* ---- Unauthenticated clients ---- */
 
-struct stranger {
+struct raw_client {
     struct env *env;
     struct env_stream *stream;
     int closed;
     struct buf got;
 };
 
-static void stranger_data(void *arg, const uint8_t *bytes, size_t len)
+static void client_data(void *arg, const uint8_t *bytes, size_t len)
 {
-    buf_put(&((struct stranger *)arg)->got, bytes, len);
+    buf_put(&((struct raw_client *)arg)->got, bytes, len);
 }
-static void stranger_closed(void *arg, int status)
+static void client_closed(void *arg, int status)
 {
-    struct stranger *s = arg;
+    struct raw_client *s = arg;
     (void)status;
     s->closed++;
     s->stream = NULL;
 }
-static const struct env_stream_events stranger_events = { .data = stranger_data,
-                                                          .closed = stranger_closed };
+static const struct env_stream_events client_events = { .data = client_data,
+                                                        .closed = client_closed };
 
-static void stranger_connected(void *arg, int status, struct env_stream *stream)
+static void client_connected(void *arg, int status, struct env_stream *stream)
 {
-    struct stranger *s = arg;
+    struct raw_client *s = arg;
     assert_int_equal(status, 0);
     s->stream = stream;
-    s->env->ops->stream_start(stream, &stranger_events, s);
+    s->env->ops->stream_start(stream, &client_events, s);
 }
 
-static void stranger_connect(struct stranger *s, struct scene *scene)
+static void client_connect(struct raw_client *s, struct scene *scene)
 {
     memset(s, 0, sizeof *s);
     s->env = scene->wire.env;
-    s->env->ops->connect(s->env, "real-b:1", stranger_connected, s);
+    s->env->ops->connect(s->env, "real-b:1", client_connected, s);
     sim_run(scene->sim, 5);
     assert_non_null(s->stream);
 }
 
-static void stranger_say(struct stranger *s, struct scene *scene, const void *bytes, size_t len)
+static void client_send(struct raw_client *s, struct scene *scene, const void *bytes, size_t len)
 {
     if (s->stream != NULL) {
         struct buf b = BUF_INIT;
@@ -493,9 +493,9 @@ static void replayed_connection(void **state)
     scene_open(&s, 5, ATTACK_NONE, 0);
     assert_int_equal(scene_send(&s), FRAMES);
     int admits = s.b.admits;
-    struct stranger x;
-    stranger_connect(&x, &s);
-    stranger_say(&x, &s, s.wire.first.data, s.wire.first.len);
+    struct raw_client x;
+    client_connect(&x, &s);
+    client_send(&x, &s, s.wire.first.data, s.wire.first.len);
     sim_run(s.sim, 1000);
     assert_int_equal(x.closed, 1);
     assert_int_equal(s.b.frames, FRAMES);
@@ -526,11 +526,11 @@ static void slow_clients(void **state)
     (void)state;
     struct scene s;
     scene_open(&s, 7, ATTACK_NONE, 0);
-    struct stranger silent, slow;
-    stranger_connect(&silent, &s);
-    stranger_connect(&slow, &s);
+    struct raw_client silent, slow;
+    client_connect(&silent, &s);
+    client_connect(&slow, &s);
     for (int i = 0; i < 40; i++) {
-        stranger_say(&slow, &s, (const char *)TRANSPORT_MAGIC + i % 8, i < 8 ? 1 : 0);
+        client_send(&slow, &s, (const char *)TRANSPORT_MAGIC + i % 8, i < 8 ? 1 : 0);
         sim_run(s.sim, 100);
     }
     assert_int_equal(silent.closed + slow.closed, 0);
@@ -562,9 +562,9 @@ static void malformed_handshakes(void **state)
     struct scene s;
     scene_open(&s, 8, ATTACK_NONE, 0);
     for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
-        struct stranger x;
-        stranger_connect(&x, &s);
-        stranger_say(&x, &s, all[i].bytes, all[i].len);
+        struct raw_client x;
+        client_connect(&x, &s);
+        client_send(&x, &s, all[i].bytes, all[i].len);
         sim_run(s.sim, 100);
         if (i == 7) { /* This one is valid so far, so it has to time out. */
             assert_int_equal(x.closed, 0);
@@ -581,14 +581,14 @@ static void malformed_handshakes(void **state)
 
 /* A peer with another protocol version receives a rejection in the format that all versions share,
  * and the mismatch is logged. */
-static void other_version(void **state)
+static void rejects_other_protocol_version(void **state)
 {
     (void)state;
     struct scene s;
     scene_open(&s, 9, ATTACK_NONE, 0);
-    struct stranger x;
-    stranger_connect(&x, &s);
-    stranger_say(&x, &s, "\0USHER1\n\2\1\0\0", 12);
+    struct raw_client x;
+    client_connect(&x, &s);
+    client_send(&x, &s, "\0USHER1\n\2\1\0\0", 12);
     sim_run(s.sim, 3000);
     assert_int_equal(x.closed, 1);
     assert_true(x.got.len > 5);
@@ -603,16 +603,16 @@ static void other_version(void **state)
 
 /* If too many handshakes are pending, the oldest are closed and a real node can still connect. The
  * number of log lines stays small. */
-static void crowd_of_strangers(void **state)
+static void too_many_pending_handshakes(void **state)
 {
     (void)state;
     struct scene s;
     scene_open(&s, 10, ATTACK_NONE, 0);
     transport_disconnect(s.a.t, "b:1");
-    static struct stranger crowd[3 * HANDSHAKES_MAX];
+    static struct raw_client crowd[3 * HANDSHAKES_MAX];
     int closed = 0;
     for (int i = 0; i < 3 * HANDSHAKES_MAX; i++) {
-        stranger_connect(&crowd[i], &s);
+        client_connect(&crowd[i], &s);
     }
     for (int i = 0; i < 3 * HANDSHAKES_MAX; i++) {
         closed += crowd[i].closed;
@@ -622,7 +622,7 @@ static void crowd_of_strangers(void **state)
     transport_connect(s.a.t, "b:1");
     assert_true(sim_run_until(s.sim, 1000, a_is_up, &s));
     for (int i = 2 * HANDSHAKES_MAX; i < 3 * HANDSHAKES_MAX; i++) {
-        stranger_say(&crowd[i], &s, "PING\r\n", 6);
+        client_send(&crowd[i], &s, "PING\r\n", 6);
     }
     assert_true(lines.count <= 5);
     scene_end(&s);
@@ -631,20 +631,20 @@ static void crowd_of_strangers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(quiet_wire),
+        cmocka_unit_test(relay_without_attack_delivers_all),
         cmocka_unit_test(altered_bytes),
-        cmocka_unit_test(secret_frames),
-        cmocka_unit_test(talked_down),
-        cmocka_unit_test(altered_heads),
+        cmocka_unit_test(frames_are_encrypted),
+        cmocka_unit_test(downgrade_is_detected),
+        cmocka_unit_test(altered_frame_headers),
         cmocka_unit_test(oversize_lengths),
-        cmocka_unit_test(trickling_frames),
+        cmocka_unit_test(slow_frame_times_out),
         cmocka_unit_test(repeated_swapped_and_missing_frames),
         cmocka_unit_test(replayed_connection),
         cmocka_unit_test(reflected_connection),
         cmocka_unit_test(slow_clients),
         cmocka_unit_test(malformed_handshakes),
-        cmocka_unit_test(other_version),
-        cmocka_unit_test(crowd_of_strangers),
+        cmocka_unit_test(rejects_other_protocol_version),
+        cmocka_unit_test(too_many_pending_handshakes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,8 +7,8 @@ static int tnode_admit(void *arg, const struct transport_peer *peer, struct erro
     struct tnode *n = arg;
     n->admits++;
     n->last_peer = *peer;
-    if (n->refuse != NULL) {
-        (void)error_set(e, ERR_DENIED, "%s", n->refuse);
+    if (n->reject_message != NULL) {
+        (void)error_set(e, ERR_DENIED, "%s", n->reject_message);
         error_hint(e, "run replace-node");
         return ERR_DENIED;
     }

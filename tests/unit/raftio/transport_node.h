@@ -25,19 +25,17 @@ struct tnode {
     const char *address;
     uint64_t node_id, cluster_id;
     const char *secret;
-    uint32_t level;     /* Feature level, or 0 for TRANSPORT_SECRET_LEVEL. */
-    const char *refuse; /* Message with which to reject every peer, or NULL to admit them. */
-    const char *refuse_cluster0;
+    uint32_t level; /* Feature level, or 0 for TRANSPORT_SECRET_LEVEL. */
+    const char
+        *reject_message; /* Message with which to reject every peer, or NULL to admit them. */
     int admits, frames, closed, ups, downs;
     uint64_t bytes;
-    uint32_t last_number;      /* Number of the last frame received. */
-    uint64_t last_conn_number; /* Frame numbers must increase across connections. */
+    uint32_t last_number; /* Number of the last frame received. */
     int channel_frames[4];
     bool bad_frame;
     struct transport_peer last_peer;
     struct error why; /* Reason for the last link failure. */
     uint64_t down_id; /* Authenticated peer of that link, or 0. */
-    char text[128];   /* Content of the last short frame. */
 };
 
 void tnode_closed(void *arg);

@@ -54,7 +54,7 @@ int kit_setup(void **state);
 int kit_teardown(void **state);
 enum seat_status kit_seat(const struct kit *k, const char *event, const char *label);
 
-#define assert_refused(k, call, code_, text_)                                                      \
+#define assert_rejected(k, call, code_, text_)                                                     \
     do {                                                                                           \
         uint64_t before_ = store_digest((k)->s);                                                   \
         assert_int_equal(call, code_);                                                             \

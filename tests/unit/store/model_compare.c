@@ -173,7 +173,7 @@ static bool list_order(void *arg, const struct order *o)
             return l->count < l->limit;
         }
     }
-    differ("an order nobody made");
+    fail_with_seed("an order nobody made");
 }
 
 static bool matches(const struct m_order *o, const struct order_filter *f, int customer)
@@ -256,7 +256,7 @@ static bool list_key(void *arg, const struct kv *kv)
     return true;
 }
 
-static void compare_small(const struct store *s, const struct model *m)
+static void compare_kv_records_policies(const struct store *s, const struct model *m)
 {
     for (unsigned i = 0; i < M_KEYS; i++) {
         struct span value;
@@ -336,7 +336,7 @@ void compare_all(const struct store *s, const struct model *m)
     }
     compare_events(s, m);
     compare_queues(s, m);
-    compare_small(s, m);
+    compare_kv_records_policies(s, m);
     compare_results(s, m);
     compare_list(s, m, (struct order_filter){ .status = -1 }, -1, -1, M_ORDERS);
     struct store_stats st;

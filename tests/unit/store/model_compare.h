@@ -9,12 +9,12 @@
 #include "lib/store_model.h"
 
 /* Fails the test with a message that includes the seed. */
-void differ(const char *fmt, ...) __attribute__((format(printf, 1, 2), noreturn));
+void fail_with_seed(const char *fmt, ...) __attribute__((format(printf, 1, 2), noreturn));
 
 #define SAME(cond, ...)                                                                            \
     do {                                                                                           \
         if (!(cond)) {                                                                             \
-            differ(__VA_ARGS__);                                                                   \
+            fail_with_seed(__VA_ARGS__);                                                           \
         }                                                                                          \
     } while (0)
 

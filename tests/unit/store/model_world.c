@@ -1,7 +1,7 @@
 #include "unit/store/model_world.h"
 
 struct world *current;
-void differ(const char *fmt, ...)
+void fail_with_seed(const char *fmt, ...)
 {
     char text[400];
     va_list args;
@@ -398,14 +398,14 @@ static void to_effect(struct world *w, const struct m_op *op, struct effect *f)
 
 /* Applies an effect, occasionally with an injected allocation failure. After such a failure, it
  * checks that nothing changed and applies the effect again. */
-static int do_with_little_memory(struct world *w, const struct effect *f, struct error *e)
+static int do_with_allocation_failure(struct world *w, const struct effect *f, struct error *e)
 {
     if (w->snapshot.snap != NULL ? !one_in(w, 200) : !one_in(w, 4)) {
         return store_do(w->s, f, e);
     }
     uint64_t digest = store_digest(w->s);
     size_t effects = store_tx_effects(w->s).len;
-    w->snapshot.starved = true;
+    w->snapshot.allocation_failed = true;
     mem_test_fail_at(1 + below(w, 3));
     int rc = store_do(w->s, f, e);
     mem_test_fail_at(0);
@@ -419,7 +419,7 @@ static int do_with_little_memory(struct world *w, const struct effect *f, struct
     return store_do(w->s, f, e);
 }
 
-void do_both(struct world *w, struct m_op op)
+void apply_to_both(struct world *w, struct m_op op)
 {
     struct effect f;
     struct error e = { 0 };
@@ -427,9 +427,9 @@ void do_both(struct world *w, struct m_op op)
     uint64_t digest = store_digest(w->s);
     struct span effects = store_tx_effects(w->s);
     uint64_t faults = model_do(&w->m, &op);
-    int rc = do_with_little_memory(w, &f, &e);
+    int rc = do_with_allocation_failure(w, &f, &e);
     w->ops++;
-    (rc == 0 ? w->granted : w->refused)[op.exchange ? EXCHANGE : op.kind]++;
+    (rc == 0 ? w->accepted : w->rejected)[op.exchange ? EXCHANGE : op.kind]++;
     w->flights[w->flights_count].recharted |=
         op.kind == EFFECT_EVENT_RECHART || (op.kind == EFFECT_EVENT_SET && (op.set & SET_CHART));
     SAME((rc == 0) == (faults == 0), "effect %d: %s, the model says %s (faults %llx)", op.kind,
@@ -452,7 +452,7 @@ void one_op(struct world *w)
 {
     struct m_op op;
     random_op(w, &op);
-    do_both(w, op);
+    apply_to_both(w, op);
 }
 
 void cancel_event(struct world *w)
@@ -462,13 +462,13 @@ void cancel_event(struct world *w)
         const struct m_order *o = &w->m.orders[i];
         for (int k = 0; model_live(o) && k < o->places_count; k++) {
             if (o->places[k].event == ev->number) {
-                do_both(
+                apply_to_both(
                     w, (struct m_op){ .kind = EFFECT_FINISH, .order = i, .code = ORDER_CANCELLED });
             }
         }
     }
     if (ev != NULL) {
-        do_both(w,
-                (struct m_op){ .kind = EFFECT_EVENT_REMOVE, .event = (uint8_t)(ev - w->m.events) });
+        apply_to_both(
+            w, (struct m_op){ .kind = EFFECT_EVENT_REMOVE, .event = (uint8_t)(ev - w->m.events) });
     }
 }

@@ -28,7 +28,8 @@ struct snapshot_run {
     struct snapshot *snap;
     struct model at;
     uint64_t digest;
-    bool starved; /* An allocation failure was injected, so the snapshot is allowed to fail. */
+    bool allocation_failed; /* An allocation failure was injected, so the snapshot is allowed to
+                               fail. */
     struct buf bytes;
     struct buf later[HISTORY_MAX]; /* Entries committed since the snapshot began. */
     uint64_t later_index[HISTORY_MAX];
@@ -38,7 +39,7 @@ struct snapshot_run {
 struct world {
     struct rng r;
     uint64_t seed, ops, out_of_memory;
-    uint64_t granted[EFFECT_GIVE + 1], refused[EFFECT_GIVE + 1];
+    uint64_t accepted[EFFECT_GIVE + 1], rejected[EFFECT_GIVE + 1];
     struct store *s, *replica;
     struct model m;
     struct flight flights[FLIGHTS_MAX];
@@ -69,7 +70,7 @@ const struct m_event *random_event(struct world *w);
 /* Exchanges are counted under this unused effect tag, apart from other reseats. */
 #define EXCHANGE 0
 
-void do_both(struct world *w, struct m_op op);
+void apply_to_both(struct world *w, struct m_op op);
 void one_op(struct world *w);
 
 /* Cancels all live orders of a random event and removes it, like `remove-event --cancel-orders`. */

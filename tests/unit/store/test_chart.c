@@ -241,7 +241,7 @@ static void test_finds_ignoring_case_when_unique(void **state)
 }
 
 /* A label with one typo gets an existing label as a suggestion. */
-static void test_nearest_label(void **state)
+static void test_suggests_nearest_label(void **state)
 {
     (void)state;
     struct chart_builder *b = one_row();
@@ -265,7 +265,7 @@ static void test_nearest_label(void **state)
 }
 
 /* Every invalid addition fails with ERR_BADARG and leaves the builder unchanged. */
-static void test_builder_refuses(void **state)
+static void test_builder_rejects_invalid_items(void **state)
 {
     (void)state;
     struct chart_builder *b = one_row();
@@ -342,7 +342,7 @@ static void test_builder_refuses(void **state)
 
 /* The number of names that differ only in case is limited, so that crafted names cannot slow down
  * lookups. */
-static void test_refuses_too_many_case_twins(void **state)
+static void test_rejects_too_many_case_variants(void **state)
 {
     (void)state;
     struct chart_builder *b = one_row();
@@ -376,7 +376,7 @@ static struct buf small_chart(void)
 }
 
 /* Every truncation, and one extra byte, is reported as ERR_CORRUPT. */
-static void test_decode_refuses_wrong_lengths(void **state)
+static void test_decode_rejects_wrong_lengths(void **state)
 {
     (void)state;
     struct buf good = small_chart();
@@ -453,7 +453,7 @@ static void test_decode_survives_any_bytes(void **state)
 }
 
 /* A count that far exceeds the input is rejected before any memory is allocated for it. */
-static void test_decode_trusts_no_count(void **state)
+static void test_decode_rejects_huge_counts(void **state)
 {
     (void)state;
     for (int field = 0; field < 6; field++) {
@@ -541,12 +541,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_reads_back_what_was_built),
         cmocka_unit_test(test_finds_ignoring_case_when_unique),
-        cmocka_unit_test(test_nearest_label),
-        cmocka_unit_test(test_builder_refuses),
-        cmocka_unit_test(test_refuses_too_many_case_twins),
-        cmocka_unit_test(test_decode_refuses_wrong_lengths),
+        cmocka_unit_test(test_suggests_nearest_label),
+        cmocka_unit_test(test_builder_rejects_invalid_items),
+        cmocka_unit_test(test_rejects_too_many_case_variants),
+        cmocka_unit_test(test_decode_rejects_wrong_lengths),
         cmocka_unit_test(test_decode_survives_any_bytes),
-        cmocka_unit_test(test_decode_trusts_no_count),
+        cmocka_unit_test(test_decode_rejects_huge_counts),
         cmocka_unit_test(test_out_of_memory),
         cmocka_unit_test(test_memory_per_seat),
     };

@@ -22,7 +22,7 @@ static const enum effect_kind kinds[] = {
 
 #define PLACES_MAX 40
 /* An effect together with the memory that it points to. */
-struct made {
+struct effect_storage {
     struct effect f;
     struct place places[PLACES_MAX];
     struct span types[PLACES_MAX];
@@ -30,7 +30,7 @@ struct made {
     size_t used;
 };
 
-static struct span random_span(struct rng *r, struct made *m)
+static struct span random_span(struct rng *r, struct effect_storage *m)
 {
     size_t len = rng_one_in(r, 4) ? 0 : rng_one_in(r, 10) ? rng_below(r, 200) : rng_below(r, 20);
     if (len == 0 || m->used + len > sizeof m->text) {
@@ -50,7 +50,7 @@ static uint64_t random_number(struct rng *r)
     return rng_one_in(r, 4) ? 0 : rng_next(r) >> rng_below(r, 64);
 }
 
-static void random_places(struct rng *r, struct made *m)
+static void random_places(struct rng *r, struct effect_storage *m)
 {
     struct effect *f = &m->f;
     f->places_count = rng_one_in(r, 4) ? 0 : rng_below(r, PLACES_MAX);
@@ -73,7 +73,7 @@ static void random_places(struct rng *r, struct made *m)
     f->types = typed ? m->types : NULL;
 }
 
-static void random_effect(struct rng *r, enum effect_kind kind, struct made *m)
+static void random_effect(struct rng *r, enum effect_kind kind, struct effect_storage *m)
 {
     memset(m, 0, sizeof *m);
     struct effect *f = &m->f;
@@ -212,7 +212,7 @@ static void test_round_trip(void **state)
 {
     (void)state;
     struct rng r = { rng_seed_from_env(11) };
-    static struct made m;
+    static struct effect_storage m;
     struct buf out = BUF_INIT, again = BUF_INIT, scratch = BUF_INIT;
     for (int round = 0; round < 40000; round++) {
         random_effect(&r, kinds[(size_t)round % KINDS], &m);
@@ -238,11 +238,11 @@ static void test_round_trip(void **state)
 }
 
 /* A truncated effect is always rejected, and never decodes as a shorter one. */
-static void test_truncations_are_refused(void **state)
+static void test_truncations_are_rejected(void **state)
 {
     (void)state;
     struct rng r = { rng_seed_from_env(12) };
-    static struct made m;
+    static struct effect_storage m;
     struct buf out = BUF_INIT, scratch = BUF_INIT;
     for (size_t round = 0; round < KINDS * 30; round++) {
         random_effect(&r, kinds[round % KINDS], &m);
@@ -268,9 +268,9 @@ static void test_any_bytes_are_safe(void **state)
 {
     (void)state;
     struct rng r = { rng_seed_from_env(13) };
-    static struct made m;
+    static struct effect_storage m;
     struct buf out = BUF_INIT, again = BUF_INIT, scratch = BUF_INIT;
-    int refused = 0, taken = 0;
+    int rejected = 0, accepted = 0;
     for (size_t round = 0; round < 20000; round++) {
         random_effect(&r, kinds[round % KINDS], &m);
         buf_clear(&out);
@@ -282,21 +282,21 @@ static void test_any_bytes_are_safe(void **state)
         struct effect back;
         reader_init(&in, out.data, out.len);
         if (effect_decode(&in, &back, &scratch, NULL) != 0) {
-            refused++;
+            rejected++;
             continue;
         }
-        taken++;
+        accepted++;
         buf_clear(&again);
         effect_encode(&back, &again);
         assert_true(again.len <= out.len - reader_left(&in));
     }
-    assert_true(refused > 1000 && taken > 1000);
+    assert_true(rejected > 1000 && accepted > 1000);
     buf_free(&out);
     buf_free(&again);
     buf_free(&scratch);
 }
 
-static void refuse(const char *what, const uint8_t *bytes, size_t len)
+static void assert_decode_fails(const char *what, const uint8_t *bytes, size_t len)
 {
     struct reader in;
     struct effect back;
@@ -308,36 +308,39 @@ static void refuse(const char *what, const uint8_t *bytes, size_t len)
     assert_true(scratch.cap < 1024);
     buf_free(&scratch);
 }
-#define REFUSE(what, ...)                                                                          \
-    refuse(what, (const uint8_t[]){ __VA_ARGS__ }, sizeof((const uint8_t[]){ __VA_ARGS__ }))
+#define ASSERT_DECODE_FAILS(what, ...)                                                             \
+    assert_decode_fails(what, (const uint8_t[]){ __VA_ARGS__ },                                    \
+                        sizeof((const uint8_t[]){ __VA_ARGS__ }))
 
 /* The decoder rejects oversized lengths and counts, unknown kinds, and fields that are present but
  * zero. */
-static void test_crafted_bytes_are_refused(void **state)
+static void test_crafted_bytes_are_rejected(void **state)
 {
     (void)state;
-    REFUSE("kind 0", 0, 0);
-    REFUSE("kind 25", 25, 0);
-    REFUSE("kind 255", 255, 0);
-    REFUSE("member that confirm does not have", EFFECT_CONFIRM, 3, 1, 'a');
-    REFUSE("present bits beyond 64", EFFECT_CONFIRM, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
-           0xff, 0x7f);
-    REFUSE("length 2^63", EFFECT_CONFIRM, 1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f);
-    REFUSE("id present but empty", EFFECT_CONFIRM, 1, 0);
-    REFUSE("until present but 0", EFFECT_EXTEND, 2, 0);
-    REFUSE("code of 2^16", EFFECT_FINISH, 2, 0x80, 0x80, 4);
-    REFUSE("no place", EFFECT_UNBLOCK, 1, 0);
-    REFUSE("a million places", EFFECT_UNBLOCK, 1, 0x80, 0xa4, 0xe8, 3, 1, 2, 1, 2);
-    REFUSE("2^60 places", EFFECT_UNBLOCK, 1, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80,
-           1, 1, 2);
-    REFUSE("types 3", EFFECT_UNBLOCK, 1, 1 << 3 | 3, 1, 2, 1);
-    REFUSE("prices, all 0", EFFECT_UNBLOCK, 1, 1 << 3 | 4, 1, 2, 0);
-    REFUSE("type numbers, all 0", EFFECT_UNBLOCK, 1, 1 << 3 | 2, 1, 2, 0);
-    REFUSE("seat number over 32 bits", EFFECT_UNBLOCK, 1, 1 << 3, 1, 0x80, 0x80, 0x80, 0x80, 0x10);
+    ASSERT_DECODE_FAILS("kind 0", 0, 0);
+    ASSERT_DECODE_FAILS("kind 25", 25, 0);
+    ASSERT_DECODE_FAILS("kind 255", 255, 0);
+    ASSERT_DECODE_FAILS("member that confirm does not have", EFFECT_CONFIRM, 3, 1, 'a');
+    ASSERT_DECODE_FAILS("present bits beyond 64", EFFECT_CONFIRM, 0xff, 0xff, 0xff, 0xff, 0xff,
+                        0xff, 0xff, 0xff, 0xff, 0x7f);
+    ASSERT_DECODE_FAILS("length 2^63", EFFECT_CONFIRM, 1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
+                        0xff, 0x7f);
+    ASSERT_DECODE_FAILS("id present but empty", EFFECT_CONFIRM, 1, 0);
+    ASSERT_DECODE_FAILS("until present but 0", EFFECT_EXTEND, 2, 0);
+    ASSERT_DECODE_FAILS("code of 2^16", EFFECT_FINISH, 2, 0x80, 0x80, 4);
+    ASSERT_DECODE_FAILS("no place", EFFECT_UNBLOCK, 1, 0);
+    ASSERT_DECODE_FAILS("a million places", EFFECT_UNBLOCK, 1, 0x80, 0xa4, 0xe8, 3, 1, 2, 1, 2);
+    ASSERT_DECODE_FAILS("2^60 places", EFFECT_UNBLOCK, 1, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80,
+                        0x80, 0x80, 1, 1, 2);
+    ASSERT_DECODE_FAILS("types 3", EFFECT_UNBLOCK, 1, 1 << 3 | 3, 1, 2, 1);
+    ASSERT_DECODE_FAILS("prices, all 0", EFFECT_UNBLOCK, 1, 1 << 3 | 4, 1, 2, 0);
+    ASSERT_DECODE_FAILS("type numbers, all 0", EFFECT_UNBLOCK, 1, 1 << 3 | 2, 1, 2, 0);
+    ASSERT_DECODE_FAILS("seat number over 32 bits", EFFECT_UNBLOCK, 1, 1 << 3, 1, 0x80, 0x80, 0x80,
+                        0x80, 0x10);
 }
 
 /* The effects of a booking must stay small, because they are sent to and stored on every node. */
-static void test_hot_effects_are_small(void **state)
+static void test_booking_effects_are_small(void **state)
 {
     (void)state;
     struct place seats[2] = { { 3, 1200, 1, 0, 6500 }, { 3, 1201, 1, 0, 6500 } };
@@ -420,10 +423,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip),
-        cmocka_unit_test(test_truncations_are_refused),
+        cmocka_unit_test(test_truncations_are_rejected),
         cmocka_unit_test(test_any_bytes_are_safe),
-        cmocka_unit_test(test_crafted_bytes_are_refused),
-        cmocka_unit_test(test_hot_effects_are_small),
+        cmocka_unit_test(test_crafted_bytes_are_rejected),
+        cmocka_unit_test(test_booking_effects_are_small),
         cmocka_unit_test(test_entry_round_trip),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

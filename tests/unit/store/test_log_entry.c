@@ -53,7 +53,7 @@ static int setup(void **state)
     return rc;
 }
 
-static void test_each_effect_has_its_places(void **state)
+static void test_each_effect_keeps_its_own_places(void **state)
 {
     struct kit *k = *state;
     for (uint32_t each = 1; each <= EFFECTS; each++) {
@@ -68,7 +68,7 @@ static void test_each_effect_has_its_places(void **state)
     }
 }
 
-static void test_bad_effect_leaves_nothing(void **state)
+static void test_bad_effect_undoes_whole_entry(void **state)
 {
     struct kit *k = *state;
     uint64_t digest = store_digest(k->s);
@@ -87,8 +87,8 @@ static void test_bad_effect_leaves_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_each_effect_has_its_places, setup, kit_teardown),
-        cmocka_unit_test_setup_teardown(test_bad_effect_leaves_nothing, setup, kit_teardown),
+        cmocka_unit_test_setup_teardown(test_each_effect_keeps_its_own_places, setup, kit_teardown),
+        cmocka_unit_test_setup_teardown(test_bad_effect_undoes_whole_entry, setup, kit_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -15,7 +15,7 @@
 
 /* ---- Comparing ---- */
 
-static void must_be_sound(const struct store *s)
+static void check_invariants(const struct store *s)
 {
     struct error e = { 0 };
     SAME(store_check(s, &e) == 0, "store_check: %s", e.message);
@@ -63,7 +63,10 @@ static void some_ops(struct world *w, int depth)
     }
 }
 
-static bool careful(struct world *w) { return w->ops < CHECKED_OPS || one_in(w, CHECK_ONE_IN); }
+static bool should_compare(struct world *w)
+{
+    return w->ops < CHECKED_OPS || one_in(w, CHECK_ONE_IN);
+}
 
 /* Runs a random transaction. Returns true if it was kept, or false if it was undone. */
 static bool transaction(struct world *w, struct buf *entry)
@@ -72,8 +75,8 @@ static bool transaction(struct world *w, struct buf *entry)
     uint64_t digest = store_digest(w->s);
     store_tx_begin(w->s);
     some_ops(w, 2);
-    bool stays = !one_in(w, 6);
-    if (stays) {
+    bool keep = !one_in(w, 6);
+    if (keep) {
         SAME(model_same_state(&copy, &w->m) || store_digest(w->s) != digest,
              "the state changed, the digest did not");
         entry_add(entry, &(struct entry_tx){ .user = span_of("app"),
@@ -85,12 +88,12 @@ static bool transaction(struct world *w, struct buf *entry)
         w->m = copy;
         SAME(store_digest(w->s) == digest, "undo of a transaction does not restore the digest");
     }
-    if (careful(w)) {
+    if (should_compare(w)) {
         compare_all(w->s, &w->m);
         compare_random_list(w);
-        must_be_sound(w->s);
+        check_invariants(w->s);
     }
-    return stays;
+    return keep;
 }
 
 static void undo_everything(struct world *w)
@@ -144,7 +147,7 @@ static void group(struct world *w)
 /* ---- Committing ---- */
 
 /* Seat and area states, reconstructed from the changes that store_changes() reports. */
-struct told {
+struct reported_state {
     const struct flight *fl;
     uint8_t seats[M_EVENTS][M_LABELS];
     int64_t held[M_EVENTS][M_AREAS], booked[M_EVENTS][M_AREAS];
@@ -152,7 +155,7 @@ struct told {
 
 /* Returns the model's index of an event that exists with the same chart before and after the group,
  * or -1. */
-static int steady_event(const struct flight *fl, uint32_t number)
+static int unchanged_event_index(const struct flight *fl, uint32_t number)
 {
     for (int i = 0; i < M_EVENTS; i++) {
         const struct m_event *a = &fl->before.events[i], *b = &fl->after.events[i];
@@ -164,10 +167,10 @@ static int steady_event(const struct flight *fl, uint32_t number)
     return -1;
 }
 
-static void tell(void *arg, const struct change *c)
+static void record_change(void *arg, const struct change *c)
 {
-    struct told *t = arg;
-    int i = c->event != NULL ? steady_event(t->fl, c->event->number) : -1;
+    struct reported_state *t = arg;
+    int i = c->event != NULL ? unchanged_event_index(t->fl, c->event->number) : -1;
     if (i < 0) {
         return;
     }
@@ -185,10 +188,10 @@ static void tell(void *arg, const struct change *c)
     }
 }
 
-static void compare_told(struct world *w)
+static void compare_reported_changes(struct world *w)
 {
     const struct flight *fl = &w->flights[0];
-    static struct told t;
+    static struct reported_state t;
     int order;
     memset(&t, 0, sizeof t);
     t.fl = fl;
@@ -196,7 +199,7 @@ static void compare_told(struct world *w)
         const struct model *m = side == 0 ? &fl->before : &fl->after;
         for (int i = 0; i < M_EVENTS; i++) {
             const struct m_event *ev = &m->events[i];
-            if (!ev->used || steady_event(fl, ev->number) != i) {
+            if (!ev->used || unchanged_event_index(fl, ev->number) != i) {
                 continue;
             }
             for (uint32_t k = 0; k < m_layouts[ev->layout].seats; k++) {
@@ -214,7 +217,7 @@ static void compare_told(struct world *w)
             }
         }
         if (side == 0) {
-            store_changes(w->s, tell, &t);
+            store_changes(w->s, record_change, &t);
         }
     }
 }
@@ -230,7 +233,7 @@ static void commit_oldest(struct world *w)
 {
     struct flight *fl = &w->flights[0];
     if (!fl->recharted) {
-        compare_told(w);
+        compare_reported_changes(w);
     }
     uint64_t digest = store_digest(w->s);
     store_group_commit(w->s);
@@ -240,7 +243,7 @@ static void commit_oldest(struct world *w)
          (unsigned long long)fl->index);
     if (one_in(w, 40)) {
         compare_all(w->replica, &fl->after);
-        must_be_sound(w->replica);
+        check_invariants(w->replica);
     }
     struct snapshot_run *sr = &w->snapshot;
     if (sr->snap != NULL) {
@@ -255,7 +258,7 @@ static void commit_oldest(struct world *w)
     w->flights_count--;
 }
 
-static void look_at_committed_view(struct world *w)
+static void compare_committed_state(struct world *w)
 {
     const struct model *committed = w->flights_count > 0 ? &w->flights[0].before : &w->m;
     uint64_t digest = store_digest(w->s);
@@ -264,7 +267,7 @@ static void look_at_committed_view(struct world *w)
          "the committed view has another digest");
     compare_all(w->s, committed);
     if (one_in(w, 5)) {
-        must_be_sound(w->s);
+        check_invariants(w->s);
     }
     store_replay(w->s);
     SAME(store_digest(w->s) == digest, "replay does not restore the digest");
@@ -289,7 +292,7 @@ static void snapshot_begin(struct world *w)
     sr->at = w->flights_count > 0 ? w->flights[0].before : w->m;
     sr->digest = w->flights_count > 0 ? w->flights[0].digest_before : store_digest(w->s);
     uint64_t digest = store_digest(w->s);
-    sr->starved = false;
+    sr->allocation_failed = false;
     buf_clear(&sr->bytes);
     SAME(store_snapshot_begin(w->s, &sr->snap, &e) == 0, "snapshot: %s", e.message);
     SAME(store_digest(w->s) == digest, "beginning a snapshot changes the digest");
@@ -321,7 +324,7 @@ static void snapshot_done(struct world *w)
     struct store *loaded = load(w, &sr->bytes);
     SAME(store_digest(loaded) == sr->digest, "the loaded store has another digest");
     compare_all(loaded, &sr->at);
-    must_be_sound(loaded);
+    check_invariants(loaded);
     for (size_t i = 0; i < sr->later_count; i++) {
         apply_entry(loaded, &sr->later[i], sr->later_index[i]);
     }
@@ -343,7 +346,7 @@ static void snapshot_step(struct world *w)
     }
     size_t bytes = 1 + below(w, 600);
     int rc = store_snapshot_next(sr->snap, bytes, &sr->bytes, &done, &e);
-    SAME(rc == 0 || (rc == ERR_NOMEM && sr->starved), "snapshot: %s", e.message);
+    SAME(rc == 0 || (rc == ERR_NOMEM && sr->allocation_failed), "snapshot: %s", e.message);
     if (rc != 0) {
         store_snapshot_end(sr->snap);
         snapshot_clear(sr);
@@ -366,7 +369,7 @@ static void step(struct world *w)
         undo_everything(w);
     }
     if (one_in(w, 30)) {
-        look_at_committed_view(w);
+        compare_committed_state(w);
     }
     if (w->snapshot.snap != NULL) {
         snapshot_step(w);
@@ -419,7 +422,7 @@ static void test_store_equals_model(void **state)
     (void)state;
     static struct world w;
     uint64_t only = rng_seed_from_env(0), total = 0, out_of_memory = 0;
-    uint64_t granted[EFFECT_GIVE + 1] = { 0 }, refused[EFFECT_GIVE + 1] = { 0 };
+    uint64_t accepted[EFFECT_GIVE + 1] = { 0 }, rejected[EFFECT_GIVE + 1] = { 0 };
     int64_t live = mem_test_live();
     for (uint64_t seed = only != 0 ? only : 1; seed < (only != 0 ? only + 1 : 1 + ROUNDS); seed++) {
         setup(&w, seed);
@@ -429,19 +432,20 @@ static void test_store_equals_model(void **state)
         total += w.ops;
         out_of_memory += w.out_of_memory;
         for (size_t k = 0; k <= EFFECT_GIVE; k++) {
-            granted[k] += w.granted[k];
-            refused[k] += w.refused[k];
+            accepted[k] += w.accepted[k];
+            rejected[k] += w.rejected[k];
         }
         teardown(&w);
         assert_int_equal(mem_test_live(), live);
     }
     /* Check the coverage: every kind of effect was accepted, and also rejected if it can be. */
     for (int kind = EXCHANGE; kind <= EFFECT_GIVE; kind++) {
-        bool total_kind = kind == EFFECT_AMEND || kind == EFFECT_KV_SET || kind == EFFECT_EMIT ||
-                          kind == EFFECT_RESULT_DROP || kind == EFFECT_RECORD_SET;
+        bool always_accepted = kind == EFFECT_AMEND || kind == EFFECT_KV_SET ||
+                               kind == EFFECT_EMIT || kind == EFFECT_RESULT_DROP ||
+                               kind == EFFECT_RECORD_SET;
         print_message("effect %2d: %6llu granted, %6llu refused\n", kind,
-                      (unsigned long long)granted[kind], (unsigned long long)refused[kind]);
-        assert_true(granted[kind] >= 100 && (total_kind || refused[kind] >= 100));
+                      (unsigned long long)accepted[kind], (unsigned long long)rejected[kind]);
+        assert_true(accepted[kind] >= 100 && (always_accepted || rejected[kind] >= 100));
     }
     print_message("%llu times out of memory\n", (unsigned long long)out_of_memory);
     assert_true(total >= ROUND_OPS && out_of_memory >= 20);
@@ -449,7 +453,7 @@ static void test_store_equals_model(void **state)
 
 /* Covers a case that random testing rarely hits: an exchange that lists a kept seat twice, in place
  * of one of two equal standing places. */
-static void test_exchange_pairs_places(void **state)
+static void test_exchange_rejects_duplicate_kept_seat(void **state)
 {
     (void)state;
     static struct world w;
@@ -459,28 +463,29 @@ static void test_exchange_pairs_places(void **state)
     store_group_begin(w.s, 0, 1);
     w.m.index = 1;
     store_tx_begin(w.s);
-    do_both(&w, (struct m_op){ .kind = EFFECT_CHART_PUT });
-    do_both(&w, (struct m_op){ .kind = EFFECT_EVENT_PUT, .open = true, .number = 1 });
-    do_both(&w, (struct m_op){ .kind = EFFECT_TAKE,
-                               .order = 0,
-                               .places_count = 4,
-                               .places = { seats[0], floor_place, floor_place, seats[1] } });
-    do_both(&w, (struct m_op){
-                    .kind = EFFECT_TAKE, .order = 1, .places_count = 1, .places = { seats[2] } });
-    do_both(&w, (struct m_op){ .kind = EFFECT_RESEAT,
-                               .exchange = true,
-                               .order = 0,
-                               .order2 = 1,
-                               .places_count = 4,
-                               .places = { seats[0], seats[0], floor_place, seats[2] } });
-    assert_int_equal(w.refused[EXCHANGE], 1);
-    do_both(&w, (struct m_op){ .kind = EFFECT_RESEAT,
-                               .exchange = true,
-                               .order = 0,
-                               .order2 = 1,
-                               .places_count = 4,
-                               .places = { seats[0], floor_place, floor_place, seats[2] } });
-    assert_int_equal(w.granted[EXCHANGE], 1);
+    apply_to_both(&w, (struct m_op){ .kind = EFFECT_CHART_PUT });
+    apply_to_both(&w, (struct m_op){ .kind = EFFECT_EVENT_PUT, .open = true, .number = 1 });
+    apply_to_both(&w, (struct m_op){ .kind = EFFECT_TAKE,
+                                     .order = 0,
+                                     .places_count = 4,
+                                     .places = { seats[0], floor_place, floor_place, seats[1] } });
+    apply_to_both(&w,
+                  (struct m_op){
+                      .kind = EFFECT_TAKE, .order = 1, .places_count = 1, .places = { seats[2] } });
+    apply_to_both(&w, (struct m_op){ .kind = EFFECT_RESEAT,
+                                     .exchange = true,
+                                     .order = 0,
+                                     .order2 = 1,
+                                     .places_count = 4,
+                                     .places = { seats[0], seats[0], floor_place, seats[2] } });
+    assert_int_equal(w.rejected[EXCHANGE], 1);
+    apply_to_both(&w, (struct m_op){ .kind = EFFECT_RESEAT,
+                                     .exchange = true,
+                                     .order = 0,
+                                     .order2 = 1,
+                                     .places_count = 4,
+                                     .places = { seats[0], floor_place, floor_place, seats[2] } });
+    assert_int_equal(w.accepted[EXCHANGE], 1);
     store_tx_end(w.s);
     compare_all(w.s, &w.m);
     store_group_cancel(w.s);
@@ -489,7 +494,7 @@ static void test_exchange_pairs_places(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(test_exchange_pairs_places),
+    const struct CMUnitTest tests[] = { cmocka_unit_test(test_exchange_rejects_duplicate_kept_seat),
                                         cmocka_unit_test(test_store_equals_model) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -34,7 +34,7 @@ static int load(const uint8_t *data, size_t len, size_t piece, struct store **ou
     return store_load_end(l, out, e);
 }
 
-static void loads_to(const struct buf *b, uint64_t digest, uint64_t index)
+static void assert_loads_as(const struct buf *b, uint64_t digest, uint64_t index)
 {
     struct store *s = NULL;
     struct error e = { 0 };
@@ -168,7 +168,7 @@ static void test_round_trip(void **state)
 
 /* Changes to any kind of object between two steps do not affect the snapshot, whatever the step
  * size. */
-static void test_writes_meanwhile(void **state)
+static void test_ignores_concurrent_changes(void **state)
 {
     struct kit *k = *state;
     fill(k);
@@ -217,14 +217,14 @@ static void test_writes_meanwhile(void **state)
             assert_int_equal(store_snapshot_next(n, slice, &b, &done, &e), 0);
         }
         store_snapshot_end(n);
-        loads_to(&b, digest, index);
+        assert_loads_as(&b, digest, index);
         buf_free(&b);
     }
 }
 
 /* In-flight entries are not part of a snapshot, whether they are committed or undone while it is
  * written. */
-static void test_in_flight(void **state)
+static void test_excludes_in_flight_entries(void **state)
 {
     struct kit *k = *state;
     fill(k);
@@ -271,13 +271,13 @@ static void test_in_flight(void **state)
             assert_int_equal(store_snapshot_next(n, 200, &b, &done, &e), 0);
         }
         store_snapshot_end(n);
-        loads_to(&b, digest, index);
+        assert_loads_as(&b, digest, index);
         buf_free(&b);
     }
 }
 
 /* A snapshot that is truncated, has a flipped bit or has trailing bytes is rejected. */
-static void test_damage(void **state)
+static void test_rejects_damaged_snapshot(void **state)
 {
     struct kit *k = *state;
     struct buf b = BUF_INIT;
@@ -293,7 +293,7 @@ static void test_damage(void **state)
         assert_int_equal(load(b.data, b.len, b.len, &s, &e), ERR_CORRUPT);
         b.data[at] ^= (uint8_t)(1u << (at % 8));
     }
-    loads_to(&b, store_digest(k->s), store_index(k->s));
+    assert_loads_as(&b, store_digest(k->s), store_index(k->s));
     buf_put_u8(&b, 0);
     assert_int_equal(load(b.data, b.len, b.len, &s, &e), ERR_CORRUPT);
     buf_free(&b);
@@ -301,7 +301,7 @@ static void test_damage(void **state)
 
 /* Invalid content is rejected even if the checksums are correct. The test modifies each byte in
  * turn and recomputes the checksums. */
-static void test_forged(void **state)
+static void test_rejects_invalid_content_with_valid_checksums(void **state)
 {
     struct kit *k = *state;
     struct buf b = BUF_INIT;
@@ -348,7 +348,7 @@ static void test_forged(void **state)
 
 /* A snapshot with a chart of 200,000 seats, which spans many blocks, is written and loaded in
  * pieces. */
-static void test_large(void **state)
+static void test_large_snapshot_round_trip(void **state)
 {
     struct kit *k = *state;
     struct buf b = BUF_INIT;
@@ -369,13 +369,13 @@ static void test_large(void **state)
     }
     kit_commit(k);
     assert_int_equal(take_snapshot(k->s, &b), 0);
-    loads_to(&b, store_digest(k->s), store_index(k->s));
+    assert_loads_as(&b, store_digest(k->s), store_index(k->s));
     buf_free(&b);
 }
 
 /* The writer and the loader report an allocation failure at any point, and the store is
  * unaffected. */
-static void test_no_memory(void **state)
+static void test_survives_allocation_failures(void **state)
 {
     struct kit *k = *state;
     struct buf b = BUF_INIT;
@@ -415,9 +415,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(f) cmocka_unit_test_setup_teardown(f, kit_setup, kit_teardown)
-        T(test_round_trip), T(test_writes_meanwhile), T(test_in_flight),
-        T(test_damage),     T(test_forged),           T(test_large),
-        T(test_no_memory),
+        T(test_round_trip),
+        T(test_ignores_concurrent_changes),
+        T(test_excludes_in_flight_entries),
+        T(test_rejects_damaged_snapshot),
+        T(test_rejects_invalid_content_with_valid_checksums),
+        T(test_large_snapshot_round_trip),
+        T(test_survives_allocation_failures),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,21 +3,21 @@
 
 /* Requesting a held or booked seat fails with an error that names the seat and its status, but not
  * the customer. */
-static void test_taken(void **state)
+static void test_rejects_taken_seat(void **state)
 {
     struct kit *k = *state;
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1 A2", 0), 0);
     assert_int_equal(kit_take(k, "o2", "ann", "1", "B1", T0 + 10), 0);
-    assert_refused(k, kit_take(k, "o3", "bob", "1", "A3 A1", 0), ERR_TAKEN,
-                   "seat A1 of event 1 is booked");
-    assert_refused(k, kit_take(k, "o3", "bob", "1", "B1", 0), ERR_TAKEN,
-                   "seat B1 of event 1 is held");
+    assert_rejected(k, kit_take(k, "o3", "bob", "1", "A3 A1", 0), ERR_TAKEN,
+                    "seat A1 of event 1 is booked");
+    assert_rejected(k, kit_take(k, "o3", "bob", "1", "B1", 0), ERR_TAKEN,
+                    "seat B1 of event 1 is held");
     assert_int_equal(kit_seat(k, "1", "A3"), SEAT_FREE);
     assert_int_equal(kit_take(k, "o3", "bob", "2", "A1", 0), 0);
 }
 
 /* A new order is visible through all of the store's accessors. */
-static void test_order_shows(void **state)
+static void test_new_order_is_visible(void **state)
 {
     struct kit *k = *state;
     struct place places[4];
@@ -64,21 +64,21 @@ static void test_order_shows(void **state)
 }
 
 /* A take with invalid arguments is rejected. */
-static void test_take_bad_arguments(void **state)
+static void test_take_rejects_bad_arguments(void **state)
 {
     struct kit *k = *state;
-    assert_refused(k, kit_take(k, "o1", "ann", "1", "A1 A1", 0), ERR_BADARG,
-                   "seat A1 of event 1 is named twice");
-    assert_refused(k, kit_take(k, "o1", "ann", "1", "", 0), ERR_BADARG,
-                   "an order needs at least one seat");
-    assert_refused(k, kit_take(k, "-o", "ann", "1", "A1", 0), ERR_BADARG,
-                   "the order's id is not a valid id");
-    assert_refused(k, kit_take(k, "o", "a n", "1", "A1", 0), ERR_BADARG,
-                   "the customer is not a valid id");
-    assert_refused(k, kit_take(k, "o", "ann", "1", "A1", T0), ERR_BADARG,
-                   "the hold would end before it begins");
-    assert_refused(k, kit_take(k, "o", "ann", "1", "FLOOR*0", 0), ERR_BADARG,
-                   "0 places of an area: must be 1 to 1000");
+    assert_rejected(k, kit_take(k, "o1", "ann", "1", "A1 A1", 0), ERR_BADARG,
+                    "seat A1 of event 1 is named twice");
+    assert_rejected(k, kit_take(k, "o1", "ann", "1", "", 0), ERR_BADARG,
+                    "an order needs at least one seat");
+    assert_rejected(k, kit_take(k, "-o", "ann", "1", "A1", 0), ERR_BADARG,
+                    "the order's id is not a valid id");
+    assert_rejected(k, kit_take(k, "o", "a n", "1", "A1", 0), ERR_BADARG,
+                    "the customer is not a valid id");
+    assert_rejected(k, kit_take(k, "o", "ann", "1", "A1", T0), ERR_BADARG,
+                    "the hold would end before it begins");
+    assert_rejected(k, kit_take(k, "o", "ann", "1", "FLOOR*0", 0), ERR_BADARG,
+                    "0 places of an area: must be 1 to 1000");
     struct place places[] = { { .event = 9, .count = 1 },
                               { .event = 1, .number = 99, .count = 1 },
                               { .event = 1, .count = 2 },
@@ -88,17 +88,17 @@ static void test_take_bad_arguments(void **state)
         .kind = EFFECT_TAKE, .id = sp("o"), .customer = sp("ann"), .places_count = 1
     };
     f.places = &places[0];
-    assert_refused(k, kit_do(k, f), ERR_NOTFOUND, "no event has number 9");
+    assert_rejected(k, kit_do(k, f), ERR_NOTFOUND, "no event has number 9");
     f.places = &places[1];
-    assert_refused(k, kit_do(k, f), ERR_NOTFOUND, "event 1 has no seat number 99");
+    assert_rejected(k, kit_do(k, f), ERR_NOTFOUND, "event 1 has no seat number 99");
     f.places = &places[2];
-    assert_refused(k, kit_do(k, f), ERR_BADARG, "a numbered seat is taken once, not 2 times");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a numbered seat is taken once, not 2 times");
     f.places = &places[3];
-    assert_refused(k, kit_do(k, f), ERR_NOTFOUND, "event 1 has no area number 7");
+    assert_rejected(k, kit_do(k, f), ERR_NOTFOUND, "event 1 has no area number 7");
     f.places = &places[4];
-    assert_refused(k, kit_do(k, f), ERR_BADARG, "no ticket type has number 5");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "no ticket type has number 5");
     f.price = PRICE_MAX + 1;
-    assert_refused(k, kit_do(k, f), ERR_BADARG, "the price is out of range");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "the price is out of range");
     f.price = 0;
     f.places_count = ORDER_SEATS_MAX + 1;
     struct place *many = calloc(f.places_count, sizeof *many);
@@ -106,16 +106,16 @@ static void test_take_bad_arguments(void **state)
         many[i] = (struct place){ .event = 1, .number = PLACE_AREA, .count = 1 };
     }
     f.places = many;
-    assert_refused(k, kit_do(k, f), ERR_TOOBIG, "1001 places in one order; at most 1000");
+    assert_rejected(k, kit_do(k, f), ERR_TOOBIG, "1001 places in one order; at most 1000");
     free(many);
     assert_int_equal(kit_take(k, "o", "ann", "1", "A1", 0), 0);
-    assert_refused(k, kit_take(k, "o", "ann", "1", "A2", 0), ERR_CONFLICT,
-                   "order o exists already");
+    assert_rejected(k, kit_take(k, "o", "ann", "1", "A2", 0), ERR_CONFLICT,
+                    "order o exists already");
 }
 
 /* A closed event rejects new orders, but its holds can be confirmed. An order has one currency, and
  * an event's first order fixes its currency. */
-static void test_closed_and_currency(void **state)
+static void test_closed_event_and_currency_rules(void **state)
 {
     struct kit *k = *state;
     struct effect eur = {
@@ -127,57 +127,58 @@ static void test_closed_and_currency(void **state)
     struct effect closed = { .kind = EFFECT_EVENT_SET, .id = sp("1"), .set = SET_OPEN };
     assert_int_equal(kit_do(k, eur), 0);
     assert_int_equal(kit_do(k, sek), 0);
-    assert_refused(k, kit_take(k, "o1", "ann", "1", "A1 2:A1", 0), ERR_CONFLICT,
-                   "events 1 and 2 have different currencies");
+    assert_rejected(k, kit_take(k, "o1", "ann", "1", "A1 2:A1", 0), ERR_CONFLICT,
+                    "events 1 and 2 have different currencies");
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", T0 + 10), 0);
     eur.currency = sp("USD");
-    assert_refused(k, kit_do(k, eur), ERR_CONFLICT,
-                   "the currency of event 1 is fixed by its first order");
+    assert_rejected(k, kit_do(k, eur), ERR_CONFLICT,
+                    "the currency of event 1 is fixed by its first order");
     sek.currency = sp("sek");
-    assert_refused(k, kit_do(k, sek), ERR_BADARG, "a currency has three capital letters, like EUR");
+    assert_rejected(k, kit_do(k, sek), ERR_BADARG,
+                    "a currency has three capital letters, like EUR");
     assert_int_equal(kit_do(k, closed), 0);
-    assert_refused(k, kit_take(k, "o2", "ann", "1", "A2", 0), ERR_DENIED, "event 1 is closed");
+    assert_rejected(k, kit_take(k, "o2", "ann", "1", "A2", 0), ERR_DENIED, "event 1 is closed");
     assert_int_equal(kit_do(k, (struct effect){ .kind = EFFECT_CONFIRM, .id = sp("o1") }), 0);
 }
 
 /* A hold can be confirmed or extended only before it expires, and confirmed only once. */
-static void test_hold(void **state)
+static void test_confirm_and_extend_only_before_expiry(void **state)
 {
     struct kit *k = *state;
     struct effect confirm = { .kind = EFFECT_CONFIRM, .id = sp("o1") };
     struct effect extend = { .kind = EFFECT_EXTEND, .id = sp("o1"), .until_ms = T0 + 200 };
-    assert_refused(k, kit_do(k, confirm), ERR_NOTFOUND, "order o1 does not exist");
+    assert_rejected(k, kit_do(k, confirm), ERR_NOTFOUND, "order o1 does not exist");
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", T0 + 100), 0);
     k->time_ms = T0 + 99;
     assert_int_equal(kit_do(k, extend), 0);
     assert_int_equal(store_order(k->s, sp("o1"))->first_held_ms, T0);
     extend.until_ms = T0 + 99;
-    assert_refused(k, kit_do(k, extend), ERR_BADARG, "the hold would end before it begins");
+    assert_rejected(k, kit_do(k, extend), ERR_BADARG, "the hold would end before it begins");
     k->time_ms = T0 + 200;
     extend.until_ms = T0 + 300;
-    assert_refused(k, kit_do(k, confirm), ERR_EXPIRED, "the hold of order o1 has expired");
-    assert_refused(k, kit_do(k, extend), ERR_EXPIRED, "the hold of order o1 has expired");
-    assert_refused(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A2"), ERR_EXPIRED,
-                   "the hold of order o1 has expired");
+    assert_rejected(k, kit_do(k, confirm), ERR_EXPIRED, "the hold of order o1 has expired");
+    assert_rejected(k, kit_do(k, extend), ERR_EXPIRED, "the hold of order o1 has expired");
+    assert_rejected(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A2"), ERR_EXPIRED,
+                    "the hold of order o1 has expired");
     assert_int_equal(kit_seat(k, "1", "A1"), SEAT_HELD);
     assert_int_equal(kit_take(k, "o2", "ann", "1", "A2", T0 + 300), 0);
     confirm.id = sp("o2");
     assert_int_equal(kit_do(k, confirm), 0);
     assert_int_equal(store_order(k->s, sp("o2"))->expires_ms, 0);
-    assert_refused(k, kit_do(k, confirm), ERR_CONFLICT, "order o2 is booked already");
+    assert_rejected(k, kit_do(k, confirm), ERR_CONFLICT, "order o2 is booked already");
 }
 
 /* Finishing an order frees its seats but keeps its list of places. An order can be finished only
  * once. */
-static void test_finish(void **state)
+static void test_finish_frees_seats(void **state)
 {
     struct kit *k = *state;
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1 A2", T0 + 100), 0);
     assert_int_equal(kit_take(k, "o2", "ann", "1", "B1 B2 FLOOR*4", 0), 0);
-    assert_refused(k, kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_RELEASED, "1", ""),
-                   ERR_CONFLICT, "order o2 is booked, so it can only be cancelled");
-    assert_refused(k, kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_BOOKED, "1", ""), ERR_BADARG,
-                   "an order cannot end as booked");
+    assert_rejected(k, kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_RELEASED, "1", ""),
+                    ERR_CONFLICT, "order o2 is booked, so it can only be cancelled");
+    assert_rejected(k, kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_BOOKED, "1", ""), ERR_BADARG,
+                    "an order cannot end as booked");
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_EXPIRED, "1", ""), 0);
     const struct order *o = store_order(k->s, sp("o1"));
     assert_int_equal(o->status, ORDER_EXPIRED);
@@ -185,12 +186,12 @@ static void test_finish(void **state)
     assert_int_equal(kit_seat(k, "1", "A1"), SEAT_FREE);
     assert_ptr_equal(store_oldest_ended(k->s), o);
     assert_null(store_next_expiry(k->s));
-    assert_refused(k, kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_EXPIRED, "1", ""),
-                   ERR_EXPIRED, "order o1 is expired already");
-    assert_refused(k, kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_CANCELLED, "1", "A1"),
-                   ERR_NOTFOUND, "order o2 does not hold A1");
-    assert_refused(k, kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_CANCELLED, "1", "FLOOR*5"),
-                   ERR_NOTFOUND, "order o2 does not hold FLOOR as often as that");
+    assert_rejected(k, kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_EXPIRED, "1", ""),
+                    ERR_EXPIRED, "order o1 is expired already");
+    assert_rejected(k, kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_CANCELLED, "1", "A1"),
+                    ERR_NOTFOUND, "order o2 does not hold A1");
+    assert_rejected(k, kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_CANCELLED, "1", "FLOOR*5"),
+                    ERR_NOTFOUND, "order o2 does not hold FLOOR as often as that");
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_CANCELLED, "1", "B1 FLOOR*3"),
                      0);
     o = store_order(k->s, sp("o2"));
@@ -206,7 +207,7 @@ static void test_finish(void **state)
 
 /* Cancelling some places subtracts their price, including a share of the price of standing
  * places. */
-static void test_prices(void **state)
+static void test_partial_cancel_reduces_price(void **state)
 {
     struct kit *k = *state;
     struct place places[2];
@@ -237,17 +238,17 @@ static void test_late_confirm(void **state)
     struct kit *k = *state;
     struct effect late = { .kind = EFFECT_TAKE, .id = sp("o1"), .late = true };
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1 A2", T0 + 100), 0);
-    assert_refused(k, kit_do(k, late), ERR_CONFLICT, "order o1 is held, not expired");
+    assert_rejected(k, kit_do(k, late), ERR_CONFLICT, "order o1 is held, not expired");
     k->time_ms = T0 + 100;
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_EXPIRED, "1", ""), 0);
     assert_int_equal(kit_take(k, "o2", "bob", "1", "A2", 0), 0);
-    assert_refused(k, kit_do(k, late), ERR_TAKEN, "seat A2 of event 1 is booked");
+    assert_rejected(k, kit_do(k, late), ERR_TAKEN, "seat A2 of event 1 is booked");
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_CANCELLED, "1", ""), 0);
     struct place other[1];
     late.places_count = kit_places(k, "1", "A3", other);
     late.places = other;
-    assert_refused(k, kit_do(k, late), ERR_BADARG,
-                   "a late confirm takes the order's own seats again");
+    assert_rejected(k, kit_do(k, late), ERR_BADARG,
+                    "a late confirm takes the order's own seats again");
     late.places_count = 0;
     assert_int_equal(kit_do(k, late), 0);
     const struct order *o = store_order(k->s, sp("o1"));
@@ -262,12 +263,12 @@ static void test_reseat(void **state)
     struct kit *k = *state;
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1 A2 FLOOR*9", T0 + 100), 0);
     assert_int_equal(kit_take(k, "o2", "bob", "1", "A4", 0), 0);
-    assert_refused(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A3 A4"), ERR_TAKEN,
-                   "seat A4 of event 1 is booked");
-    assert_refused(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A2 A3 A2"), ERR_BADARG,
-                   "seat A2 of event 1 is named twice");
-    assert_refused(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "FLOOR*11"), ERR_TAKEN,
-                   "area FLOOR of event 1 has 10 places left");
+    assert_rejected(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A3 A4"), ERR_TAKEN,
+                    "seat A4 of event 1 is booked");
+    assert_rejected(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A2 A3 A2"), ERR_BADARG,
+                    "seat A2 of event 1 is named twice");
+    assert_rejected(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "FLOOR*11"), ERR_TAKEN,
+                    "area FLOOR of event 1 has 10 places left");
     assert_int_equal(kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A2 A3 FLOOR*10"), 0);
     assert_int_equal(kit_seat(k, "1", "A1"), SEAT_FREE);
     assert_int_equal(kit_seat(k, "1", "A2"), SEAT_HELD);
@@ -283,11 +284,11 @@ static void test_split(void **state)
     struct place places[4];
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1 A2 FLOOR*3", T0 + 100), 0);
     struct effect f = { .kind = EFFECT_SPLIT, .id = sp("o1"), .id2 = sp("o2"), .price = 30 };
-    assert_refused(k, kit_do(k, f), ERR_BADARG, "a split needs the seats of the new order");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a split needs the seats of the new order");
     f.places_count = kit_places(k, "1", "A2 FLOOR*1", places);
     f.places = places;
     f.id2 = sp("o1");
-    assert_refused(k, kit_do(k, f), ERR_CONFLICT, "order o1 exists already");
+    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "order o1 exists already");
     f.id2 = sp("o2");
     assert_int_equal(kit_do(k, f), 0);
     const struct order *a = store_order(k->s, sp("o1")), *b = store_order(k->s, sp("o2"));
@@ -300,18 +301,18 @@ static void test_split(void **state)
     assert_int_equal(b->places[1].count, 1);
     f.id = sp("o2");
     f.id2 = sp("o3");
-    assert_refused(k, kit_do(k, f), ERR_BADARG, "a split must leave a seat in order o2");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a split must leave a seat in order o2");
 }
 
 /* An area's capacity is enforced unless the effect allows overbooking. */
-static void test_areas(void **state)
+static void test_area_capacity_is_enforced(void **state)
 {
     struct kit *k = *state;
     assert_int_equal(kit_take(k, "o1", "ann", "1", "FLOOR*4 FLOOR*4", 0), 0);
-    assert_refused(k, kit_take(k, "o2", "bob", "1", "FLOOR*3", 0), ERR_TAKEN,
-                   "area FLOOR of event 1 has 2 places left");
-    assert_refused(k, kit_take(k, "o2", "bob", "1", "FLOOR*1 LAWN*1 FLOOR*2", 0), ERR_TAKEN,
-                   "area FLOOR of event 1 has 2 places left");
+    assert_rejected(k, kit_take(k, "o2", "bob", "1", "FLOOR*3", 0), ERR_TAKEN,
+                    "area FLOOR of event 1 has 2 places left");
+    assert_rejected(k, kit_take(k, "o2", "bob", "1", "FLOOR*1 LAWN*1 FLOOR*2", 0), ERR_TAKEN,
+                    "area FLOOR of event 1 has 2 places left");
     struct place places[1];
     struct effect f = { .kind = EFFECT_TAKE,
                         .id = sp("o2"),
@@ -326,7 +327,7 @@ static void test_areas(void **state)
 }
 
 /* A blocked seat keeps its reason and cannot be taken. Only free seats can be blocked. */
-static void test_block(void **state)
+static void test_block_and_unblock(void **state)
 {
     struct kit *k = *state;
     struct place places[3];
@@ -334,24 +335,24 @@ static void test_block(void **state)
     f.places_count = kit_places(k, "1", "A1 A2", places);
     assert_int_equal(kit_do(k, f), 0);
     assert_true(span_is(store_seat_reason(k->s, store_event(k->s, sp("1")), 0), "rain"));
-    assert_refused(k, kit_take(k, "o1", "ann", "1", "A1", 0), ERR_TAKEN,
-                   "seat A1 of event 1 is blocked");
+    assert_rejected(k, kit_take(k, "o1", "ann", "1", "A1", 0), ERR_TAKEN,
+                    "seat A1 of event 1 is blocked");
     f.places_count = kit_places(k, "1", "A3 A2", places);
-    assert_refused(k, kit_do(k, f), ERR_TAKEN, "seat A2 of event 1 is blocked");
+    assert_rejected(k, kit_do(k, f), ERR_TAKEN, "seat A2 of event 1 is blocked");
     assert_int_equal(kit_seat(k, "1", "A3"), SEAT_FREE);
     f.kind = EFFECT_UNBLOCK;
     f.text = sp("");
-    assert_refused(k, kit_do(k, f), ERR_CONFLICT, "seat A3 of event 1 is free, not blocked");
+    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "seat A3 of event 1 is free, not blocked");
     f.places_count = kit_places(k, "1", "A2", places);
     assert_int_equal(kit_do(k, f), 0);
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A2", 0), 0);
     f.places_count = kit_places(k, "1", "FLOOR*1", places);
-    assert_refused(k, kit_do(k, f), ERR_BADARG,
-                   "an area cannot be blocked; its capacity is the chart's");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG,
+                    "an area cannot be blocked; its capacity is the chart's");
 }
 
 /* Only ended orders can be dropped. A stored result then no longer names the order. */
-static void test_drop(void **state)
+static void test_drop_only_ended_orders(void **state)
 {
     struct kit *k = *state;
     struct effect drop = { .kind = EFFECT_ORDER_DROP, .id = sp("o1") };
@@ -365,8 +366,8 @@ static void test_drop(void **state)
     assert_int_equal(kit_do(k, result), 0);
     assert_true(store_result(k->s, sp("u"), sp("r1"), &r));
     assert_true(span_is(r.order, "o1") && r.args_digest == 42 && r.time_ms == T0);
-    assert_refused(k, kit_do(k, drop), ERR_CONFLICT,
-                   "order o1 is booked; only an ended order can be dropped");
+    assert_rejected(k, kit_do(k, drop), ERR_CONFLICT,
+                    "order o1 is booked; only an ended order can be dropped");
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_CANCELLED, "1", ""), 0);
     assert_int_equal(kit_do(k, drop), 0);
     assert_null(store_order(k->s, sp("o1")));
@@ -376,17 +377,17 @@ static void test_drop(void **state)
 }
 
 /* Forgetting a customer replaces the customer ID on both live and ended orders. */
-static void test_forget(void **state)
+static void test_forget_replaces_customer(void **state)
 {
     struct kit *k = *state;
     struct effect f = { .kind = EFFECT_FORGET, .id = sp("ann"), .id2 = sp("x1") };
-    assert_refused(k, kit_do(k, f), ERR_NOTFOUND, "customer ann has no orders");
+    assert_rejected(k, kit_do(k, f), ERR_NOTFOUND, "customer ann has no orders");
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", 0), 0);
     assert_int_equal(kit_take(k, "o2", "ann", "2", "A1", T0 + 10), 0);
     assert_int_equal(kit_take(k, "o3", "bob", "2", "A2", 0), 0);
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_CANCELLED, "1", ""), 0);
     f.id2 = sp("bob");
-    assert_refused(k, kit_do(k, f), ERR_CONFLICT, "the customer's new id is in use");
+    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "the customer's new id is in use");
     f.id2 = sp("x1");
     assert_int_equal(kit_do(k, f), 0);
     assert_true(span_is(order_customer(store_order(k->s, sp("o1"))), "x1"));
@@ -420,7 +421,7 @@ static const char *list(const struct kit *k, struct order_filter f, int limit)
 
 /* Orders are listed in order of creation with every filter, and a listing can resume after a given
  * order. */
-static void test_lists(void **state)
+static void test_lists_orders_in_creation_order(void **state)
 {
     struct kit *k = *state;
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", 0), 0);
@@ -454,7 +455,7 @@ static void test_lists(void **state)
 }
 
 /* Listing all orders works across the boundaries of the scan window, without gaps or duplicates. */
-static void test_long_list(void **state)
+static void test_lists_orders_across_scan_windows(void **state)
 {
     struct kit *k = *state;
     kit_add_chart(k, "big", 60, 60);
@@ -487,7 +488,7 @@ static void test_long_list(void **state)
 
 /* After a random mix of holds, confirmations and extensions, holds are returned in order of expiry,
  * and ended orders in the order in which they ended. */
-static void test_queues(void **state)
+static void test_orders_expire_and_drop_in_time_order(void **state)
 {
     struct kit *k = *state;
     kit_add_chart(k, "big", 30, 20);
@@ -535,23 +536,23 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(f) cmocka_unit_test_setup_teardown(f, kit_setup, kit_teardown)
-        T(test_taken),
-        T(test_order_shows),
-        T(test_take_bad_arguments),
-        T(test_closed_and_currency),
-        T(test_hold),
-        T(test_finish),
-        T(test_prices),
+        T(test_rejects_taken_seat),
+        T(test_new_order_is_visible),
+        T(test_take_rejects_bad_arguments),
+        T(test_closed_event_and_currency_rules),
+        T(test_confirm_and_extend_only_before_expiry),
+        T(test_finish_frees_seats),
+        T(test_partial_cancel_reduces_price),
         T(test_late_confirm),
         T(test_reseat),
         T(test_split),
-        T(test_areas),
-        T(test_block),
-        T(test_drop),
-        T(test_forget),
-        T(test_lists),
-        T(test_long_list),
-        T(test_queues),
+        T(test_area_capacity_is_enforced),
+        T(test_block_and_unblock),
+        T(test_drop_only_ended_orders),
+        T(test_forget_replaces_customer),
+        T(test_lists_orders_in_creation_order),
+        T(test_lists_orders_across_scan_windows),
+        T(test_orders_expire_and_drop_in_time_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

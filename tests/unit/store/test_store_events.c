@@ -3,13 +3,13 @@
 #include "kit.h"
 
 /* A chart can be replaced only while it is unused. Adding an identical chart changes nothing. */
-static void test_charts(void **state)
+static void test_chart_in_use_is_immutable(void **state)
 {
     struct kit *k = *state;
     struct buf b = kit_chart(2, 2);
     struct effect f = { .kind = EFFECT_CHART_PUT, .id = sp("hall") };
     f.text = span_make((const char *)b.data, b.len);
-    assert_refused(k, kit_do(k, f), ERR_CONFLICT, "chart hall is in use and differs");
+    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "chart hall is in use and differs");
     f.id = sp("spare");
     assert_int_equal(kit_do(k, f), 0);
     uint64_t digest = store_digest(k->s);
@@ -21,26 +21,27 @@ static void test_charts(void **state)
     assert_int_equal(kit_do(k, f), 0);
     assert_int_equal(chart_seats(store_chart(k->s, sp("spare"))), 18);
     f.text.len--;
-    assert_refused(k, kit_do(k, f), ERR_BADARG, "the chart is malformed");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "the chart is malformed");
     buf_free(&b);
 }
 
 /* Event numbers are never reused, and an event can be removed only if it has no live orders. */
-static void test_events(void **state)
+static void test_add_and_remove_events(void **state)
 {
     struct kit *k = *state;
     struct effect put = { .kind = EFFECT_EVENT_PUT, .id = sp("1"), .id2 = sp("hall"), .number = 3 };
     struct effect del = { .kind = EFFECT_EVENT_REMOVE, .id = sp("2") };
-    assert_refused(k, kit_do(k, put), ERR_CONFLICT, "event 1 exists already");
+    assert_rejected(k, kit_do(k, put), ERR_CONFLICT, "event 1 exists already");
     put.id = sp("3");
     put.number = 4;
-    assert_refused(k, kit_do(k, put), ERR_CONFLICT, "the next event's number is 3, not 4");
+    assert_rejected(k, kit_do(k, put), ERR_CONFLICT, "the next event's number is 3, not 4");
     put.number = 3;
     put.id2 = sp("nave");
-    assert_refused(k, kit_do(k, put), ERR_NOTFOUND, "chart nave does not exist");
+    assert_rejected(k, kit_do(k, put), ERR_NOTFOUND, "chart nave does not exist");
     put.id2 = sp("hall");
     put.currency = sp("euro");
-    assert_refused(k, kit_do(k, put), ERR_BADARG, "a currency has three capital letters, like EUR");
+    assert_rejected(k, kit_do(k, put), ERR_BADARG,
+                    "a currency has three capital letters, like EUR");
     put.currency = sp("EUR");
     put.text = sp("{\"title\":\"x\"}");
     assert_int_equal(kit_do(k, put), 0);
@@ -48,7 +49,7 @@ static void test_events(void **state)
     assert_true(span_is(ev->attributes, "{\"title\":\"x\"}") && span_is(ev->currency, "EUR"));
     assert_false(ev->open);
     assert_int_equal(kit_take(k, "o1", "ann", "2", "A1 FLOOR*2", 0), 0);
-    assert_refused(k, kit_do(k, del), ERR_CONFLICT, "event 2 has 3 places in live orders");
+    assert_rejected(k, kit_do(k, del), ERR_CONFLICT, "event 2 has 3 places in live orders");
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_CANCELLED, "2", ""), 0);
     assert_int_equal(kit_do(k, del), 0);
     assert_null(store_event(k->s, sp("2")));
@@ -63,14 +64,14 @@ static void test_events(void **state)
     at = store_event_next(k->s, at);
     assert_true(span_is(at->id, "2"));
     assert_null(store_event_next(k->s, at));
-    assert_refused(k,
-                   kit_do(k, (struct effect){ .kind = EFFECT_TAKE, .id = sp("o1"), .late = true }),
-                   ERR_CONFLICT, "order o1 is cancelled, not expired");
+    assert_rejected(k,
+                    kit_do(k, (struct effect){ .kind = EFFECT_TAKE, .id = sp("o1"), .late = true }),
+                    ERR_CONFLICT, "order o1 is cancelled, not expired");
 }
 
 /* Adds the chart "back", which has the rows of "hall" in reverse order and lacks the seats A5 and
  * A6. */
-static void add_back(struct kit *k)
+static void add_reversed_chart(struct kit *k)
 {
     struct error e;
     struct buf out = BUF_INIT;
@@ -99,24 +100,24 @@ static void add_back(struct kit *k)
 
 /* Changing an event's chart moves the taken and blocked seats by label and updates the orders. A
  * chart that lacks one of those seats is rejected. */
-static void test_new_chart(void **state)
+static void test_chart_change_maps_seats_by_label(void **state)
 {
     struct kit *k = *state;
     struct effect set = {
         .kind = EFFECT_EVENT_SET, .id = sp("1"), .id2 = sp("back"), .set = SET_CHART
     };
-    add_back(k);
+    add_reversed_chart(k);
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1 A5", 0), 0);
-    assert_refused(k, kit_do(k, set), ERR_CONFLICT,
-                   "the new chart has no seat A5, which is booked");
+    assert_rejected(k, kit_do(k, set), ERR_CONFLICT,
+                    "the new chart has no seat A5, which is booked");
     assert_int_equal(kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A1 2:A1 FLOOR*5"), 0);
-    assert_refused(k, kit_do(k, set), ERR_CONFLICT,
-                   "area FLOOR has 4 places in the new chart; 5 are taken");
+    assert_rejected(k, kit_do(k, set), ERR_CONFLICT,
+                    "area FLOOR has 4 places in the new chart; 5 are taken");
     assert_int_equal(kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A1 2:A1 FLOOR*4"), 0);
     assert_int_equal(kit_take(k, "o2", "bob", "2", "B1 1:C3", T0 + 9), 0);
     assert_int_equal(kit_take(k, "o3", "cyd", "1", "LAWN*1", 0), 0);
-    assert_refused(k, kit_do(k, set), ERR_CONFLICT,
-                   "the new chart has no area LAWN, which is in use");
+    assert_rejected(k, kit_do(k, set), ERR_CONFLICT,
+                    "the new chart has no area LAWN, which is in use");
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o3", ORDER_CANCELLED, "1", ""), 0);
     assert_int_equal(kit_take(k, "o4", "cyd", "1", "A6 2:B2 1:A2", 0), 0);
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o4", ORDER_CANCELLED, "1", ""), 0);
@@ -142,13 +143,13 @@ static void test_new_chart(void **state)
 }
 
 /* Rewinding or undoing a chart change restores the seats, the orders and the digest. */
-static void test_new_chart_undone(void **state)
+static void test_chart_change_can_be_undone(void **state)
 {
     struct kit *k = *state;
     struct effect set = {
         .kind = EFFECT_EVENT_SET, .id = sp("1"), .id2 = sp("back"), .set = SET_CHART
     };
-    add_back(k);
+    add_reversed_chart(k);
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1 2:A1 FLOOR*4", 0), 0);
     assert_int_equal(kit_take(k, "o2", "bob", "1", "A6 LAWN*1", 0), 0);
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_CANCELLED, "1", ""), 0);
@@ -180,7 +181,7 @@ static bool keys(void *arg, const struct kv *kv)
 }
 
 /* Keys are listed in bytewise order, by prefix and after a cursor. An empty value deletes a key. */
-static void test_kv(void **state)
+static void test_set_list_and_delete_keys(void **state)
 {
     struct kit *k = *state;
     const char *all[] = { "b", "a:2", "a:10", "a", "a:1", "ab", "a;" };
@@ -210,16 +211,16 @@ static void test_kv(void **state)
     assert_int_equal(kit_do(k, f), 0);
     assert_true(store_digest(k->s) == digest);
     f.id = sp("");
-    assert_refused(k, kit_do(k, f), ERR_BADARG, "a key has 1 to 512 bytes of UTF-8");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a key has 1 to 512 bytes of UTF-8");
     char *big = calloc(1, KV_VALUE_BYTES_MAX + 1);
     f.id = sp("big");
     f.text = span_make(big, KV_VALUE_BYTES_MAX + 1);
-    assert_refused(k, kit_do(k, f), ERR_TOOBIG, "a value of 65537 bytes; at most 65536");
+    assert_rejected(k, kit_do(k, f), ERR_TOOBIG, "a value of 65537 bytes; at most 65536");
     free(big);
 }
 
 /* A result is stored once per user and request ID. Old results are dropped in bounded steps. */
-static void test_results(void **state)
+static void test_store_and_drop_results(void **state)
 {
     struct kit *k = *state;
     struct effect f = { .kind = EFFECT_RESULT,
@@ -233,9 +234,9 @@ static void test_results(void **state)
     assert_int_equal(r.code, ERR_TAKEN);
     assert_int_equal(r.index, k->index);
     assert_false(store_result(k->s, sp("v"), sp("r"), &r));
-    assert_refused(k, kit_do(k, f), ERR_CONFLICT, "request r has a result already");
+    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "request r has a result already");
     f.request = sp("");
-    assert_refused(k, kit_do(k, f), ERR_BADARG, "a request id has 1 to 128 bytes");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a request id has 1 to 128 bytes");
     assert_int_equal(store_oldest_result_ms(k->s), T0);
     k->time_ms++;
     kit_group(k);
@@ -263,7 +264,7 @@ static void test_results(void **state)
 }
 
 /* Beyond RESULTS_MAX, each new result evicts the oldest, and an undo restores it. */
-static void test_results_full(void **state)
+static void test_oldest_result_is_evicted(void **state)
 {
     struct kit *k = *state;
     char id[16];
@@ -294,7 +295,7 @@ static void test_results_full(void **state)
 }
 
 /* Policy versions increase by one. The last 16 are kept, and an undo restores evicted ones. */
-static void test_policies(void **state)
+static void test_keeps_last_policy_versions(void **state)
 {
     struct kit *k = *state;
     char sha[65];
@@ -307,10 +308,10 @@ static void test_policies(void **state)
                         .text = sp("x") };
     struct policy_record p;
     assert_false(store_policy(k->s, 0, &p));
-    assert_refused(k, kit_do(k, f), ERR_CONFLICT, "the next policy version is 1, not 2");
+    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "the next policy version is 1, not 2");
     f.sha256.len--;
     f.version = 1;
-    assert_refused(k, kit_do(k, f), ERR_BADARG, "a policy needs its SHA-256 and an author's name");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a policy needs its SHA-256 and an author's name");
     f.sha256.len++;
     for (; f.version <= 16; f.version++) {
         assert_int_equal(kit_do(k, f), 0);
@@ -328,7 +329,7 @@ static void test_policies(void **state)
 }
 
 /* The number of cluster records is limited, and an empty value deletes a record. */
-static void test_records(void **state)
+static void test_cluster_records_are_limited(void **state)
 {
     struct kit *k = *state;
     struct effect f = { .kind = EFFECT_RECORD_SET, .text = sp("x") };
@@ -339,7 +340,7 @@ static void test_records(void **state)
         assert_int_equal(kit_do(k, f), 0);
     }
     f.id = sp("more");
-    assert_refused(k, kit_do(k, f), ERR_LIMIT, "more than 64 cluster records");
+    assert_rejected(k, kit_do(k, f), ERR_LIMIT, "more than 64 cluster records");
     f.id = sp("r1");
     f.text = sp("");
     assert_int_equal(kit_do(k, f), 0);
@@ -351,9 +352,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(f) cmocka_unit_test_setup_teardown(f, kit_setup, kit_teardown)
-        T(test_charts),           T(test_events),   T(test_new_chart),
-        T(test_new_chart_undone), T(test_kv),       T(test_results),
-        T(test_results_full),     T(test_policies), T(test_records),
+        T(test_chart_in_use_is_immutable),        T(test_add_and_remove_events),
+        T(test_chart_change_maps_seats_by_label), T(test_chart_change_can_be_undone),
+        T(test_set_list_and_delete_keys),         T(test_store_and_drop_results),
+        T(test_oldest_result_is_evicted),         T(test_keeps_last_policy_versions),
+        T(test_cluster_records_are_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static uint64_t bytes_of(const struct kit *k)
 }
 
 /* A chart and an event take at most 24 bytes per free seat. */
-static void test_free_seat(void **state)
+static void test_memory_per_free_seat(void **state)
 {
     struct kit *k = *state;
     uint64_t before = bytes_of(k);
@@ -93,7 +93,7 @@ static double measure(uint32_t per_customer, uint64_t until, double *ns)
 
 /* Measures 200,000 booked or held two-seat orders with 16-character IDs, both with two orders per
  * customer and with one. */
-static void test_order(void **state)
+static void test_memory_per_order(void **state)
 {
     (void)state;
     double ns[4];
@@ -108,7 +108,7 @@ static void test_order(void **state)
 }
 
 /* A stored result takes at most 71 bytes, including its share of the hash table. */
-static void test_result(void **state)
+static void test_memory_per_result(void **state)
 {
     struct kit *k = *state;
     uint64_t before = 0;
@@ -141,7 +141,7 @@ static void test_result(void **state)
 }
 
 /* Prints the time that holds, confirmations, and rewind and replay take. */
-static void test_speed(void **state)
+static void test_print_timings(void **state)
 {
     (void)state;
     double ns;
@@ -177,10 +177,10 @@ static void test_speed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_free_seat, kit_setup, kit_teardown),
-        cmocka_unit_test(test_order),
-        cmocka_unit_test_setup_teardown(test_result, kit_setup, kit_teardown),
-        cmocka_unit_test(test_speed),
+        cmocka_unit_test_setup_teardown(test_memory_per_free_seat, kit_setup, kit_teardown),
+        cmocka_unit_test(test_memory_per_order),
+        cmocka_unit_test_setup_teardown(test_memory_per_result, kit_setup, kit_teardown),
+        cmocka_unit_test(test_print_timings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

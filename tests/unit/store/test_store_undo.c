@@ -4,7 +4,7 @@
 
 /* A rejected effect changes nothing, keeps the transaction's earlier effects, and is not added to
  * its encoded effects. */
-static void test_refused_inside(void **state)
+static void test_rejected_effect_keeps_transaction(void **state)
 {
     struct kit *k = *state;
     struct place p[2];
@@ -24,7 +24,7 @@ static void test_refused_inside(void **state)
 }
 
 /* Undoing to a savepoint removes exactly the changes and encoded effects that came after it. */
-static void test_marks(void **state)
+static void test_undo_to_savepoint(void **state)
 {
     struct kit *k = *state;
     struct effect a = { .kind = EFFECT_KV_SET, .id = sp("a"), .text = sp("1") };
@@ -58,7 +58,7 @@ static void test_marks(void **state)
 
 /* Event numbers, serials and name IDs from an undone transaction are reused, so the store agrees
  * with a replica that never saw it. */
-static void test_numbers_come_back(void **state)
+static void test_undone_numbers_are_reused(void **state)
 {
     struct kit *k = *state;
     struct effect put = {
@@ -85,7 +85,7 @@ struct seen {
     const struct kit *k;
 };
 
-static void see(void *arg, const struct change *c)
+static void append_change(void *arg, const struct change *c)
 {
     struct seen *s = arg;
     size_t len = strlen(s->text);
@@ -103,14 +103,14 @@ static const char *changes(struct kit *k)
 {
     static struct seen s;
     s.text[0] = 0;
-    store_changes(k->s, see, &s);
+    store_changes(k->s, append_change, &s);
     store_group_commit(k->s);
     return s.text;
 }
 
 /* store_changes() reports the oldest group correctly, even after later groups have changed the same
  * seats and removed the event. */
-static void test_changes(void **state)
+static void test_reports_changes_of_oldest_group(void **state)
 {
     struct kit *k = *state;
     struct place p[4], q[4], r[1];
@@ -150,7 +150,7 @@ static void test_changes(void **state)
 
 /* A tampered store has a different digest but is consistent in itself, like a replica that has
  * diverged. */
-static void test_tamper(void **state)
+static void test_diverged_store_rejects_entry(void **state)
 {
     struct kit *k = *state;
     uint64_t digest = store_digest(k->s);
@@ -283,7 +283,7 @@ static struct effect script(const struct kit *k, int step, struct place *p, cons
 
 /* Retries every effect with its first, second, ... allocation failing, until it succeeds. Each
  * failure returns ERR_NOMEM and preserves the digest and the invariants. */
-static void test_no_memory(void **state)
+static void test_effects_survive_allocation_failures(void **state)
 {
     struct kit *k = *state;
     struct buf chart = kit_chart(4, 5);
@@ -318,7 +318,7 @@ static void test_no_memory(void **state)
 
 /* Runs each prefix of the session as in-flight groups, rewinds and replays after every step, and
  * finally undoes everything. */
-static void test_session_undone(void **state)
+static void test_session_can_be_rewound_and_undone(void **state)
 {
     struct kit *k = *state;
     struct buf chart = kit_chart(4, 5);
@@ -347,7 +347,7 @@ static void test_session_undone(void **state)
 }
 
 /* Rewind, replay, undo and commit allocate no memory. */
-static void test_undo_takes_no_memory(void **state)
+static void test_undo_does_not_allocate(void **state)
 {
     struct kit *k = *state;
     struct buf chart = kit_chart(4, 5);
@@ -395,14 +395,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(f) cmocka_unit_test_setup_teardown(f, kit_setup, kit_teardown)
-        T(test_refused_inside),
-        T(test_marks),
-        T(test_numbers_come_back),
-        T(test_changes),
-        T(test_tamper),
-        T(test_no_memory),
-        T(test_session_undone),
-        T(test_undo_takes_no_memory),
+        T(test_rejected_effect_keeps_transaction), T(test_undo_to_savepoint),
+        T(test_undone_numbers_are_reused),         T(test_reports_changes_of_oldest_group),
+        T(test_diverged_store_rejects_entry),      T(test_effects_survive_allocation_failures),
+        T(test_session_can_be_rewound_and_undone), T(test_undo_does_not_allocate),
         cmocka_unit_test(test_new_without_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,13 +36,13 @@ static void test_order_is_bytewise(void **state)
     for (uint32_t i = 0; i < KEYS * KEYS; i++) {
         struct span a = make_key(i / KEYS), b = make_key(i % KEYS);
         int c = memcmp(a.data, b.data, a.len < b.len ? a.len : b.len);
-        assert_int_equal(sign(span_order(a, b)), sign(c != 0 ? c : (int)a.len - (int)b.len));
+        assert_int_equal(sign(span_compare(a, b)), sign(c != 0 ? c : (int)a.len - (int)b.len));
     }
 }
 
-/* tree_fetch() handles an empty tree, absent keys and present keys, and does not modify the
+/* tree_prefetch() handles an empty tree, absent keys and present keys, and does not modify the
  * tree. */
-static void test_fetch_changes_nothing(void **state)
+static void test_prefetch_changes_nothing(void **state)
 {
     (void)state;
     static struct tree_node nodes[KEYS], before[KEYS];
@@ -51,9 +51,9 @@ static void test_fetch_changes_nothing(void **state)
     for (uint32_t n = 0; n < KEYS; n++) {
         keys[n] = make_key(n);
     }
-    for (uint32_t n = 0; n + TREE_FETCH_MAX < KEYS; n++) {
+    for (uint32_t n = 0; n + TREE_PREFETCH_MAX < KEYS; n++) {
         memcpy(before, nodes, sizeof nodes);
-        tree_fetch(root, keys + (n < 8 ? 0 : n - 8), (n + 2) % (TREE_FETCH_MAX + 1));
+        tree_prefetch(root, keys + (n < 8 ? 0 : n - 8), (n + 2) % (TREE_PREFETCH_MAX + 1));
         assert_memory_equal(before, nodes, sizeof nodes);
         if (tree_find(root, keys[n]) == NULL) {
             nodes[n].key = keys[n];
@@ -67,7 +67,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_order_is_bytewise),
-        cmocka_unit_test(test_fetch_changes_nothing),
+        cmocka_unit_test(test_prefetch_changes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -110,7 +110,7 @@ static int read_log(struct opening *o, struct journal_inspection *in)
     int rc = load_segments(o);
     in->has_log = rc == 0;
     if (rc == 0) {
-        rc = opening_join_snapshot(o, &restart);
+        rc = opening_check_snapshot(o, &restart);
     }
     in->segments = o->count - o->begin;
     in->found.first_index = o->replay.first_index;
@@ -166,10 +166,10 @@ static int inspect_files(struct opening *o, struct journal_inspection *in)
         rc = slots_read(&j->slots, j->dir, o->e);
         in->has_votes = rc == 0;
         in->vote_bad = rc == 0 ? j->slots.vote_bad : -1;
-        in->found.term = j->slots.vote_now.a;
-        in->found.vote = j->slots.vote_now.b;
-        in->mark_segment = position_segment(j->slots.mark_now.a);
-        in->mark_offset = position_offset(j->slots.mark_now.a);
+        in->found.term = j->slots.current_vote.a;
+        in->found.vote = j->slots.current_vote.b;
+        in->mark_segment = position_segment(j->slots.current_mark.a);
+        in->mark_offset = position_offset(j->slots.current_mark.a);
         rc = note_damage(in, rc, o->e);
         if (rc == 0) {
             rc = read_log(o, in);

@@ -26,7 +26,7 @@
 
 /* ---- Reading the segments ---- */
 
-static int missing_segment(struct opening *o, uint64_t number, const char *why)
+static int fail_missing_segment(struct opening *o, uint64_t number, const char *why)
 {
     char *path = journal_segment_path(o->j->dir, number);
     int rc = journal_corrupt(o->e, path != NULL ? path : o->j->dir, 0,
@@ -77,7 +77,7 @@ static int replay_one(struct opening *o, struct replay_segment *s, bool first, b
 
 /* Reads the segment again before a torn write is dropped from it, and fails if the content differs.
  * A single bad read must not lose an acknowledged entry. */
-static int confirm_cut(struct opening *o, size_t i, const struct replay_segment *s)
+static int confirm_torn_write(struct opening *o, size_t i, const struct replay_segment *s)
 {
     struct replay_segment again;
     uint8_t *data = NULL;
@@ -95,7 +95,7 @@ static int confirm_cut(struct opening *o, size_t i, const struct replay_segment 
 /* Determines where the next record goes, given the last non-empty segment s. */
 static int find_end(struct opening *o, const struct replay_segment *s, size_t last)
 {
-    uint64_t mark = o->j->slots.mark_now.a;
+    uint64_t mark = o->j->slots.current_mark.a;
     o->number = s->number;
     o->offset = s->end;
     o->dirty_tail = s->cut_bytes > 0;
@@ -106,14 +106,14 @@ static int find_end(struct opening *o, const struct replay_segment *s, size_t la
     o->rewrite_from = position_segment(mark) == s->number ? position_offset(mark) : 0;
     if (s->sealed) {
         if (last + 1 == o->count) {
-            return missing_segment(o, s->number + 1, "the one before it is sealed");
+            return fail_missing_segment(o, s->number + 1, "the one before it is sealed");
         }
         o->number++;
         o->offset = 0;
     }
     if (mark > position_make(o->number, o->offset)) {
-        return missing_segment(o, position_segment(mark),
-                               "the durable mark says that it held acknowledged entries");
+        return fail_missing_segment(o, position_segment(mark),
+                                    "the durable mark says that it held acknowledged entries");
     }
     return 0;
 }
@@ -122,7 +122,7 @@ int load_segments(struct opening *o)
 {
     struct journal *j = o->j;
     if (o->count == 0) {
-        return missing_segment(o, 1, "there is none at all");
+        return fail_missing_segment(o, 1, "there is none at all");
     }
     o->begin = o->count - 1;
     while (o->begin > 0 && o->numbers[o->begin - 1] + 1 == o->numbers[o->begin]) {
@@ -145,18 +145,18 @@ int load_segments(struct opening *o)
         }
     }
     o->replay.node_id = j->identity.node_id;
-    o->replay.mark = j->slots.mark_now.a;
+    o->replay.mark = j->slots.current_mark.a;
     for (size_t i = 0; i < used && rc == 0; i++) {
         rc = replay_one(o, &s[i], i == 0, i + 1 == used);
     }
     if (rc == 0 && used == 0) {
         /* All segments are empty. That is valid only for a new log, which starts at segment 1. */
-        if (s[0].number != 1 || j->slots.mark_now.a > position_make(1, 0)) {
+        if (s[0].number != 1 || j->slots.current_mark.a > position_make(1, 0)) {
             rc = journal_corrupt(o->e, j->dir, 0, "the log is empty, but held entries before");
         }
         o->number = s[0].number;
     } else if (rc == 0) {
-        rc = confirm_cut(o, o->begin + used - 1, &s[used - 1]);
+        rc = confirm_torn_write(o, o->begin + used - 1, &s[used - 1]);
         if (rc == 0) {
             rc = find_end(o, &s[used - 1], o->begin + used - 1);
         }
@@ -178,7 +178,7 @@ static int write_blocks(struct opening *o, struct env_file *f, uint64_t from, ui
 {
     const struct env_ops *ops = o->j->env->ops;
     const uint8_t *segment = o->rewrite_data;
-    uint64_t begin = block_begin(from), last = block_begin(to);
+    uint64_t begin = round_down_to_block(from), last = round_down_to_block(to);
     int rc = 0;
     if (begin < last) {
         rc = ops->file_write(f, begin, segment + begin, (size_t)(last - begin), o->e);
@@ -259,7 +259,9 @@ static int clear_tail(struct opening *o)
 {
     struct log_writer *w = &o->j->log;
     int rc = write_blocks(o, w->file, o->offset, o->offset, w->capacity);
-    return rc != 0 ? rc : zero_range(o->j->env, w->file, block_end(o->offset), w->capacity, o->e);
+    return rc != 0
+               ? rc
+               : zero_range(o->j->env, w->file, round_up_to_block(o->offset), w->capacity, o->e);
 }
 
 /* Deletes partial files and segments that are not part of the log. Errors are ignored, because the

@@ -36,7 +36,7 @@ static bool parse_segment_name(const char *name, uint64_t *number)
            name[end] == 0;
 }
 
-static void add_number(struct opening *o, uint64_t number)
+static void add_segment_number(struct opening *o, uint64_t number)
 {
     if (o->count == o->cap) {
         size_t cap = o->cap * 2 + 32;
@@ -51,7 +51,7 @@ static void add_number(struct opening *o, uint64_t number)
     o->numbers[o->count++] = number;
 }
 
-static void add_part(struct opening *o, const char *name)
+static void add_part_file(struct opening *o, const char *name)
 {
     char(*grown)[JOURNAL_NAME_BYTES] =
         mem_realloc(o->parts, (o->parts_count + 1) * sizeof *o->parts);
@@ -63,7 +63,7 @@ static void add_part(struct opening *o, const char *name)
     (void)snprintf(o->parts[o->parts_count++], JOURNAL_NAME_BYTES, "%s", name);
 }
 
-static void on_name(void *arg, const char *name)
+static void classify_file(void *arg, const char *name)
 {
     struct opening *o = arg;
     uint64_t a, b;
@@ -71,7 +71,7 @@ static void on_name(void *arg, const char *name)
     if (strcmp(name, "identity") == 0) {
         o->has_identity = true;
     } else if (parse_segment_name(name, &a)) {
-        add_number(o, a);
+        add_segment_number(o, a);
     } else if (snapshot_parse_name(name, &a, &b)) {
         struct journal_recovery *r = o->rec;
         if (o->inspection != NULL && !inspect_add_snapshot(o, a, b)) {
@@ -82,7 +82,7 @@ static void on_name(void *arg, const char *name)
             r->snapshot_term = b;
         }
     } else if (len > 5 && len < JOURNAL_NAME_BYTES && strcmp(name + len - 5, ".part") == 0) {
-        add_part(o, name);
+        add_part_file(o, name);
     } else if (o->inspection != NULL) {
         inspect_add_other(o, name);
     }
@@ -97,7 +97,7 @@ static int compare_numbers(const void *a, const void *b)
 int opening_list(struct opening *o)
 {
     struct journal *j = o->j;
-    int rc = j->env->ops->list_dir(j->env, j->dir, on_name, o, o->e);
+    int rc = j->env->ops->list_dir(j->env, j->dir, classify_file, o, o->e);
     if (rc == 0 && o->no_memory) {
         rc = error_set(o->e, ERR_NOMEM, "no memory to list %s", j->dir);
     }
@@ -132,13 +132,13 @@ int opening_lock(struct opening *o, int flags)
 
 /* Checks that a directory without an identity file holds no snapshot, log record or vote. Returns
  * ERR_CORRUPT if it does. */
-static int check_worthless(struct opening *o)
+static int check_no_data(struct opening *o)
 {
     struct journal *j = o->j;
-    bool worth = o->rec->snapshot_index != 0;
+    bool has_data = o->rec->snapshot_index != 0;
     char name[JOURNAL_NAME_BYTES];
     int rc = 0;
-    for (size_t i = 0; i < o->count + 2 && rc == 0 && !worth; i++) {
+    for (size_t i = 0; i < o->count + 2 && rc == 0 && !has_data; i++) {
         if (i < o->count) {
             (void)snprintf(name, sizeof name, "log-%016" PRIx64, o->numbers[i]);
         } else {
@@ -151,17 +151,17 @@ static int check_worthless(struct opening *o)
                           : journal_read_file(j->env, path, &data, &len, o->e);
         struct file_slot s = { 0 };
         if (rc == 0 && i < o->count) {
-            worth = !bytes_are_zero(data, len);
+            has_data = !bytes_are_zero(data, len);
         } else if (rc == 0) {
             enum format_status status = slot_decode(data, len, SLOT_VOTE, 0, &s);
-            worth = status == FORMAT_VERSION ||
-                    ((status == FORMAT_OK || status == FORMAT_FOREIGN) && s.a > 0);
+            has_data = status == FORMAT_VERSION ||
+                       ((status == FORMAT_OK || status == FORMAT_FOREIGN) && s.a > 0);
         }
         rc = rc == ERR_NOTFOUND ? 0 : rc;
         mem_free(data);
         mem_free(path);
     }
-    if (rc == 0 && worth) {
+    if (rc == 0 && has_data) {
         rc = journal_corrupt(o->e, j->dir, 0,
                              "the file \"identity\" is missing from a used data directory");
     }
@@ -171,7 +171,7 @@ static int check_worthless(struct opening *o)
 static int create_files(struct opening *o)
 {
     struct journal *j = o->j;
-    int rc = check_worthless(o);
+    int rc = check_no_data(o);
     if (rc != 0) {
         return rc;
     }
@@ -206,7 +206,7 @@ static int create_files(struct opening *o)
 
 /* ---- Matching the log with the snapshot ---- */
 
-int opening_join_snapshot(struct opening *o, bool *restart)
+int opening_check_snapshot(struct opening *o, bool *restart)
 {
     const struct journal_recovery *rec = o->rec;
     const struct replay *r = &o->replay;
@@ -239,7 +239,7 @@ static int restart_log(struct opening *o)
     struct journal *j = o->j;
     struct log_writer *w = &j->log;
     int rc = 0;
-    if (w->spare == NULL && record_bytes(0) > log_room(w->capacity, w->offset)) {
+    if (w->spare == NULL && record_bytes(0) > log_space_left(w->capacity, w->offset)) {
         rc = segment_create(j->env, j->dir, w->number + 1, j->options.segment_bytes, &w->spare,
                             o->e);
         w->spare_capacity = j->options.segment_bytes;
@@ -285,7 +285,7 @@ static int open_files(struct opening *o)
             rc = load_segments(o);
         }
         if (rc == 0) {
-            rc = opening_join_snapshot(o, &restart);
+            rc = opening_check_snapshot(o, &restart);
         }
     }
     if (rc == 0) {
@@ -302,15 +302,15 @@ static void fill_recovery(struct opening *o)
     struct journal *j = o->j;
     struct journal_recovery *rec = o->rec;
     rec->identity = j->identity;
-    rec->term = j->term = j->slots.vote_now.a;
-    rec->vote = j->vote = j->slots.vote_now.b;
+    rec->term = j->term = j->slots.current_vote.a;
+    rec->vote = j->vote = j->slots.current_vote.b;
     rec->first_index = o->replay.first_index;
     rec->entries = o->replay.entries;
     rec->entries_count = o->replay.entries_count;
     o->replay.entries = NULL;
     j->next_index = o->replay.next_index;
     for (size_t i = 0; i < rec->entries_count; i++) {
-        journal_account(j, rec->first_index + i, o->replay.sizes[i]);
+        journal_track_entry_size(j, rec->first_index + i, o->replay.sizes[i]);
     }
     if (rec->cut_bytes > 0) {
         log_warn("%s: a torn tail of %" PRIu64 " bytes was cut from the log (never acknowledged)",

@@ -90,7 +90,8 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
 
 /* Searches after the invalid bytes at offset `bad` for a record that proves that they had been
  * synced. Returns the offset of that record, or 0 if there is none. */
-static uint64_t find_evidence(const struct replay *r, const struct replay_segment *s, uint64_t bad)
+static uint64_t find_durability_proof(const struct replay *r, const struct replay_segment *s,
+                                      uint64_t bad)
 {
     uint64_t at = bad == 0 ? SEGMENT_HEADER_BYTES : bad + 8;
     while (at + RECORD_HEADER_BYTES <= s->size) {
@@ -111,7 +112,7 @@ static uint64_t find_evidence(const struct replay *r, const struct replay_segmen
 /* Handles a segment that has no valid record at s->end (or no valid header, if that is 0). Returns
  * 0 if the rest is empty or a torn write, whose size goes into s->cut_bytes. Returns ERR_CORRUPT if
  * durable data is damaged. */
-static int judge_tail(const struct replay *r, struct replay_segment *s, struct error *e)
+static int check_tail(const struct replay *r, struct replay_segment *s, struct error *e)
 {
     const uint64_t bad = s->end;
     const uint64_t position = position_make(s->number, bad);
@@ -121,7 +122,7 @@ static int judge_tail(const struct replay *r, struct replay_segment *s, struct e
         return journal_corrupt(e, s->path, bad, "a record is damaged in a finished segment");
     }
     bool zero = bytes_are_zero(rest, left);
-    uint64_t proof = zero ? 0 : find_evidence(r, s, bad);
+    uint64_t proof = zero ? 0 : find_durability_proof(r, s, bad);
     if (proof != 0) {
         return journal_corrupt(e, s->path, bad,
                                "a record is damaged that was durable (see the one at %" PRIu64 ")",
@@ -155,7 +156,7 @@ int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
         return journal_corrupt(e, s->path, 16, "the segment belongs to another node");
     }
     if (status != FORMAT_OK) {
-        return judge_tail(r, s, e);
+        return check_tail(r, s, e);
     }
     if (h.number != s->number || h.first_index == 0) {
         return journal_corrupt(e, s->path, 24, "the segment calls itself number %" PRIx64,
@@ -177,7 +178,7 @@ int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
         status = record_decode(s->data + s->end, s->size - s->end, r->node_id,
                                position_make(s->number, s->end), &rec, &size);
         if (status != FORMAT_OK) {
-            return judge_tail(r, s, e);
+            return check_tail(r, s, e);
         }
         int rc = replay_record(r, s, s->end, &rec, e);
         if (rc != 0) {

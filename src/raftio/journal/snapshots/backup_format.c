@@ -53,7 +53,7 @@ void backup_head_encode(uint8_t out[BACKUP_HEADER_BYTES], const struct backup_he
     }
 }
 
-static enum format_status head_decode(const uint8_t *p, size_t len, struct backup_head *out)
+static enum format_status decode_header(const uint8_t *p, size_t len, struct backup_head *out)
 {
     struct reader r;
     memset(out, 0, sizeof *out);
@@ -83,7 +83,7 @@ static enum format_status head_decode(const uint8_t *p, size_t len, struct backu
     return out->index == 0 || out->term == 0 ? FORMAT_BAD : FORMAT_OK;
 }
 
-static struct snapshot_header header_of_frame(const struct backup_head *h)
+static struct snapshot_header snapshot_header_for(const struct backup_head *h)
 {
     return (struct snapshot_header){ .index = h->index, .term = h->term };
 }
@@ -91,7 +91,7 @@ static struct snapshot_header header_of_frame(const struct backup_head *h)
 void backup_put_blocks(struct buf *out, const struct backup_head *h, struct snapshot_trailer *t,
                        const void *data, size_t len)
 {
-    const struct snapshot_header frame = header_of_frame(h);
+    const struct snapshot_header frame = snapshot_header_for(h);
     for (size_t at = 0; at < len;) {
         size_t part = len - at < SNAPSHOT_BLOCK_MAX ? len - at : SNAPSHOT_BLOCK_MAX;
         uint8_t head[SNAPSHOT_BLOCK_HEADER];
@@ -107,7 +107,7 @@ void backup_put_blocks(struct buf *out, const struct backup_head *h, struct snap
 void backup_put_trailer(struct buf *out, const struct backup_head *h,
                         const struct snapshot_trailer *t)
 {
-    const struct snapshot_header frame = header_of_frame(h);
+    const struct snapshot_header frame = snapshot_header_for(h);
     uint8_t tail[SNAPSHOT_TRAILER_BYTES];
     snapshot_trailer_encode(tail, &frame, t);
     buf_put(out, tail, sizeof tail);
@@ -154,8 +154,8 @@ static int read_exact(struct backup_reader *r, uint64_t at, void *out, size_t le
     return rc == 0 && got != len ? fail_damaged(r, at + got, "it is cut short", e) : rc;
 }
 
-static int read_head(struct backup_reader *r, uint64_t size, struct backup_head *head,
-                     struct error *e)
+static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struct backup_head *head,
+                                   struct error *e)
 {
     uint8_t bytes[BACKUP_HEADER_BYTES] = { 0 };
     size_t got = 0;
@@ -166,7 +166,7 @@ static int read_head(struct backup_reader *r, uint64_t size, struct backup_head 
     if (got < sizeof bytes && got >= 8 && memcmp(bytes, BACKUP_MAGIC, 8) == 0) {
         return fail_damaged(r, got, "it is cut short", e);
     }
-    switch (head_decode(bytes, got, head)) {
+    switch (decode_header(bytes, got, head)) {
     case FORMAT_OK: break;
     case FORMAT_VERSION:
         error_set(e, ERR_BADARG, "%s is a backup in a format that this program does not know",
@@ -179,7 +179,7 @@ static int read_head(struct backup_reader *r, uint64_t size, struct backup_head 
         return ERR_BADARG;
     default: return fail_damaged(r, 0, "its header is damaged", e);
     }
-    r->frame = header_of_frame(head);
+    r->frame = snapshot_header_for(head);
     uint8_t tail[SNAPSHOT_TRAILER_BYTES];
     if (size < sizeof bytes + sizeof tail) {
         return fail_damaged(r, size, "it is cut short", e);
@@ -217,7 +217,7 @@ int backup_open(struct env *env, const char *path, struct backup_reader **out,
         rc = env->ops->file_size(r->file, &size, e);
     }
     if (rc == 0) {
-        rc = read_head(r, size, head, e);
+        rc = read_header_and_trailer(r, size, head, e);
     }
     if (rc != 0) {
         backup_close(r);

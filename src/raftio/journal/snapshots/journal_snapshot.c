@@ -119,7 +119,7 @@ static void find_snapshot(void *arg, const char *name)
 
 /* Deletes all but the newest SNAPSHOTS_KEPT snapshots. A failure only wastes space, and the next
  * snapshot tries again. */
-static void remove_older(struct journal *j)
+static void remove_old_snapshots(struct journal *j)
 {
     struct found_snapshots f = { .n = 0 };
     struct error e = { 0 };
@@ -158,7 +158,7 @@ static int finish_file(struct journal_snapshot_writer *w, struct error *e)
         rc = ops->sync_dir(w->j->env, w->j->dir, e);
     }
     if (rc == 0) {
-        remove_older(w->j);
+        remove_old_snapshots(w->j);
     }
     return rc;
 }
@@ -207,10 +207,10 @@ static void writer_free(struct journal_snapshot_writer *w)
     mem_free(w->path);
     mem_free(w);
     j->snapshots--;
-    journal_progress(j);
+    journal_continue_close(j);
 }
 
-static void answer_chunks(struct snapshot_chunk *c, int status)
+static void complete_chunks(struct snapshot_chunk *c, int status)
 {
     while (c != NULL) {
         struct snapshot_chunk *next = c->next;
@@ -247,7 +247,7 @@ static void writer_done(struct env_job *job)
     bool was_last = w->last || (w->discard && w->finishing), was_discard = w->discard;
     if (w->job.status != 0 && w->failed == 0) {
         w->failed = w->job.status;
-        if (journal_passes(w->failed)) {
+        if (journal_error_is_transient(w->failed)) {
             if (log_allowed(&j->snapshot_log, j->env->ops->mono_ms(j->env), FAILED_LOG_MS)) {
                 log_warn("a snapshot was not written: %s", w->job.error.message);
             }
@@ -260,7 +260,7 @@ static void writer_done(struct env_job *job)
     struct snapshot_chunk *done = w->running;
     w->running = NULL;
     /* job.running is still set, so calls made by these callbacks cannot start another job yet. */
-    answer_chunks(done, was_discard && w->failed == 0 ? ERR_CANCELED : w->failed);
+    complete_chunks(done, was_discard && w->failed == 0 ? ERR_CANCELED : w->failed);
     w->job.running = false;
     if (was_last && w->waiting.first == NULL) {
         if (w->finish_cb != NULL) {

@@ -61,8 +61,8 @@ static int read_exact(struct journal_snapshot_reader *r, uint64_t at, void *out,
     return rc;
 }
 
-static int read_frame(struct journal_snapshot_reader *r, uint64_t index, uint64_t term,
-                      struct buf *meta, struct error *e)
+static int read_header_and_trailer(struct journal_snapshot_reader *r, uint64_t index, uint64_t term,
+                                   struct buf *meta, struct error *e)
 {
     uint8_t head[SNAPSHOT_HEADER_BYTES], tail[SNAPSHOT_TRAILER_BYTES];
     uint64_t size = 0;
@@ -128,7 +128,7 @@ static int reader_open(struct env *env, const char *dir, uint64_t index, uint64_
     if (rc != 0) {
         r->file = NULL;
     } else {
-        rc = read_frame(r, index, term, meta, e);
+        rc = read_header_and_trailer(r, index, term, meta, e);
     }
     if (rc != 0) {
         journal_snapshot_close(r);

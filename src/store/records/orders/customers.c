@@ -89,7 +89,7 @@ struct customer *customer_intern(struct store *s, struct span id)
     c->hash = hash;
     c->refs = 1;
     c->first = c->last = c->home = 0;
-    c->at_home = (struct customer_use){ 0, 0 };
+    c->home_use = (struct customer_use){ 0, 0 };
     c->len = (uint8_t)id.len;
     memcpy(c->id, id.data, id.len);
     c->number = pool_get(&s->customers);
@@ -158,14 +158,14 @@ void customer_add_places(struct store *s, struct customer *c, uint32_t event, bo
         pair_add(s, event, c->number, booked, places);
         return;
     }
-    uint32_t *count = booked ? &c->at_home.booked : &c->at_home.held;
+    uint32_t *count = booked ? &c->home_use.booked : &c->home_use.held;
     *count = (uint32_t)((int64_t)*count + places);
 }
 
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type)
 {
     uint32_t name = type.len > 0 ? name_find(s, type) : 0;
-    return name != 0 ? pair_use(s, ev->number, ticket_holders(name))
+    return name != 0 ? pair_use(s, ev->number, ticket_type_customer(name))
                      : (struct customer_use){ 0, 0 };
 }
 
@@ -178,7 +178,7 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
         return use;
     }
     struct customer_use all =
-        c->home == ev->number ? c->at_home : pair_use(s, ev->number, c->number);
+        c->home == ev->number ? c->home_use : pair_use(s, ev->number, c->number);
     if (category < 0 || (all.held == 0 && all.booked == 0)) {
         return all;
     }

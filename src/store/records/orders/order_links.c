@@ -62,7 +62,7 @@ static void list_remove(struct store *s, const struct list *l, uint32_t slot)
     join_slots(s, l, *previous_link(l, r), *next_link(l, r));
 }
 
-static void list_return(struct store *s, const struct list *l, uint32_t slot)
+static void list_restore(struct store *s, const struct list *l, uint32_t slot)
 {
     struct order_record *r = record_at(s, slot);
     uint32_t a = *previous_link(l, r), b = *next_link(l, r);
@@ -122,7 +122,7 @@ static uint32_t extra_position(const struct store *s, const struct event_object 
     return low;
 }
 
-static void change_extra_lists(struct store *s, uint32_t slot, const struct order *o, bool add)
+static void update_extra_arrays(struct store *s, uint32_t slot, const struct order *o, bool add)
 {
     for (uint32_t i = 1; i < o->places_count; i++) {
         struct event_object *ev =
@@ -177,10 +177,10 @@ void lists_add(struct store *s, uint32_t slot, const struct order *o, bool first
         list_insert(s, &by_event, slot);
         list_insert(s, &by_customer, slot);
     } else {
-        list_return(s, &by_event, slot);
-        list_return(s, &by_customer, slot);
+        list_restore(s, &by_event, slot);
+        list_restore(s, &by_customer, slot);
     }
-    change_extra_lists(s, slot, o, true);
+    update_extra_arrays(s, slot, o, true);
 }
 
 void lists_remove(struct store *s, uint32_t slot, const struct order *o)
@@ -188,7 +188,7 @@ void lists_remove(struct store *s, uint32_t slot, const struct order *o)
     struct list by_event = event_list(s, o), by_customer = customer_list(o);
     list_remove(s, &by_event, slot);
     list_remove(s, &by_customer, slot);
-    change_extra_lists(s, slot, o, false);
+    update_extra_arrays(s, slot, o, false);
 }
 
 static uint32_t first_event(const struct order *o)
@@ -203,11 +203,11 @@ void lists_move(struct store *s, uint32_t slot, const struct order *from, const 
         list_remove(s, &a, slot);
         list_insert(s, &b, slot);
     }
-    change_extra_lists(s, slot, from, false);
+    update_extra_arrays(s, slot, from, false);
     if (first_event(from) != first_event(to)) {
         struct list a = event_list(s, from), b = event_list(s, to);
         list_remove(s, &a, slot);
         list_insert(s, &b, slot);
     }
-    change_extra_lists(s, slot, to, true);
+    update_extra_arrays(s, slot, to, true);
 }

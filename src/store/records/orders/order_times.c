@@ -21,7 +21,7 @@ static uint32_t coarse_time(uint64_t time_ms)
     return units > UINT32_MAX ? UINT32_MAX : (uint32_t)units;
 }
 
-static bool ends_before(const void *context, const void *a, const void *b)
+static bool entry_is_earlier(const void *context, const void *a, const void *b)
 {
     const struct heap_entry *x = a, *y = b;
     if (x->key != y->key) {
@@ -32,13 +32,14 @@ static bool ends_before(const void *context, const void *a, const void *b)
     return tx != ty ? tx < ty : rx->serial < ry->serial;
 }
 
-static void note_position(void *context, const void *item, size_t at)
+static void set_position(void *context, const void *item, size_t at)
 {
     const struct heap_entry *entry = item;
     record_at(context, entry->slot)->pos = (uint32_t)at;
 }
 
-static const struct heap_rules by_time = { sizeof(struct heap_entry), ends_before, note_position };
+static const struct heap_rules by_time = { sizeof(struct heap_entry), entry_is_earlier,
+                                           set_position };
 
 bool heap_reserve(struct store *s, struct heap *h)
 {
