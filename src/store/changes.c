@@ -15,6 +15,8 @@ struct change_feed {
     bool reported; /* A change has been reported for the current order. */
 };
 
+/* Returns the event with this number. If an in-flight group has removed it, it is found in that
+ * group's undo record. */
 static const struct event *find_event_even_if_removed(const struct store *s, uint32_t number)
 {
     const struct event_object *ev = event_at(s, number);
@@ -58,6 +60,8 @@ static uint32_t count_places(const struct order *o, const struct place *p)
     return n;
 }
 
+/* Returns true if one of the first `before` places of live order o is the same seat or area as
+ * p. */
 static bool is_listed_earlier(const struct order *o, uint32_t before, const struct place *p)
 {
     if (o == NULL || !order_live(o)) {
@@ -79,6 +83,8 @@ static int seat_status_for_order(const struct order *o)
     return o->status == ORDER_HELD ? SEAT_HELD : SEAT_BOOKED;
 }
 
+/* Reports how the seat or area p changed between two versions of an order, either of which may be
+ * NULL. */
 static void report_place(struct change_feed *f, const struct order *from, const struct order *to,
                          const struct place *p)
 {
@@ -97,6 +103,7 @@ static void report_place(struct change_feed *f, const struct order *from, const 
     }
 }
 
+/* Reports every seat and area that changed between two versions of an order, each only once. */
 static void report_order(struct change_feed *f, const struct order *from, const struct order *to)
 {
     f->reported = false;

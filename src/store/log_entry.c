@@ -105,6 +105,7 @@ static bool has_more(const struct effect_window *w)
     return w->transactions > 0 || reader_left(&w->tx) > 0;
 }
 
+/* Decodes up to WINDOW_EFFECTS more effects of the entry, across transaction boundaries. */
 static int fill_window(struct effect_window *w, struct error *e)
 {
     int rc = 0;

@@ -115,6 +115,7 @@ static void count_place(struct customer_use *use, const struct order *o, const s
     *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
 }
 
+/* Checks a customer's place counts at their home event against their orders. */
 static int check_home_counts(const struct store *s, const struct customer *c, struct error *e)
 {
     struct customer_use use = { 0, 0 };
@@ -159,6 +160,7 @@ static int count_in_pairs(const struct store *s, struct customer_use *use, const
     return 0;
 }
 
+/* Recounts the places of every (event, customer) pair and compares them with the stored counts. */
 static int check_pairs(const struct store *s, struct error *e)
 {
     uint32_t n = s->pairs.next;
@@ -210,6 +212,8 @@ static int check_customers(const struct store *s, struct error *e)
 
 /* ---- Events ---- */
 
+/* Adds a live order's standing places at `event` to `use`, and marks in `over` the areas that it
+ * may overbook. */
 static void add_areas(const struct order *o, uint32_t event, struct area_use *use, bool *over)
 {
     for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
@@ -222,6 +226,8 @@ static void add_areas(const struct order *o, uint32_t event, struct area_use *us
     }
 }
 
+/* Checks an event's order list and `extra` array, and counts the standing places of those orders
+ * into `use`. */
 static int check_lists(const struct store *s, const struct event_object *ev, struct area_use *use,
                        bool *over, struct error *e)
 {

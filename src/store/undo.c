@@ -336,6 +336,7 @@ void store_tx_undo_to(struct store *s, size_t mark)
 
 struct span store_tx_effects(const struct store *s) { return buf_span(&s->effects); }
 
+/* Asserts the invariants of the orders and events that the open transaction changed. */
 static void check_touched_objects(struct store *s)
 {
     struct undo_group *g = group_newest(s);

@@ -1,6 +1,6 @@
 /* Implements the naive model of the store, except for its orders. The model is written from the
  * documentation and shares no code with the store, so a new effect must be implemented in both. */
-#include "lib/store_model_parts.h"
+#include "lib/store_model.h"
 
 #include <string.h>
 
@@ -94,7 +94,7 @@ static uint64_t chart_put(struct model *m, const struct m_op *op)
         used |= m->events[i].used && m->events[i].chart == op->chart;
     }
     if (used && m->charts[op->chart] != op->layout + 1) {
-        return BIT(ERR_CONFLICT);
+        return ERROR_BIT(ERR_CONFLICT);
     }
     m->charts[op->chart] = (uint8_t)(op->layout + 1);
     return 0;
@@ -103,8 +103,8 @@ static uint64_t chart_put(struct model *m, const struct m_op *op)
 static uint64_t event_put(struct model *m, const struct m_op *op)
 {
     struct m_event *ev = &m->events[op->event];
-    uint64_t errors = ev->used || op->number != m->next_event ? BIT(ERR_CONFLICT) : 0;
-    errors |= m->charts[op->chart] == 0 ? BIT(ERR_NOTFOUND) : 0;
+    uint64_t errors = ev->used || op->number != m->next_event ? ERROR_BIT(ERR_CONFLICT) : 0;
+    errors |= m->charts[op->chart] == 0 ? ERROR_BIT(ERR_NOTFOUND) : 0;
     if (errors != 0) {
         return errors;
     }
@@ -203,17 +203,17 @@ static uint64_t event_set(struct model *m, const struct m_op *op)
 {
     struct m_event *ev = &m->events[op->event];
     if (!ev->used) {
-        return BIT(ERR_NOTFOUND);
+        return ERROR_BIT(ERR_NOTFOUND);
     }
     bool moves = (op->set & SET_CHART) && op->chart != ev->chart;
     uint64_t errors = 0;
     if ((op->set & SET_CURRENCY) && ev->sold && op->currency != ev->currency) {
-        errors |= BIT(ERR_CONFLICT);
+        errors |= ERROR_BIT(ERR_CONFLICT);
     }
     if ((op->set & SET_CHART) && m->charts[op->chart] == 0) {
-        errors |= BIT(ERR_NOTFOUND);
+        errors |= ERROR_BIT(ERR_NOTFOUND);
     } else if (moves && !chart_fits(m, ev, &m_layouts[m->charts[op->chart] - 1], NULL)) {
-        errors |= BIT(ERR_CONFLICT);
+        errors |= ERROR_BIT(ERR_CONFLICT);
     }
     if (errors != 0) {
         return errors;
@@ -234,10 +234,10 @@ static uint64_t event_rechart(struct model *m, const struct m_op *op)
 {
     struct m_event *ev = &m->events[op->event];
     if (!ev->used || m->charts[op->chart] == 0) {
-        return BIT(ERR_NOTFOUND);
+        return ERROR_BIT(ERR_NOTFOUND);
     }
     if (op->chart == ev->chart) {
-        return BIT(ERR_CONFLICT);
+        return ERROR_BIT(ERR_CONFLICT);
     }
     const struct m_layout *from = &m_layouts[ev->layout];
     uint8_t layout = (uint8_t)(m->charts[op->chart] - 1);
@@ -247,11 +247,11 @@ static uint64_t event_rechart(struct model *m, const struct m_op *op)
             twice |= op->seats[i] != 0 && op->seats[k] == op->seats[i];
         }
         if (twice || op->seats[i] > m_layouts[layout].seats) {
-            return BIT(ERR_BADARG);
+            return ERROR_BIT(ERR_BADARG);
         }
     }
     if (!chart_fits(m, ev, &m_layouts[layout], op->seats)) {
-        return BIT(ERR_CONFLICT);
+        return ERROR_BIT(ERR_CONFLICT);
     }
     ev->chart = op->chart;
     move_to_chart(m, ev, layout, op->seats);
@@ -262,11 +262,11 @@ static uint64_t event_rechart(struct model *m, const struct m_op *op)
 static uint64_t chart_remove(struct model *m, const struct m_op *op)
 {
     if (m->charts[op->chart] == 0) {
-        return BIT(ERR_NOTFOUND);
+        return ERROR_BIT(ERR_NOTFOUND);
     }
     for (int i = 0; i < M_EVENTS; i++) {
         if (m->events[i].used && m->events[i].chart == op->chart) {
-            return BIT(ERR_CONFLICT);
+            return ERROR_BIT(ERR_CONFLICT);
         }
     }
     m->charts[op->chart] = 0;
@@ -277,13 +277,13 @@ static uint64_t event_remove(struct model *m, const struct m_op *op)
 {
     struct m_event *ev = &m->events[op->event];
     if (!ev->used) {
-        return BIT(ERR_NOTFOUND);
+        return ERROR_BIT(ERR_NOTFOUND);
     }
     for (int i = 0; i < M_ORDERS; i++) {
         const struct m_order *o = &m->orders[i];
         for (int k = 0; model_live(o) && k < o->places_count; k++) {
             if (o->places[k].event == ev->number) {
-                return BIT(ERR_CONFLICT);
+                return ERROR_BIT(ERR_CONFLICT);
             }
         }
     }
@@ -294,7 +294,7 @@ static uint64_t event_remove(struct model *m, const struct m_op *op)
 static uint64_t block(struct model *m, const struct m_op *op)
 {
     bool on = op->kind == EFFECT_BLOCK;
-    uint64_t errors = op->places_count == 0 ? BIT(ERR_BADARG) : 0;
+    uint64_t errors = op->places_count == 0 ? ERROR_BIT(ERR_BADARG) : 0;
     for (uint32_t i = 0; i < op->places_count; i++) {
         const struct m_place *p = &op->places[i];
         const struct m_event *ev = model_event(m, p->event);
@@ -304,14 +304,14 @@ static uint64_t block(struct model *m, const struct m_op *op)
             again |= op->places[j].event == p->event && op->places[j].number == p->number;
         }
         if (ev == NULL) {
-            errors |= BIT(ERR_NOTFOUND);
+            errors |= ERROR_BIT(ERR_NOTFOUND);
         } else if (p->number & PLACE_AREA) {
-            errors |= BIT(ERR_BADARG);
+            errors |= ERROR_BIT(ERR_BADARG);
         } else if (p->number >= m_layouts[ev->layout].seats) {
-            errors |= BIT(ERR_NOTFOUND);
+            errors |= ERROR_BIT(ERR_NOTFOUND);
         } else if (again ||
                    model_seat(m, ev, p->number, &order) != (on ? SEAT_FREE : SEAT_BLOCKED)) {
-            errors |= BIT(on ? ERR_TAKEN : ERR_CONFLICT);
+            errors |= ERROR_BIT(on ? ERR_TAKEN : ERR_CONFLICT);
         }
     }
     for (uint32_t i = 0; errors == 0 && i < op->places_count; i++) {
@@ -330,7 +330,7 @@ static uint64_t result(struct model *m, const struct m_op *op)
 {
     for (uint32_t i = 0; i < m->results_count; i++) {
         if (m->results[i].user == op->user && m->results[i].request == op->request) {
-            return BIT(ERR_CONFLICT);
+            return ERROR_BIT(ERR_CONFLICT);
         }
     }
     const struct m_order *o = &m->orders[op->order], *o2 = &m->orders[op->order2];
@@ -369,7 +369,7 @@ static uint64_t policy_put(struct model *m, const struct m_op *op)
 {
     uint32_t newest = m->policies_count > 0 ? m->policies[m->policies_count - 1].version : 0;
     if (op->version != newest + 1) {
-        return BIT(ERR_CONFLICT);
+        return ERROR_BIT(ERR_CONFLICT);
     }
     if (m->policies_count == M_POLICIES) {
         memmove(m->policies, m->policies + 1, sizeof m->policies[0] * --m->policies_count);
@@ -411,5 +411,5 @@ uint64_t model_do(struct model *m, const struct m_op *op)
     case EFFECT_CHART_REMOVE: return chart_remove(m, op);
     case EFFECT_EVENT_RECHART: return event_rechart(m, op);
     }
-    return BIT(ERR_INTERNAL);
+    return ERROR_BIT(ERR_INTERNAL);
 }

@@ -124,4 +124,27 @@ static inline bool model_live(const struct m_order *o)
     return o->used && o->status <= ORDER_BOOKED;
 }
 
+/* ---- Shared by store_model.c and store_model_orders.c ---- */
+
+#define ERROR_BIT(code) (1ull << (code))
+
+struct m_event *model_event_of(struct model *m, uint32_t number);
+/* Like model_seat() and model_area(), but these ignore the order `skip` (-1 for none). */
+enum seat_status model_seat_without(const struct model *m, const struct m_event *ev, uint32_t seat,
+                                    int skip, int *order);
+struct area_use model_area_without(const struct model *m, const struct m_event *ev, uint32_t area,
+                                   int skip);
+/* Marks the events of these places as changed at the current index. */
+void model_touch(struct model *m, const struct m_place *places, uint32_t count, bool sold);
+void model_set_places(struct m_order *o, const struct m_place *places, uint32_t count);
+
+uint64_t model_take(struct model *m, const struct m_op *op);
+uint64_t model_confirm_or_extend(struct model *m, const struct m_op *op);
+uint64_t model_finish(struct model *m, const struct m_op *op);
+uint64_t model_reseat(struct model *m, const struct m_op *op);
+uint64_t model_split(struct model *m, const struct m_op *op);
+uint64_t model_amend_or_drop(struct model *m, const struct m_op *op);
+uint64_t model_give(struct model *m, const struct m_op *op);
+uint64_t model_forget(struct model *m, const struct m_op *op);
+
 #endif

@@ -1,14 +1,14 @@
 /* Implements the effects on orders for the naive model of the store. */
 #include <string.h>
 
-#include "lib/store_model_parts.h"
+#include "lib/store_model.h"
 
 /* Returns the mask of errors that prevent taking these places. The places of order `own` (-1 for
  * none) count as free. */
 static uint64_t place_errors(const struct model *m, int own, const struct m_place *places,
                              uint32_t count, bool overbook)
 {
-    uint64_t errors = count == 0 ? BIT(ERR_BADARG) : 0;
+    uint64_t errors = count == 0 ? ERROR_BIT(ERR_BADARG) : 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct m_place *p = &places[i];
         const struct m_event *ev = model_event(m, p->event);
@@ -16,7 +16,7 @@ static uint64_t place_errors(const struct model *m, int own, const struct m_plac
         uint32_t number = p->number & ~PLACE_AREA, same = 0;
         const struct m_layout *l = ev != NULL ? &m_layouts[ev->layout] : NULL;
         if (l == NULL || number >= (area ? l->areas : l->seats)) {
-            errors |= BIT(ERR_NOTFOUND);
+            errors |= ERROR_BIT(ERR_NOTFOUND);
             continue;
         }
         for (uint32_t j = 0; j <= i; j++) {
@@ -26,14 +26,15 @@ static uint64_t place_errors(const struct model *m, int own, const struct m_plac
         }
         if (area) {
             struct area_use use = model_area_without(m, ev, number, own);
-            errors |= p->count == 0 ? BIT(ERR_BADARG) : 0;
+            errors |= p->count == 0 ? ERROR_BIT(ERR_BADARG) : 0;
             if (!overbook && use.held + use.booked + same > l->capacity[number]) {
-                errors |= BIT(ERR_TAKEN);
+                errors |= ERROR_BIT(ERR_TAKEN);
             }
         } else {
             int order;
             bool free_seat = model_seat_without(m, ev, number, own, &order) == SEAT_FREE;
-            errors |= (same > 1 ? BIT(ERR_BADARG) : 0) | (free_seat ? 0 : BIT(ERR_TAKEN));
+            errors |=
+                (same > 1 ? ERROR_BIT(ERR_BADARG) : 0) | (free_seat ? 0 : ERROR_BIT(ERR_TAKEN));
         }
     }
     return errors;
@@ -48,12 +49,13 @@ static uint64_t event_errors(const struct model *m, const struct m_place *places
     for (uint32_t i = 0; i < count; i++) {
         const struct m_event *ev = model_event(m, places[i].event);
         if (ev == NULL) {
-            errors |= BIT(ERR_NOTFOUND);
+            errors |= ERROR_BIT(ERR_NOTFOUND);
             continue;
         }
-        errors |= must_be_open && !ev->open ? BIT(ERR_DENIED) : 0;
-        errors |=
-            ev->currency != 0 && currency != 0 && ev->currency != currency ? BIT(ERR_CONFLICT) : 0;
+        errors |= must_be_open && !ev->open ? ERROR_BIT(ERR_DENIED) : 0;
+        errors |= ev->currency != 0 && currency != 0 && ev->currency != currency
+                      ? ERROR_BIT(ERR_CONFLICT)
+                      : 0;
         currency = ev->currency != 0 ? ev->currency : currency;
     }
     return errors;
@@ -77,16 +79,17 @@ void model_set_places(struct m_order *o, const struct m_place *places, uint32_t 
 uint64_t model_take(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order];
-    uint64_t errors = op->until != 0 && op->until <= m->time ? BIT(ERR_BADARG) : 0;
+    uint64_t errors = op->until != 0 && op->until <= m->time ? ERROR_BIT(ERR_BADARG) : 0;
     const struct m_place *places = op->places;
     uint32_t count = op->places_count;
     if (!op->late) {
-        errors |= o->used ? BIT(ERR_CONFLICT) : 0;
+        errors |= o->used ? ERROR_BIT(ERR_CONFLICT) : 0;
         errors |= event_errors(m, places, count, true);
     } else if (!o->used) {
-        return errors | BIT(ERR_NOTFOUND);
+        return errors | ERROR_BIT(ERR_NOTFOUND);
     } else {
-        errors |= o->status != ORDER_EXPIRED || o->customer != op->customer ? BIT(ERR_CONFLICT) : 0;
+        errors |=
+            o->status != ORDER_EXPIRED || o->customer != op->customer ? ERROR_BIT(ERR_CONFLICT) : 0;
         if (count == 0) {
             places = o->places;
             count = o->places_count;
@@ -96,7 +99,7 @@ uint64_t model_take(struct model *m, const struct m_op *op)
             same = places[i].event == o->places[i].event &&
                    places[i].number == o->places[i].number && places[i].count == o->places[i].count;
         }
-        errors |= (same ? 0 : BIT(ERR_BADARG)) | event_errors(m, places, count, false);
+        errors |= (same ? 0 : ERROR_BIT(ERR_BADARG)) | event_errors(m, places, count, false);
     }
     errors |= place_errors(m, -1, places, count, op->overbook);
     if (errors != 0) {
@@ -131,12 +134,12 @@ uint64_t model_take(struct model *m, const struct m_op *op)
 static uint64_t live_errors(const struct model *m, const struct m_order *o)
 {
     if (!o->used) {
-        return BIT(ERR_NOTFOUND);
+        return ERROR_BIT(ERR_NOTFOUND);
     }
     if (o->status == ORDER_EXPIRED || (o->status == ORDER_HELD && o->expires <= m->time)) {
-        return BIT(ERR_EXPIRED);
+        return ERROR_BIT(ERR_EXPIRED);
     }
-    return model_live(o) ? 0 : BIT(ERR_CONFLICT);
+    return model_live(o) ? 0 : ERROR_BIT(ERR_CONFLICT);
 }
 
 uint64_t model_confirm_or_extend(struct model *m, const struct m_op *op)
@@ -144,8 +147,8 @@ uint64_t model_confirm_or_extend(struct model *m, const struct m_op *op)
     struct m_order *o = &m->orders[op->order];
     bool confirm = op->kind == EFFECT_CONFIRM;
     uint64_t errors = live_errors(m, o);
-    errors |= o->used && o->status == ORDER_BOOKED ? BIT(ERR_CONFLICT) : 0;
-    errors |= !confirm && op->until <= m->time ? BIT(ERR_BADARG) : 0;
+    errors |= o->used && o->status == ORDER_BOOKED ? ERROR_BIT(ERR_CONFLICT) : 0;
+    errors |= !confirm && op->until <= m->time ? ERROR_BIT(ERR_BADARG) : 0;
     if (errors != 0) {
         return errors;
     }
@@ -201,16 +204,18 @@ uint64_t model_finish(struct model *m, const struct m_op *op)
     struct m_order *o = &m->orders[op->order];
     struct m_order kept = *o, taken = *o;
     bool part = false;
-    uint64_t errors = op->code < ORDER_RELEASED || op->code > ORDER_EXPIRED ? BIT(ERR_BADARG) : 0;
+    uint64_t errors =
+        op->code < ORDER_RELEASED || op->code > ORDER_EXPIRED ? ERROR_BIT(ERR_BADARG) : 0;
     if (!o->used) {
-        return errors | BIT(ERR_NOTFOUND);
+        return errors | ERROR_BIT(ERR_NOTFOUND);
     }
     if (!model_live(o)) {
-        return errors | BIT(o->status == ORDER_EXPIRED ? ERR_EXPIRED : ERR_CONFLICT);
+        return errors | ERROR_BIT(o->status == ORDER_EXPIRED ? ERR_EXPIRED : ERR_CONFLICT);
     }
-    errors |= o->status == ORDER_BOOKED && op->code != ORDER_CANCELLED ? BIT(ERR_CONFLICT) : 0;
+    errors |=
+        o->status == ORDER_BOOKED && op->code != ORDER_CANCELLED ? ERROR_BIT(ERR_CONFLICT) : 0;
     if (op->places_count > 0) {
-        errors |= divide(&kept, &taken, op->places, op->places_count) ? 0 : BIT(ERR_NOTFOUND);
+        errors |= divide(&kept, &taken, op->places, op->places_count) ? 0 : ERROR_BIT(ERR_NOTFOUND);
         part = kept.places_count > 0;
     }
     if (errors != 0) {
@@ -249,7 +254,7 @@ static uint32_t count_occurrences(const struct m_place *list, uint32_t count,
 static uint64_t exchange(struct model *m, const struct m_op *op)
 {
     struct m_order *a = &m->orders[op->order], *b = &m->orders[op->order2];
-    uint64_t errors = live_errors(m, a) | live_errors(m, b) | (a == b ? BIT(ERR_BADARG) : 0);
+    uint64_t errors = live_errors(m, a) | live_errors(m, b) | (a == b ? ERROR_BIT(ERR_BADARG) : 0);
     if (!a->used || !b->used || a == b) {
         return errors;
     }
@@ -269,12 +274,12 @@ static uint64_t exchange(struct model *m, const struct m_op *op)
         const struct m_place *own = &a->places[i];
         uint32_t kept = count_occurrences(op->places, op->places_count, own);
         if (kept == 0) {
-            errors |= own->number & PLACE_AREA ? BIT(ERR_BADARG) : 0;
+            errors |= own->number & PLACE_AREA ? ERROR_BIT(ERR_BADARG) : 0;
             second[count++] = *own;
             balance += own->price;
             given++;
         } else if (kept != count_occurrences(a->places, a->places_count, own)) {
-            errors |= BIT(ERR_BADARG);
+            errors |= ERROR_BIT(ERR_BADARG);
         }
     }
     for (uint32_t i = 0; i < op->places_count; i++) {
@@ -283,14 +288,15 @@ static uint64_t exchange(struct model *m, const struct m_op *op)
         if (count_occurrences(a->places, a->places_count, p) == 0 &&
             (p->number & PLACE_AREA || there == 0 ||
              count_occurrences(op->places, op->places_count, p) != there)) {
-            errors |= BIT(ERR_CONFLICT);
+            errors |= ERROR_BIT(ERR_CONFLICT);
         }
     }
     bool even = gained == given && gained > 0 && op->places_count == a->places_count;
-    errors |=
-        even && op->price == a->price - balance && b->price + balance >= 0 ? 0 : BIT(ERR_BADARG);
-    errors |= event_errors(m, op->places, op->places_count, false) & BIT(ERR_CONFLICT);
-    errors |= event_errors(m, second, count, false) & BIT(ERR_CONFLICT);
+    errors |= even && op->price == a->price - balance && b->price + balance >= 0
+                  ? 0
+                  : ERROR_BIT(ERR_BADARG);
+    errors |= event_errors(m, op->places, op->places_count, false) & ERROR_BIT(ERR_CONFLICT);
+    errors |= event_errors(m, second, count, false) & ERROR_BIT(ERR_CONFLICT);
     if (errors != 0) {
         return errors;
     }
@@ -338,17 +344,17 @@ uint64_t model_split(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order], *fresh = &m->orders[op->order2];
     uint64_t errors = live_errors(m, o);
-    errors |= fresh->used ? BIT(ERR_CONFLICT) : 0;
-    errors |= op->places_count == 0 ? BIT(ERR_BADARG) : 0;
+    errors |= fresh->used ? ERROR_BIT(ERR_CONFLICT) : 0;
+    errors |= op->places_count == 0 ? ERROR_BIT(ERR_BADARG) : 0;
     if (!o->used) {
         return errors;
     }
     struct m_order kept = *o, taken = *o;
     memset(taken.places, 0, sizeof taken.places);
     if (!divide(&kept, &taken, op->places, op->places_count)) {
-        errors |= BIT(ERR_NOTFOUND);
+        errors |= ERROR_BIT(ERR_NOTFOUND);
     } else if (kept.places_count == 0) {
-        errors |= BIT(ERR_BADARG);
+        errors |= ERROR_BIT(ERR_BADARG);
     }
     if (errors != 0) {
         return errors;
@@ -368,11 +374,11 @@ uint64_t model_amend_or_drop(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order];
     if (!o->used) {
-        return BIT(ERR_NOTFOUND);
+        return ERROR_BIT(ERR_NOTFOUND);
     }
     if (op->kind == EFFECT_ORDER_DROP) {
         if (model_live(o)) {
-            return BIT(ERR_CONFLICT);
+            return ERROR_BIT(ERR_CONFLICT);
         }
         memset(o, 0, sizeof *o);
         return 0;
@@ -387,7 +393,7 @@ uint64_t model_give(struct model *m, const struct m_op *op)
 {
     struct m_order *o = &m->orders[op->order];
     uint64_t errors = live_errors(m, o);
-    errors |= o->used && o->customer == op->customer ? BIT(ERR_CONFLICT) : 0;
+    errors |= o->used && o->customer == op->customer ? ERROR_BIT(ERR_CONFLICT) : 0;
     if (errors == 0) {
         o->customer = op->customer;
         stamp(m, o);
@@ -403,7 +409,7 @@ uint64_t model_forget(struct model *m, const struct m_op *op)
         other |= m->orders[i].used && m->orders[i].customer == op->customer2;
     }
     if (!any || other) {
-        return (any ? 0 : BIT(ERR_NOTFOUND)) | (other ? BIT(ERR_CONFLICT) : 0);
+        return (any ? 0 : ERROR_BIT(ERR_NOTFOUND)) | (other ? ERROR_BIT(ERR_CONFLICT) : 0);
     }
     for (int i = 0; i < M_ORDERS; i++) {
         struct m_order *o = &m->orders[i];

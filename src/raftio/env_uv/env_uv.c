@@ -138,6 +138,8 @@ static void run_deferred(struct env_uv *u, struct env_defer *d)
     d->cb(d->arg);
 }
 
+/* Runs everything that was queued for the end of the event loop iteration, in order of priority,
+ * until no queue has work left. */
 static void run_queued_work(struct env_uv *u)
 {
     for (;;) {

@@ -12,7 +12,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "raftio/env_uv/env_uv_stream.h"
+#include "raftio/env_uv/env_uv_impl.h"
 
 struct connecting {
     struct env_uv *u;
@@ -51,6 +51,7 @@ static void connect_release(struct connecting *c)
     mem_free(c);
 }
 
+/* Calls the connect callback with the outcome, unless it has already been called. */
 static void connect_report(struct connecting *c, int status, struct env_stream *s)
 {
     env_connect_cb cb = c->cb;
@@ -114,6 +115,8 @@ static int attempt_start(struct connecting *c, const struct addrinfo *a)
     return uv_poll_start(&c->stream->poll, UV_WRITABLE, attempt_done);
 }
 
+/* Handles the timer. A timed-out attempt moves on to the next address, and anything else is
+ * reported as a failure. */
 static void connect_expired(uv_timer_t *t)
 {
     struct connecting *c = t->data;
@@ -161,6 +164,8 @@ static int start_lookup(struct connecting *c, const char *host)
     return rc;
 }
 
+/* Starts connecting to the resolved addresses. If the lookup failed, it tries the fallback host
+ * name once. */
 static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
 {
     struct connecting *c = req->data;

@@ -71,6 +71,44 @@ struct env_file {
     char path[];
 };
 
+struct stream_chunk;
+
+/* A TCP stream of the libuv env.
+ *
+ * With many clients, most of the cost of a request is its two system calls. Therefore libuv only
+ * reports which sockets are ready, and all sockets of one event loop iteration are read in one
+ * batch and written in one batch (socket_calls.h).
+ *
+ * Invariants
+ *   1 The `closed` callback runs exactly once, as the last one, and only after stream_start().
+ *   2 `queued` is the number of bytes that were written but not yet accepted by the kernel.
+ *   3 A stream is in each of the env's queues at most once, and in none once it is closing.
+ *   4 A stream with queued bytes is either dirty or `full`. */
+struct env_stream {
+    struct env_uv *u;
+    struct env_stream_events events;
+    void *arg;
+    int fd;
+    int watched;   /* The libuv events that `poll` is waiting for. */
+    int status;    /* The status to pass to the `closed` callback. */
+    bool outgoing; /* This node opened the connection, to another node. */
+    bool started, closing;
+    /* State for reading. */
+    bool is_readable, paused, ended;
+    struct env_stream *readable_next;
+    /* Data that had already been read when another stream's callback paused this stream. */
+    struct buf buffered;
+    /* State for writing. */
+    bool is_dirty;
+    bool full;      /* The socket's send buffer is full. */
+    bool finishing; /* stream_finish() was called, so further writes are dropped. */
+    struct env_stream *dirty_next;
+    QUEUE(struct stream_chunk) chunks;
+    size_t queued;
+
+    uv_poll_t poll;
+};
+
 /* ---- Jobs (env_uv_job.c) ---- */
 int env_uv_jobs_open(struct env_uv *u); /* Returns 0 or a libuv error code. */
 void env_uv_jobs_close(struct env_uv *u);
@@ -119,16 +157,17 @@ void env_uv_write_close(struct env_uv *u);
 void env_uv_connect(struct env *env, const char *address, env_connect_cb cb, void *arg);
 
 /* ---- Streams (env_uv_stream.c) ---- */
+/* Creates a stream for fd. Returns 0, after which the stream owns fd, or a libuv error code. */
+int env_uv_stream_new(struct env_uv *u, int fd, struct env_stream **out);
+/* Closes the stream with `status`. No callback runs inside this call, and the stream's memory stays
+ * valid until the end of the event loop iteration. */
+void env_uv_stream_close_with(struct env_stream *s, int status);
 void env_uv_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg);
 void env_uv_stream_close(struct env_stream *s);
-
-/* ---- Reading streams (env_uv_receive.c) ---- */
 /* Reads a batch of streams from the `readable` queue, which must not be empty. Their callbacks may
  * call any env function. */
 void env_uv_receive(struct env_uv *u);
 void env_uv_stream_pause(struct env_stream *s, bool paused);
-
-/* ---- Writing streams (env_uv_send.c) ---- */
 bool env_uv_is_dirty(const struct env_uv *u);
 /* Sends the queued data of a batch of dirty streams. It may call their `drained` callbacks, which
  * may call any env function. */

@@ -129,6 +129,7 @@ static int thread_create(struct env_uv *u)
     return rc;
 }
 
+/* Returns true if the dedicated thread can take a job. The thread is created on the first call. */
 static bool thread_ready(struct env_uv *u)
 {
     if (u->thread_state == THREAD_NONE) {

@@ -62,6 +62,8 @@ static bool should_retry_on_worker(struct env_file *f, int err)
     return true;
 }
 
+/* Completes an asynchronous write with the kernel's result `res`, or passes it to a worker if the
+ * kernel could not do it. */
 static void finish_write(struct env_uv *u, struct env_job *job, long res)
 {
     struct env_write *w = job->write;
@@ -122,6 +124,7 @@ static bool open_poll(struct env_uv *u)
     return true;
 }
 
+/* Sets up asynchronous I/O on the first call. Returns false if it is unavailable. */
 static bool ensure_aio_context(struct env_uv *u)
 {
     if (u->writes_state == WRITES_NONE) {

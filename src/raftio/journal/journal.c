@@ -60,6 +60,8 @@ void journal_fail(struct journal *j, const struct error *e)
 
 /* ---- Tracking the size of the log ---- */
 
+/* Adds an entry's record size to the size of the log, and takes a size sample every
+ * SAMPLE_BYTES. */
 void journal_track_entry_size(struct journal *j, uint64_t index, size_t bytes)
 {
     uint64_t before = j->bytes_total;
@@ -110,6 +112,7 @@ uint64_t journal_free_bytes(const struct journal *j) { return j->free_bytes; }
 
 bool journal_has_space(const struct journal *j) { return !j->low_space && j->failed == 0; }
 
+/* Frees a list of operations and calls their callbacks with `status`. */
 static void complete_ops(struct op *op, int status)
 {
     while (op != NULL) {
@@ -199,6 +202,8 @@ static void direct_run(struct env_job *job)
     w->status = rc != 0 ? rc : ops->file_sync(w->file, &w->error);
 }
 
+/* Finishes a write job on the event loop: starts the next batch and runs the callbacks of this
+ * one. */
 static void write_done(struct env_job *job)
 {
     struct journal *j = job->arg;

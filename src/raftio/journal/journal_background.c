@@ -95,6 +95,7 @@ static void spare_run(struct env_job *job)
                                      &j->spare_file, &j->spare.error);
 }
 
+/* Handles a transient failure to create the next segment, which the next tick tries again. */
 static void postpone_spare(struct journal *j)
 {
     int status = j->spare.status;
@@ -170,6 +171,8 @@ bool journal_space_is_low(const struct journal *j, uint64_t free_bytes)
     return free_bytes < j->options.reserve_bytes + (has_spare ? 0 : j->options.segment_bytes);
 }
 
+/* Updates the low-space flag from the tick's measurement, retries a postponed spare and schedules
+ * the next tick. */
 static void tick_done(struct env_job *job)
 {
     struct journal *j = job->arg;

@@ -205,6 +205,8 @@ static void buffer_record(struct log_writer *w, const struct log_record *r)
     w->offset += record_bytes(r->len);
 }
 
+/* Buffers the header of the current segment, which is still empty, and adds the segment to the
+ * list. */
 static int begin_segment(struct log_writer *w, struct error *e)
 {
     uint8_t header[SEGMENT_HEADER_BYTES];
@@ -217,6 +219,7 @@ static int begin_segment(struct log_writer *w, struct error *e)
     return 0;
 }
 
+/* Seals and syncs the current segment, and makes the spare the current one. */
 static int switch_to_spare(struct log_writer *w, struct error *e)
 {
     ASSERT(w->spare != NULL);

@@ -150,6 +150,8 @@ static int reject_foreign_slot(const char *dir, const char *name, uint64_t at,
                                                     : "its format version is not known here");
 }
 
+/* Reads both vote files and keeps the newest valid vote. Records which file, if any, needs
+ * repair. */
 static int read_vote(struct slots *s, const char *dir, struct error *e)
 {
     struct file_slot slot[2];

@@ -30,6 +30,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/limits.h"
+#include "base/list.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "raftio/transport/transport_conn.h"
@@ -52,7 +53,7 @@ struct link {
     char
         reported_reason[ERROR_MESSAGE_BYTES]; /* The failure that was last reported to the owner. */
     uint64_t reported_node_id; /* ID of the authenticated peer in that report, or 0. */
-    struct link *next;
+    struct link *prev, *next;
 };
 
 struct line {
@@ -126,6 +127,8 @@ static void log_reason(struct transport *t, enum log_level level, const struct p
 
 /* ---- Admission ---- */
 
+/* Decides whether to accept an authenticated peer. Returns 0, or an error with the reason for
+ * rejecting it. */
 static int admit_peer(void *arg, struct peer_conn *c, struct error *e)
 {
     struct transport *t = arg;
@@ -177,6 +180,8 @@ static struct link *link_find(const struct transport *t, const char *address)
     return l;
 }
 
+/* Schedules the final tick, which frees the transport, once it is closing and nothing is left
+ * open. */
 static void finish_closing(struct transport *t)
 {
     if (t->closing && t->links == NULL && t->conns == NULL && t->dials == 0) {
@@ -190,17 +195,14 @@ static void link_free_if_unused(struct link *l)
     if (!l->removed || l->dialing || l->conn != NULL || l->callbacks_running > 0) {
         return;
     }
-    struct link **at = &t->links;
-    while (*at != l) {
-        at = &(*at)->next;
-    }
-    *at = l->next;
+    LIST_UNLINK(&t->links, l);
     t->env->ops->timer_free(l->retry);
     mem_free(l->address);
     mem_free(l);
     finish_closing(t);
 }
 
+/* Reports a link's state to the owner and remembers what was reported. */
 static void link_notify(struct link *l, bool up, const struct transport_peer *peer,
                         const struct error *why)
 {
@@ -244,15 +246,6 @@ static void link_down(struct link *l, const struct transport_peer *peer, const s
     }
 }
 
-static void conn_add(struct transport *t, struct peer_conn *c)
-{
-    c->next = t->conns;
-    if (c->next != NULL) {
-        c->next->prev = c;
-    }
-    t->conns = c;
-}
-
 static const struct conn_hooks hooks;
 
 static void on_connected(void *arg, int status, struct env_stream *stream)
@@ -285,7 +278,7 @@ static void on_connected(void *arg, int status, struct env_stream *stream)
     }
     c->link = l;
     l->conn = c;
-    conn_add(t, c);
+    LIST_PUSH(&t->conns, c);
     conn_start(c);
 }
 
@@ -301,6 +294,8 @@ static void link_dial(void *arg)
 
 /* ---- Connections ---- */
 
+/* Marks an outgoing link as up. A new incoming connection replaces any older one from the same
+ * node. */
 static void on_up(void *arg, struct peer_conn *c)
 {
     struct transport *t = arg;
@@ -361,14 +356,7 @@ static void on_gone(void *arg, struct peer_conn *c)
 {
     struct transport *t = arg;
     struct link *l = c->link;
-    if (c->prev != NULL) {
-        c->prev->next = c->next;
-    } else {
-        t->conns = c->next;
-    }
-    if (c->next != NULL) {
-        c->next->prev = c->prev;
-    }
+    LIST_UNLINK(&t->conns, c);
     if (l != NULL) {
         l->conn = NULL;
         l->up = false;
@@ -480,8 +468,7 @@ void transport_connect(struct transport *t, const char *address)
     memcpy(l->address, address, bytes);
     l->retry_delay_ms = LINK_RETRY_MIN_MS;
     l->retry = t->env->ops->timer_new(t->env, link_dial, l);
-    l->next = t->links;
-    t->links = l;
+    LIST_PUSH(&t->links, l);
     t->env->ops->timer_start(l->retry, 0);
 }
 
@@ -544,7 +531,7 @@ void transport_accept(struct transport *t, struct env_stream *stream)
     }
     struct peer_conn *c = conn_new(&t->shared, &hooks, t, stream, false);
     if (c != NULL) {
-        conn_add(t, c);
+        LIST_PUSH(&t->conns, c);
         conn_start(c);
     }
 }

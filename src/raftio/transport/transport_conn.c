@@ -37,7 +37,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "raftio/stages.h"
-#include "raftio/transport/transport_conn_impl.h"
+#include "raftio/transport/transport_conn.h"
 
 #define FRAME_HEAD_BYTES  13 /* Length, channel and cluster ID. */
 #define LINGER_MS         1000
@@ -149,6 +149,8 @@ void conn_crypto_failed(struct peer_conn *c)
     conn_fail(c, FAULT_LOST, ERR_INTERNAL, "libcrypto failed (out of memory?)");
 }
 
+/* Seals and queues one frame, taking over b's memory. Running out of memory closes the
+ * connection. */
 static void send_frame(struct peer_conn *c, uint8_t channel, struct buf *b)
 {
     struct buf head = BUF_INIT;
@@ -219,6 +221,7 @@ void conn_set_up(struct peer_conn *c)
 
 /* ---- Receiving frames ---- */
 
+/* Handles a control frame: a keep-alive, the acceptor's welcome, or a rejection. */
 static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
 {
     struct reader r;
@@ -302,6 +305,8 @@ static void handle_frame(struct peer_conn *c, const uint8_t *frame, size_t body_
     }
 }
 
+/* Reads the body length from a frame header. If it exceeds the limit, closes the connection and
+ * returns false. */
 static bool frame_length(struct peer_conn *c, const uint8_t *head, size_t *len)
 {
     struct reader r;

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "raftio/transport/transport_conn_impl.h"
+#include "raftio/transport/transport_conn.h"
 
 #define PROTOCOL_VERSION 1
 /* Version, type and length. This header is the same in every protocol version. */
@@ -22,6 +22,7 @@ static void put_head(struct buf *b, enum message_type type, size_t len)
     buf_put_u16(b, (uint16_t)len);
 }
 
+/* Sends an unauthenticated REJECT message and waits for the peer to close the connection. */
 static void send_reject(struct peer_conn *c, enum conn_fault fault, const struct error *why)
 {
     struct buf b = BUF_INIT;
@@ -165,6 +166,7 @@ void handshake_greet(struct peer_conn *c)
     conn_write(c, &b);
 }
 
+/* On the accepting side, responds to the dialer's HELLO with our identity and proof. */
 static void handle_hello(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     if (peer_decode(body, len, &c->peer) != 0) {
@@ -187,6 +189,8 @@ static void handle_hello(struct peer_conn *c, const uint8_t *body, size_t len)
     conn_write(c, &b);
 }
 
+/* On the dialing side, verifies the acceptor's proof, and sends our own proof with our admission
+ * decision. */
 static void handle_answer(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     if (len <= PROOF_BYTES || len - PROOF_BYTES > sizeof c->answer ||
@@ -242,6 +246,8 @@ static void handle_answer(struct peer_conn *c, const uint8_t *body, size_t len)
     }
 }
 
+/* On the accepting side, verifies the dialer's proof. The connection comes up if both sides admit
+ * each other. */
 static void handle_proof(struct peer_conn *c, const uint8_t *body, size_t len)
 {
     uint8_t proof[PROOF_BYTES];

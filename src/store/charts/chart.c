@@ -283,6 +283,7 @@ static int index_names(struct chart *c, struct chart_index *ix, const struct cha
     return 0;
 }
 
+/* Returns true if the index contains exactly `name` under a number other than `self`. */
 static bool names_another_seat(const struct chart_index *ix, const struct chart_names *n,
                                struct span name, int64_t self)
 {

@@ -77,6 +77,7 @@ static int64_t set_find(const struct name_set *s, struct span name)
     return chart_index_find(&s->index, &names, name, chart_hash(name)).exact;
 }
 
+/* Rebuilds a name set's index with space for twice as many names. Returns false on failure. */
 static bool set_grow(struct name_set *s)
 {
     struct chart_index bigger;
@@ -240,6 +241,7 @@ int64_t chart_add_row(struct chart_builder *b, struct span name, uint32_t sectio
     return n;
 }
 
+/* Returns the reason why the seat cannot be added, or NULL if it is valid. */
 static const char *validate_seat(const struct chart_builder *b, const struct chart_seat *seat)
 {
     if (b->seats >= CHART_SEATS_MAX) {

@@ -168,6 +168,8 @@ static int64_t map_to_new_chart(const struct chart_move *move, uint32_t number)
     return n >= 0 && span_eq(chart_label(to, (uint32_t)n), label) ? n : -1;
 }
 
+/* Copies the state of every held, booked or blocked seat into the new body. Returns ERR_CONFLICT if
+ * the new chart lacks one of them. */
 static int copy_seats_to_chart(const struct event_object *ev, const struct chart_move *move,
                                struct body *to, struct error *e)
 {
@@ -191,6 +193,8 @@ static int copy_seats_to_chart(const struct event_object *ev, const struct chart
     return 0;
 }
 
+/* Copies the area counts into the new body. Returns ERR_CONFLICT if an area in use is missing or
+ * has become too small. */
 static int copy_areas_to_chart(const struct event_object *ev, const struct chart_move *move,
                                struct body *to, struct error *e)
 {
@@ -271,6 +275,8 @@ static int renumber_orders(struct store *s, struct event_object *ev, const struc
     return rc;
 }
 
+/* Installs `to` as the event's body, taking ownership of it. If it has a different chart, the seats
+ * and orders are moved to that chart, using the mapping `seats` (or by label if it is NULL). */
 static int change_body(struct store *s, struct event_object *ev, struct body *to,
                        const uint32_t *seats, struct error *e)
 {

@@ -41,7 +41,7 @@ static uint32_t count_same_places(const struct place *list, uint32_t count, cons
 /* Divides the first order's places into those that it keeps, which are listed in p, and those that
  * go to the second order. A kept place must be listed as often as the order has it. */
 static int divide_first_order(struct exchange *x, const struct order *first,
-                              const struct place_list *p, struct error *e)
+                              const struct effect_places *p, struct error *e)
 {
     for (uint32_t i = 0; i < first->places_count; i++) {
         const struct place *own = &first->places[i];
@@ -80,8 +80,10 @@ static int take_from_second(struct exchange *x, const struct order *second, uint
                      SPAN_ARG(id));
 }
 
+/* Computes the places that both orders have after the exchange, and checks that each gives as many
+ * seats as it receives. */
 static int exchange_init(struct store *s, const struct order *first, const struct order *second,
-                         const struct place_list *p, struct exchange *x, struct error *e)
+                         const struct effect_places *p, struct exchange *x, struct error *e)
 {
     memset(x, 0, sizeof *x);
     x->bytes = sizeof(struct place) * (first->places_count * 2u + second->places_count);
@@ -118,8 +120,9 @@ static void mark_exchanged(const struct store *s, const struct effect *f, struct
     o->unjudged = f->unjudged;
 }
 
+/* Checks the prices and performs the three steps of the exchange. */
 static int exchange_orders(struct store *s, const struct effect *f, const uint32_t slot[2],
-                           const struct place_list *p, const struct exchange *x, struct error *e)
+                           const struct effect_places *p, const struct exchange *x, struct error *e)
 {
     const struct order *a = record_at(s, slot[0])->v, *b = record_at(s, slot[1])->v;
     int64_t price = b->price + x->balance;
@@ -157,7 +160,7 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e)
         return error_set(e, ERR_BADARG, "an order cannot exchange seats with itself");
     }
     const struct order *first = record_at(s, slot[0])->v, *second = record_at(s, slot[1])->v;
-    struct place_list p;
+    struct effect_places p;
     int rc = check_live(s, first, e);
     if (rc == 0) {
         rc = check_live(s, second, e);
@@ -167,7 +170,7 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e)
                        ORDER_SEATS_MAX);
     }
     if (rc == 0) {
-        rc = place_list_init(s, f, &p, e);
+        rc = effect_places_init(s, f, &p, e);
     }
     if (rc != 0) {
         return rc;
@@ -186,6 +189,6 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e)
     if (x.kept != NULL) {
         slab_free(&s->slab, x.kept, x.bytes);
     }
-    place_list_free(s, &p);
+    effect_places_free(s, &p);
     return rc;
 }

@@ -15,6 +15,7 @@ int fail_no_order(struct span id, struct error *e)
     return error_set(e, ERR_NOTFOUND, "order %.*s does not exist", SPAN_ARG(id));
 }
 
+/* Sets an event's `index` to the current log index, and also its `sold` flag if `sold` is true. */
 int mark_event_changed(struct store *s, struct event_object *ev, bool sold, struct error *e)
 {
     sold |= ev->sold;
@@ -121,6 +122,8 @@ int check_new_order_id(const struct store *s, struct span id, struct error *e)
     return rc;
 }
 
+/* Returns 0 if the order is booked or is an unexpired hold, and otherwise ERR_EXPIRED or
+ * ERR_CONFLICT. */
 int check_live(const struct store *s, const struct order *o, struct error *e)
 {
     struct span id = order_id(o);
@@ -172,15 +175,16 @@ int check_events(const struct store *s, const struct place *places, uint32_t cou
 
 /* ---- Resolving an effect's ticket types to name IDs ---- */
 
-void place_list_free(struct store *s, struct place_list *p)
+void effect_places_free(struct store *s, struct effect_places *p)
 {
     slab_free(&s->slab, p->own, sizeof *p->own * p->count);
     p->own = NULL;
 }
 
-int place_list_init(struct store *s, const struct effect *f, struct place_list *p, struct error *e)
+int effect_places_init(struct store *s, const struct effect *f, struct effect_places *p,
+                       struct error *e)
 {
-    *p = (struct place_list){ f->places, f->places_count, NULL };
+    *p = (struct effect_places){ f->places, f->places_count, NULL };
     if (p->count > ORDER_SEATS_MAX) {
         return error_set(e, ERR_TOOBIG, "%u places in one order; at most %d", p->count,
                          ORDER_SEATS_MAX);
@@ -205,13 +209,14 @@ int place_list_init(struct store *s, const struct effect *f, struct place_list *
         rc = intern_name(s, f->types[i], &p->own[i].type, e);
     }
     if (rc != 0) {
-        place_list_free(s, p);
+        effect_places_free(s, p);
     }
     return rc;
 }
 
 /* ---- Effects on one order ---- */
 
+/* Looks up an order that must be an unexpired hold, and sets *slot to its slot. */
 static int find_held(struct store *s, struct span id, uint32_t *slot, struct error *e)
 {
     *slot = order_find(s, id);
@@ -322,7 +327,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
     if (f->id2.len > 0) {
         return do_exchange(s, f, e);
     }
-    struct place_list p;
+    struct effect_places p;
     uint32_t slot = order_find(s, f->id);
     if (slot == 0) {
         return fail_no_order(f->id, e);
@@ -339,7 +344,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
         rc = places_check(s, slot, f->places, f->places_count, f->overbook, e);
     }
     if (rc == 0) {
-        rc = place_list_init(s, f, &p, e);
+        rc = effect_places_init(s, f, &p, e);
     }
     if (rc != 0) {
         return rc;
@@ -356,7 +361,7 @@ int do_reseat(struct store *s, const struct effect *f, struct error *e)
         to->overbook |= f->overbook;
         rc = change_order(s, slot, to, e);
     }
-    place_list_free(s, &p);
+    effect_places_free(s, &p);
     return rc;
 }
 

@@ -37,6 +37,8 @@ static void move_part(struct parts *p, struct place *from, uint32_t count)
     p->taken_price += to->price;
 }
 
+/* Moves the places that `want` describes from p->kept to p->taken. Returns ERR_NOTFOUND if the
+ * order does not have them. */
 static int take_part(const struct store *s, const struct order *o, struct parts *p,
                      const struct place *want, struct error *e)
 {
@@ -84,6 +86,8 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
     return 0;
 }
 
+/* Replaces order o with a version that has the kept places, and creates order f->id2 with the taken
+ * ones. */
 static int split_off(struct store *s, const struct order *o, uint32_t slot, const struct effect *f,
                      const struct parts *p, struct error *e)
 {
@@ -183,6 +187,7 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
 
 /* ---- Forget ---- */
 
+/* Moves all orders of customer `from` to customer `to` and erases their metadata. */
 static int anonymize_orders(struct store *s, struct customer *from, struct customer *to,
                             struct error *e)
 {

@@ -13,7 +13,7 @@ static void set_take_fields(const struct store *s, const struct effect *f, struc
     o->overbook |= f->overbook;
 }
 
-static int create_order(struct store *s, const struct effect *f, const struct place_list *p,
+static int create_order(struct store *s, const struct effect *f, const struct effect_places *p,
                         struct error *e)
 {
     struct customer *customer = customer_intern(s, f->customer);
@@ -35,7 +35,7 @@ static int create_order(struct store *s, const struct effect *f, const struct pl
     return change_order(s, slot, o, e);
 }
 
-static bool same_seats(const struct place_list *p, const struct order *o)
+static bool same_seats(const struct effect_places *p, const struct order *o)
 {
     bool same = p->count == o->places_count;
     for (uint32_t i = 0; same && i < p->count; i++) {
@@ -46,7 +46,7 @@ static bool same_seats(const struct place_list *p, const struct order *o)
 }
 
 /* Confirms an expired order late, by taking the same seats again in a new version of that order. */
-static int confirm_late(struct store *s, const struct effect *f, struct place_list *p,
+static int confirm_late(struct store *s, const struct effect *f, struct effect_places *p,
                         struct error *e)
 {
     uint32_t slot = order_find(s, f->id);
@@ -99,7 +99,7 @@ void effect_prefetch_take(const struct store *s, const struct effect *f, struct 
 
 int do_take(struct store *s, const struct effect *f, struct error *e)
 {
-    struct place_list p;
+    struct effect_places p;
     int rc = check_json(f->text, "metadata", e);
     if (rc == 0) {
         rc = check_price(f->price, e);
@@ -120,7 +120,7 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
         }
     }
     if (rc == 0) {
-        rc = place_list_init(s, f, &p, e);
+        rc = effect_places_init(s, f, &p, e);
     }
     if (rc != 0) {
         return rc;
@@ -128,6 +128,6 @@ int do_take(struct store *s, const struct effect *f, struct error *e)
     uint32_t count = p.count;
     rc = f->late ? confirm_late(s, f, &p, e) : create_order(s, f, &p, e);
     p.count = count;
-    place_list_free(s, &p);
+    effect_places_free(s, &p);
     return rc;
 }

@@ -39,13 +39,14 @@ int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e
 
 /* An effect's places, with their ticket types as name IDs. It points to the effect's own array, or
  * to a copy if the types were given as text. */
-struct place_list {
+struct effect_places {
     const struct place *places;
     uint32_t count;
     struct place *own;
 };
-int place_list_init(struct store *s, const struct effect *f, struct place_list *p, struct error *e);
-void place_list_free(struct store *s, struct place_list *p);
+int effect_places_init(struct store *s, const struct effect *f, struct effect_places *p,
+                       struct error *e);
+void effect_places_free(struct store *s, struct effect_places *p);
 
 /* An order's places, divided into those that an effect names (`taken`) and the rest (`kept`). */
 struct parts {

@@ -47,6 +47,7 @@ struct event_object *event_find(const struct store *s, struct span id)
     return NULL;
 }
 
+/* Grows the event array so that it has an entry for `number`. Returns false if out of memory. */
 static bool grow_numbers(struct store *s, uint32_t number)
 {
     if (number < s->events_cap) {
@@ -185,6 +186,7 @@ void body_free(struct store *s, struct body *b, const struct body *keep)
     slab_free(&s->slab, b, body_bytes(b));
 }
 
+/* Copies the fields of an event's current body into its public struct. */
 static void publish_body(struct event_object *ev)
 {
     const struct body *b = ev->body;
@@ -213,6 +215,7 @@ uint64_t event_touch_hash(const struct event_object *ev)
     return hash_mix(ev->pub.index * 2 + ev->sold, ev->pub.number + ((uint64_t)SEED_EVENT << 48));
 }
 
+/* Makes `to` the event's current body, and updates the counts and the digest. */
 void event_swap_body(struct store *s, struct event_object *ev, struct body *to)
 {
     struct body *from = ev->body;

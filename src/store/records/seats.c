@@ -50,6 +50,8 @@ int fail_seat_taken(const struct event_object *ev, uint32_t seat, uint32_t word,
                      SPAN_ARG(ev->pub.id), seat_status_name(word_status(word)));
 }
 
+/* Checks that the seat in p is free or belongs to the order in `slot`, and marks it. Its previous
+ * word is saved in s->scratch[i]. */
 static int check_seat(struct store *s, struct event_object *ev, const struct place *p, uint32_t i,
                       uint32_t slot, struct error *e)
 {
@@ -88,6 +90,7 @@ static uint32_t count_earlier_in_area(const struct place *places, uint32_t i)
     return n;
 }
 
+/* Checks that the area has capacity for places[i], and temporarily adds them to its held count. */
 static int check_area(struct event_object *ev, const struct place *places, uint32_t i,
                       bool overbook, struct error *e)
 {
@@ -174,6 +177,8 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
     return rc;
 }
 
+/* Adds (`take`) or removes a live order's places in the seat words and in the counts by area,
+ * customer and ticket type. */
 void places_apply(struct store *s, uint32_t slot, const struct order *o, bool take)
 {
     bool booked = o->status == ORDER_BOOKED;

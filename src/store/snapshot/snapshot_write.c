@@ -190,6 +190,8 @@ uint64_t snapshot_results_keep(const struct store *s)
 
 /* ---- Begin and end ---- */
 
+/* Takes references to all charts and policies, and allocates the bitmap of written orders. Returns
+ * false if out of memory. */
 static bool reference_shared_objects(struct snapshot *n)
 {
     struct store *s = n->store;
@@ -236,6 +238,8 @@ static void write_records(struct snapshot *n)
     }
 }
 
+/* Records the store's current state as the snapshot's, and writes the header and the objects that
+ * cannot wait. The store must be rewound. Returns false if out of memory. */
 static bool start_snapshot(struct snapshot *n)
 {
     struct store *s = n->store;

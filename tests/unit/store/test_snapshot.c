@@ -148,8 +148,7 @@ static void test_round_trip(void **state)
     struct result r;
     assert_true(store_result(other.s, sp("app"), sp("k:0"), &r));
     assert_true(span_is(r.order, "o1") && span_is(r.order2, "o2"));
-    assert_true(span_is(order_id(store_next_expiry(other.s)), "o2") ||
-                store_next_expiry(k->s) != NULL);
+    assert_true(span_is(order_id(store_next_expiry(other.s)), "o2"));
     struct policy_record p;
     assert_true(store_policy(other.s, 0, &p) && p.version == 18);
     assert_false(store_policy(other.s, 2, &p));

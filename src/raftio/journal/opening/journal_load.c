@@ -51,6 +51,8 @@ static int read_segment(struct opening *o, size_t i, struct replay_segment *s, u
     return rc;
 }
 
+/* Replays one segment and adds it to the log writer's list. `first` and `last` give its position
+ * among the non-empty segments. */
 static int replay_one(struct opening *o, struct replay_segment *s, bool first, bool last)
 {
     char *path = journal_segment_path(o->j->dir, s->number);

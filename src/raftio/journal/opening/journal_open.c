@@ -63,6 +63,8 @@ static void add_part_file(struct opening *o, const char *name)
     (void)snprintf(o->parts[o->parts_count++], JOURNAL_NAME_BYTES, "%s", name);
 }
 
+/* Records one directory entry as the identity, a segment, a snapshot, a partial file or something
+ * else. */
 static void classify_file(void *arg, const char *name)
 {
     struct opening *o = arg;
@@ -168,6 +170,7 @@ static int check_no_data(struct opening *o)
     return rc;
 }
 
+/* Initializes a new data directory. The identity file is written last. */
 static int create_files(struct opening *o)
 {
     struct journal *j = o->j;

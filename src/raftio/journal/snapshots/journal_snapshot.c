@@ -225,6 +225,7 @@ static void complete_chunks(struct snapshot_chunk *c, int status)
     }
 }
 
+/* Starts the writer's next job if there is work and no job is running. */
 static void writer_pump(struct journal_snapshot_writer *w)
 {
     bool more = w->waiting.first != NULL || w->finishing || w->abandoned;
@@ -240,6 +241,8 @@ static void writer_pump(struct journal_snapshot_writer *w)
     w->j->env->ops->job(w->j->env, &w->job.job);
 }
 
+/* Finishes a job on the event loop. Runs the chunks' callbacks, and then frees the writer or starts
+ * its next job. */
 static void writer_done(struct env_job *job)
 {
     struct journal_snapshot_writer *w = job->arg;

@@ -42,6 +42,8 @@ static struct list customer_list(const struct order *o)
     return (struct list){ &c->first, &c->last, false };
 }
 
+/* Makes the orders in slots a and b neighbors in the list. Slot 0 means the list's start or
+ * end. */
 static void join_slots(struct store *s, const struct list *l, uint32_t a, uint32_t b)
 {
     if (a != 0) {
@@ -62,6 +64,7 @@ static void list_remove(struct store *s, const struct list *l, uint32_t slot)
     join_slots(s, l, *previous_link(l, r), *next_link(l, r));
 }
 
+/* Reinserts an order between the neighbors that it had when it was removed. */
 static void list_restore(struct store *s, const struct list *l, uint32_t slot)
 {
     struct order_record *r = record_at(s, slot);
@@ -107,6 +110,7 @@ static bool is_first_of_extra_event(const struct order *o, uint32_t i)
     return true;
 }
 
+/* Returns the position in the event's `extra` array at which an order with this serial belongs. */
 static uint32_t extra_position(const struct store *s, const struct event_object *ev,
                                uint64_t serial)
 {
@@ -122,6 +126,7 @@ static uint32_t extra_position(const struct store *s, const struct event_object 
     return low;
 }
 
+/* Adds an order to, or removes it from, the `extra` arrays of all its events except the first. */
 static void update_extra_arrays(struct store *s, uint32_t slot, const struct order *o, bool add)
 {
     for (uint32_t i = 1; i < o->places_count; i++) {

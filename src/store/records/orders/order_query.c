@@ -53,6 +53,7 @@ static void list_by_customer(const struct listing *l)
     }
 }
 
+/* Lists an event's orders by merging its linked list with its `extra` array. */
 static void list_by_event(const struct listing *l)
 {
     const struct event_object *ev = event_at(l->s, l->f->event->number);
