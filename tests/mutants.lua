@@ -10,13 +10,13 @@ return {
         name = "log-not-synced", breaks = "entries are acknowledged after they are durable",
         file = "src/raftio/journal/journal_segment.c",
         from = "        rc = ops->file_sync(w->file, e);\n", to = "",
-        test = "test_journal_crash", case = "test_random_lives",
+        test = "test_journal_crash", case = "test_random_crashes_lose_nothing",
     },
     {
         name = "direct-write-not-synced", breaks = "the same for small writes, where the env has nothing better",
         file = "src/raftio/journal/journal.c",
         from = "    w->status = rc != 0 ? rc : ops->file_sync(w->file, &w->error);\n", to = "    w->status = rc;\n",
-        test = "test_journal_crash", case = "test_random_lives",
+        test = "test_journal_crash", case = "test_random_crashes_lose_nothing",
     },
     {
         name = "asynchronous-write-not-synced", breaks = "the same where the kernel writes by itself",
@@ -66,13 +66,13 @@ return {
         name = "vote-not-synced", breaks = "term and vote are durable before they are acknowledged",
         file = "src/raftio/journal/journal_vote.c",
         from = "return rc != 0 ? rc : s->env->ops->file_sync(f, e);", to = "return rc;",
-        test = "test_journal_crash", case = "test_random_lives",
+        test = "test_journal_crash", case = "test_random_crashes_lose_nothing",
     },
     {
         name = "segment-name-not-synced", breaks = "a new log segment's name survives a power loss",
         file = "src/raftio/journal/journal_segment.c",
         from = "        rc = ops->sync_dir(env, dir, e);\n", to = "",
-        test = "test_journal_crash", case = "test_random_lives",
+        test = "test_journal_crash", case = "test_random_crashes_lose_nothing",
     },
     {
         name = "failed-sync-ignored", breaks = "a failed sync ends the journal, nothing is acknowledged",
@@ -84,16 +84,16 @@ return {
     {
         name = "mark-forgotten", breaks = "a log that ends before the durable mark is damage, never cut",
         file = "src/raftio/journal/journal_vote.c",
-        from = "            s->mark_now = slot;\n",
-        to = "            s->mark_now = (struct file_slot){ slot.sequence, 0, 0 };\n",
-        test = "test_journal_damage", case = "test_lost_end",
+        from = "            s->current_mark = slot;\n",
+        to = "            s->current_mark = (struct file_slot){ slot.sequence, 0, 0 };\n",
+        test = "test_journal_damage", case = "test_detects_truncated_log",
     },
     {
         name = "tail-cut-below-evidence",
         breaks = "a bad record that a later one calls durable is damage, never cut",
         file = "src/raftio/journal/opening/journal_replay.c",
         from = "if (proof != 0) {", to = "if (proof != 0 && bad == UINT64_MAX) {",
-        test = "test_journal_damage", case = "test_flip_with_old_mark",
+        test = "test_journal_damage", case = "test_detects_flip_with_outdated_mark",
     },
 
     -- ---- Transport: only frames of a proven peer, once, in order --------------------
@@ -114,7 +114,7 @@ return {
         file = "src/raftio/transport/transport_handshake.c",
         from = "c->peer.feature_level >= TRANSPORT_SECRET_LEVEL;",
         to = "c->peer.feature_level > TRANSPORT_SECRET_LEVEL + 90;",
-        test = "test_transport_attack", case = "secret_frames",
+        test = "test_transport_attack", case = "frames_are_encrypted",
     },
     {
         name = "dialer-unproven", breaks = "who dials has to prove the cluster's secret",
@@ -127,7 +127,7 @@ return {
         name = "cut-at-first-sight", breaks = "a tail is cut only when a second reading says the same",
         file = "src/raftio/journal/opening/journal_load.c",
         from = "s->cut_bytes > 0 ? read_segment(", to = "0 ? read_segment(",
-        test = "test_journal_damage", case = "test_read_wrong_once",
+        test = "test_journal_damage", case = "test_single_bad_read_loses_nothing",
     },
     {
         name = "recursion-without-end", breaks = "calls nest 10,000 deep at most",
@@ -193,7 +193,7 @@ return {
         file = "src/store/log_entry.c",
         from = "if (head.digest_before != store_digest(s)) {",
         to = "if (head.digest_before != store_digest(s) && len == 0) {",
-        test = "test_store_undo", case = "test_tamper",
+        test = "test_store_undo", case = "test_diverged_store_rejects_entry",
     },
     {
         name = "ready-too-early", breaks = "a new leader evaluates only after applying its whole log",
@@ -249,25 +249,25 @@ return {
         name = "failure-not-told", breaks = "what waits for space is told when the journal fails",
         file = "src/raftio/journal/journal.c",
         from = "    pump_later(j); /* The pump fails the operations that are waiting for disk space. */\n", to = "",
-        test = "test_journal_crash", case = "test_failure_without_space",
+        test = "test_journal_crash", case = "test_disk_failure_fails_waiting_appends",
     },
     {
         name = "queue-answered-first", breaks = "what was written is answered before what is given up",
         file = "src/raftio/journal/journal.c",
-        from = "if (j->spare_waits && !j->write.running) {", to = "if (j->spare_waits) {",
+        from = "if (j->spare_postponed && !j->write.running) {", to = "if (j->spare_postponed) {",
         test = "test_journal_crash", case = "test_close_without_space",
     },
     {
         name = "another-id-not-told", breaks = "who is refused for the same reason as the one before it is news",
         file = "src/raftio/transport/transport.c",
-        from = "if (was_up || id != l->said_id || ", to = "if (was_up || (id != l->said_id && id == 1) || ",
-        test = "test_transport", case = "test_refused_under_another_id",
+        from = "id != l->reported_node_id ||", to = "(id != l->reported_node_id && id == 1) ||",
+        test = "test_transport", case = "reports_rejected_peer_with_new_id",
     },
     {
         name = "trickle-waited-for", breaks = "a frame whose bytes only trickle in ends the link",
         file = "src/raftio/transport/transport_conn.c",
         from = "c->in.len < ms * LINK_PACE_BYTES_PER_S / 1000);", to = "c->in.len == 0);",
-        test = "test_transport_attack", case = "trickling_frames",
+        test = "test_transport_attack", case = "slow_frame_times_out",
     },
     {
         name = "wiped-disk-admitted", breaks = "a known address with another node id gets no link",
@@ -333,54 +333,54 @@ return {
         file = "src/store/undo.c",
         from = "    g->records[g->len++] = u;\n",
         to = "    if (u.kind != UNDO_KV) {\n        g->records[g->len++] = u;\n    }\n",
-        test = "test_store_undo", case = "test_marks",
+        test = "test_store_undo", case = "test_undo_to_savepoint",
     },
     {
         name = "undo-in-wrong-order", breaks = "changes are taken back newest first",
         file = "src/store/undo.c",
         from = "for (unsigned i = s->groups_len; i-- > 0;) {",
         to = "for (unsigned i = 0; i < s->groups_len; i++) {",
-        test = "test_snapshot", case = "test_in_flight",
+        test = "test_snapshot", case = "test_excludes_in_flight_entries",
     },
     {
         name = "confirmed-late", breaks = "a hold past its time is never confirmed",
         file = "src/store/effects/effect_order.c",
         from = "(o->status == ORDER_HELD && o->expires_ms <= s->time_ms)",
         to = "(o->status == ORDER_HELD && o->expires_ms == 0)",
-        test = "test_store", case = "test_hold",
+        test = "test_store", case = "test_confirm_and_extend_only_before_expiry",
     },
     {
         name = "confirmed-at-its-end", breaks = "a hold is over at its very end",
         file = "src/store/effects/effect_order.c",
         from = "(o->status == ORDER_HELD && o->expires_ms <= s->time_ms)",
         to = "(o->status == ORDER_HELD && o->expires_ms < s->time_ms)",
-        test = "test_store", case = "test_hold",
+        test = "test_store", case = "test_confirm_and_extend_only_before_expiry",
     },
     {
         name = "seat-sold-twice", breaks = "a seat has at most one live order",
         file = "src/store/records/seats.c",
         from = "    if (word != 0 && !own) {", to = "    if (word_status(word) == SEAT_BLOCKED) {\n        (void)own;",
-        test = "test_store", case = "test_taken",
+        test = "test_store", case = "test_rejects_taken_seat",
     },
     {
         name = "customer-named", breaks = "a refusal never names the other customer",
         file = "src/store/records/seats.c",
-        from = "        return seat_refuse(ev, p->number, word, e);",
+        from = "        return fail_seat_taken(ev, p->number, word, e);",
         to = [[
-        int rc = seat_refuse(ev, p->number, word, e);
+        int rc = fail_seat_taken(ev, p->number, word, e);
         if (e != NULL && word_status(word) != SEAT_BLOCKED) {
             struct span who = order_customer(record_at(s, word & WORD_MASK)->v);
             return error_set(e, rc, "seat %u is taken by %.*s", p->number, (int)who.len, who.data);
         }
         return rc;]],
-        test = "test_store", case = "test_taken",
+        test = "test_store", case = "test_rejects_taken_seat",
     },
     {
         name = "area-overfull", breaks = "an area ends at its capacity",
         file = "src/store/records/seats.c",
         from = "(overbook ? (uint64_t)UINT32_MAX / 2 : info.capacity)",
         to = "(overbook || used > 0 ? (uint64_t)UINT32_MAX / 2 : info.capacity)",
-        test = "test_store", case = "test_areas",
+        test = "test_store", case = "test_area_capacity_is_enforced",
     },
     {
         name = "results-not-in-snapshot", breaks = "remembered results survive a snapshot",
@@ -391,22 +391,22 @@ return {
     {
         name = "snapshot-of-speculation", breaks = "a snapshot holds the committed view only",
         file = "src/store/snapshot/snapshot_write.c",
-        from = "    store_rewind(s);\n    bool ok = write_head(n);\n    store_replay(s);\n",
-        to = "    bool ok = write_head(n);\n",
-        test = "test_snapshot", case = "test_in_flight",
+        from = "    store_rewind(s);\n    bool ok = start_snapshot(n);\n    store_replay(s);\n",
+        to = "    bool ok = start_snapshot(n);\n",
+        test = "test_snapshot", case = "test_excludes_in_flight_entries",
     },
     {
         name = "snapshot-without-barrier", breaks = "what changes under a snapshot is written as it was at begin",
         file = "src/store/undo.c",
         from = "        snapshot_barrier(s, &u);\n", to = "        (void)snapshot_barrier;\n",
-        test = "test_snapshot", case = "test_writes_meanwhile",
+        test = "test_snapshot", case = "test_ignores_concurrent_changes",
     },
 
     -- ---- Elections, clocks, turns; clients of one node --------------------------------------
     {
         name = "vote-waits-for-space", breaks = "a vote does not wait behind an append that waits for space",
         file = "src/raftio/journal/journal.c",
-        from = "        return take_votes(j);", to = "        return take_votes(j) && false;",
+        from = "        return dequeue_votes(j);", to = "        return dequeue_votes(j) && false;",
         test = "test_cluster", case = "test_full_follower",
     },
     {
@@ -721,7 +721,7 @@ return {
         name = "window-shares-places", breaks = "effects that are decoded together keep their own places",
         file = "src/store/log_entry.c",
         from = "&w->scratch[w->count], e);", to = "&w->scratch[0], e);",
-        test = "test_log_entry", case = "test_each_effect_has_its_places",
+        test = "test_log_entry", case = "test_each_effect_keeps_its_own_places",
     },
     {
         name = "drawn-id-kept", breaks = "an id that was drawn ahead names one order",
@@ -731,9 +731,9 @@ return {
     },
     {
         name = "early-bytes-overtaken", breaks = "what was read before a pause comes before what is newer",
-        file = "src/raftio/env_uv/env_uv_receive.c",
-        from = "!s->paused && s->early.len == 0", to = "!s->paused",
-        test = "test_env_uv_flow", case = "test_paused_by_another",
+        file = "src/raftio/env_uv/env_uv_stream.c",
+        from = "!s->paused && s->buffered.len == 0", to = "!s->paused",
+        test = "test_env_uv_flow", case = "test_paused_by_another_streams_callback",
     },
     {
         name = "ring-never-used", breaks = "sockets of one turn share a system call",
@@ -743,7 +743,7 @@ return {
     },
     {
         name = "readers-share-bytes", breaks = "connections that are read together get their own bytes",
-        file = "src/raftio/env_uv/env_uv_receive.c",
+        file = "src/raftio/env_uv/env_uv_stream.c",
         from = "u->read_buffer + i * share", to = "u->read_buffer + i / 2 * share",
         test = "test_resp_crowd", case = "test_each_gets_its_own",
     },
@@ -775,12 +775,12 @@ return {
         name = "chain-mark-lost", breaks = "what a full bucket has chained is found",
         file = "src/store/tables/table.c",
         from = "    b->marks |= mark_of(hash);\n", to = "    b->marks = mark_of(hash);\n",
-        test = "test_table", case = "test_spread",
+        test = "test_table", case = "test_finds_elements_across_splits",
     },
     {
         name = "home-event-moves", breaks = "a customer's places are counted for each event apart",
         file = "src/store/records/orders/customers.c",
-        from = "    if (c->home == 0) {", to = "    if (c->home == 0 || c->at_home.booked == 0) {",
+        from = "    if (c->home == 0) {", to = "    if (c->home == 0 || c->home_use.booked == 0) {",
         test = "test_model", case = "test_store_equals_model",
     },
     {
@@ -804,7 +804,7 @@ return {
     {
         name = "newest-key-stays", breaks = "a key that was removed is not found",
         file = "src/store/records/kv.c",
-        from = "s->kv_newest = there ? n : NULL;", to = "s->kv_newest = n;",
+        from = "s->kv_newest = present ? n : NULL;", to = "s->kv_newest = n;",
         test = "test_model", case = "test_store_equals_model",
     },
     {

@@ -240,6 +240,8 @@ void store_prefetch_keys(const struct store *s, const struct span *keys, size_t 
  * them, in O(1). With a chart category, it takes time proportional to the customer's orders. */
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category);
+/* Counts the places of a ticket type in all live orders for an event, in O(1). */
+struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type);
 /* The filter for store_orders(), which calls cb for each matching order, in order of creation,
  * until cb returns false. It uses the customer or event index if the filter allows. The listing
  * resumes after the order with ID `after`, unless that is empty. If that order no longer exists,

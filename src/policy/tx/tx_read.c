@@ -6,7 +6,6 @@
 #include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
-#include "store/ticket_counts.h"
 
 /* ---- Fields ---------------------------------------------------------------------- */
 

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "store/records/records.h"
-#include "store/ticket_counts.h"
 
 static uint64_t pair_key(uint32_t event, uint32_t customer) { return hash_mix(event, customer); }
 
