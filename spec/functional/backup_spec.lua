@@ -21,6 +21,7 @@ local function contents(c, i)
     all.orders = c:must(i, "orders", "--linearizable")
     for _, order in ipairs(all.orders) do all[order.order] = c:must(i, "order", order.order) end
     for _, key in ipairs(c:must(i, "keys", "--linearizable")) do all["kv " .. key] = c:must(i, "get", key) end
+    for _, response in pairs(all) do response.index = nil end -- a restore moves log indices ahead
     return all
 end
 

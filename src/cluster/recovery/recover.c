@@ -2,16 +2,17 @@
  *
  *   look:   files -> log -> state -> newest configuration -> facts
  *   write:  lock, open -> still the same log? -> term + 1 with a vote for itself, durable (it
- *           becomes a sole voter) -> identity with a new cluster id -> configuration entry, durable
+ *           becomes a sole voter) -> identity with a new cluster id -> snapshot of the whole log
+ * with the new configuration, durable -> the log restarts after it
  *
  * How it fails: before the first write, with nothing changed; between the writes (power),
  * with a directory on which the same command can be run again: after the first two steps the
  * old configuration still counts, and its other members are refused as another cluster's.
  *
  * Invariants
- *   RC1 every entry of the log stays, committed or not: nothing acknowledged that is here
+ *   RC1 the effect of every entry stays, committed or not: nothing acknowledged that is here
  *       can be lost
- *   RC2 the configuration entry is of a term that nobody else has ever had */
+ *   RC2 the snapshot is of a term that nobody else has ever had */
 #include "cluster/recovery/recover.h"
 
 #include <stdio.h>
@@ -19,6 +20,7 @@
 
 #include "base/mem.h"
 #include "cluster/core/feature_check.h"
+#include "cluster/recovery/first_snapshot.h"
 #include "cluster/recovery/inspect.h"
 
 /* ---- Looking ------------------------------------------------------------------------------- */
@@ -124,8 +126,6 @@ int recover_compare(const struct recover_facts *a, const struct recover_facts *b
 struct recover_write {
     struct journal *journal;
     struct recover_result *result;
-    struct buf conf;
-    struct journal_entry entry;
     void (*done)(void *arg);
     void *arg;
 };
@@ -135,7 +135,6 @@ static void on_closed(void *arg)
     struct recover_write *w = arg;
     void (*done)(void *) = w->done;
     void *done_arg = w->arg;
-    buf_free(&w->conf);
     mem_free(w);
     done(done_arg);
 }
@@ -146,37 +145,23 @@ static void on_fatal(void *arg, const struct error *e)
     w->result->error = *e;
 }
 
-static void on_appended(void *arg, int status)
+static void on_restarted(void *arg, int status)
 {
     struct recover_write *w = arg;
     if (status != 0 && w->result->error.code == 0) {
-        error_set(&w->result->error, status, "the new configuration cannot be written");
+        error_set(&w->result->error, status, "the old log cannot be removed");
     }
     w->result->status = status;
     journal_close(w->journal, on_closed, w);
 }
 
-static int encode_self(const struct recover_facts *f, struct buf *out, struct error *e)
-{
-    struct raft_configuration conf;
-    struct raft_buffer encoded = { NULL, 0 };
-    raft_configuration_init(&conf);
-    int rv = raft_configuration_add(&conf, f->node_id, f->address, RAFT_VOTER);
-    rv = rv != 0 ? rv : raft_configuration_encode(&conf, &encoded);
-    raft_configuration_close(&conf);
-    if (rv == 0) {
-        buf_put(out, encoded.base, encoded.len);
-        raft_free(encoded.base);
-    }
-    return rv != 0 || out->failed ? error_set(e, ERR_NOMEM, "no configuration can be made") : 0;
-}
-
 static int write_all(struct env *env, struct recover_write *w, const struct recover_facts *f,
-                     const struct journal_recovery *rec, struct error *e)
+                     struct store *store, const struct journal_recovery *rec, struct error *e)
 {
     uint64_t index, term;
     last_of(rec, &index, &term);
-    if (rec->identity.node_id != f->node_id || index != f->last_index || term != f->last_term) {
+    if (rec->identity.node_id != f->node_id || index != f->last_index || term != f->last_term ||
+        store == NULL || store_digest(store) != f->digest) {
         return error_set(e, ERR_CONFLICT, "the directory changed while it was looked at");
     }
     term = (rec->term > term ? rec->term : term) + 1; /* RC2 */
@@ -184,15 +169,14 @@ static int write_all(struct env *env, struct recover_write *w, const struct reco
     do {
         env->ops->random(env, &id.cluster_id, sizeof id.cluster_id);
     } while (id.cluster_id == 0 || id.cluster_id == f->cluster_id);
-    int rc = encode_self(f, &w->conf, e);
-    rc = rc != 0 ? rc : journal_set_vote_now(w->journal, term, f->node_id, e);
+    const struct first_snapshot first = { store, index, term, f->node_id, f->address };
+    int rc = journal_set_vote_now(w->journal, term, f->node_id, e);
     rc = rc != 0 ? rc : journal_set_identity(w->journal, &id, e);
+    rc = rc != 0 ? rc : first_snapshot_write(env, w->journal, &first, &w->result->index, e);
     if (rc == 0) {
         w->result->cluster_id = id.cluster_id;
         w->result->term = term;
-        w->result->index = index + 1;
-        w->entry = (struct journal_entry){ term, RAFT_CHANGE, w->conf.data, w->conf.len };
-        journal_append(w->journal, index + 1, &w->entry, 1, on_appended, w);
+        journal_restart(w->journal, w->result->index, on_restarted, w);
     }
     return rc;
 }
@@ -207,13 +191,20 @@ int recover_write(struct env *env, const char *dir, const struct recover_facts *
     *w = (struct recover_write){ .result = result, .done = done, .arg = arg };
     *result = (struct recover_result){ 0 };
     *pending = false;
-    int rc = journal_open(env, dir, &jo, &w->journal, &rec, e);
+    struct journal_inspection in;
+    struct cluster_inspection state = { 0 };
+    int rc = journal_inspect(env, dir, &in, e);
+    rc = rc != 0 ? rc : cluster_inspect(&in, &state, e);
+    journal_inspection_free(&in);
+    rc = rc != 0 ? rc : journal_open(env, dir, &jo, &w->journal, &rec, e);
     if (rc != 0) {
+        cluster_inspection_free(&state);
         mem_free(w);
         return rc;
     }
     *pending = true;
-    rc = write_all(env, w, facts, &rec, e);
+    rc = write_all(env, w, facts, state.store, &rec, e);
+    cluster_inspection_free(&state);
     journal_release_recovery(w->journal, &rec);
     if (rc != 0) {
         result->status = rc;

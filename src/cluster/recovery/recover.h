@@ -1,8 +1,9 @@
 /* After the loss of a majority: one survivor's data goes on as a cluster of one, offline.
  *
- * Reading changes nothing (cluster/recovery/inspect.h). Writing appends a configuration of this
- * node alone to its log, in a term of its own, and gives the cluster a new id: whatever comes back
- * of the old one can never again form a majority with, or against, this node. */
+ * Reading changes nothing (cluster/recovery/inspect.h). Writing replaces the log with a snapshot
+ * that has this node as its only member (first_snapshot.h), in a term of its own, and gives the
+ * cluster a new id: whatever comes back of the old one can never again form a majority with, or
+ * against, this node. */
 #ifndef USHER_CLUSTER_RECOVER_H
 #define USHER_CLUSTER_RECOVER_H
 
@@ -34,7 +35,7 @@ int recover_look(struct env *env, const char *dir, struct recover_facts *out, st
 int recover_compare(const struct recover_facts *a, const struct recover_facts *b);
 
 struct recover_result {
-    uint64_t cluster_id, term, index; /* index: of the new configuration */
+    uint64_t cluster_id, term, index; /* index: of the new snapshot */
     int status;                       /* 0, or the error below */
     struct error error;
 };

@@ -14,8 +14,7 @@
 
 #include "base/mem.h"
 #include "cluster/core/feature_check.h"
-#include "cluster/snapshot/snapshot_meta.h"
-#include "raftio/journal/snapshots/journal_import.h"
+#include "cluster/recovery/first_snapshot.h"
 
 struct restore {
     struct env *env;
@@ -68,21 +67,29 @@ static int check_backup(const char *file, struct store *s, struct restore_result
     return store_check(s, e);
 }
 
-int restore_verify(struct env *env, const char *file, struct restore_result *result,
-                   struct error *e)
+/* The caller frees *store, also after an error. */
+static int load_backup(struct env *env, const char *file, struct restore_result *result,
+                       struct store **store, struct error *e)
 {
     struct backup_reader *r = NULL;
-    struct store *s = NULL;
     memset(result, 0, sizeof *result);
     int rc = backup_open(env, file, &r, &result->head, e);
-    rc = rc != 0 ? rc : load_store(r, &s, e);
+    rc = rc != 0 ? rc : load_store(r, store, e);
     if (rc == ERR_CORRUPT && e->hint[0] == '\0') {
         error_prefix(e, "%s", file);
         error_hint(e, "take another copy of the file, or an older backup; nothing was changed");
     }
-    rc = rc != 0 ? rc : check_backup(file, s, result, e);
-    store_free(s);
+    rc = rc != 0 ? rc : check_backup(file, *store, result, e);
     backup_close(r);
+    return rc;
+}
+
+int restore_verify(struct env *env, const char *file, struct restore_result *result,
+                   struct error *e)
+{
+    struct store *store = NULL;
+    int rc = load_backup(env, file, result, &store, e);
+    store_free(store);
     return rc;
 }
 
@@ -110,65 +117,15 @@ static int check_empty(struct env *env, const char *dir, struct error *e)
     return ERR_CONFLICT;
 }
 
-static int make_configuration(uint64_t node_id, const char *address, uint64_t index,
-                              struct buf *meta, struct error *e)
-{
-    struct raft_configuration conf;
-    struct raft_buffer encoded = { NULL, 0 };
-    raft_configuration_init(&conf);
-    int rv = raft_configuration_add(&conf, node_id, address, RAFT_VOTER);
-    rv = rv != 0 ? rv : raft_configuration_encode(&conf, &encoded);
-    raft_configuration_close(&conf);
-    if (rv != 0) {
-        return error_set(e, ERR_NOMEM, "no configuration can be made: %s", raft_strerror(rv));
-    }
-    snapshot_meta_put(meta, index, encoded.base, encoded.len);
-    raft_free(encoded.base);
-    return meta->failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
-}
-
-struct copy {
-    struct backup_reader *r;
-    uint8_t *piece;
-};
-
-static int next_piece(void *arg, const uint8_t **data, size_t *len, struct error *e)
-{
-    struct copy *c = arg;
-    *data = c->piece;
-    return backup_read(c->r, c->piece, SNAPSHOT_CHUNK_BYTES, len, e);
-}
-
-static int import_snapshot(struct restore *x, const char *file, const struct backup_head *verified,
-                           struct span meta, struct error *e)
-{
-    struct backup_head head = { 0 };
-    struct copy c = { .piece = mem_alloc(SNAPSHOT_CHUNK_BYTES) };
-    int rc = c.piece != NULL ? backup_open(x->env, file, &c.r, &head, e)
-                             : error_set(e, ERR_NOMEM, "out of memory");
-    if (rc == 0 && (head.index != verified->index || head.digest != verified->digest)) {
-        rc = error_set(e, ERR_CONFLICT, "%s changed while it was read", file);
-    }
-    rc = rc != 0
-             ? rc
-             : journal_import_snapshot(x->journal, head.index, head.term, meta, next_piece, &c, e);
-    backup_close(c.r);
-    mem_free(c.piece);
-    return rc;
-}
-
 /* Into the opened directory: snapshot, term, and last the cluster id, which makes it a
  * member's. */
-static int fill_directory(struct restore *x, const char *file, const char *address,
+static int fill_directory(struct restore *x, struct store *store, const char *address,
                           struct journal_identity *id, struct restore_result *result,
                           struct error *e)
 {
-    struct buf meta = BUF_INIT;
     const struct backup_head *h = &result->head;
-    int rc = make_configuration(id->node_id, address, h->index, &meta, e);
-    rc =
-        rc != 0 ? rc : import_snapshot(x, file, h, span_make((const char *)meta.data, meta.len), e);
-    buf_free(&meta);
+    const struct first_snapshot first = { store, h->index, h->term, id->node_id, address };
+    int rc = first_snapshot_write(x->env, x->journal, &first, &result->first_index, e);
     rc = rc != 0 ? rc : journal_set_vote_now(x->journal, h->term, id->node_id, e);
     while (id->cluster_id == 0 || id->cluster_id == h->cluster_id) {
         x->env->ops->random(x->env, &id->cluster_id, sizeof id->cluster_id);
@@ -247,18 +204,21 @@ int restore_write(struct env *env, const char *file, const char *dir, const char
 {
     struct restore *x = restore_new(env, dir);
     struct journal_recovery rec;
+    struct store *store = NULL;
     *out = NULL;
     int rc = check_empty(env, x->dir, e);
     rc = rc != 0 ? rc : check_empty(env, x->made, e);
-    rc = rc != 0 ? rc : restore_verify(env, file, result, e); /* RS1 */
+    rc = rc != 0 ? rc : load_backup(env, file, result, &store, e); /* RS1 */
     rc = rc != 0 ? rc : open_made(x, &rec, e);
     if (rc != 0) {
+        store_free(store);
         restore_free(x);
         return rc;
     }
     struct journal_identity id = rec.identity;
     journal_release_recovery(x->journal, &rec);
-    rc = fill_directory(x, file, address, &id, result, e);
+    rc = fill_directory(x, store, address, &id, result, e);
+    store_free(store);
     x->closed = closed;
     x->arg = arg;
     *out = x;

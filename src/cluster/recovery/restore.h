@@ -15,6 +15,7 @@ struct restore_result {
     struct backup_head head;  /* of the file */
     struct store_stats stats; /* what is in it */
     uint64_t cluster_id, node_id;
+    uint64_t first_index; /* the log index of the restored state in the new cluster */
 };
 
 struct restore; /* the journal that is being closed */

@@ -23,6 +23,7 @@ struct hook_state {
     struct script_tap tap; /* of a program that embeds the node; zero: none */
     uint64_t told_term;
     bool told_self;
+    bool leader_waits; /* this node leads, and `leader` waits until it has applied the old terms */
     char told_leader[ADDRESS_BYTES_MAX + 1];
     uint64_t snapshot_seen;     /* index of the newest that was told or needs no telling */
     uint64_t place, place_kept; /* commits up to here are done with, here and on disk */
@@ -111,6 +112,19 @@ static void deliver_json(struct scripts *s, const char *hook, struct buf *json)
     buf_free(json);
 }
 
+static void announce_leader(struct scripts *s)
+{
+    struct hook_state *x = s->hooks;
+    struct buf json = BUF_INIT;
+    x->leader_waits = false;
+    buf_put_u8(&json, '{');
+    json_field_string(&json, "leader", span_of(x->told_leader));
+    json_field_int(&json, "term", (int64_t)x->told_term);
+    json_field_bool(&json, "self", x->told_self);
+    buf_put_u8(&json, '}');
+    deliver_json(s, "leader", &json);
+}
+
 /* ---- Commits -------------------------------------------------------------------------------- */
 
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
@@ -120,6 +134,9 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
     bool again = index <= x->place;
     enum audience to = mine ? EVERY_HANDLER : ALL_BUT_LEADER_ONLY;
     x->seen = index > x->seen ? index : x->seen;
+    if (x->leader_waits && term == x->told_term) { /* the barrier that starts its term */
+        announce_leader(s);
+    }
     if (again) {
         to = LEADER_ONLY_AGAIN;
     }
@@ -195,22 +212,21 @@ static bool read_place(struct scripts *s, uint64_t *place)
 
 void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term)
 {
-    struct buf json = BUF_INIT;
+    struct hook_state *x = s->hooks;
     bool self = role == ROLE_LEADER;
     s->role = role;
-    if (leader[0] == 0 || (term == s->hooks->told_term && self == s->hooks->told_self &&
-                           strcmp(leader, s->hooks->told_leader) == 0)) {
+    x->leader_waits = x->leader_waits && self;
+    if (leader[0] == 0 ||
+        (term == x->told_term && self == x->told_self && strcmp(leader, x->told_leader) == 0)) {
         return;
     }
-    s->hooks->told_term = term;
-    s->hooks->told_self = self;
-    (void)snprintf(s->hooks->told_leader, sizeof s->hooks->told_leader, "%s", leader);
-    buf_put_u8(&json, '{');
-    json_field_string(&json, "leader", span_of(leader));
-    json_field_int(&json, "term", (int64_t)term);
-    json_field_bool(&json, "self", self);
-    buf_put_u8(&json, '}');
-    deliver_json(s, "leader", &json);
+    x->told_term = term;
+    x->told_self = self;
+    (void)snprintf(x->told_leader, sizeof x->told_leader, "%s", leader);
+    x->leader_waits = self;
+    if (!self) {
+        announce_leader(s);
+    }
 }
 
 void scripts_restored(struct scripts *s, const struct store *store)
@@ -291,6 +307,10 @@ void scripts_begin(struct scripts *s)
     json_field_string(&json, "version", span_of(s->version));
     buf_put_u8(&json, '}');
     deliver_json(s, "start", &json);
+    const struct store *store = cluster_store(s->cluster);
+    if (s->hooks->place < store_index(store) && anybody_wants(s, "commit", ALL_BUT_LEADER_ONLY)) {
+        scripts_restored(s, store); /* the snapshot has commits that the handlers never got */
+    }
 }
 
 static bool all_idle(const struct scripts *s)

@@ -320,7 +320,7 @@ static void recover(struct node *n, struct recover_result *result, bool power_lo
     assert_int_equal(recover_look(n->env, dir, &facts, &e), 0);
     assert_int_equal(recover_write(n->env, dir, &facts, result, on_done, &done, &pending, &e), 0);
     assert_true(pending);
-    if (power_lost) { /* term and identity are on disk, the configuration is not */
+    if (power_lost) { /* the snapshot is on disk, and the old log is still there */
         sim_crash(n->env, SIM_POWER_LOSS);
     }
     assert_true(sim_run_until(n->w->sim, 10000, is_true, &done));
@@ -355,7 +355,7 @@ static void check_recovery(uint64_t seed, uint64_t snapshot_bytes, bool power_lo
     }
     recover(&w->nodes[2], &r, false);
     assert_true(r.term > term && r.cluster_id != cluster && r.cluster_id != 0);
-    assert_true(r.index == last + 1);
+    assert_true(r.index > last + 1000000);
 
     struct node *n = &w->nodes[2];
     node_start(n);

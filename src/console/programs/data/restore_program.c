@@ -30,6 +30,7 @@ static void put_result(struct buf *b, const char *dir, const char *address,
     put_hex(b, "from_cluster", r->head.cluster_id);
     json_field_string(b, "from_node", span_of(r->head.address));
     json_field_int(b, "index", (int64_t)r->head.index);
+    json_field_int(b, "first_index", (int64_t)r->first_index);
     json_field_int(b, "time", (int64_t)r->head.time_ms);
     put_hex(b, "digest", r->head.digest);
     json_field_int(b, "charts", (int64_t)r->stats.charts);

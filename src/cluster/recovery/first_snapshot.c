@@ -1,0 +1,92 @@
+/* See first_snapshot.h.
+ *
+ * The index comes from the wall clock, not from the surviving state. A fixed distance from that
+ * state would give the same index when one backup is restored twice. */
+#include "cluster/recovery/first_snapshot.h"
+
+#include <raft.h>
+
+#include "base/limits.h"
+#include "cluster/snapshot/snapshot_meta.h"
+#include "raftio/journal/snapshots/journal_import.h"
+
+/* No cluster commits this many entries per millisecond on average, so none overtakes the clock. At
+ * this rate indices keep to 14 digits, which lua-cjson prints exactly, until 2087. */
+#define INDICES_PER_MS  50
+#define EPOCH_MS        UINT64_C(1704067200000) /* 2024-01-01 */
+/* The distance from the surviving state if the clock is behind. */
+#define FALLBACK_GAP    (UINT64_C(1) << 32)
+/* The store keeps indices in 48 bits, and the new cluster needs room to grow. */
+#define FIRST_INDEX_MAX (UINT64_C(1) << 47)
+
+static int choose_index(struct env *env, uint64_t last, uint64_t *index, struct error *e)
+{
+    uint64_t now = env->ops->wall_ms(env);
+    uint64_t by_clock = now > EPOCH_MS ? (now - EPOCH_MS) * INDICES_PER_MS : 0;
+    *index = by_clock > last ? by_clock : last + FALLBACK_GAP;
+    if (by_clock > FIRST_INDEX_MAX) {
+        error_set(e, ERR_CONFLICT, "this machine's clock is too far in the future");
+        error_hint(e, "set the clock, then run the command again");
+        return ERR_CONFLICT;
+    }
+    return 0;
+}
+
+static int put_configuration(const struct first_snapshot *o, uint64_t index, struct buf *meta,
+                             struct error *e)
+{
+    struct raft_configuration conf;
+    struct raft_buffer encoded = { NULL, 0 };
+    raft_configuration_init(&conf);
+    int rv = raft_configuration_add(&conf, o->node_id, o->address, RAFT_VOTER);
+    rv = rv != 0 ? rv : raft_configuration_encode(&conf, &encoded);
+    raft_configuration_close(&conf);
+    if (rv != 0) {
+        return error_set(e, ERR_NOMEM, "cannot encode the configuration: %s", raft_strerror(rv));
+    }
+    snapshot_meta_put(meta, index, encoded.base, encoded.len);
+    raft_free(encoded.base);
+    return meta->failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
+}
+
+struct pieces {
+    struct snapshot *snapshot;
+    struct buf piece;
+    bool done;
+};
+
+static int next_piece(void *arg, const uint8_t **data, size_t *len, struct error *e)
+{
+    struct pieces *p = arg;
+    int rc = 0;
+    buf_clear(&p->piece);
+    while (rc == 0 && !p->done && p->piece.len == 0) {
+        rc = store_snapshot_next(p->snapshot, SNAPSHOT_CHUNK_BYTES, &p->piece, &p->done, e);
+    }
+    *data = p->piece.data;
+    *len = p->piece.len;
+    return rc == 0 && p->piece.failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
+}
+
+int first_snapshot_write(struct env *env, struct journal *j, const struct first_snapshot *o,
+                         uint64_t *index, struct error *e)
+{
+    struct buf meta = BUF_INIT;
+    struct pieces p = { .piece = BUF_INIT };
+    int rc = choose_index(env, o->last_index, index, e);
+    rc = rc != 0 ? rc : put_configuration(o, *index, &meta, e);
+    if (rc == 0) {
+        /* An empty group moves the store's index, so that reads return the new one too. */
+        store_group_begin(o->store, store_time_ms(o->store), *index);
+        store_group_seal(o->store);
+        store_group_commit(o->store);
+        rc = store_snapshot_begin(o->store, &p.snapshot, e);
+    }
+    if (rc == 0) {
+        rc = journal_import_snapshot(j, *index, o->term, buf_span(&meta), next_piece, &p, e);
+        store_snapshot_end(p.snapshot);
+    }
+    buf_free(&p.piece);
+    buf_free(&meta);
+    return rc;
+}

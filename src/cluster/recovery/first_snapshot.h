@@ -1,0 +1,25 @@
+/* The snapshot with which `restore` and `recover` start a new cluster of one node.
+ *
+ * The old cluster may have run long past the state that survives, and its clients remember its log
+ * indices. The snapshot therefore gets an index beyond any that the old cluster can have used. */
+#ifndef USHER_CLUSTER_FIRST_SNAPSHOT_H
+#define USHER_CLUSTER_FIRST_SNAPSHOT_H
+
+#include "raftio/journal/journal.h"
+#include "store/store.h"
+
+struct first_snapshot {
+    struct store *store; /* the caller keeps it; its index moves to the snapshot's */
+    uint64_t last_index; /* the last entry that is known of the old cluster */
+    uint64_t term;
+    uint64_t node_id; /* the only voter */
+    const char *address;
+};
+
+/* Writes and syncs the snapshot, and stores its index in *index. It blocks, and must precede any
+ * append to the journal. Returns 0, ERR_NOMEM, a file error, or ERR_CONFLICT if the machine's clock
+ * is far in the future. */
+int first_snapshot_write(struct env *env, struct journal *j, const struct first_snapshot *o,
+                         uint64_t *index, struct error *e);
+
+#endif
