@@ -32,19 +32,6 @@ static const char *given_addresses(const struct program_options *o)
     return text != NULL && text[0] != 0 ? text : NULL;
 }
 
-/* A profile at hand says whom to believe; without one it is the system's authorities. */
-static int believe_profile(const struct program_options *o, struct error *e)
-{
-    struct config config;
-    struct error ignored;
-    if (config_load(o->file, o->profile, &config, o->profile != NULL ? e : &ignored) != 0) {
-        return o->profile != NULL ? e->code : 0;
-    }
-    int code = client_tls_profile(&config, false, e);
-    config_free(&config);
-    return code;
-}
-
 static char **find_addresses(const struct program_options *o, struct error *e)
 {
     const char *text = given_addresses(o);
@@ -55,9 +42,8 @@ static char **find_addresses(const struct program_options *o, struct error *e)
         char **list = client_addresses(text);
         if (list[0] == NULL) {
             error_set(e, ERR_BADARG, "`%s` holds no address", text);
-        } else if (strstr(text, "rediss://") != NULL && o->authority == NULL) {
-            (void)believe_profile(o, e);
         }
+        client_tls_profile_later(o->file, o->profile);
         return list;
     }
     struct config config;

@@ -129,6 +129,13 @@ return {
                 local v = member.vitals
                 if v and v.disk_full then why[#why + 1] = member.address .. ": its disk is full" end
                 if v and v.disk_hangs then why[#why + 1] = member.address .. ": its disk does not answer" end
+                local draining = member.reachable and v and v.draining
+                if member.self then draining = node.drain() end
+                if draining then why[#why + 1] = member.address .. ": it is draining" end
+                if member.reachable and v and v.role == "quarantined" then
+                    why[#why + 1] = member.address .. ": it is quarantined"
+                end
+                if member.deaf then why[#why + 1] = member.address .. ": it does not hear this node" end
                 if member.voter then
                     voters = voters + 1
                     if member.reachable then

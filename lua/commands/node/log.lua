@@ -82,7 +82,8 @@ local function follow(ctx, from)
             from = last + 1
         end
         ctx:resume("log", from .. "..", "--follow")
-        local text, why, code = feed:next(5000)
+        local text, why, code = feed:next(2000)
+        if not text and not code then text, why, code = node.current() end
         if not text and code then return nil, why, code end
     end
 end

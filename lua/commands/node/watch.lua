@@ -2,11 +2,21 @@
 --- states only: nobody's customer, order or code.
 local node = ...
 
+--- Waits for the next change. Fails with NOTREADY if the feed is silent because this node is cut off, so that the
+--- client moves to another node.
+---@return string? text, integer|string? index_or_message, string? code
+local function next_change(feed)
+    local text, index, code = feed:next(2000)
+    if text or code then return text, index, code end
+    local _, message, stale = node.current()
+    return nil, message, stale
+end
+
 --- Until the feed breaks off, or the event is removed: that was its last change.
 local function follow(ctx, feed, from, event)
     while true do
         ctx:resume("watch", event)
-        local text, index, code = feed:next(5000)
+        local text, index, code = next_change(feed)
         if text then
             if index > from then ctx:frame("change", text) end
             if text:find('"removed":true', 1, true) then return end
@@ -24,7 +34,7 @@ local function follow_all(ctx, feed, from)
         local text, index, code = feed:next(0)
         if not text and not code then
             ctx:resume("watch", "--after", tostring(last))
-            text, index, code = feed:next(5000)
+            text, index, code = next_change(feed)
         elseif text and index > last then
             ctx:resume("watch", "--after", tostring(last))
         end
@@ -41,7 +51,8 @@ end
 local function watch_all(ctx, after)
     if after then
         local feed <close> = node.feed("changes", "", after)
-        local _, message = follow_all(ctx, feed, after)
+        local _, message, code = follow_all(ctx, feed, after)
+        if code == "NOTREADY" then return nil, message, code end
         ctx:progress(message .. "; going on with what comes from now on")
     end
     local feed <close> = node.feed "changes"
@@ -55,7 +66,8 @@ local function watch_one(ctx, event)
         local seats, message, code = usher.seats { event, full = true }
         if not seats then return nil, message, code end
         ctx:frame("live", json.encode(seats))
-        local _, broken = follow(ctx, feed, seats.index, event)
+        local _, broken, why = follow(ctx, feed, seats.index, event)
+        if why == "NOTREADY" then return nil, broken, why end
         if not broken then return nil, ("event %s has been removed"):format(event), "NOTFOUND" end
         ctx:progress(broken .. "; beginning anew")
     end

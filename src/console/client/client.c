@@ -206,11 +206,12 @@ static int authenticate(redisContext *redis, const char *address, const char *us
     return code;
 }
 
-/* A node that takes connections but does not answer (it is paused, or its machine is) is as
- * good as none. Any answer will do. */
+/* Checks that the node serves this connection. A node that accepts it but does not respond (it is
+ * paused, or its machine is) is as good as none. ERR_NOPERM: the node rejects the connection. */
 static int check_answers(redisContext *redis, const char *address, struct error *e)
 {
     struct timeval limit = { GREET_MS / 1000, 0 }, none = { 0, 0 };
+    int code = 0;
     (void)redisSetTimeout(redis, limit);
     redisReply *r = redisCommand(redis, "PING");
     if (r == NULL) {
@@ -219,9 +220,14 @@ static int check_answers(redisContext *redis, const char *address, struct error 
         error_hint(e, "look at its log, or ask another node with --at ADDR");
         return ERR_UNREACHABLE;
     }
+    if (r->type == REDIS_REPLY_ERROR) { /* anyone may PING, so the node is about to close */
+        code = client_take_error(r->str, r->len, e) == ERR_NOPERM ? ERR_NOPERM : ERR_UNREACHABLE;
+        e->code = code;
+        error_prefix(e, "%s", address);
+    }
     freeReplyObject(r);
     (void)redisSetTimeout(redis, none);
-    return 0;
+    return code;
 }
 
 /* The same connection with TLS on it; frees the plain one. */
@@ -240,35 +246,55 @@ static int encrypt(redisContext **redis, const char *host, const char *address, 
     return code;
 }
 
+static int dial_host(const char *host, unsigned port, bool tls, const char *address,
+                     redisContext **out, struct error *e)
+{
+    redisContext *redis = open_connection(host, port);
+    int code = 0;
+    if (redis == NULL || redis->err != 0) {
+        code = error_set(e, ERR_UNREACHABLE, "cannot reach %s: %s", address,
+                         redis != NULL ? redis->errstr : "out of memory");
+        error_hint(e, "is the node running? start it with `usher node --id N`");
+    } else if (tls) {
+        code = encrypt(&redis, host, address, e);
+    }
+    code = code != 0 ? code : check_answers(redis, address, e);
+    if (code != 0 && redis != NULL) {
+        redisFree(redis);
+    }
+    *out = code == 0 ? redis : NULL;
+    return code;
+}
+
 int client_dial(const char *address, const char *user, const char *password, redisContext **out,
                 struct error *e)
 {
     char host[256], text[ADDRESS_PORT_BYTES];
     bool tls;
-    unsigned port = address_split(client_tls_address(address, &tls), host, sizeof host, text);
+    const char *bare = client_tls_address(address, &tls);
+    unsigned port = address_split(bare, host, sizeof host, text);
     if (port == 0) {
         error_set(e, ERR_BADARG, "`%s` is no address", address);
         error_hint(e, "write host:port, e.g. localhost:6000");
         return ERR_BADARG;
     }
-    redisContext *redis = open_connection(host, port);
-    if (redis == NULL || redis->err != 0) {
-        error_set(e, ERR_UNREACHABLE, "cannot reach %s: %s", address,
-                  redis != NULL ? redis->errstr : "out of memory");
-        error_hint(e, "is the node running? start it with `usher node --id N`");
-        if (redis != NULL) {
-            redisFree(redis);
+    redisContext *redis;
+    int code = dial_host(host, port, tls, address, &redis, e);
+    if (code == ERR_NOPERM && !tls && bare == address) {
+        /* The node may require TLS. If it does not speak TLS, its first error stands. */
+        struct error plain = *e;
+        code = dial_host(host, port, true, address, &redis, e);
+        if (code == ERR_UNREACHABLE) {
+            *e = plain;
+            code = plain.code;
+        } else if (code == 0) {
+            error_clear(e);
         }
-        return ERR_UNREACHABLE;
     }
-    int code = tls ? encrypt(&redis, host, address, e) : 0;
-    if (redis == NULL) {
+    if (code != 0) {
         return code;
     }
-    code = check_answers(redis, address, e);
-    if (code == 0) {
-        code = authenticate(redis, address, user, password, e);
-    }
+    code = authenticate(redis, address, user, password, e);
     if (code != 0) {
         redisFree(redis);
         return code;

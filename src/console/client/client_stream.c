@@ -284,6 +284,25 @@ static void report_retry(const struct client *c, const struct client_hooks *hook
     hooks->output(hooks->arg, span_of("progress"), span_of(text), SPAN_EMPTY);
 }
 
+/* Returns whether a live command (watch, monitor) failed only because its node stops or is cut off.
+ * A stopping node ends a statement with the same code as `kill` does, but it also closes the
+ * connection. */
+static bool node_left(struct client *c, const struct client_hooks *hooks, int code)
+{
+    if (c->resume.len == 0 || user_gave_up(hooks)) {
+        return false;
+    }
+    if (code != ERR_UNKNOWN || c->redis == NULL) {
+        return code == ERR_NOTREADY || client_is_cut(code);
+    }
+    struct error e;
+    struct wait w = { .deadline_ms = client_now_ms() + COMPLETE_MS };
+    redisReply *r = send_word(c, "PING", &e) == 0 ? next_reply(c, &w, &e) : NULL;
+    bool closed = r == NULL;
+    freeReplyObject(r);
+    return closed;
+}
+
 static int follow_line(struct client *c, const struct client_hooks *hooks, struct error *e);
 
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
@@ -302,15 +321,15 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
             int status = send_words(c, sent ? 4 : 3, argv, lens, e) == 0
                              ? read_stream(c, hooks, e, traceback)
                              : -1;
+            if (status != 0 && node_left(c, hooks, e->code)) {
+                return follow_line(c, hooks, e);
+            }
             if (status != -1) {
                 return status;
             }
             sent = true;
             if (!client_is_cut(e->code) || user_gave_up(hooks)) {
                 return -1;
-            }
-            if (c->resume.len > 0) {
-                return follow_line(c, hooks, e);
             }
             client_next_address(c);
             report_retry(c, hooks, e);
@@ -515,7 +534,7 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
             }
             sent = sent || code == ERR_IO;
         }
-        if (client_is_cut(code) && c->resume.len > 0) {
+        if (node_left(c, hooks, code)) {
             code = follow_on(c, hooks, json, e);
             break;
         }

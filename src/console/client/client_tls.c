@@ -29,6 +29,8 @@
 static struct {
     SSL_CTX *context; /* NULL: nobody is believed yet but whom the system knows */
     bool always;
+    bool has_profile; /* see client_tls_profile_later() */
+    const char *file, *profile;
 } trust;
 
 /* ---- Whom to believe ------------------------------------------------------------------------ */
@@ -101,9 +103,30 @@ int client_tls_profile(const struct config *config, bool always, struct error *e
     return tls->certificate == NULL ? believe_cluster(config->secret, e) : 0;
 }
 
-static int whom_the_system_knows(struct error *e)
+void client_tls_profile_later(const char *file, const char *profile)
 {
-    int code = context_new(&trust.context, e);
+    trust.has_profile = true;
+    trust.file = file;
+    trust.profile = profile;
+}
+
+/* Trusts the authority of the profile, if there is one, and else the system's authorities. */
+static int trust_default(struct error *e)
+{
+    struct config config;
+    struct error why;
+    int code = 0;
+    if (trust.has_profile && config_load(trust.file, trust.profile, &config, &why) == 0) {
+        code = client_tls_profile(&config, trust.always, e);
+        config_free(&config);
+    } else if (trust.has_profile && trust.profile != NULL) {
+        *e = why;
+        code = why.code;
+    }
+    if (code != 0 || trust.context != NULL) {
+        return code;
+    }
+    code = context_new(&trust.context, e);
     if (code == 0) {
         (void)SSL_CTX_set_default_verify_paths(trust.context);
     }
@@ -319,7 +342,7 @@ static void set_patience(int fd, time_t seconds)
 
 static int shake(struct relay *r, const char *host, const char *address, struct error *e)
 {
-    if (trust.context == NULL && whom_the_system_knows(e) != 0) {
+    if (trust.context == NULL && trust_default(e) != 0) {
         return e->code;
     }
     ERR_clear_error();

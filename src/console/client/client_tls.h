@@ -2,7 +2,7 @@
  *
  * One setting for the whole process, made before its first connection: all its clients talk to
  * nodes of one cluster. Without any, `rediss://` addresses are checked against the authorities that
- * the system knows, and plain addresses are plain. */
+ * the system knows, and an address without a scheme is plain unless the node requires TLS. */
 #ifndef USHER_CONSOLE_CLIENT_TLS_H
 #define USHER_CONSOLE_CLIENT_TLS_H
 
@@ -17,6 +17,9 @@ int client_tls_believe(const char *path, struct error *e);
 /* Takes over what the profile says, if it has TLS; a file that was named before goes first.
  * `always`: its nodes are spoken to with TLS, whatever their address begins with. */
 int client_tls_profile(const struct config *config, bool always, struct error *e);
+/* Names the profile that says whom to trust if a node turns out to use TLS. It is loaded only then.
+ * Either string may be NULL for the default; both must live as long as the process. */
+void client_tls_profile_later(const char *file, const char *profile);
 
 /* "rediss://host:port" -> "host:port", and whether TLS is spoken there. After one such address
  * those without a scheme mean TLS, too: a node that names the leader does it so. "redis://" never

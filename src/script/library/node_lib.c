@@ -91,11 +91,25 @@ static int node_status(lua_State *L)
     set_integer(L, "resent_ms", own->resent_ms);
     struct error ignored = { 0 };
     lua_pushboolean(L, s.ready || (s.role != ROLE_LEADER && s.leader[0] != 0 &&
-                                   cluster_local_ready(cluster_of(L), &ignored) == 0));
+                                   cluster_check_current(cluster_of(L), &ignored) == 0));
     lua_setfield(L, -2, "ready"); /* requests are answered through this node */
     push_members(L, &s);
     lua_setfield(L, -2, "members");
     return 1;
+}
+
+/* node.current() -> true | nil, message, code: fails while this node is behind or cut off */
+static int node_current(lua_State *L)
+{
+    struct error e;
+    if (cluster_check_current(cluster_of(L), &e) == 0) {
+        lua_pushboolean(L, true);
+        return 1;
+    }
+    lua_pushnil(L);
+    lua_pushstring(L, e.message);
+    lua_pushstring(L, error_wire(e.code));
+    return 3;
 }
 
 /* node.policy() -> { version, name, hash, author, time } of the active policy; version 0 is the
@@ -274,6 +288,7 @@ int script_push_node(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         { "status", node_status },
+        { "current", node_current },
         { "policy", node_policy },
         { "rehearse", node_rehearse },
         { "webhooks", node_webhooks },

@@ -55,11 +55,41 @@ bool backup_is(size_t argc, const struct span *argv)
 
 static int file_error(const char *what, const char *path, struct error *e)
 {
-    int code = errno == ENOSPC ? ERR_NOSPACE : ERR_IO;
-    error_set(e, code, "cannot %s %s: %s", what, path, strerror(errno));
-    if (code == ERR_NOSPACE) {
-        error_hint(e, "make room on this machine, or give a FILE on another disk");
+    int code = ERR_IO;
+    const char *hint = "";
+    switch (errno) {
+    case ENOSPC:
+    case EDQUOT:
+    case EFBIG:
+        code = ERR_NOSPACE;
+        hint = "make room on this machine, or give a FILE on another disk";
+        break;
+    case ENOENT:
+    case ENOTDIR:
+        code = ERR_NOTFOUND;
+        hint = "create the directory first";
+        break;
+    case EACCES:
+    case EPERM:
+    case EROFS:
+        code = ERR_NOPERM;
+        hint = "choose a directory that you can write to";
+        break;
+    case EEXIST:
+        code = ERR_CONFLICT;
+        hint = "choose another name";
+        break;
+    case EISDIR:
+    case EINVAL:
+    case ELOOP:
+    case ENAMETOOLONG:
+        code = ERR_BADARG;
+        hint = "choose another name";
+        break;
+    default: break;
     }
+    error_set(e, code, "cannot %s %.250s: %s", what, path, strerror(errno));
+    error_hint(e, "%s", hint);
     return code;
 }
 
@@ -143,10 +173,10 @@ static struct span reply_text(const redisReply *r, size_t i)
 
 static int fail_broken(struct backup_copy *t, const char *why, struct error *e)
 {
-    error_set(e, ERR_IO, "the connection to %s broke: %s", client_address(t->c), why);
+    error_set(e, ERR_UNREACHABLE, "the connection to %s broke: %s", client_address(t->c), why);
     error_hint(e, "run it again; nothing was written");
     client_disconnect(t->c);
-    return ERR_IO;
+    return ERR_UNREACHABLE;
 }
 
 /* The next reply, looking for Ctrl-C meanwhile. */
