@@ -21,6 +21,13 @@ local function read_head(text)
     return headers
 end
 
+--- Converts the results of host.http to those of http{}.
+local function to_response(status, ...)
+    if status == nil then return nil, ... end
+    local head, body = ...
+    return { status = status, headers = read_head(head), body = body }
+end
+
 local FIELDS = { url = "string", method = "string", headers = "table", body = true, timeout = true }
 
 local function check(request)
@@ -45,6 +52,7 @@ return function(host, milliseconds)
     ---@return string? message
     ---@return string? code
     ---@return string? hint
+    ---@return integer? status The status of a response that was truncated or too large.
     return function(request)
         check(request)
         local body, is_json = request.body, type(request.body) == "table"
@@ -52,9 +60,7 @@ return function(host, milliseconds)
         if body ~= nil then body = tostring(body) end
         local timeout = request.timeout and milliseconds(request.timeout, "http: timeout", 2)
         timeout = timeout and math.min(math.max(timeout, 1), 1 << 31) or 0 -- 0: the node's own
-        local status, head, answer, hint = host.http(request.method or (body and "POST" or "GET"), request.url, timeout,
-            body, table.unpack(headers_of(request, is_json)))
-        if status == nil then return nil, head, answer, hint end
-        return { status = status, headers = read_head(head), body = answer }
+        return to_response(host.http(request.method or (body and "POST" or "GET"), request.url, timeout, body,
+            table.unpack(headers_of(request, is_json))))
     end
 end

@@ -8,10 +8,12 @@
 
 /* Valid during the callback. */
 struct http_reply {
-    int code;                  /* 0: the host has answered, whatever its status */
-    const struct error *error; /* code != 0 */
-    int status;
-    struct span head; /* "name: value\n" each, names in lower case */
+    int code;                  /* 0 if a complete response arrived, whatever its status */
+    const struct error *error; /* set if code != 0; the message starts with the method and URL */
+    const char *reason;        /* set if code != 0: the cause alone, without the method and URL */
+    int status; /* the final status, even if the rest of the response failed; 0 if none arrived */
+    uint64_t retry_after_ms; /* the delay that Retry-After requests; 0 if there is none */
+    struct span head;        /* "name: value\n" each, names in lower case */
     struct span body;
 };
 
@@ -20,6 +22,7 @@ struct http_call {
     const char *const *headers; /* "Name: value", NULL-ended; may be NULL */
     struct span body;
     bool has_body;
+    bool deduplicated; /* the receiver detects repeats, so it may be resent whatever its method */
     unsigned timeout_ms;
     bool own; /* the node's own: not counted with those of scripts */
     /* Once, on the loop, never from inside the call. */

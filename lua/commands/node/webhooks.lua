@@ -34,10 +34,11 @@ local function test(webhook)
     local timestamp = day.date .. "T" .. day.time .. "Z"
     local body = json.encode { type = "test", timestamp = timestamp, data = { webhook = name } }
     local id, seconds = "msg_test_" .. at, at // 1000
-    local answer, message, code, hint = http { url = webhook.url, body = body, headers = {
+    local answer, message, code, hint, status = http { url = webhook.url, body = body, headers = {
         ["Content-Type"] = "application/json", ["webhook-id"] = id, ["webhook-timestamp"] = seconds,
         ["webhook-signature"] = node.sign_webhook(name, id, seconds, body),
     } }
+    answer = answer or status and { status = status, body = "" } -- only the status counts, as for real messages
     if not answer then return nil, message, code, hint end
     if answer.status // 100 ~= 2 then
         local why = answer.body ~= "" and ": " .. answer.body:sub(1, 200) or ""

@@ -27,6 +27,7 @@ struct watched_socket {
     uv_poll_t poll;
     struct http_client *client;
     curl_socket_t socket;
+    int events; /* the UV_READABLE and UV_WRITABLE bits that libcurl waits for */
 };
 
 /* ---- A request and its end ------------------------------------------------------------------- */
@@ -50,15 +51,9 @@ static void free_transfer(struct http_transfer *t)
 
 static void end_transfer(struct http_transfer *t, CURLcode rc)
 {
-    struct http_reply r = { .head = buf_span(&t->head), .body = buf_span(&t->body) };
+    struct http_reply r;
     struct error e;
-    long status = 0;
-    (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
-    r.status = (int)status;
-    if (rc != CURLE_OK) {
-        r.code = transfer_explain(t, rc, &e);
-        r.error = &e;
-    }
+    transfer_result(t, rc, &r, &e);
     t->cb(t->arg, &r);
     free_transfer(t);
 }
@@ -82,9 +77,15 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct watched_socket *w = poll->data;
     struct http_client *c = w->client;
+    if (status < 0) {
+        /* After a reset the socket may still hold a complete response, which CURL_CSELECT_ERR would
+         * discard. libcurl finds the error by reading and writing instead. It may need several
+         * calls for that, and libuv has stopped polling, so polling is restarted. */
+        events = UV_READABLE | UV_WRITABLE;
+        (void)uv_poll_start(poll, w->events, on_poll);
+    }
     int flags = ((events & UV_READABLE) != 0 ? CURL_CSELECT_IN : 0) |
-                ((events & UV_WRITABLE) != 0 ? CURL_CSELECT_OUT : 0) |
-                (status < 0 ? CURL_CSELECT_ERR : 0);
+                ((events & UV_WRITABLE) != 0 ? CURL_CSELECT_OUT : 0);
     int running;
     (void)curl_multi_socket_action(c->multi, w->socket, flags, &running);
     end_finished(c);
@@ -143,9 +144,9 @@ static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *
     if (w == NULL) {
         return -1; /* its requests fail */
     }
-    int events =
+    w->events =
         (what != CURL_POLL_OUT ? UV_READABLE : 0) | (what != CURL_POLL_IN ? UV_WRITABLE : 0);
-    return uv_poll_start(&w->poll, events, on_poll) == 0 ? 0 : -1;
+    return uv_poll_start(&w->poll, w->events, on_poll) == 0 ? 0 : -1;
 }
 
 /* ---- Beginning ------------------------------------------------------------------------------- */
@@ -256,7 +257,7 @@ void http_client_free(struct http_client *c)
     (void)error_set(&e, ERR_CANCELED, "the node is stopping");
     while (c->transfers != NULL) {
         struct http_transfer *t = c->transfers;
-        t->cb(t->arg, &(struct http_reply){ .code = e.code, .error = &e });
+        t->cb(t->arg, &(struct http_reply){ .code = e.code, .error = &e, .reason = e.message });
         free_transfer(t);
     }
     if (c->multi != NULL) {

@@ -1,7 +1,10 @@
 /* See http_transfer.h. */
 #include "net/outgoing/http_transfer.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
@@ -30,6 +33,7 @@ static size_t take_header(char *data, size_t size, size_t count, void *arg)
     while (line.len > 0 && strchr("\r\n ", line.data[line.len - 1]) != NULL) {
         line.len--;
     }
+    t->head_ended = line.len == 0;
     const char *colon = memchr(line.data, ':', line.len);
     if (line.len > 5 && memcmp(line.data, "HTTP/", 5) == 0) {
         buf_clear(&t->head);
@@ -140,20 +144,56 @@ static void set_trust(CURL *easy, const char *ca)
     }
 }
 
+static bool is_one_of(const char *word, const char *const *list)
+{
+    while (*list != NULL && strcmp(*list, word) != 0) {
+        list++;
+    }
+    return *list != NULL;
+}
+
+/* Every method that normally has a body gets a Content-Length, even if the body is empty
+ * (RFC 9110, 8.6). Some servers respond with 411 otherwise. */
 static void set_body(CURL *easy, const struct http_call *call)
 {
-    if (call->has_body) {
-        (void)curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)call->body.len);
-        (void)curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, call->body.data);
+    static const char *const bodiless[] = { "GET", "HEAD", "DELETE", "OPTIONS", "TRACE", NULL };
+    if (call->has_body || !is_one_of(call->method, bodiless)) {
+        struct span body = call->has_body ? call->body : span_of("");
+        (void)curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)body.len);
+        (void)curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, body.data);
     } else if (strcmp(call->method, "HEAD") == 0) {
         (void)curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
     }
     (void)curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, call->method);
 }
 
+/* Returns whether any part of the request was written to a connection. Nothing is written if
+ * libcurl reuses a connection that the host has already reset. */
+static bool was_sent(const struct http_transfer *t)
+{
+    long bytes = 0;
+    return curl_easy_getinfo(t->easy, CURLINFO_REQUEST_SIZE, &bytes) != CURLE_OK || bytes > 0;
+}
+
+/* Runs each time libcurl is connected and about to send the request. If a reused connection dies
+ * before the response, libcurl sends the request again whatever its method is. The host may already
+ * have acted on it, so that is allowed only for idempotent methods (RFC 9110, 9.2.2). */
+/* NOLINTNEXTLINE(readability-non-const-parameter): libcurl defines the signature */
+static int before_sending(void *arg, char *remote_ip, char *local_ip, int remote_port,
+                          int local_port)
+{
+    struct http_transfer *t = arg;
+    (void)remote_ip, (void)local_ip, (void)remote_port, (void)local_port;
+    t->resend_rejected = !t->idempotent && was_sent(t);
+    return t->resend_rejected ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+
 static void set_options(struct http_transfer *t, const struct http_call *call, const char *ca)
 {
+    static const char *const idempotent[] = { "GET",     "HEAD",  "PUT", "DELETE",
+                                              "OPTIONS", "TRACE", NULL };
     CURL *easy = t->easy;
+    t->idempotent = call->deduplicated || is_one_of(call->method, idempotent);
     unsigned ms = call->timeout_ms != 0 ? call->timeout_ms : OUTGOING_TIMEOUT_MS;
     (void)curl_easy_setopt(easy, CURLOPT_CURLU, t->url);
     (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -171,6 +211,8 @@ static void set_options(struct http_transfer *t, const struct http_call *call, c
     (void)curl_easy_setopt(easy, CURLOPT_HEADERDATA, t);
     (void)curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
     (void)curl_easy_setopt(easy, CURLOPT_WRITEDATA, t);
+    (void)curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, before_sending);
+    (void)curl_easy_setopt(easy, CURLOPT_PREREQDATA, t);
     (void)curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, t->why);
     (void)curl_easy_setopt(easy, CURLOPT_PRIVATE, t);
     set_trust(easy, ca);
@@ -204,14 +246,65 @@ int transfer_prepare(struct http_transfer *t, const struct http_call *call, cons
     return code;
 }
 
-int transfer_explain(const struct http_transfer *t, CURLcode rc, struct error *e)
+/* ---- The result ------------------------------------------------------------------------------ */
+
+/* Returns the value of a response header, or NULL. It is valid until the next call. */
+static const char *header_value(CURL *easy, const char *name)
 {
-    curl_off_t connected = 0;
-    (void)curl_easy_getinfo(t->easy, CURLINFO_PRETRANSFER_TIME_T, &connected);
-    if (t->too_big) {
-        return error_set(e, ERR_TOOBIG, "%s: the answer has more than %d bytes", t->name,
-                         OUTGOING_ANSWER_BYTES_MAX);
+    struct curl_header *h = NULL;
+    return curl_easy_header(easy, name, 0, CURLH_HEADER, -1, &h) == CURLHE_OK ? h->value : NULL;
+}
+
+/* Reads Retry-After (RFC 9110, 10.2.3), which is a number of seconds or a date. A date is compared
+ * with the response's own Date header if it has one, because the two clocks may differ. */
+static uint64_t retry_after_ms(CURL *easy)
+{
+    const char *value = header_value(easy, "Retry-After");
+    if (value == NULL) {
+        return 0;
     }
-    return error_set(e, connected > 0 ? ERR_UNKNOWN : ERR_UNREACHABLE, "%s: %s", t->name,
-                     t->why[0] != 0 ? t->why : curl_easy_strerror(rc));
+    if (value[strspn(value, "0123456789")] == 0) {
+        unsigned long long seconds = strtoull(value, NULL, 10); /* saturates on overflow */
+        return (seconds < UINT32_MAX ? seconds : UINT32_MAX) * 1000;
+    }
+    time_t until = curl_getdate(value, NULL);
+    value = header_value(easy, "Date");
+    time_t now = value != NULL ? curl_getdate(value, NULL) : -1;
+    now = now >= 0 ? now : time(NULL);
+    return until > now ? (uint64_t)(until - now) * 1000 : 0;
+}
+
+/* A server may respond and close the connection before it has read the whole request. libcurl then
+ * reports a send error, although the response is complete. */
+static bool is_complete(const struct http_transfer *t, CURLcode rc, int status)
+{
+    curl_off_t length = -1;
+    (void)curl_easy_getinfo(t->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    return rc == CURLE_OK || (rc == CURLE_SEND_ERROR && status != 0 && t->head_ended &&
+                              (status == 204 || length == (curl_off_t)t->body.len));
+}
+
+void transfer_result(struct http_transfer *t, CURLcode rc, struct http_reply *out, struct error *e)
+{
+    long status = 0;
+    (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+    *out = (struct http_reply){ .status = status >= 200 ? (int)status : 0,
+                                .retry_after_ms = retry_after_ms(t->easy),
+                                .head = buf_span(&t->head),
+                                .body = buf_span(&t->body) };
+    if (is_complete(t, rc, out->status)) {
+        return;
+    }
+    int code = was_sent(t) ? ERR_UNKNOWN : ERR_UNREACHABLE;
+    if (t->too_big) {
+        code = ERR_TOOBIG;
+        (void)snprintf(t->why, sizeof t->why,
+                       "the response exceeds %d bytes of body or %d bytes of headers",
+                       OUTGOING_ANSWER_BYTES_MAX, OUTGOING_HEAD_BYTES_MAX);
+    } else if (t->resend_rejected) {
+        (void)snprintf(t->why, sizeof t->why, "the connection closed before a response arrived");
+    }
+    out->reason = t->why[0] != 0 ? t->why : curl_easy_strerror(rc);
+    out->code = error_set(e, code, "%s: %s", t->name, out->reason);
+    out->error = e;
 }

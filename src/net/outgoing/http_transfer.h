@@ -16,6 +16,9 @@ struct http_transfer {
     CURLU *url;
     struct curl_slist *headers;
     bool own, too_big;
+    bool head_ended;      /* the empty line after the response headers has arrived */
+    bool idempotent;      /* sending the request again does no harm */
+    bool resend_rejected; /* libcurl tried to send a non-idempotent request again */
     struct buf head, body;
     void (*cb)(void *arg, const struct http_reply *r);
     void *arg;
@@ -27,8 +30,9 @@ struct http_transfer {
  */
 int transfer_prepare(struct http_transfer *t, const struct http_call *call, const char *ca,
                      struct error *e);
-/* Why there is no answer: UNREACHABLE when the host got nothing, UNKNOWN when it may have begun to
- * act, TOOBIG. Returns the code. */
-int transfer_explain(const struct http_transfer *t, CURLcode rc, struct error *e);
+/* Describes a transfer that libcurl finished with `rc`. On failure, out->code is ERR_UNREACHABLE if
+ * nothing was sent, ERR_UNKNOWN if the host may have acted on the request, or ERR_TOOBIG. `out`
+ * points into `t` and `e`. */
+void transfer_result(struct http_transfer *t, CURLcode rc, struct http_reply *out, struct error *e);
 
 #endif

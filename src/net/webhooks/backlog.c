@@ -225,6 +225,11 @@ void backlog_put(struct backlog *b, const struct change_message *m)
 {
     struct backlog_writer *w = b->writer;
     if (!w->overflowing) {
+        if (!w->unreached) {
+            /* A MESSAGE record has no room for another field, but every version ignores extra bytes
+             * in a REACH record. */
+            record_put_reach(&w->tail, b->reached, m->time_ms);
+        }
         record_put_message(&w->tail, m);
         w->overflowing = w->tail.failed || w->tail.len > BACKLOG_TAIL_BYTES_MAX;
     }
@@ -248,7 +253,7 @@ void backlog_reach(struct backlog *b, uint64_t index)
         w->tail_from = index;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
     }
-    record_put_reach(&w->tail, index);
+    record_put_reach(&w->tail, index, 0);
     w->noted = index;
     next_job(b, false);
 }
@@ -276,7 +281,7 @@ void backlog_tick(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
     if (b->reached > w->noted) {
-        record_put_reach(&w->tail, b->reached);
+        record_put_reach(&w->tail, b->reached, 0);
         w->noted = b->reached;
     }
     next_job(b, w->unsynced);

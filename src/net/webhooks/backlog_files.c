@@ -52,10 +52,13 @@ void record_put_message(struct buf *b, const struct change_message *m)
     end_record(b, at);
 }
 
-void record_put_reach(struct buf *b, uint64_t index)
+void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms)
 {
     size_t at = begin_record(b, RECORD_REACH);
     buf_put_varint(b, index);
+    if (time_ms != 0) {
+        buf_put_varint(b, time_ms);
+    }
     end_record(b, at);
 }
 
@@ -76,6 +79,8 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
         out->message.event = (uint32_t)reader_varint(r);
         out->message.kind = reader_u8(r);
         out->message.body = span_make((const char *)r->p, reader_left(r));
+    } else if (reader_left(r) > 0) {
+        out->message.time_ms = reader_varint(r);
     }
     return !r->failed && (out->record == RECORD_REACH ||
                           (out->record == RECORD_MESSAGE && out->message.kind < MESSAGE_KINDS));

@@ -34,7 +34,8 @@ struct backlog_entry {
 
 void record_put_head(struct buf *b, const struct backlog_file *f);
 void record_put_message(struct buf *b, const struct change_message *m);
-void record_put_reach(struct buf *b, uint64_t index);
+/* `time_ms` is the time of the messages that follow the record, or 0. */
+void record_put_reach(struct buf *b, uint64_t index, uint64_t time_ms);
 /* Reads the record at the beginning of the bytes; returns its length, 0 when it is none. */
 size_t record_read(struct span bytes, struct backlog_entry *out);
 

@@ -49,6 +49,7 @@ static void begin_file(struct backlog_place *p, const struct backlog_file *f, bo
     p->file = f->id;
     p->at = 0;
     p->wanted = 0;
+    p->time_ms = 0;
     memcpy(p->totals, f->totals, sizeof p->totals);
 }
 
@@ -115,10 +116,15 @@ static void take_record(struct backlog_reading *r, const struct backlog_entry *e
     if (entry->record == RECORD_HEAD) {
         take_head(r, entry);
     } else if (entry->record == RECORD_MESSAGE) {
-        take_message(r, &entry->message);
-    } else if (entry->message.index >= p->index) {
-        p->index = entry->message.index;
-        p->number = UINT32_MAX;
+        struct change_message m = entry->message;
+        m.time_ms = p->time_ms;
+        take_message(r, &m);
+    } else {
+        p->time_ms = entry->message.time_ms;
+        if (entry->message.index >= p->index) {
+            p->index = entry->message.index;
+            p->number = UINT32_MAX;
+        }
     }
 }
 

@@ -8,7 +8,8 @@ struct backlog_place {
     uint64_t index;  /* all before this entry was read, */
     uint32_t number; /* and of its own messages those before this one */
     uint64_t file, at;
-    size_t wanted; /* the next record is so long */
+    uint64_t time_ms; /* of the messages that follow, from the last REACH record */
+    size_t wanted;    /* the next record is so long */
     bool begun, jumped;
     uint64_t totals[MESSAGE_KINDS]; /* messages of each kind before it */
 };

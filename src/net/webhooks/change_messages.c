@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "base/json.h"
+#include "base/json_read.h"
 #include "net/webhooks/order_acts.h"
 #include "policy/answer/answer_json.h"
 
@@ -59,6 +60,7 @@ struct change_teller {
     unsigned kinds;
     uint32_t number;
     struct buf removed; /* ids of events, each with its length before it: theirs is the last word */
+    struct buf offers;  /* length-prefixed IDs of the holds that a waiting list offered */
     struct order_acts acts;
     struct order_change change;
     struct buf body;
@@ -70,6 +72,7 @@ struct change_teller {
 static void tell(struct change_teller *t, int kind, uint32_t event)
 {
     struct change_message m = { .index = t->index,
+                                .time_ms = t->time_ms,
                                 .number = t->number,
                                 .event = event,
                                 .kind = (uint8_t)kind,
@@ -87,20 +90,40 @@ static bool is_wanted(const struct change_teller *t, int kind)
 
 /* ---- Orders ---------------------------------------------------------------------------------- */
 
-/* The waiting list's own metadata (lua/engine/waiting_list.lua). */
-static bool is_offer(const struct order *o)
+/* Records the order of a `wait` event, which the waiting list emits for each hold that it offers
+ * (lua/engine/waiting_list.lua). The payload is stored in the log as JSON. */
+static void add_offer(struct change_teller *t, struct span payload)
 {
-    static const char mark[] = "{\"waited_since\":";
-    struct span m = order_metadata(o);
-    return m.len >= sizeof mark - 1 && memcmp(m.data, mark, sizeof mark - 1) == 0;
+    struct json_scan s;
+    bool is_order = false;
+    json_scan_init(&s, payload);
+    for (enum json_token token; (token = json_next(&s)) != JSON_DONE && token != JSON_FAILED;) {
+        if (is_order && token == JSON_STRING) {
+            buf_put_span(&t->offers, s.text);
+        }
+        is_order = token == JSON_KEY && s.depth == 1 && span_is(s.text, "order");
+    }
+    json_scan_free(&s);
 }
 
-static int kind_of(int effect, const struct order *o)
+static bool is_offer(const struct change_teller *t, const struct order *o)
+{
+    struct reader r;
+    reader_init(&r, t->offers.data, t->offers.len);
+    while (reader_left(&r) > 0 && !r.failed) {
+        if (span_eq(reader_bytes(&r), order_id(o))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int kind_of(const struct change_teller *t, int effect, const struct order *o)
 {
     switch (effect) {
     case EFFECT_TAKE:
         if (o->status == ORDER_HELD) {
-            return is_offer(o) ? MESSAGE_SERVED : MESSAGE_HELD;
+            return is_offer(t, o) ? MESSAGE_SERVED : MESSAGE_HELD;
         }
         return MESSAGE_BOOKED;
     case EFFECT_CONFIRM: return MESSAGE_BOOKED;
@@ -120,14 +143,13 @@ static void write_order(struct change_teller *t, int kind, const struct order *o
     struct buf *b = &t->body, *freed = &t->change.freed;
     buf_clear(b);
     put_head(b, types[kind], t->time_ms);
-    render_order(b, t->store, o, t->index);
-    if (order_live(o) && kind != MESSAGE_MOVED && freed->len > 0 && b->len > 0) {
-        b->len--; /* the order's last brace */
+    render_order_unclosed(b, t->store, o, t->index);
+    if (order_live(o) && kind != MESSAGE_MOVED && freed->len > 0) {
         buf_put_str(b, ",\"freed\":[");
         buf_put(b, freed->data, freed->len);
-        buf_put_str(b, "]}");
+        buf_put_u8(b, ']');
     }
-    buf_put_u8(b, '}');
+    buf_put_str(b, "}}");
     t->failed = t->failed || freed->failed;
 }
 
@@ -139,7 +161,7 @@ static void end_order(struct change_teller *t)
     if (effect == ACT_STEP) {
         return;
     }
-    int kind = t->change.seated ? MESSAGE_CHANGED : kind_of(effect, o);
+    int kind = t->change.seated ? MESSAGE_CHANGED : kind_of(t, effect, o);
     if (is_wanted(t, kind)) {
         write_order(t, kind, o);
         tell(t, kind, t->change.event);
@@ -223,6 +245,11 @@ static void read_effects(struct change_teller *t, struct span effects, struct bu
         case EFFECT_EVENT_SET:
         case EFFECT_EVENT_RECHART: tell_event(t, f.id); break;
         case EFFECT_EVENT_REMOVE: buf_put_span(&t->removed, f.id); break;
+        case EFFECT_EMIT:
+            if (span_is(f.id, "wait")) {
+                add_offer(t, f.text);
+            }
+            break;
         default: acts_put(&t->acts, &f);
         }
     }
@@ -251,8 +278,9 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
         tell_event(&t, reader_bytes(&r));
     }
     bool whole = acts_free(&t.acts);
-    t.failed = t.failed || t.removed.failed || scratch.failed || !whole;
+    t.failed = t.failed || t.removed.failed || t.offers.failed || scratch.failed || !whole;
     buf_free(&t.removed);
+    buf_free(&t.offers);
     buf_free(&scratch);
     buf_free(&t.body);
     buf_free(&t.change.freed);

@@ -31,9 +31,10 @@ enum message_kind {
 int message_kind_parse(struct span word); /* -1: none */
 
 struct change_message {
-    uint64_t index;  /* of the entry */
-    uint32_t number; /* within it, from 0, whether told or not */
-    uint32_t event;  /* its number: messages of one event stay in order; 0: of several */
+    uint64_t index;   /* of the entry */
+    uint64_t time_ms; /* of the entry; 0 if the backlog file does not record it */
+    uint32_t number;  /* within it, from 0, whether told or not */
+    uint32_t event;   /* its number: messages of one event stay in order; 0: of several */
     uint8_t kind;
     struct span body;
 };

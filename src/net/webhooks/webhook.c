@@ -14,7 +14,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "base/text_time.h"
 #include "net/webhooks/backlog_read.h"
 #include "net/webhooks/webhook_request.h"
 
@@ -25,7 +24,7 @@
 struct webhook_post {
     struct webhook_post *next;
     struct webhook *webhook;
-    uint64_t index;
+    uint64_t index, time_ms;
     uint32_t number, event;
     unsigned tries;
     bool sending;
@@ -64,9 +63,12 @@ static void add_post(struct webhook *w, const struct change_message *m, uint32_t
         w->lost = w->lost != 0 ? w->lost : m->index;
         return;
     }
-    *p = (struct webhook_post){
-        .webhook = w, .index = m->index, .number = number, .event = m->event, .len = m->body.len
-    };
+    *p = (struct webhook_post){ .webhook = w,
+                                .index = m->index,
+                                .time_ms = m->time_ms,
+                                .number = number,
+                                .event = m->event,
+                                .len = m->body.len };
     memcpy(p->body, m->body.data, m->body.len);
     *(w->last != NULL ? &w->last->next : &w->first) = p;
     w->last = p;
@@ -94,9 +96,9 @@ static void on_message(void *arg, const struct change_message *m, bool missed)
     w->messages++;
     if (missed) {
         struct buf body = BUF_INIT;
-        struct change_message told = { .index = m->index };
-        if (message_put_missed(&body, cluster_store(w->o.cluster), backlog_place_taken(&w->place),
-                               m->index)) {
+        const struct store *store = cluster_store(w->o.cluster);
+        struct change_message told = { .index = m->index, .time_ms = store_time_ms(store) };
+        if (message_put_missed(&body, store, backlog_place_taken(&w->place), m->index)) {
             told.body = buf_span(&body);
             add_post(w, &told, MISSED);
         }
@@ -158,23 +160,13 @@ static void note_failure(struct webhook *w, struct webhook_post *p, uint64_t wis
     uint64_t now = now_of(w), pause = pause_after(w, ++p->tries);
     p->due_ms = now + (pause > wish_ms ? pause : wish_ms);
     w->refused++;
-    w->pause_ms = now + wish_ms;
-    if (++w->fails >= FAILS_MAX) {
-        pause = pause_after(w, w->fails - FAILS_MAX + 1);
-        w->pause_ms = now + (pause > wish_ms ? pause : wish_ms);
-    }
+    pause = ++w->fails >= FAILS_MAX ? pause_after(w, w->fails - FAILS_MAX + 1) : 0;
+    uint64_t until = now + (pause > wish_ms ? pause : wish_ms);
+    /* A parallel request may have received a longer Retry-After. */
+    w->pause_ms = until > w->pause_ms ? until : w->pause_ms;
     if (w->fails == FAILS_MAX) {
         log_warn("%s takes no messages: %s", w->o.config->name, w->last_text);
     }
-}
-
-/* An error without the address, which people know. */
-static void note_error(struct webhook *w, const struct error *e)
-{
-    const char *url = strstr(e->message, w->o.config->url);
-    size_t skip = url != NULL ? (size_t)(url - e->message) + strlen(w->o.config->url) : 0;
-    skip += strspn(e->message + skip, ": ");
-    (void)snprintf(w->last_text, sizeof w->last_text, "%s", e->message + skip);
 }
 
 static void on_reply(void *arg, const struct http_reply *r)
@@ -184,23 +176,27 @@ static void on_reply(void *arg, const struct http_reply *r)
     p->sending = false;
     w->under_way--;
     w->last_ms = w->o.env->ops->wall_ms(w->o.env);
-    if (r->code != 0) {
-        note_error(w, r->error);
+    /* The status alone decides. The body is never used, so it may be truncated or too large. */
+    if (r->status == 0) {
+        (void)snprintf(w->last_text, sizeof w->last_text, "%s",
+                       r->reason != NULL ? r->reason : "no final status");
     } else {
         (void)snprintf(w->last_text, sizeof w->last_text, "%d", r->status);
     }
-    if (r->code == 0 && r->status >= 200 && r->status < 300) {
+    if (r->status >= 200 && r->status < 300) {
         w->sent++;
         remove_post(w, p);
         note_success(w);
-    } else if (r->code == 0 && r->status == 410) {
+    } else if (r->status == 410) {
         log_warn("%s wants no more messages (410); `webhooks --retry %s` begins anew",
                  w->o.config->name, w->o.config->name);
         webhook_end(w);
         w->ended = true;
         return;
     } else {
-        note_failure(w, p, r->code == 0 ? webhook_retry_after_ms(r->head) : 0);
+        note_failure(w, p,
+                     r->retry_after_ms < WEBHOOK_PAUSE_MAX_MS ? r->retry_after_ms
+                                                              : WEBHOOK_PAUSE_MAX_MS);
     }
     send_on(w);
 }
@@ -236,7 +232,7 @@ static void post(struct webhook *w, struct webhook_post *p)
         w->under_way++;
     } else {
         w->last_ms = w->o.env->ops->wall_ms(w->o.env);
-        note_error(w, &e);
+        (void)snprintf(w->last_text, sizeof w->last_text, "%s", e.message);
         note_failure(w, p, 0);
     }
 }
@@ -330,18 +326,6 @@ void webhook_retry(struct webhook *w)
     send_on(w);
 }
 
-/* A message says when it came to be: {"type":"...","timestamp":"...", */
-static uint64_t made_at(const struct webhook_post *p)
-{
-    static const char key[] = "\"timestamp\":\"";
-    const char *at = memmem(p->body, p->len < 128 ? p->len : 128, key, sizeof key - 1);
-    int64_t ms = 0;
-    if (at == NULL || !text_date_ms(span_make(at + sizeof key - 1, 24), &ms)) {
-        return 0;
-    }
-    return (uint64_t)ms;
-}
-
 static uint64_t taken_by(const struct webhook *w)
 {
     return w->first != NULL ? w->first->index - 1 : backlog_place_taken(&w->place);
@@ -363,7 +347,7 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
         return;
     }
     out->waiting = w->count + backlog_count(w->o.backlog, &w->place, w->kinds);
-    out->since_ms = w->first != NULL ? made_at(w->first) : 0;
+    out->since_ms = w->first != NULL ? w->first->time_ms : 0;
     for (const struct webhook_post *p = w->first; p != NULL; p = p->next) {
         out->failing = out->failing || p->tries >= FAILS_MAX;
         next = p->due_ms < next ? p->due_ms : next;

@@ -2,10 +2,7 @@
 #include "net/webhooks/webhook_request.h"
 
 #include <stdio.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/text.h"
 #include "net/webhooks/webhook_signature.h"
 
 int webhook_send(struct http_client *c, const struct webhook_request *r, uint64_t *call,
@@ -29,29 +26,11 @@ int webhook_send(struct http_client *c, const struct webhook_request *r, uint64_
                                   .headers = headers,
                                   .body = r->body,
                                   .has_body = true,
+                                  .deduplicated = true, /* by webhook-id */
                                   .own = true,
                                   .cb = r->cb,
                                   .arg = r->arg };
     int code = http_client_call(c, &hc, call, e);
     buf_free(&signature);
     return code;
-}
-
-uint64_t webhook_retry_after_ms(struct span head)
-{
-    static const char name[] = "retry-after: ";
-    const char *at = head.len > 0 ? memmem(head.data, head.len, name, sizeof name - 1) : NULL;
-    if (at == NULL) {
-        return 0;
-    }
-    at += sizeof name - 1;
-    size_t left = head.len - (size_t)(at - head.data), len = 0;
-    int64_t seconds;
-    while (len < left && at[len] != '\n') {
-        len++;
-    }
-    if (!text_int64(span_make(at, len), &seconds) || seconds < 0) {
-        return 0;
-    }
-    return seconds < WEBHOOK_PAUSE_MAX_MS / 1000 ? (uint64_t)seconds * 1000 : WEBHOOK_PAUSE_MAX_MS;
 }

@@ -16,7 +16,5 @@ struct webhook_request {
 /* As http_client_call(). */
 int webhook_send(struct http_client *c, const struct webhook_request *r, uint64_t *call,
                  struct error *e);
-/* "retry-after: 30" in the head of an answer; 0: none, or a date. At most WEBHOOK_PAUSE_MAX_MS. */
-uint64_t webhook_retry_after_ms(struct span head);
 
 #endif

@@ -240,10 +240,10 @@ static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, co
         to = LIT(to, ",\"index\":");
         to = put_number(to, (int64_t)index);
     }
-    return LIT(to, "}");
+    return to;
 }
 
-void render_order(struct buf *out, struct store *s, const struct order *o, uint64_t index)
+void render_order_unclosed(struct buf *out, struct store *s, const struct order *o, uint64_t index)
 {
     uint8_t *to = put_head(out, o);
     to = to != NULL ? put_seats(out, to, s, o) : NULL;
@@ -253,6 +253,12 @@ void render_order(struct buf *out, struct store *s, const struct order *o, uint6
     if (to != NULL) {
         out->len = (size_t)(to - out->data);
     }
+}
+
+void render_order(struct buf *out, struct store *s, const struct order *o, uint64_t index)
+{
+    render_order_unclosed(out, s, o, index);
+    buf_put_u8(out, '}');
 }
 
 static void field_or_null(struct buf *out, const char *key, struct span text)

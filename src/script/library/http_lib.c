@@ -13,10 +13,10 @@ static void on_reply(void *arg, const struct http_reply *r)
 {
     struct await *a = arg;
     a->code = r->code;
+    buf_put_u32(&a->json, (uint32_t)r->status);
     if (r->code != 0) {
         a->error = *r->error;
     } else {
-        buf_put_u32(&a->json, (uint32_t)r->status);
         buf_put_span(&a->json, r->head);
         buf_put(&a->json, r->body.data, r->body.len);
         a->code = a->json.failed ? error_set(&a->error, ERR_NOMEM, "out of memory") : 0;
@@ -29,19 +29,25 @@ static void cancel_call(struct scripts *s, struct await *a)
     s->outgoing.cancel(s->outgoing.arg, a->number);
 }
 
-/* -> status, head, body | nil, message, code, hint */
+/* -> status, head, body | nil, message, code, hint[, status] */
 static int http_done(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
     struct await *a = t->await;
     struct reader r;
     (void)status, (void)context;
-    if (a->code != 0) {
-        return await_error(L, await_end(L));
-    }
     reader_init(&r, a->json.data, a->json.len);
+    uint32_t http_status = reader_u32(&r);
     lua_settop(L, 0);
-    lua_pushinteger(L, reader_u32(&r));
+    if (a->code != 0) {
+        (void)await_error(L, await_end(L));
+        lua_settop(L, 4);
+        if (http_status != 0) {
+            lua_pushinteger(L, http_status);
+        }
+        return lua_gettop(L);
+    }
+    lua_pushinteger(L, http_status);
     struct span head = reader_bytes(&r);
     lua_pushlstring(L, head.data, head.len); /* until both stand here the task owns the wait */
     lua_pushlstring(L, (const char *)r.p, reader_left(&r));

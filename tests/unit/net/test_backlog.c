@@ -44,6 +44,9 @@ struct backlog_reader {
 
 static uint32_t messages_of(uint64_t index) { return (uint32_t)(index * 7 % 4); }
 
+/* Every fifth entry has no time, like the files of the first release. */
+static uint64_t time_of(uint64_t index) { return index % 5 == 0 ? 0 : index * 1000; }
+
 static void commit_entry(struct backlog_world *w, uint64_t index)
 {
     char text[32];
@@ -54,6 +57,7 @@ static void commit_entry(struct backlog_world *w, uint64_t index)
             memmove(body, text, (size_t)len);
             backlog_put(w->b, &(struct change_message){
                                   .index = index,
+                                  .time_ms = time_of(index),
                                   .number = n,
                                   .event = 1 + n,
                                   .kind = (uint8_t)(index % MESSAGE_KINDS),
@@ -111,6 +115,7 @@ static void on_message(void *arg, const struct change_message *m, bool missed)
     }
     assert_int_equal(m->index, r->index);
     assert_int_equal(m->number, r->number);
+    assert_int_equal(m->time_ms, time_of(m->index));
     int len = snprintf(text, sizeof text, "%llu.%u", (unsigned long long)m->index, m->number);
     assert_true(m->body.len >= (size_t)len);
     assert_memory_equal(m->body.data, text, (size_t)len);
