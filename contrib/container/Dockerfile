@@ -5,7 +5,7 @@
 FROM debian:13-slim
 COPY usher_*.deb /tmp/
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends /tmp/usher_*.deb \
+    && apt-get install -y --no-install-recommends ca-certificates tzdata /tmp/usher_*.deb \
     && rm -rf /tmp/usher_*.deb /var/lib/apt/lists/*
 USER usher
 WORKDIR /var/lib/usher

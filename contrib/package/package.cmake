@@ -72,7 +72,7 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION database)
 # The later systems' packages have other names and provide these.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS
-    "libc6 (>= 2.36), libssl3 (>= 3.0.0), libcurl4 (>= 7.88), libuv1 (>= 1.44), libedit2 (>= 3.1), libqrencode4 (>= 4.1), zlib1g, passwd")
+    "libc6 (>= 2.36), libssl3 (>= 3.0.0), libcurl4 (>= 7.88), libuv1 (>= 1.44), libedit2 (>= 3.1), libqrencode4 (>= 4.1), zlib1g, passwd, ca-certificates, tzdata")
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "lua-busted") # for `usher policy test`
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${package}/debian/postinst ${package}/debian/prerm
     ${package}/debian/postrm ${package}/debian/conffiles)

@@ -1,5 +1,6 @@
 --- What the package relies on: a node tells the service manager how it is, and marks its log lines.
 local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
 local process = require "spec.support.process"
 local unix = require "socket.unix"
 local uv = require "luv"
@@ -43,6 +44,41 @@ describe("a node as a service", function()
         assert.equal(0, node:wait(20))
         for line in node:output():gmatch("[^\n]+") do assert.truthy(line:find("^<[3467]>%d%d%d%d%-"), line) end
         assert.truthy(node:output():find("<6>", 1, true))
+    end)
+
+    it("sends READY=1 later if the service manager's queue is full", function()
+        local filler = unix.dgram()
+        assert(filler:connect(dir .. "/notify"))
+        filler:settimeout(0)
+        local senders = { filler }
+        while filler:send "filler" do -- a new sender each time, so that the receiver's limit is the one we reach
+            filler = unix.dgram()
+            assert(filler:connect(dir .. "/notify"))
+            filler:settimeout(0)
+            senders[#senders + 1] = filler
+        end
+        local c = cluster.new { n = 1, env = function() return { NOTIFY_SOCKET = dir .. "/notify" } end }
+        finally(function() c:close() end)
+        for _, sender in ipairs(senders) do sender:close() end
+        for _ = 2, #senders do assert.equal("filler", socket:receive()) end
+        wait_message "^READY=1\n"
+        wait_message "^STATUS=localhost:%d+: leader"
+        assert.equal(0, c:stop(1))
+    end)
+
+    it("may bind ports below 1024, and has no other capability", function()
+        local unit = files.read "contrib/package/usher@.service"
+        assert.equal("CAP_NET_BIND_SERVICE", unit:match "\nAmbientCapabilities=([^\n]*)")
+        assert.equal("CAP_NET_BIND_SERVICE", unit:match "\nCapabilityBoundingSet=([^\n]*)")
+    end)
+
+    it("is installed with the CA certificates and time zones that it reads", function()
+        local depends = files.read("contrib/package/package.cmake"):match 'CPACK_DEBIAN_PACKAGE_DEPENDS%s+"(.-)"'
+        local install = files.read("contrib/container/Dockerfile"):match "apt%-get install[^\n]*"
+        for _, name in ipairs { "ca-certificates", "tzdata" } do
+            assert.truthy(depends:find(name, 1, true), name)
+            assert.truthy(install:find(name, 1, true), name)
+        end
     end)
 
     it("tells nothing to a log that is not the journal's", function()

@@ -1,6 +1,11 @@
-/* See service_notify.h. A message that cannot be sent is dropped: the node is not there for it. */
+/* Sends notifications to the service manager without blocking the event loop.
+ *
+ * If the manager's queue is full, a message stays pending and is retried on a timer: systemd would
+ * wait forever for a lost READY=1. Only the newest message of each kind is kept. A message that
+ * fails for any other reason is dropped. */
 #include "console/programs/node/service_notify.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -16,11 +21,26 @@
 #include "base/log.h"
 #include "cluster/cluster.h"
 
-/* The handles live as long as the process; the node's end closes them with its loop. */
+#define RETRY_MS      50
+#define MESSAGE_BYTES 640
+
+/* Pending messages are sent in this order. */
+enum notice {
+    NOTICE_STARTED,
+    NOTICE_ROLE,
+    NOTICE_RELOADING,
+    NOTICE_RELOADED,
+    NOTICE_STOPPING,
+    NOTICES
+};
+
+/* The handles live as long as the process. The node closes them together with its event loop. */
 static struct {
     struct node *node;
     const char *address;
     uv_signal_t hangup, terminate, interrupt;
+    uv_timer_t retry;
+    char pending[NOTICES][MESSAGE_BYTES]; /* "" if nothing is pending */
 } notify;
 
 void notify_mark_log(void)
@@ -35,34 +55,61 @@ void notify_mark_log(void)
     }
 }
 
-/* A path, or `@name` for one in the kernel's own list. */
-static void tell(const char *text)
+/* Sends one datagram and returns 0 or an errno value. $NOTIFY_SOCKET is a path, or `@name` for an
+ * abstract socket. */
+static int send_message(const char *text)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un name = { .sun_family = AF_UNIX };
     size_t len = path != NULL ? strlen(path) : 0;
     if (len < 2 || len >= sizeof name.sun_path) {
-        return;
+        return EINVAL;
     }
     memcpy(name.sun_path, path, len);
     if (path[0] == '@') {
         name.sun_path[0] = 0;
     }
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd >= 0) {
-        socklen_t bytes = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len);
-        (void)sendto(fd, text, strlen(text), MSG_NOSIGNAL, (struct sockaddr *)&name, bytes);
-        (void)close(fd);
+    if (fd < 0) {
+        return errno;
     }
+    socklen_t bytes = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len);
+    ssize_t sent = sendto(fd, text, strlen(text), MSG_NOSIGNAL, (struct sockaddr *)&name, bytes);
+    int code = sent < 0 ? errno : 0;
+    (void)close(fd);
+    return code;
+}
+
+static bool is_temporary(int code)
+{
+    return code == EAGAIN || code == EINTR || code == ENOBUFS || code == ENOMEM || code == EMFILE ||
+           code == ENFILE;
+}
+
+static void send_pending(uv_timer_t *retry)
+{
+    for (int i = 0; i < NOTICES; i++) {
+        if (notify.pending[i][0] != 0 && is_temporary(send_message(notify.pending[i]))) {
+            (void)uv_timer_start(retry, send_pending, RETRY_MS, 0);
+            return;
+        }
+        notify.pending[i][0] = 0;
+    }
+}
+
+static void post(enum notice kind, const char *text)
+{
+    (void)snprintf(notify.pending[kind], MESSAGE_BYTES, "%s", text);
+    send_pending(&notify.retry);
 }
 
 static void on_role(void *arg, int role, const char *leader, uint64_t term)
 {
-    char text[640];
+    char text[MESSAGE_BYTES];
     (void)arg, (void)term;
     (void)snprintf(text, sizeof text, "STATUS=%s: %s%s%s", notify.address, cluster_role_name(role),
                    leader[0] != 0 ? ", leader is " : "", leader);
-    tell(text);
+    post(NOTICE_ROLE, text);
 }
 
 static const struct service_events events = { .role = on_role };
@@ -77,14 +124,14 @@ static void on_hangup(uv_signal_t *handle, int number)
     (void)snprintf(text, sizeof text, "RELOADING=1\nMONOTONIC_USEC=%llu",
                    (unsigned long long)now.tv_sec * 1000000 +
                        (unsigned long long)now.tv_nsec / 1000);
-    tell(text);
-    tell("READY=1");
+    post(NOTICE_RELOADING, text);
+    post(NOTICE_RELOADED, "READY=1");
 }
 
 static void on_end(uv_signal_t *handle, int number)
 {
     (void)handle, (void)number;
-    tell("STOPPING=1\nSTATUS=hands over and answers what was begun");
+    post(NOTICE_STOPPING, "STOPPING=1\nSTATUS=transferring leadership and finishing open requests");
 }
 
 static void listen_for(uv_signal_t *handle, uv_signal_cb cb, int number)
@@ -101,9 +148,11 @@ void notify_serve(struct node *node, const char *address)
     }
     notify.node = node;
     notify.address = address;
+    (void)uv_timer_init(node_loop(node), &notify.retry);
+    uv_unref((uv_handle_t *)&notify.retry);
     listen_for(&notify.hangup, on_hangup, SIGHUP);
     listen_for(&notify.terminate, on_end, SIGTERM);
     listen_for(&notify.interrupt, on_end, SIGINT);
     service_listen(node_service(node), &events, NULL);
-    tell("READY=1\nSTATUS=waits for the other nodes");
+    post(NOTICE_STARTED, "READY=1\nSTATUS=waits for the other nodes");
 }
