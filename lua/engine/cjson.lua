@@ -1,19 +1,111 @@
---- `require "cjson"`: encode, decode and null as users of lua-cjson know them, over the sandbox's own JSON, whose time
---- and memory are counted. Unlike lua-cjson it keeps integers, and sorts keys.
-local M = { _NAME = "cjson", null = json.decode("null", true) }
+--- `require "cjson"`: the interface of lua-cjson 2.1.0 on top of the sandbox's JSON library, which counts time and
+--- memory and gives the same text on every node. docs/scripts.md lists the differences from lua-cjson.
+local NULL = json.decode("null", true)
+local INT_MAX = (1 << 31) - 1
 
---- Raises what is wrong. A null is cjson.null.
----@param text string
----@return any
-function M.decode(text)
-    local value, message, code = json.decode(text, true)
-    if value == nil and code then error(message, 2) end
-    return value
+-- ---- Settings. Each reader returns the value to store, or nil and what it expected.
+
+local function integer(min, max)
+    return function(value)
+        value = math.tointeger(tonumber(value))
+        if value and value >= min and value <= max then return value end
+        return nil, ("an integer between %d and %d"):format(min, max)
+    end
 end
 
---- Raises what cannot be encoded, and where it is.
----@param value any
----@return string
-function M.encode(value) return json.encode(value) end
+local function switch(third_choice)
+    return function(value)
+        if type(value) == "boolean" then return value and "on" or "off" end
+        if value == "on" or value == "off" or value == third_choice then return value end
+        return nil, third_choice and ('true, false or "%s"'):format(third_choice) or "true or false"
+    end
+end
 
-return M
+--- For each configuration function, the field and the reader of each argument.
+local SETTERS = {
+    encode_sparse_array = { { "convert", switch() }, { "ratio", integer(0, INT_MAX) },
+        { "safe", integer(0, INT_MAX) } },
+    encode_max_depth = { { "encode_depth", integer(1, INT_MAX) } },
+    decode_max_depth = { { "decode_depth", integer(1, INT_MAX) } },
+    encode_number_precision = { { "precision", integer(1, 14) } },
+    encode_keep_buffer = { { "keep_buffer", switch() } },
+    encode_invalid_numbers = { { "encode_invalid", switch "null" } },
+    decode_invalid_numbers = { { "decode_invalid", switch() } },
+}
+
+--- The encoder in src/sandbox/lua_json.c reads this table. Two defaults are more lenient than lua-cjson's until the
+--- user sets them: `slack` allows more holes in an array, and without `precision` floats lose no digits.
+local function default_settings()
+    return { dialect = "cjson", convert = "off", ratio = 2, safe = 10, slack = 64, encode_depth = 1000,
+        decode_depth = 1000, keep_buffer = "on", encode_invalid = "off", decode_invalid = "on" }
+end
+
+local function reported(settings, field)
+    local value = settings[field]
+    if value == "on" or value == "off" then return value == "on" end
+    return value or 14 -- only `precision` can be unset
+end
+
+--- Returns a function that changes the settings for which it gets an argument, and returns all of them.
+local function setter(name, settings)
+    return function(...)
+        local results = {}
+        for i, parameter in ipairs(SETTERS[name]) do
+            local field, read, given = parameter[1], parameter[2], select(i, ...)
+            if given ~= nil then
+                local value, expected = read(given)
+                if not value then error(("bad argument #%d to '%s' (expected %s)"):format(i, name, expected), 2) end
+                settings[field] = value
+                if name == "encode_sparse_array" then settings.slack = 0 end
+            end
+            results[i] = reported(settings, field)
+        end
+        return table.unpack(results)
+    end
+end
+
+-- ---- Instances
+
+local function is_deeper_than(value, depth)
+    if type(value) ~= "table" then return false end
+    if depth == 0 then return true end
+    for _, item in pairs(value) do
+        if is_deeper_than(item, depth - 1) then return true end
+    end
+    return false
+end
+
+-- The decoder rejects deeper texts by itself (JSON_DEPTH_MAX).
+local DECODER_DEPTH_MAX = 64
+
+---@return table cjson
+local function new_instance()
+    local settings = default_settings()
+    local M = { _NAME = "cjson", _VERSION = "2.1.0", null = NULL }
+    for name in pairs(SETTERS) do M[name] = setter(name, settings) end
+
+    --- Decodes JSON text, with cjson.null for null. Raises an error if the text is invalid.
+    ---@param text string
+    ---@return any
+    function M.decode(text)
+        local value, message, code = json.decode(text, true)
+        if value == nil and code then error(message, 2) end
+        if settings.decode_depth < DECODER_DEPTH_MAX and is_deeper_than(value, settings.decode_depth) then
+            error(("JSON: nested more than %d levels deep"):format(settings.decode_depth), 2)
+        end
+        return value
+    end
+
+    --- Encodes a value as JSON. Raises an error that names the position of anything that cannot be encoded.
+    ---@param value any
+    ---@return string
+    function M.encode(value) return json.encode(value, settings) end
+
+    --- Returns an independent instance with the default settings.
+    ---@return table cjson
+    M.new = new_instance
+
+    return M
+end
+
+return new_instance()

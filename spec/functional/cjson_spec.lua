@@ -10,7 +10,7 @@ assert(cjson.encode(value.a) == "[1,null,2.5]" and cjson.encode(value.c) == "{}"
 assert(not pcall(cjson.decode, "{"))
 local none, why = safe.decode "{"
 assert(none == nil and type(why) == "string")
-assert(safe.encode(print) == nil)
+assert(safe.encode(pcall) == nil)
 ]]
 
 describe("require \"cjson\"", function()
@@ -33,7 +33,7 @@ describe("require \"cjson\"", function()
         local dir = cluster.directory()
         cluster.write(dir .. "/policy.lua", USE .. "return policy { name = 'mine', rules = {} }")
         cluster.write(dir .. "/policy_spec.lua", 'describe("it", function() it("is there", function()\n' .. USE ..
-            "end) end)")
+            'require("usher.test").house { rows = { "A: ." }, policy = "policy.lua" } end) end)')
         local status, out, err = process.run { cluster.usher, "policy", "test", dir }
         assert.equal(0, status, out .. err)
         os.execute(("rm -rf '%s'"):format(dir))

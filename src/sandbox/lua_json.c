@@ -69,7 +69,19 @@ struct frame { /* where we are, for error texts */
     unsigned depth;
 };
 
+/* The settings of a `cjson` instance (lua/engine/cjson.lua). */
+struct cjson_settings {
+    bool convert_sparse; /* encode an excessively sparse array as an object */
+    /* An array is excessively sparse if its highest index exceeds both `safe` and `ratio` times the
+     * number of elements plus `slack`. A ratio of 0 turns the check off. */
+    lua_Integer ratio, safe, slack;
+    lua_Integer max_depth;
+    lua_Integer precision;            /* significant digits of numbers; 0 for as many as needed */
+    bool write_invalid, null_invalid; /* what NaN and infinity become; an error if both are false */
+};
+
 struct encoder {
+    const struct cjson_settings *cjson; /* NULL for json.encode */
     lua_State *L;
     struct buf *out;
     lua_json_other_cb other;
@@ -126,28 +138,42 @@ _Noreturn static void refuse(struct encoder *c, const struct frame *at, const ch
     abort(); /* not reached: luaL_error does not return */
 }
 
-/* The shortest text that reads back as the same number; 6.0 stays a float. */
-static void put_float(struct encoder *c, double v, const struct frame *at)
+#define FLOAT_TEXT_BYTES 40
+
+/* Writes the shortest text that reads back as the same number, unless a precision is set. */
+static void format_float(const struct encoder *c, double v, char text[FLOAT_TEXT_BYTES])
 {
-    char text[40];
-    if (!isfinite(v)) {
-        refuse(c, at, isnan(v) ? "NaN" : "an infinite number");
-    }
-    for (int digits = 15; digits <= 17; digits++) {
-        (void)snprintf(text, sizeof text, "%.*g", digits, v);
-        if (strtod(text, NULL) == v) {
+    int precision = c->cjson != NULL ? (int)c->cjson->precision : 0;
+    for (int digits = precision != 0 ? precision : 15; digits <= 17; digits++) {
+        (void)snprintf(text, FLOAT_TEXT_BYTES, "%.*g", digits, v);
+        if (precision != 0 || strtod(text, NULL) == v) {
             break;
         }
     }
-    bool integral = true;
-    for (char *p = text; *p != 0; p++) {
-        if (*p == ',') {
-            *p = '.'; /* a locale's decimal mark */
-        }
-        integral = integral && (*p == '-' || (*p >= '0' && *p <= '9'));
+    char *comma = strchr(text, ','); /* the decimal mark of some locales */
+    if (comma != NULL) {
+        *comma = '.';
     }
+}
+
+/* json.encode writes 6.0 so that it stays a float. cjson writes 6. */
+static void put_float(struct encoder *c, double v, const struct frame *at)
+{
+    char text[FLOAT_TEXT_BYTES];
+    const struct cjson_settings *cjson = c->cjson;
+    if (!isfinite(v) && cjson != NULL && (cjson->write_invalid || cjson->null_invalid)) {
+        const char *word = isnan(v) ? "nan" : "inf";
+        buf_put_str(c->out, cjson->write_invalid && v < 0 ? "-" : "");
+        buf_put_str(c->out, cjson->write_invalid ? word : "null");
+        return;
+    }
+    if (!isfinite(v)) {
+        refuse(c, at, isnan(v) ? "NaN" : "an infinite number");
+    }
+    format_float(c, v, text);
+    bool integral = text[strspn(text, "-0123456789")] == 0;
     buf_put_str(c->out, text);
-    buf_put_str(c->out, integral ? ".0" : "");
+    buf_put_str(c->out, integral && cjson == NULL ? ".0" : "");
 }
 
 struct keys {
@@ -234,25 +260,80 @@ static void encode_object(struct encoder *c, int index, size_t count, const stru
     lua_pop(L, 1);
 }
 
+/* [-0, +1] Pushes the object key for the table key at `index`. lua-cjson allows numbers. */
+static void push_string_key(struct encoder *c, int index, const struct frame *at)
+{
+    lua_State *L = c->L;
+    char text[FLOAT_TEXT_BYTES];
+    if (lua_type(L, index) == LUA_TSTRING) {
+        lua_pushvalue(L, index);
+    } else if (lua_isinteger(L, index)) {
+        lua_pushfstring(L, "%I", lua_tointeger(L, index));
+    } else if (lua_type(L, index) == LUA_TNUMBER && isfinite(lua_tonumber(L, index))) {
+        format_float(c, lua_tonumber(L, index), text);
+        lua_pushstring(L, text);
+    } else {
+        refuse(c, at, "a key that is neither a string nor a finite number");
+    }
+}
+
+/* Encodes a table with numeric keys as an object. It works on a copy with string keys, so that the
+ * keys are sorted like those of any other object. */
+static void encode_mixed(struct encoder *c, int index, const struct frame *at)
+{
+    lua_State *L = c->L;
+    size_t count = 0;
+    bool collides = false;
+    lua_newtable(L);
+    int copy = lua_gettop(L);
+    lua_pushnil(L);
+    while (lua_next(L, index)) {
+        push_string_key(c, copy + 1, at);
+        lua_pushvalue(L, -1);
+        /* Reported after the loop, so that the error does not depend on the order of the keys. */
+        collides = lua_rawget(L, copy) != LUA_TNIL || collides;
+        lua_pop(L, 1);
+        lua_insert(L, -2);
+        lua_rawset(L, copy);
+        count++;
+    }
+    if (collides) {
+        refuse(c, at, "a table with two keys that are the same as strings");
+    }
+    encode_object(c, copy, count, at);
+    lua_pop(L, 1);
+}
+
+static bool is_too_sparse(const struct cjson_settings *cjson, const struct keys *k)
+{
+    if (cjson == NULL) {
+        return (size_t)k->max > 2 * k->integers + 64;
+    }
+    return cjson->ratio > 0 && k->max > cjson->safe &&
+           k->max > (lua_Integer)k->integers * cjson->ratio + cjson->slack;
+}
+
 static void encode_table(struct encoder *c, int index, const struct frame *at)
 {
-    if (at->depth >= JSON_DEPTH_MAX) {
+    if (at->depth >= JSON_DEPTH_MAX || (c->cjson != NULL && at->depth >= c->cjson->max_depth)) {
         refuse(c, NULL, "a table nested too deeply (or into itself)");
     }
     luaL_checkstack(c->L, 10, "JSON");
     struct keys k = count_keys(c->L, index);
     bool list = k.integers > 0 || is_marked(c->L, index);
-    if (k.others > 0 || (list && k.strings > 0)) {
+    bool mixed = k.others > 0 || (list && k.strings > 0);
+    bool sparse = list && !mixed && is_too_sparse(c->cjson, &k);
+    if (c->cjson != NULL && (mixed || (sparse && c->cjson->convert_sparse))) {
+        encode_mixed(c, index, at);
+    } else if (mixed) {
         refuse(c, at, "a table that is neither a list nor an object");
-    }
-    if (!list) {
-        encode_object(c, index, k.strings, at);
-        return;
-    }
-    if ((size_t)k.max > 2 * k.integers + 64) {
+    } else if (sparse) {
         refuse(c, at, "a list with so many holes");
+    } else if (list) {
+        encode_list(c, index, k.max, at);
+    } else {
+        encode_object(c, index, k.strings, at);
     }
-    encode_list(c, index, k.max, at);
 }
 
 static void encode_value(struct encoder *c, int index, const struct frame *at)
@@ -264,7 +345,7 @@ static void encode_value(struct encoder *c, int index, const struct frame *at)
     case LUA_TNIL: buf_put_str(c->out, "null"); break;
     case LUA_TBOOLEAN: buf_put_str(c->out, lua_toboolean(L, index) ? "true" : "false"); break;
     case LUA_TNUMBER:
-        if (lua_isinteger(L, index)) {
+        if (lua_isinteger(L, index) && (c->cjson == NULL || c->cjson->precision == 0)) {
             json_put_int(c->out, lua_tointeger(L, index));
         } else {
             put_float(c, lua_tonumber(L, index), at);
@@ -295,17 +376,26 @@ static void encode_value(struct encoder *c, int index, const struct frame *at)
     }
 }
 
-void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb other)
+static void encode_root(lua_State *L, int index, struct buf *out, lua_json_other_cb other,
+                        const struct cjson_settings *cjson)
 {
-    struct encoder c = {
-        .L = L, .out = out, .other = other, .guarded = sandbox_guards(L), .bytes_paid = out->len
-    };
+    struct encoder c = { .cjson = cjson,
+                         .L = L,
+                         .out = out,
+                         .other = other,
+                         .guarded = sandbox_guards(L),
+                         .bytes_paid = out->len };
     struct frame root = { 0 };
     luaL_checkstack(L, 10, "JSON");
     encode_value(&c, lua_absindex(L, index), &root);
     if (out->failed) {
         (void)luaL_error(L, "JSON: out of memory");
     }
+}
+
+void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb other)
+{
+    encode_root(L, index, out, other, NULL);
 }
 
 /* ---- Decoding ------------------------------------------------------------ */
@@ -451,9 +541,49 @@ static int buf_gc(lua_State *L)
     return 0;
 }
 
+/* Returns an integer field of the table at `index`, clamped to 0..max. */
+static lua_Integer integer_field(lua_State *L, int index, const char *name, lua_Integer max)
+{
+    lua_getfield(L, index, name);
+    lua_Integer value = lua_tointeger(L, -1);
+    lua_pop(L, 1);
+    value = value < max ? value : max;
+    return value > 0 ? value : 0;
+}
+
+/* Returns whether a field of the table at `index` is the string `text`. */
+static bool field_is(lua_State *L, int index, const char *name, const char *text)
+{
+    bool same =
+        lua_getfield(L, index, name) == LUA_TSTRING && strcmp(lua_tostring(L, -1), text) == 0;
+    lua_pop(L, 1);
+    return same;
+}
+
+/* Returns false if the value at `index` is not the settings table of a `cjson` instance. */
+static bool read_settings(lua_State *L, int index, struct cjson_settings *out)
+{
+    if (!lua_istable(L, index) || !field_is(L, index, "dialect", "cjson")) {
+        return false;
+    }
+    *out = (struct cjson_settings){ .convert_sparse = field_is(L, index, "convert", "on"),
+                                    .ratio = integer_field(L, index, "ratio", INT32_MAX),
+                                    .safe = integer_field(L, index, "safe", INT32_MAX),
+                                    .slack = integer_field(L, index, "slack", INT32_MAX),
+                                    .max_depth = integer_field(L, index, "encode_depth", INT32_MAX),
+                                    .precision = integer_field(L, index, "precision", 17),
+                                    .write_invalid = field_is(L, index, "encode_invalid", "on"),
+                                    .null_invalid = field_is(L, index, "encode_invalid", "null") };
+    return true;
+}
+
+/* json.encode(value [, settings]). Only `cjson` passes settings; any other second argument is
+ * ignored. */
 static int l_encode(lua_State *L)
 {
+    struct cjson_settings settings;
     luaL_checkany(L, 1);
+    bool is_cjson = read_settings(L, 2, &settings);
     lua_settop(L, 1);
     struct buf *out = lua_newuserdatauv(L, sizeof *out, 0);
     buf_init(out);
@@ -465,7 +595,7 @@ static int l_encode(lua_State *L)
     void *const *other = lua_touserdata(L, lua_upvalueindex(1));
     lua_json_other_cb cb = NULL;
     memcpy(&cb, other, sizeof cb);
-    lua_json_encode(L, 1, out, cb);
+    encode_root(L, 1, out, cb, is_cjson ? &settings : NULL);
     lua_pushlstring(L, (const char *)out->data, out->len);
     buf_free(out);
     return 1;

@@ -1,4 +1,4 @@
---- `require "cjson.safe"`: the same, but nil and a message instead of an error.
+--- `require "cjson.safe"`: like `cjson`, but `encode` and `decode` return nil and a message instead of raising.
 local cjson = require "engine.cjson"
 
 local function guarded(f)
@@ -9,4 +9,13 @@ local function guarded(f)
     end
 end
 
-return { _NAME = "cjson.safe", null = cjson.null, decode = guarded(cjson.decode), encode = guarded(cjson.encode) }
+local function wrap(instance)
+    local M = {}
+    for name, value in pairs(instance) do M[name] = value end
+    M._NAME = "cjson.safe"
+    M.decode, M.encode = guarded(instance.decode), guarded(instance.encode)
+    function M.new() return wrap(cjson.new()) end
+    return M
+end
+
+return wrap(cjson)

@@ -130,7 +130,12 @@ static void push_bundle_chunk(lua_State *L, const char *name, const char *path, 
 {
     const char *file = lua_pushfstring(L, "%s.lua", path);
     if (lua_getfield(L, files, file) != LUA_TSTRING) {
-        luaL_error(L, "module '%s' not found: there is no %s in the bundle", name, file);
+        if (strcmp(name, "cjson") != 0 && strcmp(name, "cjson.safe") != 0) {
+            luaL_error(L, "module '%s' not found: there is no %s in the bundle", name, file);
+        }
+        /* Each bundle gets its own instance, so that its settings affect no other policy. */
+        lua_pop(L, 1);
+        lua_pushfstring(L, "return require('engine.%s').new()", name);
     }
     struct error e;
     error_clear(&e);
