@@ -1,89 +1,212 @@
---- Gives the seats of people who did not come back to the box office:
----     usher run lua/scripts/release-no-shows.lua EVENT @arrived.txt [--yes [--sure]]
---- arrived.txt holds the orders that were seen at the door, one in a line; what follows a blank, a comma
---- or a semicolon is ignored. Without --yes it only says what it would do. A line that is no order may be
---- a guest who came: then nothing is cancelled before --sure is said, too.
-local event, arrived, flags = arg[1], arg[2], {}
-for i = 3, #arg do flags[arg[i]] = true end
-local yes, sure = flags["--yes"], flags["--sure"]
-flags["--yes"], flags["--sure"] = nil, nil
-if not event or not arrived or next(flags) then
-    print("usage: usher run release-no-shows.lua EVENT @arrived.txt [--yes [--sure]]")
+--- Cancels the booked orders of guests who did not arrive, so that the box office can sell their seats:
+---     usher run lua/scripts/release-no-shows.lua EVENT [@arrived.csv] [--yes [--sure]]
+--- An order is kept whole if any of its tickets was checked in with `admit`, or if the list says that it arrived.
+--- The list has one of two forms:
+---   - One order at the start of each line. Anything after a space, comma or semicolon is ignored.
+---   - CSV with a column `order`, such as the staff page's door list. If it also has a column `admitted`, only the
+---     rows with a number above 0 or a "yes" there have arrived.
+--- Without --yes the script only reports what it would do. If it does not understand a line, or if nobody arrived at
+--- all, it cancels nothing unless --sure is also given.
+local flags, words = {}, {}
+for _, word in ipairs(arg) do
+    if word == "--yes" or word == "--sure" then flags[word] = true else words[#words + 1] = word end
+end
+local event, list, yes, sure = words[1], words[2], flags["--yes"], flags["--sure"]
+if not event or #words > 2 or list and list:find "^%-%-%S+$" then
+    print("usage: usher run release-no-shows.lua EVENT [@arrived.csv] [--yes [--sure]]")
     exit(2)
 end
 
---- The order that a line names, as the door or a spreadsheet wrote it.
-local function order_in(line)
-    return line:match('^%s*"?([^%s,;"]+)')
+-- ---- Reading the list
+
+local HEADER_ROWS_MAX = 30 -- a title may come before the header
+local COLUMNS = { order = "order", orderid = "order", admitted = "admitted", checkedin = "admitted",
+    arrived = "admitted" }
+local MARKS = { [""] = false, ["-"] = false, no = false, n = false, ["false"] = false,
+    yes = true, y = true, x = true, ["true"] = true }
+
+--- Removes surrounding spaces, including non-breaking ones.
+local function trim(text)
+    text = text:gsub("\u{a0}", " ")
+    return text:match "^.*%S" and text:match("^.*%S", (text:find "%S")) or ""
 end
 
-local at_the_door, lines = {}, {}
-for line in arrived:gmatch("[^\r\n]+") do
-    local order = order_in(line)
-    if order then
-        at_the_door[order] = true
-        lines[#lines + 1] = { order = order, text = line }
+--- Reads the quoted cell that starts at `at`. Returns its text and the next position, or nil if it is not closed.
+local function read_quoted(text, at)
+    local from = at + 1
+    while true do
+        local quote = text:find('"', from, true)
+        if not quote then return nil end
+        if text:sub(quote + 1, quote + 1) ~= '"' then return text:sub(at + 1, quote - 1), quote + 1 end
+        from = quote + 2
     end
 end
 
---- The places of an order at this event as `cancel` takes them, and how many people they are for. An
---- order may have seats at other events, too: those stay.
+--- Splits CSV text into at most `most` rows. A row is a list of cells, and `text` is its first line.
+local function read_rows(text, separator, most)
+    local rows, at = {}, 1
+    while at <= #text and #rows < most do
+        local row = { text = text:match("^[^\n]*", at) }
+        repeat
+            local start = text:match('^ *()"', at)
+            local quoted, after
+            if start then quoted, after = read_quoted(text, start) end
+            -- Text after the closing quote means a stray quote, which may have swallowed whole rows.
+            row.damaged = row.damaged or after and not text:find("^ *%f[\0\n" .. separator .. "]", after)
+                and quoted:find "\n"
+            local rest, stop, next_at = text:match("^([^\n" .. separator .. "]*)(.?)()", after or at)
+            row[#row + 1], at = trim((quoted or "") .. rest), next_at
+        until stop ~= separator
+        rows[#rows + 1] = row
+    end
+    return rows
+end
+
+--- Returns the positions of the known columns if the row is a header, otherwise nil.
+local function header_columns(row)
+    local columns = {}
+    for i, cell in ipairs(row) do
+        local name = COLUMNS[cell:lower():gsub("[%s_%-]", "")]
+        if name then columns[name] = columns[name] or i end
+    end
+    return columns.order and columns or nil
+end
+
+--- Returns the separator, the header's row number and its columns, or nil if the list has no header.
+local function find_header(text)
+    for separator in (",;\t|"):gmatch "." do
+        for i, row in ipairs(read_rows(text, separator, HEADER_ROWS_MAX)) do
+            local columns = header_columns(row)
+            if columns then return separator, i, columns end
+        end
+    end
+end
+
+--- Returns whether a cell of the `admitted` column means that somebody arrived, or nil if it is unclear.
+local function has_arrived(cell)
+    if not cell then return nil end
+    if cell:find "^%d[%d.,]*$" then return cell:find "[1-9]" ~= nil end
+    return MARKS[cell:lower()]
+end
+
+local function first_word(line) return trim(line):match '^"?([^%s,;"]+)' end
+
+--- Returns an entry for each row that is not empty. `title` marks rows above the header, which need not be orders.
+---@return { order: string?, arrived: boolean?, title: boolean?, text: string }[]
+local function read_list(text)
+    local entries = {}
+    local separator, header_row, columns = find_header(text)
+    if not separator then
+        for line in text:gmatch "[^\n]+" do
+            if line:find '[^%s,;"]' then
+                entries[#entries + 1] = { order = first_word(line), arrived = true, text = line }
+            end
+        end
+        return entries
+    end
+    for i, row in ipairs(read_rows(text, separator, math.huge)) do
+        if i < header_row then
+            entries[#entries + 1] = { order = first_word(row.text), arrived = true, title = true, text = row.text }
+        elseif table.concat(row) ~= "" and not header_columns(row) then
+            entries[#entries + 1] = { order = not row.damaged and row[columns.order] or nil, text = row.text,
+                arrived = not columns.admitted or has_arrived(row[columns.admitted]) }
+        end
+    end
+    return entries
+end
+
+-- ---- Deciding who arrived
+
+local orders, is_booked, arrived = {}, {}, {}
+for order in usher.each("orders", { event = event, status = "booked", linearizable = true }) do
+    orders[#orders + 1], is_booked[order.order] = order, true
+end
+for admission in usher.each("admissions", { event = event, linearizable = true }) do
+    arrived[admission.order] = true
+end
+
+--- Returns the ID of the order that `word` names, or nil. An order of another event or a cancelled one is no mistake.
+local function find_order(word)
+    if not word or word == "" then return nil end
+    if is_booked[word] then return word end
+    local found, message, code = usher.order { order = word }
+    if not found and code ~= "NOTFOUND" and code ~= "BADARG" then error(code .. " " .. message, 0) end
+    return found and found.order
+end
+
+local unclear, rows, listed = {}, 0, 0
+for _, entry in ipairs(read_list(list or "")) do
+    local id = find_order(entry.order)
+    if id or not entry.title then rows = rows + 1 end
+    if id and entry.arrived then
+        arrived[id], listed = true, listed + 1
+    elseif not entry.title and (not id or entry.arrived == nil) then
+        unclear[#unclear + 1] = entry.text
+    end
+end
+
+local no_shows = {}
+for _, order in ipairs(orders) do
+    if not arrived[order.order] then no_shows[#no_shows + 1] = order end
+end
+local came = #orders - #no_shows
+
+if #unclear > 0 then
+    print(("%d of %d lines are no order:"):format(#unclear, rows))
+    for i = 1, math.min(#unclear, 10) do print("    " .. unclear[i]) end
+    if #unclear > 10 then print("    ...") end
+end
+if yes and not sure and #no_shows > 0 then
+    local doubt = #unclear > 0 and "those lines may be guests who arrived"
+        or list and rows == 0 and "the list is empty"
+        or came == 0 and ("nobody is known to have arrived at event %s"):format(event)
+    if doubt then return nil, doubt .. ", so nothing was cancelled", "CONFLICT", "correct the list, or add --sure" end
+end
+
+-- ---- Cancelling
+
+--- Returns the order's seats at this event as arguments for `cancel`, and the number of people. Seats at other events
+--- are kept.
 local function places_here(order)
-    local words, people = json.list(), 0
+    local places, people = json.list(), 0
     for _, place in ipairs(order.seats) do
         if place.event == event then
             local word = ("%s:%s"):format(event, place.seat)
             if place.count then word = ("%s*%d"):format(word, place.count) end
             if place.type then word = word .. "=" .. place.type end
-            words[#words + 1], people = word, people + (place.count or 1)
+            places[#places + 1], people = word, people + (place.count or 1)
         end
     end
-    return #words < #order.seats and words or json.list(), people -- an empty list is the whole order
+    return #places < #order.seats and places or json.list(), people -- an empty list means the whole order
 end
 
-local booked, no_shows, came = {}, {}, 0
-for order in usher.each("orders", { event = event, status = "booked", linearizable = true }) do
-    booked[order.order] = true
-    if at_the_door[order.order] then came = came + 1 else no_shows[#no_shows + 1] = order end
-end
-
---- Lines that name no order at all. One of another event, or one that has ended since, is no mistake.
-local unmatched = {}
-for _, line in ipairs(lines) do
-    if not booked[line.order] then
-        local found, message, code = usher.order { line.order }
-        if not found and (code == "NOTFOUND" or code == "BADARG") then
-            unmatched[#unmatched + 1] = line.text
-        elseif not found then
-            return nil, message, code
-        end
-    end
-end
-if #unmatched > 0 then
-    print(("%d of %d lines are no order:"):format(#unmatched, #lines))
-    for i = 1, math.min(#unmatched, 10) do print("    " .. unmatched[i]) end
-    if #unmatched > 10 then print("    ...") end
-end
-if yes and not sure and #no_shows > 0 and (#unmatched > 0 or #lines == 0) then
-    return nil, #lines == 0 and ("the list is empty: all %d orders would be cancelled"):format(#no_shows)
-        or "guests who came may be among those lines, so nothing was cancelled", "CONFLICT",
-        "correct the list, or add --sure"
+--- Cancels the seats, unless the guest was checked in while the script was running.
+---@return table|false|nil order False if the guest has arrived, nil on an error.
+---@return string? message
+---@return string? code
+local function cancel(order, places)
+    local admissions, message, code = usher.admissions { event = event, order = order.order, linearizable = true }
+    if not admissions then return nil, message, code end
+    if admissions[1].admitted > 0 then return false end
+    return usher.cancel { order = order.order, seats = places }
 end
 
 local released, seats, failed = 0, 0, 0
 for _, order in ipairs(no_shows) do
     local places, people = places_here(order)
-    local done, message, code = not yes, nil, nil
-    if yes then done, message, code = usher.cancel { order = order.order, seats = places } end
+    local done, message, code = true, nil, nil
+    if yes then done, message, code = cancel(order, places) end
     if done then
         released, seats = released + 1, seats + people
+    elseif done == false then
+        came = came + 1
     else
         failed = failed + 1
         print(("%s: %s %s"):format(order.order, code, message))
     end
 end
 
-print(("%d orders came (%d on the list), %d %s, %d seats %s"):format(came, #lines, released,
+print(("%d orders came (%d on the list), %d %s, %d seats %s"):format(came, listed, released,
     yes and "were released" or "would be released", seats, yes and "are free again" or "would be free"))
-if not yes and released > 0 then print("say --yes to do it") end
+if not yes and released > 0 then print("add --yes to cancel them") end
 exit(failed > 0 and 1 or 0)
