@@ -31,11 +31,42 @@ local function get(tx, req)
     return { key = req.key, value = value }
 end
 
+--- Usher keeps its waiting lists and webhook cursors in the same key space as the users' values. Each entry has a
+--- pattern for such keys and, where a user could plausibly choose the same key, a test of the value.
+local INTERNAL = {
+    { "^wait:.+:" .. ("%d"):rep(12) .. "$" }, { "^wait::." }, { "^waitc:.+:." },
+    { "^wait$", function(value, tx) return value == tx:get "\1wait" end },
+    { "^waitc$", function(value) return type(value) == "table" and value.from and value.to end },
+    { "^webhooks/[^/]+$", function(value) return type(value) == "table" and value.index and value.state end },
+    { "^webhooks/[^/]+/retry$", function(value) return math.type(value) == "integer" end },
+}
+
+local function is_internal(tx, key)
+    if key:sub(1, 1) ~= "w" then return false end
+    for _, entry in ipairs(INTERNAL) do
+        if key:find(entry[1]) then return not entry[2] or entry[2](tx:get(key), tx) end
+    end
+    return false
+end
+
+--- The share of the transaction's budget, in percent, after which `keys` ends a page early.
+local USED_MAX = 50
+
 local function keys(tx, req)
-    local list = tx:keys(req.prefix, req.after, helpers.LIST_MAX)
-    local last = list[#list]
-    local more = #list == helpers.LIST_MAX and #tx:keys(req.prefix, last, 1) > 0
-    return helpers.list(list, more, more and ("keys '%s' --after '%s'"):format(req.prefix, last))
+    local prefix, list, after = req.prefix, {}, req.after
+    if prefix:find "^\1" then return helpers.list(list, false) end -- private data, such as the hashes of API keys
+    local show_internal = prefix:find "^waitc?:" or prefix:find "^webhooks/"
+    repeat
+        local page = tx:keys(prefix, after, helpers.LIST_MAX)
+        for i, key in ipairs(page) do
+            if #list == helpers.LIST_MAX or i % 100 == 0 and tx:used() >= USED_MAX then
+                return helpers.list(list, true, ("keys '%s' --after '%s'"):format(prefix, after))
+            end
+            if show_internal or not is_internal(tx, key) then list[#list + 1] = key end
+            after = key
+        end
+    until #page < helpers.LIST_MAX
+    return helpers.list(list, false)
 end
 
 return {
