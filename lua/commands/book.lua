@@ -73,14 +73,16 @@ end
 
 -- Adds to the refusal of a taken seat, or of a full area, what may be had instead.
 local function offer_instead(tx, req, hold, denial)
-    local words, how = denial.alternative or alternative_to(tx, req, hold), "free nearby: "
+    local words, field, how = denial.alternative or alternative_to(tx, req, hold), "free_nearby", "free nearby: "
     if not words then
         local request = { verb = "take", customer = req.customer, seats = req.seats, gains = req.seats, hold = hold,
             metadata = req.metadata, home = req.event }
-        words, how = alternatives.area(tx, request, denial.seat), "possible: "
+        words, field, how = alternatives.area(tx, request, denial.seat), "possible", "possible: "
     end
     denial.alternative = words
-    if words then denial.hint = how .. table.concat(words, " ") end
+    if not words then return end
+    denial.hint = how .. table.concat(words, " ")
+    denial.offered = { [field] = words, hint = denial.hint }
 end
 
 --- What to answer when tx:take has refused: the customer's own order, if these seats are its already, else

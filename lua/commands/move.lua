@@ -84,6 +84,7 @@ local function offer_instead(tx, order, seats, denial)
     local words = json.list {}
     for i, seat in ipairs(found) do words[i] = seat.label .. (gains[i].type and "=" .. gains[i].type or "") end
     denial.alternative, denial.hint = words, "free nearby: " .. table.concat(words, " ")
+    denial.offered = { free_nearby = words, hint = denial.hint }
     return denial
 end
 

@@ -160,6 +160,7 @@ local PROGRAMS = { bench = true, check = true, config = true, demo = true, plan 
 
 --- A hint for a line that was neither a command nor Lua, where it is meant for the shell.
 function M.misplaced(line)
+    if command_of(line) or line:find "^%s*%a+%s*[(,{]" then return nil end -- a command, or Lua
     local word = (line:match "^%s*(%a+)%s+[^=%s]" or line:match "^%s*(%a+)%s*$" or ""):lower()
     if word == "run" then return "it needs a file: run SCRIPT ARG..." end
     if word == "auth" then return "log in from the shell: usher console --user NAME" end

@@ -425,8 +425,9 @@ end
 
 local function propose(denial, words)
     denial.alternative = words
-    denial.hint = (denial.hint and denial.hint .. "; " or "") .. "possible: "
-        .. table.concat(denial.alternative, " ")
+    local own_hint = denial.hint
+    denial.hint = (own_hint and own_hint .. "; " or "") .. "possible: " .. table.concat(words, " ")
+    denial.offered = { possible = words, hint = denial.hint, own_hint = own_hint }
 end
 
 -- How long a take holds, or nil.

@@ -309,7 +309,8 @@ describe("policy deploy", function()
             local status, _, err = process.run({ cluster.usher, "policy", "--user", "app", table.unpack(words) },
                 { env = { USHER_ADDR = d:addresses(), USHER_PASSWORD = "x" } })
             assert.equal(1, status)
-            has(err, ("NOPERM `policy %s` needs access `admin`"):format(words[1]))
+            has(err, ("NOPERM `policy %s`"):format(words[1]))
+            has(err, "needs access `admin`")
         end
     end)
 

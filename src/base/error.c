@@ -65,6 +65,7 @@ int error_vset(struct error *e, int code, const char *fmt, va_list args)
 {
     if (e != NULL) {
         e->code = code;
+        e->reason = REASON_NONE;
         e->hint[0] = 0;
         (void)vsnprintf(e->message, sizeof e->message, fmt, args);
         replace_control_bytes(e->message);
@@ -119,6 +120,7 @@ void error_clear(struct error *e)
 {
     if (e != NULL) {
         e->code = 0;
+        e->reason = REASON_NONE;
         e->message[0] = 0;
         e->hint[0] = 0;
     }

@@ -47,11 +47,20 @@ enum error_code {
         ERR_COUNT_
 };
 
+/* Distinguishes errors that share a code, so that no caller has to read a message. Nodes exchange
+ * these numbers, so they never change. */
+enum error_reason {
+    REASON_NONE = 0,
+    REASON_REQUEST_ID_REUSED = 1, /* CONFLICT: the ID was used before with other arguments */
+    REASON_UNKNOWN_COMMAND = 2,   /* NOTFOUND: no command has this name */
+};
+
 #define ERROR_MESSAGE_BYTES 400
 #define ERROR_HINT_BYTES    240
 
 struct error {
-    int code; /* enum error_code; 0 while nothing failed */
+    int code;   /* enum error_code; 0 while nothing failed */
+    int reason; /* enum error_reason; error_set() resets it, so assign it afterwards */
     char message[ERROR_MESSAGE_BYTES];
     char hint[ERROR_HINT_BYTES]; /* "" when there is none */
 };

@@ -188,7 +188,9 @@ struct cluster_status {
     uint64_t node_id, cluster_id, term, commit, applied, last, digest, snapshot_index;
     int role;
     bool ready;
-    const char *waiting;                  /* founding: whom it waits for, else "" */
+    const char *waiting;      /* founding: whom it waits for, else "" */
+    size_t waiting_cause_len; /* `waiting` starts with the cause, which has this length, */
+    const char *waiting_hint; /* and ends with this advice for the operator, which may be "" */
     const struct cluster_member *members; /* valid until the next call */
     size_t members_count;
     uint64_t log_bytes, entries_in_flight;

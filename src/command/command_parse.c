@@ -430,6 +430,9 @@ static int unknown_command(const struct registry *r, struct span name, struct er
         return error_set(e, ERR_NOTFOUND, "no command was given");
     }
     error_set(e, ERR_NOTFOUND, "unknown command '%.*s'", SHOWN(name));
+    if (e != NULL) {
+        e->reason = REASON_UNKNOWN_COMMAND;
+    }
     if (near != NULL) {
         error_hint(e, "did you mean '%s'?", near);
     }

@@ -7,6 +7,7 @@
 
 #include "base/buf.h"
 #include "base/error.h"
+#include "command/answer_facts.h"
 #include "command/command.h"
 
 /* Who asks, and what they may do. */
@@ -26,8 +27,9 @@ struct answer {
     struct span fields;        /* code != 0: more JSON members, `"rule":"x","seat":"A1"`, or none */
     struct span json;          /* code 0 */
     /* code 0: the log index of the state that the answer shows. A read with this --min-index is not
-     * older. 0: not known (node commands; lists that another node has sent). */
+     * older. 0: not known (node commands; lists from an old leader). */
     uint64_t index;
+    struct span facts; /* encoded, may be empty: decode them with facts_read() */
 };
 
 /* Exactly once per request, on the loop, maybe from inside the submit. */

@@ -52,6 +52,7 @@ struct policy_answer {
     struct error error;
     struct buf fields; /* refusal: extra JSON members `"rule":"x","seat":"A1"` without braces */
     struct buf json;   /* code 0: the answer as JSON text */
+    struct buf facts;  /* about `json` or `fields` (command/answer_facts.h) */
     uint64_t index;    /* code 0: the log index of the state that it shows */
     struct span order, order2; /* order ids of the answer, for the result; may be empty */
     bool wrote;                /* effects were recorded */

@@ -544,15 +544,19 @@ void sandbox_close(struct sandbox *sb)
 struct compile {
     struct span text;
     const char *name;
+    bool located; /* the error is one that Lua starts with the name and the line */
 };
 
 /* [(struct compile *), -, the function] */
 static int compile_protected(lua_State *L)
 {
-    const struct compile *c = lua_touserdata(L, 1);
+    struct compile *c = lua_touserdata(L, 1);
     struct sandbox *sb = sandbox_of(L);
     lua_pushfstring(L, "@%s", c->name);
-    if (luaL_loadbufferx(L, c->text.data, c->text.len, lua_tostring(L, -1), "t") != LUA_OK) {
+    int status = luaL_loadbufferx(L, c->text.data, c->text.len, lua_tostring(L, -1), "t");
+    if (status != LUA_OK) {
+        bool binary = c->text.len > 0 && c->text.data[0] == LUA_SIGNATURE[0];
+        c->located = status == LUA_ERRSYNTAX && !binary && strlen(c->name) < LUA_IDSIZE;
         return lua_error(L);
     }
     lua_newtable(L);
@@ -564,13 +568,13 @@ static int compile_protected(lua_State *L)
 
 int sandbox_compile(lua_State *L, struct span text, const char *name, struct error *e)
 {
-    struct compile c = { text, name };
+    struct compile c = { text, name, false };
     lua_pushcfunction(L, compile_protected);
     lua_pushlightuserdata(L, &c);
     if (lua_pcall(L, 1, 1, 0) != LUA_OK) {
         const char *why = lua_tostring(L, -1);
         (void)error_set(e, ERR_BADARG, "%s", why != NULL ? why : "cannot be compiled");
-        if (strncmp(e->message, name, strlen(name)) != 0) {
+        if (!c.located) {
             error_prefix(e, "%s", name); /* some errors of the compiler name no place */
         }
         lua_pop(L, 1);

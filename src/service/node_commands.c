@@ -121,7 +121,14 @@ void service_answer(struct service *s, struct request *r, int code, const struct
     if (seen != NULL && *seen < run->seen_index) {
         *seen = run->seen_index;
     }
-    pending_answer(p, &(struct answer){ .code = code, .error = e, .json = json });
+    struct buf offers = BUF_INIT;
+    if (code != 0) { /* a user's script offers seats through its hint */
+        (void)offer_put_from_hint(&offers, OFFER_FREE_NEARBY, span_of(e->hint));
+        (void)offer_put_from_hint(&offers, OFFER_POSSIBLE, span_of(e->hint));
+    }
+    struct span fields = offers.failed ? SPAN_EMPTY : buf_span(&offers);
+    pending_answer(p, &(struct answer){ .code = code, .error = e, .fields = fields, .json = json });
+    buf_free(&offers);
     p->run = NULL;
     pending_free(p);
     node_run_free(run);

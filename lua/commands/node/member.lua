@@ -43,8 +43,8 @@ local function megabytes(bytes) return ("%.1f MB"):format(bytes / 1000000) end
 local function describe(state, address)
     local stage = state.stage
     if stage == "reaching" then
-        local absent = state.text:find("^no answer")
-        return ("waiting for %s: %s%s"):format(address, state.text, absent and "; start it there" or "")
+        local hint = (state.hint or "") ~= "" and "; " .. state.hint or ""
+        return ("waiting for %s: %s%s"):format(address, state.text, hint)
     end
     if stage == "waiting" then return ("waiting: %s"):format(state.text) end
     if stage == "learning" and state.total > 0 then

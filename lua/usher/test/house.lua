@@ -238,13 +238,13 @@ end
 function House:raw(line, user, vm)
     local list = type(line) == "table" and line or words.split(line)
     for i, word in ipairs(list) do list[i] = expand(self, word) end
-    local ok, a, b, c, d = self.store:run(vm or self.vm, list, self.now, user or self.user)
+    local ok, a, b, c, d, unknown = self.store:run(vm or self.vm, list, self.now, user or self.user)
     if ok and b ~= "" then
         self.last = b
         local verb = list[1]
         if verb == "hold" or verb == "book" or verb == "best" then self.newest[list[3]] = b end
     end
-    return ok, a, b, c, d
+    return ok, a, b, c, d, unknown -- unknown: no command has this name, which is a mistake in the test
 end
 
 --- The order that a command made, by the ids of those it answered with: a split made its second.
@@ -256,9 +256,6 @@ function M.made_by(verb, one, two)
     local id = verb == "split" and two or one
     return id ~= "" and id or nil
 end
-
---- Whether a refusal says that there is no such command: a slip in a script, not an answer.
-function M.is_unknown(code, message) return code == "NOTFOUND" and message:find("^unknown command") ~= nil end
 
 local function refusal_of(code, message, hint, fields)
     local out = fields ~= "" and json.decode("{" .. fields .. "}") or {}
@@ -481,8 +478,8 @@ function House:play(script)
             user = { name = "test", access = access, roles = words.split(roles) }
         elseif line ~= "" and line:sub(1, 2) ~= "--" then
             local asked = words.split(command or line)
-            local ok, code, order, other = self:raw({ table.unpack(asked) }, user)
-            if not ok and M.is_unknown(code, order) then words.fail(line .. ": " .. order) end
+            local ok, code, order, other, _, unknown = self:raw({ table.unpack(asked) }, user)
+            if unknown then words.fail(line .. ": " .. order) end
             if name then
                 self.named[name] = ok and M.made_by(asked[1], order, other) or nil
                 self.lost[name] = not ok and ("%s was refused: %s %s"):format(line, code, order) or nil

@@ -40,12 +40,13 @@ local function play_step(house, step)
         house:pass(step.line[2])
         return done
     end
-    local ok, answer, one, two = house:raw({ table.unpack(step.line) }, step.user)
-    if not ok and house_of.is_unknown(answer, one) then return nil, one end
+    local ok, answer, one, two, _, unknown = house:raw({ table.unpack(step.line) }, step.user)
+    if unknown then return nil, one end
     if not ok then return nil, answer == "INTERNAL" and "the policy failed: " .. one or nil end
     done.order = house_of.made_by(step.line[1], one, two)
     house.named[tostring(step.number)] = done.order
-    if UNJUDGED[step.line[1]] or answer:find('"already":true', 1, true) then return done end
+    local result = house_of.json.decode(answer)
+    if UNJUDGED[step.line[1]] or type(result) == "table" and result.already == true then return done end
     for _, id in ipairs { one, two } do
         if id ~= "" then table.insert(done.judged, id) end
     end

@@ -88,14 +88,18 @@ void cluster_status(struct cluster *c, struct cluster_status *out)
     out->snapshot_index = c->log.snapshot_index;
     out->role = own_role(c);
     out->ready = cluster_leads(c) && c->ready;
+    size_t hint_at = 0;
     buf_clear(&room->waiting);
     if (!has_cluster(c)) {
-        founding_waiting(c, &room->waiting);
+        hint_at = founding_waiting(c, &room->waiting);
     } else if (is_quarantined(c)) {
         buf_put_str(&room->waiting, quarantine_text(c));
     }
     buf_put_u8(&room->waiting, 0);
     out->waiting = room->waiting.failed ? "" : (const char *)room->waiting.data;
+    bool has_hint = hint_at > 0 && !room->waiting.failed;
+    out->waiting_cause_len = has_hint ? hint_at - strlen("; ") : strlen(out->waiting);
+    out->waiting_hint = has_hint ? out->waiting + hint_at : "";
     out->log_bytes = journal_log_bytes(c->journal);
     out->entries_in_flight = groups_in_flight(c);
     fill_members(c, out);

@@ -44,7 +44,7 @@ static void waiting_peer(const struct cluster *c, const struct cluster_peer *p, 
     }
 }
 
-void founding_waiting(struct cluster *c, struct buf *out)
+size_t founding_waiting(struct cluster *c, struct buf *out)
 {
     const struct cluster_peer *p;
     switch (c->members_room->founding) {
@@ -70,24 +70,25 @@ void founding_waiting(struct cluster *c, struct buf *out)
     case FOUNDING_STRANGER:
         for (p = c->peers; p != NULL; p = p->next) {
             if (p->hello && p->hello_state == HELLO_MEMBER) {
-                buf_printf(out,
-                           "%s is in a cluster that does not know this node; to add it, run: "
-                           "usher add-node %s --at %s",
-                           p->address, c->o.address, p->address);
-                return;
+                buf_printf(out, "%s is in a cluster that does not know this node; ", p->address);
+                size_t hint_at = out->len;
+                buf_printf(out, "to add it, run: usher add-node %s --at %s", c->o.address,
+                           p->address);
+                return hint_at;
             }
         }
         buf_put_str(out, "waiting for the cluster to answer");
         break;
     default: break;
     }
+    return 0;
 }
 
 void founding_say(struct cluster *c)
 {
     struct members_room *room = c->members_room;
     struct buf b = BUF_INIT;
-    founding_waiting(c, &b);
+    (void)founding_waiting(c, &b);
     buf_put_u8(&b, 0);
     uint64_t now = now_ms(c);
     if (!b.failed && b.len > 1 && now - room->founding_since_ms >= QUIET_MS) {

@@ -5,7 +5,9 @@
 #include "cluster/core/peers.h"
 
 void founding_say(struct cluster *c);
-void founding_waiting(struct cluster *c, struct buf *out); /* text */
+/* Appends the text. If it has the form "cause; advice", returns the offset of the advice, else 0.
+ */
+size_t founding_waiting(struct cluster *c, struct buf *out);
 /* Keeps the text that says how the peer's list differs from ours. */
 void founding_lists_differ(struct cluster *c, struct cluster_peer *p, const struct wire_hello *h);
 

@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/released_texts.h"
 #include "cluster/members/founding.h"
 #include "cluster/members/member_answer.h"
 
@@ -29,6 +30,13 @@ static void wait_for(struct cluster_change_state *st, const char *text)
 {
     st->stage = STAGE_REACHING;
     (void)snprintf(st->text, sizeof st->text, "%s", text);
+    st->hint[0] = 0;
+}
+
+static void wait_for_start(struct cluster_change_state *st, const char *text)
+{
+    wait_for(st, text);
+    (void)snprintf(st->hint, sizeof st->hint, "start it there");
 }
 
 static bool is_fresh(const struct cluster *c, uint64_t at_ms)
@@ -75,7 +83,7 @@ static int judge_down(struct cluster *c, const struct cluster_peer *p,
     if (p->down_code == ERR_CORRUPT) {
         wait_for(st, "what answers there is no usher node");
     } else {
-        wait_for(st, p->down_code != 0 ? p->down : "no answer yet");
+        wait_for_start(st, p->down_code != 0 ? p->down : RELEASED_NO_ANSWER " yet");
     }
     return ERR_NOTREADY;
 }
@@ -145,7 +153,7 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
     }
     if (p == NULL || p->other_id == 0 || p->other_id == old->id ||
         strcmp(p->other_address, old->address) != 0) {
-        wait_for(st, "no answer yet from a node with an empty data directory");
+        wait_for_start(st, RELEASED_NO_ANSWER " yet from a node with an empty data directory");
         return ERR_NOTREADY;
     }
     if (p->other_cluster != 0 && p->other_cluster != c->identity.cluster_id) {

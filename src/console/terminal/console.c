@@ -182,12 +182,31 @@ static bool show_program_help(struct console *c)
     return shown;
 }
 
+/* Makes the node's commands known to line_help.lua. Returns false if the node does not send them.
+ */
+static bool load_commands(struct console *c, struct error *e)
+{
+    struct buf json = BUF_INIT;
+    bool loaded = client_definitions(c->client, span_of("commands"), &json, e) == 0;
+    if (loaded) {
+        struct span text = buf_span(&json);
+        (void)render_assist_json(c->render, "define", &text, 1, NULL, NULL);
+    }
+    buf_free(&json);
+    return loaded;
+}
+
+/* Explains a failed line that starts with the name of a shell program. The commands are loaded only
+ * for such a line, and then it is checked again, because a command may have the same name. */
 static void hint_at_shell(struct console *c, struct error *e)
 {
     struct buf hint = BUF_INIT;
-    bool unknown = (e->code == ERR_BADARG && strstr(e->message, "syntax error") != NULL) ||
-                   (e->code == ERR_NOTFOUND && strstr(e->message, "there is no command") != NULL);
-    if (unknown && render_assist(c->render, "misplaced", &c->running, 1, &hint, NULL)) {
+    struct error ignored;
+    error_clear(&ignored);
+    if ((e->code == ERR_BADARG || e->code == ERR_NOTFOUND) &&
+        render_assist(c->render, "misplaced", &c->running, 1, NULL, NULL) &&
+        load_commands(c, &ignored) &&
+        render_assist(c->render, "misplaced", &c->running, 1, &hint, NULL)) {
         error_hint(e, "%.*s", SPAN_ARG(buf_span(&hint)));
     }
     buf_free(&hint);
@@ -266,14 +285,10 @@ static int put_file(struct span line, struct buf *word, struct buf *place, size_
 /* Adds the line to the statement, with the text of files that it names. */
 static int put_line(struct console *c, struct span line, struct buf *out, struct error *e)
 {
-    struct buf word = BUF_INIT, place = BUF_INIT, json = BUF_INIT;
-    struct span names = span_of("commands");
+    struct buf word = BUF_INIT, place = BUF_INIT;
     size_t at = 0;
     int code = 0;
-    if (memmem(line.data, line.len, " @", 2) != NULL &&
-        client_definitions(c->client, names, &json, e) == 0) {
-        struct span text = buf_span(&json);
-        (void)render_assist_json(c->render, "define", &text, 1, NULL, NULL);
+    if (memmem(line.data, line.len, " @", 2) != NULL && load_commands(c, e)) {
         char from[24] = "1";
         struct span args[] = { line, span_of(from) };
         while (code == 0 && render_assist(c->render, "file", args, 2, &word, &place)) {
@@ -285,7 +300,6 @@ static int put_line(struct console *c, struct span line, struct buf *out, struct
     buf_put(out, line.data + at, line.len - at);
     buf_free(&word);
     buf_free(&place);
-    buf_free(&json);
     return code;
 }
 

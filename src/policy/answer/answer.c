@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "command/answer_facts.h"
 #include "policy/answer/answer_json.h"
+#include "policy/answer/answer_seats.h"
 #include "policy/answer/dry_run_trace.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
@@ -14,6 +16,59 @@ static void note_order(struct policy *p, struct span *to, int slot, struct span 
 {
     memcpy(p->answer_ids[slot], id.data, id.len);
     *to = span_make(p->answer_ids[slot], id.len);
+}
+
+void answer_put_order_facts(struct buf *facts, const struct order *o)
+{
+    uint64_t seats = 0;
+    for (uint32_t i = 0; i < o->places_count; i++) {
+        seats += o->places[i].count;
+    }
+    facts_put_text(facts, FACT_ORDER, order_id(o));
+    facts_put_text(facts, FACT_CUSTOMER, order_customer(o));
+    facts_put_number(facts, FACT_ORDER_STATE,
+                     o->status == ORDER_HELD     ? FACT_ORDER_HELD
+                     : o->status == ORDER_BOOKED ? FACT_ORDER_BOOKED
+                                                 : FACT_ORDER_OTHER);
+    facts_put_number(facts, FACT_EXPIRES_MS, o->expires_ms);
+    facts_put_number(facts, FACT_SEATS, seats);
+}
+
+/* A table with an order's ID in its member `order` is that order, possibly with more members. */
+static void put_named_order_facts(struct policy *p, struct span id)
+{
+    const struct order *o = store_order(p->store, id);
+    if (o != NULL) {
+        answer_put_order_facts(&p->out->facts, o);
+    } else {
+        facts_put_text(&p->out->facts, FACT_ORDER, id);
+    }
+}
+
+/* Records how a list continues if its last row is { more = true, next = "..." }. [-0, +0] */
+static void put_list_facts(lua_State *L, int index, struct buf *facts)
+{
+    int top = lua_gettop(L);
+    if (lua_rawgeti(L, index, (lua_Integer)lua_rawlen(L, index)) == LUA_TTABLE) {
+        lua_pushliteral(L, "more");
+        bool more = lua_rawget(L, top + 1) == LUA_TBOOLEAN && lua_toboolean(L, -1);
+        lua_pushliteral(L, "next");
+        if (lua_rawget(L, top + 1) == LUA_TSTRING && more) {
+            facts_put_text(facts, FACT_NEXT, vm_to_span(L, -1));
+        }
+    }
+    lua_settop(L, top);
+}
+
+/* Whether the object at `index` is rendered with the log index as its last member. [-0, +0] */
+static bool ends_with_index(lua_State *L, int index, uint64_t shown)
+{
+    const struct object *json = object_test(L, index, OBJECT_JSON);
+    if (json != NULL) {
+        return json->number == JSON_ENDS_WITH_INDEX;
+    }
+    return shown > 0 && (object_test(L, index, OBJECT_ORDER) != NULL ||
+                         object_test(L, index, OBJECT_EVENT) != NULL);
 }
 
 /* Notes the orders of a table: its `order`, or the first two of its `orders`. The request's
@@ -29,6 +84,7 @@ static void note_members(lua_State *L, int index, struct policy_answer *out)
     } else if (lua_type(L, -1) == LUA_TSTRING && lua_rawlen(L, -1) <= ID_BYTES_MAX) {
         note_order(p, &out->order, 0,
                    vm_to_span(L, -1)); /* {"order": id, ...} made by the command */
+        put_named_order_facts(p, out->order);
     }
     lua_pop(L, 1);
     lua_pushliteral(L, "orders");
@@ -94,6 +150,7 @@ void answer_put(lua_State *L, int index)
     const struct object *o = object_test(L, index, OBJECT_ORDER);
     if (o != NULL) {
         note_order(p, &out->order, 0, span_make(o->id, o->id_len));
+        answer_put_order_facts(&out->facts, object_order(L, index));
     }
     bool table = lua_type(L, index) == LUA_TTABLE;
     bool own = table && has_own_index(L, index, shown);
@@ -104,15 +161,19 @@ void answer_put(lua_State *L, int index)
     }
     if (table) {
         note_members(L, index, out);
+        put_list_facts(L, index, &out->facts);
     }
     bool object = out->json.len > 0 && out->json.data[0] == '{';
-    if (object && (lua_isnil(L, index) || (table && !own))) {
+    bool add_index = object && (lua_isnil(L, index) || (table && !own));
+    if (add_index) {
         reopen_object(&out->json);
         json_field_int(&out->json, "index", (int64_t)shown);
         buf_put(&out->json, "}", 1);
     }
     if (p->dry_run) {
         add_trace(L, &out->json, object);
+    } else if (add_index || ends_with_index(L, index, shown)) {
+        facts_put_index_member(&out->facts, out->json.len, shown);
     }
 }
 
@@ -120,5 +181,7 @@ void answer_put_order(lua_State *L, struct span id)
 {
     struct policy *p = vm_of(L);
     note_order(p, &p->out->order, 0, id);
-    render_order(&p->out->json, p->store, vm_order(L, id), vm_index_shown(p));
+    const struct order *o = vm_order(L, id);
+    render_order(&p->out->json, p->store, o, vm_index_shown(p));
+    answer_put_order_facts(&p->out->facts, o);
 }

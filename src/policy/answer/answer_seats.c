@@ -150,5 +150,6 @@ int tx_seats_view(lua_State *L)
         vm_refusef(L, ERR_NOMEM, "no memory for the seats");
     }
     object_push_json(L, out);
+    ((struct object *)lua_touserdata(L, -1))->number = JSON_ENDS_WITH_INDEX;
     return 1;
 }

@@ -4,6 +4,9 @@
 
 #include <lua.h>
 
+/* The `number` of an OBJECT_JSON whose text has the current log index as its last member. */
+#define JSON_ENDS_WITH_INDEX 1
+
 int tx_seats_view(lua_State *L); /* tx:seats_view(event[, full[, own]]) -> ready JSON text */
 
 #endif

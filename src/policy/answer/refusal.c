@@ -6,10 +6,12 @@
 #include "policy/answer/refusal.h"
 
 #include <ctype.h>
+#include <lauxlib.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/json.h"
+#include "command/answer_facts.h"
 #include "policy/answer/answer_json.h"
 #include "policy/answer/dry_run_trace.h"
 #include "policy/objects/places.h"
@@ -78,10 +80,43 @@ static void set_message(struct error *e, int code, struct span message, struct s
     (void)error_set(e, code, "%.*s", (int)n, text);
 }
 
-static void put_fields(lua_State *L, struct buf *fields, struct span seat)
+/* [-0, +1] */
+static int push_member(lua_State *L, int table, const char *name)
 {
+    lua_pushstring(L, name);
+    return lua_rawget(L, table);
+}
+
+/* Writes the fields `free_nearby` and `possible`.
+ *
+ * The engine describes its own offer in the refusal's member `offered`: { free_nearby or possible =
+ * seats, hint = the hint with the offer, own_hint = the policy's part of it }. A policy makes an
+ * offer through its hint, and withdraws the engine's by replacing the hint. [-0, +0] */
+static void put_offers(lua_State *L, struct policy_answer *out, struct span hint)
+{
+    int top = lua_gettop(L), offered = top + 1;
+    bool valid = push_member(L, 1, "offered") == LUA_TTABLE &&
+                 push_member(L, offered, "hint") == LUA_TSTRING && span_eq(vm_to_span(L, -1), hint);
+    if (valid) {
+        hint = push_member(L, offered, "own_hint") == LUA_TSTRING ? vm_to_span(L, -1) : SPAN_EMPTY;
+    }
+    for (enum offer_kind kind = 0; kind < OFFER_KINDS; kind++) {
+        if (!offer_put_from_hint(&out->fields, kind, hint) && valid &&
+            push_member(L, offered, offer_field_name(kind)) == LUA_TTABLE) {
+            json_put_key(&out->fields, offer_field_name(kind));
+            lua_json_encode(L, -1, &out->fields, render_object);
+        }
+    }
+    facts_put_number(&out->facts, FACT_OFFER_BYTES, out->fields.len);
+    lua_settop(L, top);
+}
+
+static void put_fields(lua_State *L, struct policy_answer *out, struct span seat)
+{
+    struct buf *fields = &out->fields;
     struct span rule = push_text(L, "rule");
     if (rule.len > 0) {
+        facts_put_text(&out->facts, FACT_RULE, rule);
         json_field_string(fields, "rule", rule);
     }
     if (seat.len > 0) {
@@ -157,6 +192,8 @@ int refusal_answer(lua_State *L)
     }
     name_rules(L, &out->error);
     out->code = code;
-    put_fields(L, &out->fields, seat);
+    luaL_checkstack(L, 12, NULL);
+    put_offers(L, out, hint);
+    put_fields(L, out, seat);
     return 0;
 }

@@ -12,6 +12,7 @@
 #include <lauxlib.h>
 
 #include "base/json.h"
+#include "command/answer_facts.h"
 #include "policy/answer/answer.h"
 #include "policy/answer/answer_json.h"
 #include "policy/answer/dry_run_trace.h"
@@ -95,6 +96,7 @@ static void clear_answer(struct policy_answer *out)
     error_clear(&out->error);
     buf_clear(&out->fields);
     buf_clear(&out->json);
+    buf_clear(&out->facts);
     out->index = 0;
     out->order = out->order2 = span_make(NULL, 0);
     out->wrote = false;
@@ -119,7 +121,7 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
         out->error = e;
         out->code = rc;
         error_prefix(&out->error, "command %s", call->def->name);
-    } else if (out->code == 0 && (out->json.failed || out->fields.failed)) {
+    } else if (out->code == 0 && (out->json.failed || out->fields.failed || out->facts.failed)) {
         out->code = error_set(&out->error, ERR_NOMEM, "no memory for the answer");
     }
     if (out->code != 0) {
@@ -143,6 +145,7 @@ void policy_answer_free(struct policy_answer *a)
 {
     buf_free(&a->fields);
     buf_free(&a->json);
+    buf_free(&a->facts);
 }
 
 /* ---- A remembered answer ---- */
@@ -164,10 +167,12 @@ static void put_result(const struct policy *p, struct store *s, const struct res
         buf_put_str(&out->json, "}");
     } else if (a != NULL) {
         render_order(&out->json, s, a, index);
+        answer_put_order_facts(&out->facts, a);
     } else {
         buf_put_str(&out->json, "{");
         if (r->order.len > 0) {
             json_field_string(&out->json, "order", r->order);
+            facts_put_text(&out->facts, FACT_ORDER, r->order);
         }
         json_field_int(&out->json, "index", (int64_t)r->index);
         buf_put_str(&out->json, "}");
@@ -209,6 +214,7 @@ void policy_answer_again(struct policy *p, struct store *s, const struct call *c
     if (!shown) {
         buf_clear(&out->json);
         buf_clear(&out->fields);
+        buf_clear(&out->facts);
         out->code = 0;
         error_clear(&out->error);
         put_result(p, s, r, out);

@@ -142,6 +142,7 @@ static int take_outcome(lua_State *L, int status, lua_KContext k)
     if (lua_pcall(L, 1, 0, 0) != LUA_OK) {
         out->code = error_set(&out->error, ERR_INTERNAL, "an error that cannot be shown");
         buf_clear(&out->fields);
+        buf_clear(&out->facts);
     }
     if (p->dry_run && out->code != 0) {
         trace_put(L, &out->fields);

@@ -293,7 +293,8 @@ static int push_answer(lua_State *L, const struct policy_answer *a)
     lua_pushstring(L, a->error.message);
     lua_pushstring(L, a->error.hint);
     push_span(L, span_make((const char *)a->fields.data, a->fields.len));
-    return 5;
+    lua_pushboolean(L, a->error.reason == REASON_UNKNOWN_COMMAND);
+    return 6;
 }
 
 static int store_run(lua_State *L)

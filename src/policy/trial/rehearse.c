@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "command/answer_facts.h"
 #include "policy/trial/recorded_refusals.h"
 #include "policy/trial/rehearse_report.h"
 #include "store/effects/effect.h"
@@ -111,7 +112,8 @@ static void judge_call(struct rehearsal *h, const struct policy_user *user, uint
         struct span effects = store_tx_effects(h->s);
         buf_put(&h->effects, effects.data, effects.len);
     } else {
-        outcome_refuse(out, h->answer.code, h->answer.error.message, &h->answer.fields);
+        outcome_refuse(out, h->answer.code, h->answer.error.message,
+                       facts_read(buf_span(&h->answer.facts)).rule);
     }
     store_tx_undo(h->s);
     if (out->code == 0) {

@@ -1,6 +1,7 @@
 /* See rehearse_outcome.h. */
 #include "policy/trial/rehearse_outcome.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -126,29 +127,10 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
     }
 }
 
-/* The member `"rule":"..."`. */
-static void read_rule(const struct buf *fields, char out[RULE_BYTES])
-{
-    static const char key[] = "\"rule\":\"";
-    const char *at =
-        fields->len == 0 ? NULL : memmem(fields->data, fields->len, key, sizeof key - 1);
-    out[0] = 0;
-    if (at == NULL) {
-        return;
-    }
-    at += sizeof key - 1;
-    const char *end = (const char *)fields->data + fields->len;
-    size_t n = 0;
-    while (at < end && *at != '"' && n + 1 < RULE_BYTES) {
-        out[n++] = *at++;
-    }
-    out[n] = 0;
-}
-
-void outcome_refuse(struct outcome *out, int code, const char *message, const struct buf *fields)
+void outcome_refuse(struct outcome *out, int code, const char *message, struct span rule)
 {
     out->code = code;
-    read_rule(fields, out->rule);
+    (void)snprintf(out->rule, sizeof out->rule, "%.*s", SPAN_ARG(rule));
     (void)memcpy(out->message, message, sizeof out->message);
 }
 

@@ -39,6 +39,6 @@ void outcome_reader_free(struct outcome_reader *o);
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out);
 
 /* A refusal with its text and fields (the members of a JSON object, of which `rule` is kept). */
-void outcome_refuse(struct outcome *out, int code, const char *message, const struct buf *fields);
+void outcome_refuse(struct outcome *out, int code, const char *message, struct span rule);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/released_texts.h"
 #include "script/tasks/command_words.h"
 #include "script/tasks/task.h"
 
@@ -313,7 +314,7 @@ static void guess_command(const struct build *b, struct error *e)
         return;
     }
     (void)snprintf(lua, sizeof lua, "%s", e->message);
-    (void)error_set(e, ERR_NOTFOUND, "there is no command%s `%.*s`",
+    (void)error_set(e, ERR_NOTFOUND, RELEASED_NO_COMMAND "%s `%.*s`",
                     rest.len == 0 ? " or variable" : "", (int)n, b->line.data);
     if (nearest != NULL && rest.len > 0) {
         error_hint(e, "did you mean `%s`? (as Lua: %s)", nearest, lua);

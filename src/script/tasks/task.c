@@ -208,12 +208,13 @@ static int describe_error(lua_State *L)
     return 1;
 }
 
-/* `hold(1)`: a command that was called as if it were a function of that name. */
-static void hint_at_command(const struct scripts *s, struct error *e)
+/* `hold(1)`: a command that was called as if it were a function of that name. `raised` is the Lua
+ * interpreter's own error text, which is the only place where it reports the name. */
+static void hint_at_command(const struct scripts *s, const char *raised, struct error *e)
 {
     static const char before[] = "attempt to call a nil value (global '";
     char name[64] = "", lua[64] = "";
-    const char *at = strstr(e->message, before);
+    const char *at = strstr(raised, before);
     if (at == NULL || sscanf(at + sizeof before - 1, "%63[A-Za-z0-9_]", name) != 1) {
         return;
     }
@@ -228,19 +229,18 @@ static void hint_at_command(const struct scripts *s, struct error *e)
 
 #define RUNTIME_FILE "node/script_runtime.lua"
 
-/* A function of C names its caller's line, which may be the runtime's: the user's takes its place.
- */
-static void name_users_line(lua_State *co, struct error *e)
+/* Lua starts the error text of a C function with the caller's "FILE:LINE: ". If the caller is the
+ * runtime, the user's own line is more useful. */
+static void name_users_line(lua_State *co, const char *raised, struct error *e)
 {
-    const char *rest = strstr(e->message, ": ");
+    const char *rest = strstr(raised, ": ");
     lua_Debug frame;
-    if (rest == NULL || strncmp(e->message, RUNTIME_FILE ":", sizeof RUNTIME_FILE) != 0) {
+    if (rest == NULL || strncmp(raised, RUNTIME_FILE ":", sizeof RUNTIME_FILE) != 0) {
         return;
     }
     for (int level = 0; lua_getstack(co, level, &frame) && lua_getinfo(co, "Sl", &frame); level++) {
         if (frame.currentline > 0 && strcmp(frame.short_src, RUNTIME_FILE) != 0) {
-            memmove(e->message, rest + 2, strlen(rest + 2) + 1);
-            error_prefix(e, "%s:%d", frame.short_src, frame.currentline);
+            (void)error_set(e, e->code, "%s:%d%s", frame.short_src, frame.currentline, rest);
             return;
         }
     }
@@ -266,9 +266,11 @@ static void describe_raised(struct task *t, struct error *e)
     const char *text = lua_pcall(L, 1, 1, 0) == LUA_OK ? lua_tostring(L, -1) : NULL;
     (void)error_set(e, t->vm->sandbox.no_memory ? ERR_LIMIT : ERR_BADARG, "%s",
                     text != NULL ? text : "an error without text");
+    if (text != NULL) {
+        name_users_line(co, text, e);
+        hint_at_command(t->vm->scripts, text, e);
+    }
     lua_pop(L, 1);
-    name_users_line(co, e);
-    hint_at_command(t->vm->scripts, e);
 }
 
 static int make_traceback(lua_State *L)

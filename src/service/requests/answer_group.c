@@ -89,8 +89,11 @@ static void keep_answer(struct answer_group *g, struct pending *p, const struct 
     p->message_len = 0;
     p->hint_len = 0;
     p->fields_len = (uint32_t)a->fields.len;
+    p->facts_len = (uint32_t)a->facts.len;
+    buf_put(&g->text, a->facts.data, a->facts.len);
     buf_put(&g->text, a->json.data, a->json.len);
     if (a->code != 0) {
+        p->reason = a->error->reason;
         p->message_len = (uint32_t)strlen(a->error->message);
         p->hint_len = (uint32_t)strlen(a->error->hint);
         buf_put(&g->text, a->error->message, p->message_len);
@@ -102,7 +105,7 @@ static void keep_answer(struct answer_group *g, struct pending *p, const struct 
 
 void answer_group_add(struct answer_group *g, struct pending *p, const struct policy_answer *a)
 {
-    struct answer kept = { .code = a->code };
+    struct answer kept = { .code = a->code, .facts = buf_span(&a->facts) };
     if (a->code == 0) {
         kept.json = span_make((const char *)a->json.data, a->json.len);
         kept.index = a->index;
@@ -128,13 +131,18 @@ static void send_answer(struct answer_group *g, struct pending *p)
         return;
     }
     const char *text = g->text.data != NULL ? (const char *)g->text.data + p->answer_at : "";
+    struct span facts = span_make(text, p->facts_len);
+    text += p->facts_len;
     if (p->code == 0) {
-        struct answer granted = { .json = span_make(text, p->json_len), .index = p->answer_index };
+        struct answer granted = { .json = span_make(text, p->json_len),
+                                  .index = p->answer_index,
+                                  .facts = facts };
         pending_answer(p, &granted);
         return;
     }
     struct error e;
     e.code = p->code;
+    e.reason = p->reason;
     text += p->json_len;
     memcpy(e.message, text, p->message_len);
     e.message[p->message_len] = 0;
@@ -143,7 +151,8 @@ static void send_answer(struct answer_group *g, struct pending *p)
     e.hint[p->hint_len] = 0;
     struct answer refused = { .code = e.code,
                               .error = &e,
-                              .fields = span_make(text + p->hint_len, p->fields_len) };
+                              .fields = span_make(text + p->hint_len, p->fields_len),
+                              .facts = facts };
     pending_answer(p, &refused);
 }
 

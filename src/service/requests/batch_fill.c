@@ -18,6 +18,7 @@ static void set_refusal(struct policy_answer *a, int code, const char *message, 
     a->code = error_set(&a->error, code, "%s", message);
     error_hint(&a->error, "%s", hint);
     buf_clear(&a->fields);
+    buf_clear(&a->facts);
     a->wrote = false;
 }
 
@@ -92,8 +93,9 @@ static bool answer_known(struct service *s, const struct batch *b, const struct 
         policy_answer_again(s->policy, store, &p->call, &known, b->index, b->answer);
     } else {
         set_refusal(b->answer, ERR_CONFLICT,
-                    "this request id was used before with other arguments; nothing was done",
-                    "use a new id for a new request");
+                    "this request ID was already used with different arguments; nothing was done",
+                    "use a new ID for a new request");
+        b->answer->error.reason = REASON_REQUEST_ID_REUSED;
     }
     return true;
 }

@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/released_texts.h"
 
 #define POOL_REQUESTS 256 /* taken from the system at once */
 
@@ -245,8 +246,8 @@ static int check_access(const struct command_def *def, const struct policy_user 
         error_hint(e, "log in first: AUTH USER PASSWORD");
         return e->code;
     }
-    (void)error_set(e, ERR_NOPERM, "`%s` needs access `%s`; user %.*s has `%s`", def->name,
-                    access_name(def->access), (int)user->name.len, user->name.data,
+    (void)error_set(e, ERR_NOPERM, "`%s" RELEASED_NEEDS_ACCESS "`%s`; user %.*s has `%s`",
+                    def->name, access_name(def->access), (int)user->name.len, user->name.data,
                     access_name(user->access));
     error_hint(e, "an admin can raise `access` of this user in config.lua");
     return e->code;

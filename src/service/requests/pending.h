@@ -70,9 +70,9 @@ struct pending {
     struct node_run *run; /* NODE */
 
     /* FLIGHT: the answer, in the text of its group. */
-    int code;
+    int code, reason;
     uint64_t answer_index;
-    uint32_t answer_at, json_len, message_len, hint_len, fields_len;
+    uint32_t answer_at, json_len, message_len, hint_len, fields_len, facts_len;
 
     uint8_t state, resends;
     bool answered;

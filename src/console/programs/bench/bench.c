@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/json.h"
+#include "base/json_find.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "console/client/client.h"
@@ -91,21 +92,14 @@ static void remove_events(const struct bench *b, struct client *client)
     buf_free(&answer);
 }
 
-/* The leader's address out of `status`: a flat search is enough for one known field. */
+/* Copies the leader's address from the response to `status`. */
 static int find_leader(struct client *client, char *out, size_t cap, struct error *e)
 {
     const struct span status[] = { span_of("status") };
     struct buf json = BUF_INIT;
     int code = client_call(client, 1, status, &json, e);
-    if (code == 0) {
-        buf_put_u8(&json, 0);
-        const char *at = strstr((const char *)json.data, "\"leader\":\"");
-        if (at == NULL) {
-            code = error_set(e, ERR_NOQUORUM, "the cluster has no leader");
-        } else {
-            at += strlen("\"leader\":\"");
-            (void)snprintf(out, cap, "%.*s", (int)strcspn(at, "\""), at);
-        }
+    if (code == 0 && !json_find_string(buf_span(&json), "leader", out, cap)) {
+        code = error_set(e, ERR_NOQUORUM, "the cluster has no leader");
     }
     buf_free(&json);
     return code;

@@ -3,9 +3,8 @@
 
 #include <string.h>
 
+#include "base/json_find.h"
 #include "base/mem.h"
-
-static const char marker_start[] = "{\"more\":true,\"next\":\"";
 
 static bool begins_with(struct span s, const char *prefix)
 {
@@ -23,22 +22,17 @@ static bool has_limit(size_t argc, const struct span *argv)
     return false;
 }
 
-/* The last row of a list that was cut, or an empty span. In JSON no text has a plain quote, so what
- * looks like the marker and ends the list is it. */
-static struct span find_marker(const struct buf *json)
+/* Returns the last row of the list if it says that there are more rows, or an empty span. The list
+ * ends with `page`, which is the only part that is parsed, so that the total cost stays linear. */
+static struct span find_marker(const struct buf *json, struct span page)
 {
-    const size_t len = sizeof marker_start - 1;
-    if (json->len < len + 4 || json->data[0] != '[' ||
-        memcmp(json->data + json->len - 3, "\"}]", 3) != 0) {
+    struct span last = json_last_element(page), more;
+    if (json->failed || !json_find(last, "more", &more) || !span_is(more, "true") ||
+        !json_find(last, "next", &more)) {
         return SPAN_EMPTY;
     }
-    for (size_t at = json->len - len; at > 0; at--) {
-        if (json->data[at] == '{') {
-            struct span row = span_make((char *)json->data + at, json->len - 1 - at);
-            return begins_with(row, marker_start) ? row : SPAN_EMPTY;
-        }
-    }
-    return SPAN_EMPTY;
+    size_t from_end = (size_t)(page.data + page.len - last.data);
+    return span_make((const char *)json->data + json->len - from_end, last.len);
 }
 
 /* The words that ask for what is behind `after`; of the given ones all but an --after of their own.
@@ -79,9 +73,10 @@ int list_add_pages(struct render *render, struct client *client, const struct cl
                    size_t argc, const struct span *argv, struct buf *json, struct error *e)
 {
     struct buf after = BUF_INIT, line = BUF_INIT, page = BUF_INIT;
-    struct span *words = mem_must_alloc((argc + 3) * sizeof *words), marker;
+    struct span *words = mem_must_alloc((argc + 3) * sizeof *words);
+    struct span marker = find_marker(json, buf_span(json));
     int code = 0;
-    while (code == 0 && !has_limit(argc, argv) && (marker = find_marker(json)).len > 0 &&
+    while (code == 0 && !has_limit(argc, argv) && marker.len > 0 &&
            render_assist_json(render, "list_rest", &marker, 1, &line, &after)) {
         size_t count = after.len > 0 ? put_words(argc, argv, buf_span(&after), words)
                                      : split_words(buf_span(&line), words, argc + 3);
@@ -92,6 +87,9 @@ int list_add_pages(struct render *render, struct client *client, const struct cl
             json->len -= page.len == 2 && json->data[json->len - 1] == ','; /* nothing more */
             buf_put(json, page.data + 1, page.len - 1);
         }
+        marker = code == 0 && page.len >= 2 && page.data[0] == '['
+                     ? find_marker(json, buf_span(&page))
+                     : SPAN_EMPTY;
     }
     mem_free(words);
     buf_free(&after);

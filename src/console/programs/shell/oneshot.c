@@ -8,6 +8,7 @@
 
 #include "base/embed.h"
 #include "base/json.h"
+#include "base/json_find.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "console/client/client.h"
@@ -216,13 +217,25 @@ static void show_answer(struct render *render, const struct buf *json)
     }
 }
 
-/* `doctor` ends with 1 when it found an error, so that a monitor needs no eyes. In the node's JSON
- * the quotes of any text are escaped: this is the field. */
+/* `doctor` exits with status 1 if a check reports an error, so that monitoring tools can run it. */
 static bool found_errors(const char *command, const struct buf *json)
 {
-    static const char row[] = "\"status\":\"error\"";
-    return strcmp(command, "doctor") == 0 && json->len > 0 &&
-           memmem(json->data, json->len, row, sizeof row - 1) != NULL;
+    if (strcmp(command, "doctor") != 0) {
+        return false;
+    }
+    struct json_scan checks;
+    struct span check;
+    char status[16];
+    bool found = false;
+    json_scan_init(&checks, buf_span(json));
+    if (json_next(&checks) == JSON_LIST) {
+        while (!found && json_next_element(&checks, &check)) {
+            found = json_find_string(check, "status", status, sizeof status) &&
+                    strcmp(status, "error") == 0;
+        }
+    }
+    json_scan_free(&checks);
+    return found;
 }
 
 int oneshot_main(const struct console_options *o, int argc, char **argv)

@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "base/json.h"
+#include "base/json_find.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/text.h"
@@ -352,16 +353,11 @@ static int check_words(const char *verb, int argc, char **argv, struct error *e)
     return rc;
 }
 
-/* `policy VERB` is made of other commands. A user that may not run those reads about `policy VERB`.
- */
+/* `policy VERB` runs other commands, so an error about access also names what the user typed. */
 static void name_verb_in_error(struct error *e, const char *verb)
 {
-    static const char needs[] = "` needs access ";
-    const char *rest = e->code == ERR_NOPERM ? strstr(e->message, needs) : NULL;
-    if (rest != NULL) {
-        struct error told = *e;
-        (void)error_set(e, ERR_NOPERM, "`policy %s%s", verb, told.message + (rest - e->message));
-        error_hint(e, "%s", told.hint);
+    if (e->code == ERR_NOPERM) {
+        error_prefix(e, "`policy %s` is not permitted", verb);
     }
 }
 
@@ -409,14 +405,12 @@ static int newest_version(struct policy_session *s, char out[24], struct error *
     struct buf json = BUF_INIT;
     struct span words[] = { span_of("policies") };
     int rc = client_call(s->client, 1, words, &json, e);
-    (void)snprintf(out, 24, "0");
-    if (rc == 0) {
-        buf_put_u8(&json, 0);
-        const char *at = json.failed ? NULL : strstr((const char *)json.data, "\"version\":");
-        if (at != NULL) {
-            (void)snprintf(out, 24, "%.*s", (int)strspn(at + 10, "0123456789"), at + 10);
-        }
-    }
+    struct json_scan list;
+    struct span newest;
+    json_scan_init(&list, buf_span(&json));
+    bool any = rc == 0 && json_next(&list) == JSON_LIST && json_next_element(&list, &newest);
+    (void)snprintf(out, 24, "%lld", any ? (long long)json_find_int(newest, "version", 0) : 0);
+    json_scan_free(&list);
     buf_free(&json);
     return rc;
 }

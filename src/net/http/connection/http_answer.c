@@ -77,6 +77,7 @@ void answer_header(struct http_exchange *x, const char *name, const char *fmt, .
     va_start(args, fmt);
     va_copy(again, args);
     int len = vsnprintf(NULL, 0, fmt, args);
+    x->has_retry_after = x->has_retry_after || strcmp(name, "Retry-After") == 0;
     buf_put_str(b, name);
     buf_put_str(b, ": ");
     if (len >= 0 && buf_reserve(b, (size_t)len + 1)) {
@@ -212,28 +213,6 @@ void answer_continue(struct http_exchange *x)
 
 /* ---- Problems --------------------------------------------------------------------------- */
 
-/* "free nearby: C3 C4; rule x": the words behind `name` up to the semicolon, as a list. */
-static void put_offer(struct buf *b, const char *hint, const char *name, const char *key)
-{
-    const char *p = strstr(hint, name);
-    if (p == NULL) {
-        return;
-    }
-    p += strlen(name);
-    const char *end = p + strcspn(p, ";");
-    json_put_key(b, key);
-    buf_put_u8(b, '[');
-    while (p < end) {
-        size_t n = strcspn(p, " ;");
-        if (n > 0) {
-            json_put_comma(b);
-            json_put_string(b, span_make(p, n));
-        }
-        p += n + (p[n] == ' ');
-    }
-    buf_put_u8(b, ']');
-}
-
 /* A sentence of ours begins with a capital here, as titles do. */
 static void put_title(struct buf *b, const char *text)
 {
@@ -255,8 +234,6 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
         json_field_string(b, "hint", span_of("send a name and password (Basic) or a key (Bearer)"));
     } else if (e->hint[0] != 0) {
         json_field_string(b, "hint", span_of(e->hint));
-        put_offer(b, e->hint, "free nearby: ", "free_nearby");
-        put_offer(b, e->hint, "possible: ", "possible");
     }
     if (fields.len > 0) {
         json_put_comma(b);
@@ -265,28 +242,16 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
     buf_put_u8(b, '}');
 }
 
-/* The service's words for a request id that comes again with other arguments; no other conflict
- * has them. */
-#define ID_USED "this request id was used before with other arguments"
-
 int problem_status(const struct error *e, bool has_key)
 {
-    bool reused = e->code == ERR_CONFLICT && strncmp(e->message, ID_USED, strlen(ID_USED)) == 0;
-    return has_key && reused ? 422 : error_http(e->code);
-}
-
-/* Whoever knows better has said it already. */
-static bool has_retry_after(const struct http_exchange *x)
-{
-    return x->headers.len > 0 &&
-           memmem(x->headers.data, x->headers.len, "Retry-After:", 12) != NULL;
+    return has_key && e->reason == REASON_REQUEST_ID_REUSED ? 422 : error_http(e->code);
 }
 
 void answer_problem(struct http_exchange *x, int status, const struct error *e, struct span fields)
 {
     struct buf b = BUF_INIT;
     status = status != 0 ? status : error_http(e->code);
-    if ((status == 429 || status == 503) && !has_retry_after(x)) {
+    if ((status == 429 || status == 503) && !x->has_retry_after) {
         answer_header(x, "Retry-After", "1");
     }
     if (status == 401) {

@@ -56,6 +56,7 @@ struct http_exchange {
     size_t held;                     /* bytes of its request, as connection and server count them */
     enum http_cache cache;
     bool asked, done;
+    bool has_retry_after;       /* among `headers` */
     struct batch_job *batch;    /* http_batch.c */
     struct http_stream *stream; /* http_stream.c: the answer has no end */
     struct http_work *work;     /* http_work.c: it waits for a worker */

@@ -30,7 +30,7 @@ struct http_exchange *exchange_new(struct http_conn *c)
         x->next = NULL;
         x->conn = c;
         x->cache = CACHE_NOWHERE;
-        x->asked = x->done = false;
+        x->asked = x->done = x->has_retry_after = false;
         x->request.impl = NULL;
     }
     return x;

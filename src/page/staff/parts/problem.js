@@ -12,15 +12,20 @@ const SENTENCES = /** @type {Record<string, string>} */ ({
 /** @param {string} text */
 const sentence = (text) => text.slice(0, 1).toUpperCase() + text.slice(1);
 
-/** A hint without what only the console can do. @param {string|undefined} hint */
-export const hintOf = (hint) => hint?.split("; ").filter((part) => !/--\w|^dry run:|^confirm /.test(part))
-    .map(withClock).join("; ") || undefined;
+/** Returns an error's hint without the parts that are meant for the command line: those with an option, and the
+ * summary of a dry run, which is the last part if the error has the field `rules`.
+ * @param {Problem} error */
+export function hintOf(error) {
+    const parts = error.hint?.split("; ") ?? [];
+    if (error.answer.rules?.length > 0) parts.pop();
+    return parts.filter((part) => !/--\w/.test(part)).map(withClock).join("; ") || undefined;
+}
 
 /** @param {unknown} error */
 export function wordsOf(error) {
     if (!(error instanceof Problem)) return { text: "The page has a fault of its own. Load it again.", hint: String(error) };
     const known = SENTENCES[error.code];
-    return { text: known ?? sentence(withClock(error.detail)), hint: known ? error.detail : hintOf(error.hint) };
+    return { text: known ?? sentence(withClock(error.detail)), hint: known ? error.detail : hintOf(error) };
 }
 
 /** A refusal in place.

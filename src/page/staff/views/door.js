@@ -66,7 +66,7 @@ function refusal(error, order, events) {
             h("p", null, h("a", { class: "button", href: `/staff/orders/${encodeURIComponent(order.order)}` }, "To the order")));
     }
     if (order && order.status !== "booked") return verdict("stop", "Not valid", h("p", null, `The order was ${order.status}.`));
-    const hint = hintOf(error.hint);
+    const hint = hintOf(error);
     if (error.code === "CONFLICT") return verdict("stop", "Already in", h("p", { class: "who" }, detail),
         hint && h("p", null, hint));
     return verdict("stop", "Not checked", h("p", null, detail), hint && h("p", { class: "small" }, hint));

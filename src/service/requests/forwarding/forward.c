@@ -8,6 +8,10 @@
  *   ANSWERS    number verdict ...
  *              ANSWERED json | REFUSED code message hint fields | BACK
  *
+ * The leader puts the facts of each response (command/answer_facts.h) in front of it, as an
+ * ANSWERED record for FACTS_NUMBER. An old follower ignores that record, because it has no such
+ * request. A response without that record is from an old leader: see released_leader.h.
+ *
  * How it fails. The link is down: the frame is dropped, and the tick sends its requests again. No
  * answer comes: they are sent again to the same leader, at growing intervals, until the deadline.
  * The leader changes: everything is taken back and sent to the new one. BACK (that node does not
@@ -22,6 +26,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "service/requests/forwarding/released_leader.h"
 
 #define SLOT_BITS 17 /* more slots than QUEUE_REQUESTS_MAX */
 #define SLOTS_MAX (1u << SLOT_BITS)
@@ -78,7 +83,9 @@ static bool take_slot(struct forwarding *f, struct pending *p)
     f->slots_hint = at + 1;
     f->slots[at] = p;
     f->slots_used++;
-    p->number = (++f->generation << SLOT_BITS) | at;
+    do {
+        p->number = (++f->generation << SLOT_BITS) | at;
+    } while (p->number == FACTS_NUMBER);
     return true;
 }
 
@@ -231,6 +238,7 @@ struct leader_answer {
     uint64_t number;
     unsigned verdict;
     struct span json, code, message, hint, fields;
+    struct span facts; /* of the preceding record; data is NULL if there was none */
 };
 
 static bool read_answer(struct reader *r, struct leader_answer *a)
@@ -251,20 +259,35 @@ static bool read_answer(struct reader *r, struct leader_answer *a)
     return !r->failed;
 }
 
-/* The frame has no field for the index of an answer. The answer of a transaction ends with
- * `"index":N}`; a list does not, and has 0. */
-static uint64_t index_in_answer(struct span json)
+static void deliver_answer(struct pending *p, const struct leader_answer *a, int code)
 {
-    static const char name[] = "\"index\":";
-    uint64_t index = 0, scale = 1;
-    size_t at = json.len > 0 && json.data[json.len - 1] == '}' ? json.len - 1 : 0;
-    for (; at > 0 && json.data[at - 1] >= '0' && json.data[at - 1] <= '9'; at--) {
-        index += scale * (uint64_t)(json.data[at - 1] - '0');
-        scale *= 10;
+    struct buf recovered = BUF_INIT;
+    struct span encoded = a->facts;
+    struct error e;
+    if (encoded.data == NULL) {
+        if (a->verdict == ANSWERED) {
+            released_leader_result(&recovered, a->json);
+        } else {
+            released_leader_error(&recovered, code, a->message, a->hint, a->fields);
+        }
+        encoded = buf_span(&recovered);
     }
-    bool named = at >= sizeof name - 1 &&
-                 memcmp(json.data + at - (sizeof name - 1), name, sizeof name - 1) == 0;
-    return named ? index : 0;
+    struct answer_facts facts = facts_read(encoded);
+    if (recovered.failed) {
+        pending_answer_unknown(p, "out of memory for the response");
+    } else if (a->verdict == ANSWERED) {
+        pending_answer(p,
+                       &(struct answer){ .json = a->json, .index = facts.index, .facts = encoded });
+    } else {
+        e.code = code != 0 ? code : ERR_INTERNAL;
+        e.reason = (int)facts.reason;
+        copy_text(e.message, sizeof e.message, facts.message);
+        copy_text(e.hint, sizeof e.hint, a->hint);
+        pending_answer(p,
+                       &(struct answer){
+                           .code = e.code, .error = &e, .fields = facts.fields, .facts = encoded });
+    }
+    buf_free(&recovered);
 }
 
 static void take_answer(struct service *s, const struct leader_answer *a)
@@ -280,14 +303,8 @@ static void take_answer(struct service *s, const struct leader_answer *a)
         return;
     }
     leave_slot(p);
-    if (a->verdict == ANSWERED) {
-        pending_answer(p, &(struct answer){ .json = a->json, .index = index_in_answer(a->json) });
-    } else if (!p->answered) {
-        struct error e;
-        e.code = code != 0 ? code : ERR_INTERNAL;
-        copy_text(e.message, sizeof e.message, a->message);
-        copy_text(e.hint, sizeof e.hint, a->hint);
-        pending_answer(p, &(struct answer){ .code = e.code, .error = &e, .fields = a->fields });
+    if (!p->answered) {
+        deliver_answer(p, a, code);
     }
     pending_free(p);
 }
@@ -296,12 +313,18 @@ bool forward_take_answers(struct service *s, const uint8_t *data, size_t len)
 {
     struct reader r;
     reader_init(&r, data, len);
+    struct span facts = { NULL, 0 };
     while (reader_left(&r) > 0) {
-        struct leader_answer a = { 0 };
+        struct leader_answer a = { .facts = facts };
         if (!read_answer(&r, &a)) {
             return false;
         }
-        take_answer(s, &a);
+        if (a.number == FACTS_NUMBER) {
+            facts = a.json;
+        } else {
+            take_answer(s, &a);
+            facts = span_make(NULL, 0);
+        }
     }
     return true;
 }

@@ -8,6 +8,9 @@
 enum { FRAME_REQUESTS = 1, FRAME_ANSWERS = 2 };
 enum { ANSWERED, REFUSED, BACK };
 
+/* No request has this number. An ANSWERED record with it holds the facts of the next record. */
+#define FACTS_NUMBER 0
+
 #define FORWARD_ROLES_MAX 64 /* of one user */
 
 struct forwarding *forwarding_new(struct env *env); /* NULL: out of memory */

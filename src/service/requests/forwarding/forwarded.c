@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/released_texts.h"
 #include "service/requests/forwarding/forward.h"
 
 #define LOG_MODULE "service"
@@ -21,6 +22,7 @@
 struct asking_node {
     struct asking_node *next;
     struct buf answers; /* to be sent at the end of the turn */
+    struct buf facts;   /* scratch space for the facts of one response */
     char address[ADDRESS_BYTES_MAX + 1];
 };
 
@@ -48,6 +50,7 @@ void forwarded_free(struct service *s)
     while (s->asking_nodes != NULL) {
         struct asking_node *next = s->asking_nodes->next;
         buf_free(&s->asking_nodes->answers);
+        buf_free(&s->asking_nodes->facts);
         mem_free(s->asking_nodes);
         s->asking_nodes = next;
     }
@@ -58,7 +61,7 @@ void forwarded_free(struct service *s)
 /* Beside what waits in the same frame already. */
 #define ANSWER_BYTES_MAX (FRAME_BYTES_MAX - 2 * FORWARD_BYTES_SOFT)
 
-static struct buf *begin_answer(struct pending *p)
+static struct buf *begin_answer(struct pending *p, uint64_t number)
 {
     struct asking_node *to = p->asker;
     if (to->answers.len >= FORWARD_BYTES_SOFT) {
@@ -67,8 +70,40 @@ static struct buf *begin_answer(struct pending *p)
     if (to->answers.len == 0) {
         buf_put_u8(&to->answers, FRAME_ANSWERS);
     }
-    buf_put_varint(&to->answers, p->number);
+    buf_put_varint(&to->answers, number);
     return &to->answers;
+}
+
+/* Starts the record of a response, preceded by the record of its facts in the same frame. */
+static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
+{
+    struct buf *b = begin_answer(p, FACTS_NUMBER), *facts = &p->asker->facts;
+    buf_clear(facts);
+    buf_put(facts, a->facts.data, a->facts.len);
+    if (a->code == 0) {
+        facts_put_number(facts, FACT_INDEX, a->index);
+    } else {
+        facts_put_number(facts, FACT_REASON, (uint64_t)a->error->reason);
+        facts_put_text(facts, FACT_MESSAGE, span_of(a->error->message));
+        facts_put_text(facts, FACT_FIELDS, a->fields);
+    }
+    b->failed = b->failed || facts->failed;
+    buf_put_u8(b, ANSWERED);
+    buf_put_span(b, buf_span(facts));
+    buf_put_varint(b, p->number);
+    return b;
+}
+
+/* An old follower makes `free_nearby` and `possible` from the hint and must not get them twice. */
+static struct span fields_without_offers(const struct answer *a)
+{
+    uint64_t offers = facts_read(a->facts).offer_bytes;
+    if (offers == 0) {
+        return a->fields;
+    }
+    offers++; /* the comma after them */
+    return offers < a->fields.len ? span_make(a->fields.data + offers, a->fields.len - offers)
+                                  : SPAN_EMPTY;
 }
 
 static void put_answer(struct pending *p, const struct answer *a)
@@ -81,23 +116,25 @@ static void put_answer(struct pending *p, const struct answer *a)
         error_hint(&e, "ask the leader itself, or with --local");
         a = &too_big;
     }
-    struct buf *b = begin_answer(p);
+    struct buf *b = begin_with_facts(p, a);
     if (a->code == 0) {
         buf_put_u8(b, ANSWERED);
         buf_put_span(b, a->json);
     } else {
+        bool reused = a->error->reason == REASON_REQUEST_ID_REUSED;
         buf_put_u8(b, REFUSED);
         buf_put_span(b, span_of(error_wire(a->code)));
-        buf_put_span(b, span_of(a->error->message));
+        buf_put_span(b,
+                     span_of(reused ? RELEASED_ID_REUSED "; nothing was done" : a->error->message));
         buf_put_span(b, span_of(a->error->hint));
-        buf_put_span(b, a->fields);
+        buf_put_span(b, fields_without_offers(a));
     }
     service_wake(p->service);
 }
 
 static void put_back(struct pending *p)
 {
-    buf_put_u8(begin_answer(p), BACK);
+    buf_put_u8(begin_answer(p, p->number), BACK);
     service_wake(p->service);
 }
 

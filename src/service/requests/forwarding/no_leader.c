@@ -2,7 +2,6 @@
 #include "service/requests/forwarding/no_leader.h"
 
 #include <stdio.h>
-#include <string.h>
 
 bool is_outside_cluster(const struct service *s)
 {
@@ -11,13 +10,13 @@ bool is_outside_cluster(const struct service *s)
 }
 
 /* In no cluster: founders are missing, or there is a cluster that has to add this node. */
-static void say_founding(const char *waiting, struct error *e)
+static void say_founding(const struct cluster_status *st, struct error *e)
 {
-    const char *way = strstr(waiting, "; to add it, run: ");
-    if (way != NULL) {
+    const char *waiting = st->waiting;
+    if (st->waiting_hint[0] != 0) {
         (void)error_set(e, ERR_NOTREADY, "this node is in no cluster yet: %.*s",
-                        (int)(way - waiting), waiting);
-        error_hint(e, "%s", way + strlen("; "));
+                        (int)st->waiting_cause_len, waiting);
+        error_hint(e, "%s", st->waiting_hint);
     } else {
         (void)error_set(e, ERR_NOTREADY, "the cluster is not founded yet%s%s",
                         waiting[0] != 0 ? ": " : "", waiting);
@@ -55,7 +54,7 @@ void error_no_leader(struct service *s, struct error *e)
     }
     cluster_status(s->cluster, &st);
     if (s->role == ROLE_FOUNDING) {
-        say_founding(st.waiting, e);
+        say_founding(&st, e);
         return;
     }
     if (s->role == ROLE_QUARANTINED || s->role == ROLE_REMOVED) {

@@ -1,0 +1,73 @@
+/* See json_find.h. Malformed text is treated like text that lacks the value. */
+#include "base/json_find.h"
+
+bool json_find(struct span object, const char *name, struct span *raw)
+{
+    struct json_scan s;
+    json_scan_init(&s, object);
+    bool well = json_next(&s) == JSON_OBJECT, found = false;
+    while (well && !found && json_next(&s) == JSON_KEY) {
+        found = span_is(s.text, name);
+        const char *from = s.p;
+        well = json_skip(&s, json_next(&s), from, raw);
+    }
+    json_scan_free(&s);
+    return well && found;
+}
+
+bool json_find_string(struct span object, const char *name, char *out, size_t cap)
+{
+    struct span raw;
+    struct json_scan s;
+    if (!json_find(object, name, &raw)) {
+        return false;
+    }
+    json_scan_init(&s, raw);
+    bool fits = json_next(&s) == JSON_STRING && s.text.len < cap;
+    if (fits) {
+        memcpy(out, s.text.data, s.text.len);
+        out[s.text.len] = 0;
+    }
+    json_scan_free(&s);
+    return fits;
+}
+
+int64_t json_find_int(struct span object, const char *name, int64_t fallback)
+{
+    struct span raw;
+    struct json_scan s;
+    if (!json_find(object, name, &raw)) {
+        return fallback;
+    }
+    json_scan_init(&s, raw);
+    int64_t value = json_next(&s) == JSON_INT ? s.integer : fallback;
+    json_scan_free(&s);
+    return value;
+}
+
+bool json_next_element(struct json_scan *s, struct span *raw)
+{
+    const char *from = s->p;
+    enum json_token token = json_next(s);
+    if (token == JSON_LIST_END || token == JSON_FAILED || token == JSON_DONE) {
+        return false;
+    }
+    while (*from == ',' || *from == ' ' || *from == '\t' || *from == '\n' || *from == '\r') {
+        from++;
+    }
+    return json_skip(s, token, from, raw);
+}
+
+struct span json_last_element(struct span list)
+{
+    struct json_scan s;
+    struct span last = SPAN_EMPTY, element;
+    json_scan_init(&s, list);
+    if (json_next(&s) == JSON_LIST) {
+        while (json_next_element(&s, &element)) {
+            last = element;
+        }
+    }
+    json_scan_free(&s);
+    return last;
+}

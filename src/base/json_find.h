@@ -1,0 +1,22 @@
+/* Looks up members and list elements in JSON text that was received from another process. */
+#ifndef USHER_BASE_JSON_FIND_H
+#define USHER_BASE_JSON_FIND_H
+
+#include "base/json_read.h"
+
+/* Sets *raw to the JSON text of the top-level member `name`, which points into `object`. Returns
+ * false if `object` is not a JSON object or has no such member. */
+bool json_find(struct span object, const char *name, struct span *raw);
+/* Copies a string member to `out`, unescaped and NUL-terminated. Returns false and leaves `out`
+ * unchanged if the member is missing, is not a string, or needs more than `cap` bytes. */
+bool json_find_string(struct span object, const char *name, char *out, size_t cap);
+/* Returns an integer member, or `fallback` if it is missing or is not an integer. */
+int64_t json_find_int(struct span object, const char *name, int64_t fallback);
+
+/* Sets *raw to the JSON text of the next element of the list that `s` is in: call it after
+ * json_next() has returned JSON_LIST. Returns false at the end of the list or on malformed text. */
+bool json_next_element(struct json_scan *s, struct span *raw);
+/* Returns the last element of a list; it is empty if there is none. The cost is linear. */
+struct span json_last_element(struct span list);
+
+#endif

@@ -1,0 +1,27 @@
+/* Texts that nodes and consoles before version 0.3.0 search for in our messages. Do not reword
+ * them.
+ *
+ * Those versions have no fields for these facts, and they share a cluster with this one during an
+ * upgrade. No other message is read by any program, so every other message may change. The hint
+ * forms `free nearby: ...` and `possible: ...` are public (see command/answer_facts.h). */
+#ifndef USHER_BASE_RELEASED_TEXTS_H
+#define USHER_BASE_RELEASED_TEXTS_H
+
+/* An old follower returns HTTP 422 instead of 409 if the leader's message starts with this text.
+ * The leader sends it in the part of a forwarded response that only those followers show, and a
+ * current follower looks for it only in a response that has no facts. */
+#define RELEASED_ID_REUSED "this request id was used before with other arguments"
+
+/* A node cannot tell which version reads the following texts, so they are part of the messages that
+ * every client gets. Current code never searches for them. */
+
+/* An old console adds its hint about shell programs to a NOTFOUND message with this text. */
+#define RELEASED_NO_COMMAND "there is no command"
+
+/* An old `usher policy deploy` replaces what precedes this text in a NOPERM message. */
+#define RELEASED_NEEDS_ACCESS "` needs access "
+
+/* An old `add-node` advises starting the new node if the leader's progress starts with this. */
+#define RELEASED_NO_ANSWER "no answer"
+
+#endif

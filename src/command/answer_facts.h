@@ -1,0 +1,77 @@
+/* Facts about a response, for the code that passes the response on to a client.
+ *
+ * The code that writes a response also records what others need to know about it, so nothing has to
+ * search its JSON or its message. Facts are encoded as one string of bytes, which is cheap to keep
+ * until a commit and to send to a follower. Clients never see them. */
+#ifndef USHER_COMMAND_ANSWER_FACTS_H
+#define USHER_COMMAND_ANSWER_FACTS_H
+
+#include "base/buf.h"
+
+/* Each fact is a tag byte and a value: a varint after an even tag, a byte string after an odd one.
+ * Readers skip unknown tags. Nodes exchange these numbers, so they never change. */
+enum answer_fact {
+    FACT_INDEX_BYTES = 2,
+    FACT_NEXT = 3,
+    FACT_ORDER_STATE = 4,
+    FACT_ORDER = 5,
+    FACT_EXPIRES_MS = 6,
+    FACT_CUSTOMER = 7,
+    FACT_SEATS = 8,
+    FACT_RULE = 9,
+    FACT_OFFER_BYTES = 10,
+    FACT_FIELDS = 11,
+    FACT_INDEX = 12,
+    FACT_MESSAGE = 13,
+    FACT_REASON = 14,
+};
+
+enum fact_order_state { FACT_ORDER_OTHER, FACT_ORDER_HELD, FACT_ORDER_BOOKED };
+
+/* The decoded facts. A missing one is 0 or empty. Spans point into the encoded bytes. */
+struct answer_facts {
+    uint64_t index_bytes; /* the JSON ends with `,"index":N}`, which has this length */
+    struct span next;     /* the response is a partial list; this command line continues it */
+
+    /* The response is an order if `order`, its ID, is not empty. */
+    struct span order, customer;
+    uint64_t order_state; /* enum fact_order_state */
+    uint64_t expires_ms;  /* since 1970; 0: never */
+    uint64_t seats;       /* including places in areas */
+
+    struct span rule; /* the rule that rejected the request */
+    uint64_t
+        offer_bytes; /* length of `free_nearby` and `possible`, which start an error's fields */
+
+    /* Only between nodes: the parts of struct answer that the released frame cannot carry. */
+    struct span fields, message;
+    uint64_t index, reason;
+};
+
+static inline void facts_put_number(struct buf *facts, enum answer_fact tag, uint64_t value)
+{
+    buf_put_u8(facts, (uint8_t)tag);
+    buf_put_varint(facts, value);
+}
+
+static inline void facts_put_text(struct buf *facts, enum answer_fact tag, struct span text)
+{
+    facts_put_number(facts, tag, text.len);
+    buf_put(facts, text.data, text.len);
+}
+
+/* Records that a JSON object of `json_len` bytes was written with `index` as its last member. */
+void facts_put_index_member(struct buf *facts, size_t json_len, uint64_t index);
+
+/* Decodes facts. If the bytes are malformed, it returns the facts that precede the damage. */
+struct answer_facts facts_read(struct span encoded);
+
+/* An error can offer other seats in the fields `free_nearby` and `possible`. Users' policies and
+ * scripts do so through the hint, in the documented forms "free nearby: C3 C4" and "possible: G2".
+ */
+enum offer_kind { OFFER_FREE_NEARBY, OFFER_POSSIBLE, OFFER_KINDS };
+const char *offer_field_name(enum offer_kind kind);
+/* Appends the JSON member for `kind` if `hint` has its form, and returns whether it did. */
+bool offer_put_from_hint(struct buf *fields, enum offer_kind kind, struct span hint);
+
+#endif

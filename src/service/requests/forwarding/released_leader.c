@@ -1,0 +1,95 @@
+/* See released_leader.h. If memory runs out, `facts` is marked as failed. */
+#include "service/requests/forwarding/released_leader.h"
+
+#include "base/json.h"
+#include "base/json_find.h"
+#include "base/limits.h"
+#include "base/released_texts.h"
+#include "command/answer_facts.h"
+
+/* The longest command line that continues a list has two quoted keys. */
+#define NEXT_BYTES_MAX 2048
+
+static uint64_t count_seats(struct span order)
+{
+    struct span list, place;
+    struct json_scan s;
+    uint64_t seats = 0;
+    if (!json_find(order, "seats", &list)) {
+        return 0;
+    }
+    json_scan_init(&s, list);
+    if (json_next(&s) == JSON_LIST) {
+        while (json_next_element(&s, &place)) {
+            seats += (uint64_t)json_find_int(place, "count", 1);
+        }
+    }
+    json_scan_free(&s);
+    return seats;
+}
+
+static void put_order(struct buf *facts, struct span json)
+{
+    char text[ID_BYTES_MAX + 1];
+    if (!json_find_string(json, "order", text, sizeof text)) {
+        return;
+    }
+    facts_put_text(facts, FACT_ORDER, span_of(text));
+    if (json_find_string(json, "customer", text, sizeof text)) {
+        facts_put_text(facts, FACT_CUSTOMER, span_of(text));
+    }
+    if (json_find_string(json, "status", text, sizeof text)) {
+        facts_put_number(facts, FACT_ORDER_STATE,
+                         strcmp(text, "held") == 0     ? FACT_ORDER_HELD
+                         : strcmp(text, "booked") == 0 ? FACT_ORDER_BOOKED
+                                                       : FACT_ORDER_OTHER);
+    }
+    facts_put_number(facts, FACT_EXPIRES_MS, (uint64_t)json_find_int(json, "expires_at", 0));
+    facts_put_number(facts, FACT_SEATS, count_seats(json));
+}
+
+/* An index counts only as the last member, where the leader itself puts it. */
+static void put_index(struct buf *facts, struct span json)
+{
+    struct span raw;
+    if (json_find(json, "index", &raw) && raw.data + raw.len + 1 == json.data + json.len) {
+        int64_t index = json_find_int(json, "index", 0);
+        if (index > 0) {
+            facts_put_number(facts, FACT_INDEX, (uint64_t)index);
+            facts_put_index_member(facts, json.len, (uint64_t)index);
+        }
+    }
+}
+
+void released_leader_result(struct buf *facts, struct span json)
+{
+    char next[NEXT_BYTES_MAX];
+    struct span last = json_last_element(json), more;
+    if (json_find(last, "more", &more) && span_is(more, "true") &&
+        json_find_string(last, "next", next, sizeof next)) {
+        facts_put_text(facts, FACT_NEXT, span_of(next));
+    }
+    put_order(facts, json);
+    put_index(facts, json);
+}
+
+void released_leader_error(struct buf *facts, int code, struct span message, struct span hint,
+                           struct span fields)
+{
+    struct span reused = span_of(RELEASED_ID_REUSED);
+    struct buf all = BUF_INIT;
+    if (code == ERR_CONFLICT && message.len >= reused.len &&
+        span_eq(span_make(message.data, reused.len), reused)) {
+        facts_put_number(facts, FACT_REASON, REASON_REQUEST_ID_REUSED);
+    }
+    (void)offer_put_from_hint(&all, OFFER_FREE_NEARBY, hint);
+    (void)offer_put_from_hint(&all, OFFER_POSSIBLE, hint);
+    if (all.len > 0 && fields.len > 0) {
+        json_put_comma(&all);
+    }
+    buf_put(&all, fields.data, fields.len);
+    facts_put_text(facts, FACT_FIELDS, buf_span(&all));
+    facts_put_text(facts, FACT_MESSAGE, message);
+    facts->failed = facts->failed || all.failed;
+    buf_free(&all);
+}
