@@ -69,7 +69,7 @@ local function clock_end(text)
 end
 
 --- Reads "2026-05-01", "2026-05-01 10:00" and what RFC 3339 has: "2026-05-01T10:00:30.250Z", with an offset such
---- as +03:00 in place of the Z. The same as text_date_ms() in C reads.
+--- as +03:00 in place of the Z. text_date_parse() in C accepts the same forms.
 ---@param text string
 ---@return integer|nil seconds since 1970, as if a text without an offset were UTC; nil when it is no time that exists
 ---@return boolean|nil utc whether a Z or an offset is there: the seconds are UTC then

@@ -1,6 +1,7 @@
 /* See text_time.h. */
 #include "base/text_time.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -54,19 +55,19 @@ static int take_number(struct date_text *r, int digits, int least, int most)
     return n;
 }
 
-/* Days from 1970-01-01 in the Gregorian calendar (Howard Hinnant, days_from_civil). */
-static int64_t days_from_civil(int64_t y, int m, int d)
+/* This is Howard Hinnant's algorithm. Its years begin in March, so a leap day ends a year. */
+int64_t days_from_civil(int64_t year, int month, int day)
 {
-    y -= m <= 2;
-    int64_t era = y / 400, year = y - era * 400;
-    int64_t day = (153 * (m + (m > 2 ? -3 : 9)) + 2) / 5 + d - 1;
-    return era * 146097 + year * 365 + year / 4 - year / 100 + day - 719468;
+    year -= month <= 2;
+    int64_t era = (year >= 0 ? year : year - 399) / 400, of_era = year - era * 400;
+    int64_t of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
+    return era * 146097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
 }
 
 static int64_t take_days(struct date_text *r)
 {
     static const int month_days[] = { 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 };
-    int year = take_number(r, 4, 1970, 9999);
+    int year = take_number(r, 4, 0, 9999);
     want(r, "-");
     int month = take_number(r, 2, 1, 12);
     want(r, "-");
@@ -97,38 +98,66 @@ static int64_t take_seconds(struct date_text *r)
     return ms;
 }
 
-/* "Z", "+03:00", "+0300", "+03", or nothing: ms east of Greenwich. */
-static int64_t take_offset(struct date_text *r)
+bool text_utc_offset(struct span s, int32_t *offset_s)
 {
-    if (r->rest.len == 0 || take_any(r, "Zz")) {
-        return 0;
+    struct date_text r = { .rest = s };
+    bool west = next_char(&r) == '-';
+    want(&r, "+-");
+    int minutes = take_number(&r, 2, 0, 23) * 60;
+    if (r.rest.len > 0) {
+        (void)take_any(&r, ":");
+        minutes += take_number(&r, 2, 0, 59);
     }
-    bool west = next_char(r) == '-';
-    want(r, "+-");
-    int64_t minutes = take_number(r, 2, 0, 23) * 60;
-    if (r->rest.len > 0) {
-        (void)take_any(r, ":");
-        minutes += take_number(r, 2, 0, 59);
+    if (r.failed || r.rest.len > 0) {
+        return false;
     }
-    return (west ? -minutes : minutes) * 60000;
+    *offset_s = (west ? -minutes : minutes) * 60;
+    return true;
+}
+
+/* Reads the rest of the text as a zone name, which may be in brackets. */
+static struct span take_zone(struct date_text *r)
+{
+    while (next_char(r) == ' ') {
+        skip_char(r);
+    }
+    if (take_any(r, "[") && r->rest.len > 0 && r->rest.data[r->rest.len - 1] == ']') {
+        r->rest.len--;
+    }
+    r->failed = r->failed || !isalpha((unsigned char)next_char(r)) ||
+                memchr(r->rest.data, ' ', r->rest.len) != NULL;
+    return r->rest;
+}
+
+bool text_date_parse(struct span s, struct written_date *out)
+{
+    struct date_text r = { .rest = s };
+    int32_t offset_s = 0;
+    *out = (struct written_date){ .seconds = take_days(&r) * 86400 };
+    out->has_time = r.rest.len > 1 && isdigit((unsigned char)r.rest.data[1]) && take_any(&r, "Tt ");
+    if (out->has_time) {
+        out->seconds += take_number(&r, 2, 0, 23) * 3600LL;
+        want(&r, ":");
+        out->seconds += take_number(&r, 2, 0, 59) * 60LL;
+        int64_t ms = take_seconds(&r);
+        out->has_offset =
+            span_is(r.rest, "Z") || span_is(r.rest, "z") || text_utc_offset(r.rest, &offset_s);
+        out->seconds += ms / 1000 - offset_s;
+        out->fraction_ms = (int32_t)(ms % 1000);
+    }
+    if (!out->has_offset && r.rest.len > 0) {
+        out->zone = take_zone(&r);
+    }
+    return !r.failed;
 }
 
 bool text_date_ms(struct span s, int64_t *ms)
 {
-    struct date_text r = { .rest = s };
-    int64_t at = take_days(&r) * 86400000;
-    if (r.rest.len > 0) {
-        want(&r, "Tt ");
-        at += take_number(&r, 2, 0, 23) * 3600000LL;
-        want(&r, ":");
-        at += take_number(&r, 2, 0, 59) * 60000LL;
-        at += take_seconds(&r);
-        at -= take_offset(&r);
-    }
-    if (r.failed || r.rest.len > 0 || at < 0) {
+    struct written_date date;
+    if (!text_date_parse(s, &date) || date.zone.len > 0 || date.seconds < 0) {
         return false;
     }
-    *ms = at;
+    *ms = date.seconds * 1000 + date.fraction_ms;
     return true;
 }
 

@@ -7,11 +7,27 @@
 
 #include "base/buf.h"
 
-/* A date of RFC 3339 in ms since 1970: "2026-05-01", "2026-05-01 10:00",
- * "2026-05-01T10:00:30.250Z", "2026-05-01T10:00+03:00". A blank may stand for the T; UTC without an
- * offset; digits behind the milliseconds are cut. lua/engine/calendar.lua reads the same. False
- * when it is none, or before 1970. */
+/* A date and time as they were written. */
+struct written_date {
+    int64_t seconds;     /* since 1970; a time without an offset is counted as if it were UTC */
+    int32_t fraction_ms; /* further digits are dropped */
+    bool has_time;
+    bool has_offset;  /* "Z" counts as an offset */
+    struct span zone; /* the zone name at the end, which is not checked; empty if there is none */
+};
+
+/* Parses "2026-05-01", "2026-05-01 10:00" and the forms of RFC 3339, such as
+ * "2026-05-01T10:00:30.250Z" and "2026-05-01T10:00+03:00". A zone name may take the place of the
+ * offset: "2026-05-01 10:00 Europe/Berlin" or "2026-05-01T10:00[Europe/Berlin]". Returns false for
+ * any other text. */
+bool text_date_parse(struct span s, struct written_date *out);
+/* Parses the same forms, except zone names, as milliseconds since 1970. A time without an offset is
+ * UTC. Returns false for any other text and for times before 1970. */
 bool text_date_ms(struct span s, int64_t *ms);
+/* Parses "+03:00", "+0300" or "+03" as seconds east of UTC. Returns false for any other text. */
+bool text_utc_offset(struct span s, int32_t *offset_s);
+/* Returns the number of days from 1970-01-01 to a date of the Gregorian calendar. */
+int64_t days_from_civil(int64_t year, int month, int day);
 /* Seconds or milliseconds since 1970, as decimal digits. A number that is a date from 2001 to 5138
  * as seconds, and one before March 1973 as milliseconds, is seconds. */
 bool text_epoch_ms(struct span s, int64_t *ms);

@@ -1,0 +1,48 @@
+/* Time zones by name, from the system's tzdata: the folder in $TZDIR, or /usr/share/zoneinfo.
+ *
+ * A name is an IANA name in any letter case ("Europe/Berlin"), "UTC", or a fixed offset ("+02:00").
+ * The last two need no files. A zone's file is cached, and reloaded within a second of a change, so
+ * updating tzdata needs no restart. All functions are thread-safe, and `e` may be NULL.
+ *
+ * Errors: ERR_NOTFOUND if there is no such zone; ERR_IO if tzdata is not installed or the zone's
+ * file is unreadable or damaged; ERR_NOMEM. Times are since 1970, and offsets are east of UTC. */
+#ifndef USHER_BASE_TIME_ZONE_H
+#define USHER_BASE_TIME_ZONE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/buf.h"
+#include "base/error.h"
+#include "base/tzif.h"
+
+#define TIME_ZONE_NAME_BYTES    65 /* with the NUL; the longest IANA name has 32 characters */
+#define TIME_ZONE_VERSION_BYTES 9  /* with the NUL */
+
+/* Checks that a zone exists and can be loaded. For an unknown name, the hint suggests a zone. */
+int time_zone_check(struct span name, struct error *e);
+/* Finds the offset in force at a UTC time. */
+int time_zone_offset(struct span name, int64_t utc_s, int32_t *offset_s, struct error *e);
+/* Converts a local time to UTC. See tzif_utc() for repeated and skipped times. */
+int time_zone_utc(struct span name, int64_t local_s, int64_t *utc_s, bool *skipped,
+                  struct error *e);
+
+struct parsed_time {
+    int64_t utc_ms;
+    bool local;       /* The text has neither an offset nor a zone name. */
+    bool skipped;     /* The zone's clocks skip this time of day, so it was moved forward. */
+    struct span zone; /* The zone name at the end of the text; empty if there is none. */
+};
+
+/* Parses the forms of text_date_parse(), or a local time that is followed by a zone name:
+ * "2026-05-01 20:00 Europe/Berlin" or "2026-05-01T20:00[Europe/Berlin]". Any other local time is in
+ * `zone`, or in UTC if `zone` is empty. Also fails with ERR_BADARG if the text is not a time. */
+int time_zone_parse(struct span text, struct span zone, struct parsed_time *out, struct error *e);
+
+/* Copies the version of tzdata, such as "2026a". It is "none" if tzdata is not installed, and
+ * "unknown" if the folder has no tzdata.zi to state it. */
+void time_zone_version(char out[TIME_ZONE_VERSION_BYTES]);
+/* Appends a line "NAME RULE\n" for each zone that tzdata.zi lists. RULE is its POSIX TZ string. */
+void time_zone_put_rules(struct buf *out);
+
+#endif

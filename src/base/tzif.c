@@ -1,0 +1,284 @@
+/* Validates TZif files and looks up offsets in them. tzif_read() checks every count, index and
+ * offset, so the lookups cannot fail. */
+#include "base/tzif.h"
+
+#include <string.h>
+
+#include "base/text_time.h"
+
+#define HEADER_BYTES 44
+#define TYPE_BYTES   6
+#define DAY_S        86400
+#define MEAN_YEAR_S  31556952
+#define OFFSET_MIN_S (-89999) /* RFC 9636, section 3.2 */
+#define OFFSET_MAX_S 93599
+#define TIME_MAX_S   ((int64_t)1 << 55) /* Times are clamped to this so that no sum overflows. */
+
+static uint32_t big_endian_32(const uint8_t *p)
+{
+    return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
+}
+
+static int64_t transition_time(const struct tzif *z, size_t i)
+{
+    const uint8_t *p = z->times + i * z->time_bytes;
+    if (z->time_bytes == 4) {
+        return (int32_t)big_endian_32(p);
+    }
+    return (int64_t)((uint64_t)big_endian_32(p) << 32 | big_endian_32(p + 4));
+}
+
+static int32_t type_offset(const struct tzif *z, size_t type)
+{
+    return (int32_t)big_endian_32(z->types + type * TYPE_BYTES);
+}
+
+/* ---- The footer's TZ string, for example "CET-1CEST,M3.5.0,M10.5.0/3" ---- */
+
+struct rule_parser {
+    const char *p, *end;
+    bool failed;
+};
+
+static char peek(const struct rule_parser *r) { return r->p < r->end ? *r->p : 0; }
+
+static bool is_digit(char c) { return c >= '0' && c <= '9'; }
+
+static bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
+
+static bool accept_char(struct rule_parser *r, char c)
+{
+    bool found = peek(r) == c;
+    r->p += found;
+    return found;
+}
+
+static void expect_char(struct rule_parser *r, char c) { r->failed |= !accept_char(r, c); }
+
+static int parse_number(struct rule_parser *r, int min, int max)
+{
+    int n = 0, digits = 0;
+    for (; digits < 3 && is_digit(peek(r)); digits++) {
+        n = n * 10 + (*r->p++ - '0');
+    }
+    r->failed |= digits == 0 || n < min || n > max;
+    return n;
+}
+
+/* Skips an abbreviation such as "CET" or "<+03>". */
+static void skip_abbreviation(struct rule_parser *r)
+{
+    bool quoted = accept_char(r, '<');
+    const char *start = r->p;
+    for (char c = peek(r); is_letter(c) || (quoted && (is_digit(c) || c == '+' || c == '-'));
+         c = peek(r)) {
+        r->p++;
+    }
+    r->failed |= r->p == start;
+    if (quoted) {
+        expect_char(r, '>');
+    }
+}
+
+/* Parses [+-]h[:mm[:ss]] as seconds. */
+static int32_t parse_clock(struct rule_parser *r, int hours_max)
+{
+    bool negative = !accept_char(r, '+') && accept_char(r, '-');
+    int32_t seconds = parse_number(r, 0, hours_max) * 3600;
+    for (int unit = 60; unit > 0 && accept_char(r, ':'); unit /= 60) {
+        seconds += parse_number(r, 0, 59) * unit;
+    }
+    return negative ? -seconds : seconds;
+}
+
+static struct tzif_change parse_change(struct rule_parser *r)
+{
+    struct tzif_change change = { .time_s = 2 * 3600 };
+    expect_char(r, ',');
+    if (accept_char(r, 'M')) {
+        change.form = 'M';
+        change.month = parse_number(r, 1, 12);
+        expect_char(r, '.');
+        change.week = parse_number(r, 1, 5);
+        expect_char(r, '.');
+        change.day = parse_number(r, 0, 6);
+    } else if (accept_char(r, 'J')) {
+        change.form = 'J';
+        change.day = parse_number(r, 1, 365);
+    } else {
+        change.day = parse_number(r, 0, 365);
+    }
+    if (accept_char(r, '/')) {
+        change.time_s = parse_clock(r, 167);
+    }
+    return change;
+}
+
+/* POSIX counts offsets west of UTC, so their signs are reversed here. */
+static bool parse_rule(struct tzif *z)
+{
+    struct rule_parser r = { .p = z->rule.data, .end = z->rule.data + z->rule.len };
+    skip_abbreviation(&r);
+    z->standard_s = z->daylight_s = -parse_clock(&r, 24);
+    z->has_daylight = r.p < r.end;
+    if (z->has_daylight) {
+        skip_abbreviation(&r);
+        z->daylight_s = peek(&r) == ',' ? z->standard_s + 3600 : -parse_clock(&r, 24);
+        z->daylight_start = parse_change(&r);
+        z->daylight_end = parse_change(&r);
+    }
+    return !r.failed && r.p == r.end;
+}
+
+/* Returns the local time of a change in the given year. */
+static int64_t change_time(const struct tzif_change *change, int64_t year)
+{
+    int64_t day;
+    if (change->form == 'M') {
+        int64_t first = days_from_civil(year, change->month, 1);
+        int64_t next = days_from_civil(year + change->month / 12, change->month % 12 + 1, 1);
+        int64_t weekday = (first % 7 + 11) % 7; /* 1970-01-01 was a Thursday, and Sunday is 0. */
+        day = first + (change->day - weekday + 7) % 7 + (change->week - 1) * 7LL;
+        day -= day >= next ? 7 : 0; /* Week 5 means the last week. */
+    } else if (change->form == 'J' && change->day >= 60) {
+        day = days_from_civil(year, 3, 1) + change->day - 60;
+    } else {
+        day = days_from_civil(year, 1, 1) + change->day - (change->form == 'J');
+    }
+    return day * DAY_S + change->time_s;
+}
+
+/* Returns the offset that the most recent change set. A change can fall outside its own year, so
+ * the neighboring years are searched too. If daylight saving time ends at the moment when the next
+ * year's begins, the later year wins: RFC 9636 writes permanent daylight saving time that way. */
+static int32_t rule_offset(const struct tzif *z, int64_t utc_s)
+{
+    int64_t around = 1970 + utc_s / MEAN_YEAR_S, latest = INT64_MIN;
+    int32_t offset = z->standard_s;
+    for (int64_t year = around - 3; z->has_daylight && year <= around + 1; year++) {
+        int64_t start = change_time(&z->daylight_start, year) - z->standard_s;
+        int64_t end = change_time(&z->daylight_end, year) - z->daylight_s;
+        if (start <= utc_s && start >= latest) {
+            latest = start;
+            offset = z->daylight_s;
+        }
+        if (end <= utc_s && end >= latest) {
+            latest = end;
+            offset = z->standard_s;
+        }
+    }
+    return offset;
+}
+
+/* ---- The file ---- */
+
+/* Points `z` at the data block that follows the header at the start of `rest`, and removes both
+ * from `rest`. */
+static bool read_block(struct span *rest, size_t time_bytes, struct tzif *z)
+{
+    const uint8_t *header = (const uint8_t *)rest->data;
+    if (rest->len < HEADER_BYTES || memcmp(header, "TZif", 4) != 0) {
+        return false;
+    }
+    uint64_t flags = (uint64_t)big_endian_32(header + 20) + big_endian_32(header + 24);
+    uint64_t leaps = big_endian_32(header + 28), times = big_endian_32(header + 32);
+    uint64_t types = big_endian_32(header + 36), chars = big_endian_32(header + 40);
+    uint64_t bytes = HEADER_BYTES + times * (time_bytes + 1) + types * TYPE_BYTES + chars + flags;
+    if (leaps != 0 || types == 0 || types > 256 || bytes > rest->len) {
+        return false;
+    }
+    z->time_bytes = time_bytes;
+    z->time_count = (size_t)times;
+    z->type_count = (size_t)types;
+    z->times = header + HEADER_BYTES;
+    z->type_indices = z->times + z->time_count * time_bytes;
+    z->types = z->type_indices + z->time_count;
+    *rest = span_make(rest->data + bytes, rest->len - (size_t)bytes);
+    return true;
+}
+
+static bool block_is_valid(const struct tzif *z)
+{
+    for (size_t i = 0; i < z->type_count; i++) {
+        if (type_offset(z, i) < OFFSET_MIN_S || type_offset(z, i) > OFFSET_MAX_S) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < z->time_count; i++) {
+        if (z->type_indices[i] >= z->type_count ||
+            (i > 0 && transition_time(z, i) <= transition_time(z, i - 1))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The footer is a TZ string between two newlines. Later versions may append more data. */
+static bool read_footer(struct span rest, struct tzif *z)
+{
+    const char *end =
+        rest.len >= 2 && rest.data[0] == '\n' ? memchr(rest.data + 1, '\n', rest.len - 1) : NULL;
+    if (end == NULL) {
+        return false;
+    }
+    z->rule = span_make(rest.data + 1, (size_t)(end - rest.data - 1));
+    return z->rule.len == 0 || parse_rule(z);
+}
+
+bool tzif_read(struct span bytes, struct tzif *out)
+{
+    struct span rest = bytes;
+    *out = (struct tzif){ 0 };
+    if (!read_block(&rest, 4, out)) {
+        return false;
+    }
+    bool version_1 = bytes.data[4] == 0; /* Later versions repeat the block with 64-bit times. */
+    return (version_1 || (read_block(&rest, 8, out) && read_footer(rest, out))) &&
+           block_is_valid(out);
+}
+
+/* ---- Lookups ---- */
+
+static int64_t clamp_time(int64_t s)
+{
+    if (s < -TIME_MAX_S) {
+        return -TIME_MAX_S;
+    }
+    return s > TIME_MAX_S ? TIME_MAX_S : s;
+}
+
+int32_t tzif_offset(const struct tzif *z, int64_t utc_s)
+{
+    size_t passed = 0, high = z->time_count;
+    while (passed < high) {
+        size_t middle = passed + (high - passed) / 2;
+        if (transition_time(z, middle) <= utc_s) {
+            passed = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    if (passed == z->time_count && (z->rule.len > 0 || z->type_count == 0)) {
+        return rule_offset(z, clamp_time(utc_s));
+    }
+    return type_offset(z, passed == 0 ? 0 : z->type_indices[passed - 1]);
+}
+
+/* Tries every offset that the zone has ever used. */
+int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped)
+{
+    const int32_t of_rule[] = { z->standard_s, z->daylight_s };
+    local_s = clamp_time(local_s);
+    int64_t first = INT64_MAX, after_gap = local_s - tzif_offset(z, local_s - OFFSET_MAX_S);
+    for (size_t i = 0; i < z->type_count + 2; i++) {
+        int32_t tried = i < z->type_count ? type_offset(z, i) : of_rule[i - z->type_count];
+        int32_t actual = tzif_offset(z, local_s - tried);
+        if (actual == tried && local_s - tried < first) {
+            first = local_s - tried;
+        } else if (actual > tried && tzif_offset(z, local_s - actual) == tried) {
+            after_gap = local_s - tried;
+        }
+    }
+    *skipped = first == INT64_MAX;
+    return *skipped ? after_gap : first;
+}

@@ -1,0 +1,39 @@
+/* Reads time zone files in the TZif format (RFC 9636, versions 1 to 4). Times are seconds since
+ * 1970, and offsets are seconds east of UTC. Nothing here allocates memory or touches a file. */
+#ifndef USHER_BASE_TZIF_H
+#define USHER_BASE_TZIF_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/buf.h"
+
+/* The day and time of a yearly clock change in a POSIX TZ string. */
+struct tzif_change {
+    char form; /* 'M': month, week and weekday; 'J': day 1 to 365, without February 29; 0: day 0 to
+                  365 */
+    int month, week, day;
+    int32_t time_s; /* Local time on that day. It may be negative or longer than a day. */
+};
+
+/* A validated view of a file. It points into the file's bytes, which must outlive it. A
+ * struct with only `standard_s` set describes a fixed offset. */
+struct tzif {
+    const uint8_t *times, *type_indices, *types;
+    size_t time_count, type_count, time_bytes;
+    struct span rule; /* The TZ string for times after the last transition. It may be empty. */
+    bool has_daylight;
+    int32_t standard_s, daylight_s;
+    struct tzif_change daylight_start, daylight_end;
+};
+
+/* Validates a file. Returns false if it is malformed, or if it counts leap seconds (the "right/"
+ * zones), because its times are then not POSIX times. */
+bool tzif_read(struct span bytes, struct tzif *out);
+/* Returns the offset in force at a UTC time. */
+int32_t tzif_offset(const struct tzif *z, int64_t utc_s);
+/* Converts a local time to UTC. A time that occurs twice means its first occurrence. A time that
+ * the clocks skip sets `*skipped` and uses the offset from before the gap, so 02:30 means 03:30. */
+int64_t tzif_utc(const struct tzif *z, int64_t local_s, bool *skipped);
+
+#endif

@@ -1,0 +1,124 @@
+/* Exposes time zones to Lua. lua/engine/tzdata.lua documents the functions. A function that
+ * fails returns nil, a message, an error code and a hint. check(), offset() and utc() accept the
+ * bytes of a TZif file in place of a zone's name. */
+#include "sandbox/lua_time_zone.h"
+
+#include <lauxlib.h>
+
+#include "base/time_zone.h"
+
+static struct span check_span(lua_State *L, int index)
+{
+    size_t len;
+    const char *text = luaL_checklstring(L, index, &len);
+    return span_make(text, len);
+}
+
+static int push_error(lua_State *L, const struct error *e)
+{
+    lua_pushnil(L);
+    lua_pushstring(L, e->message);
+    lua_pushstring(L, error_wire(e->code));
+    lua_pushstring(L, e->hint[0] != 0 ? e->hint : NULL);
+    return 4;
+}
+
+/* check(zone) -> true */
+static int zone_check(lua_State *L)
+{
+    struct span zone = check_span(L, 1);
+    struct tzif file;
+    struct error e;
+    if (!tzif_read(zone, &file) && time_zone_check(zone, &e) != 0) {
+        return push_error(L, &e);
+    }
+    lua_pushboolean(L, true);
+    return 1;
+}
+
+/* offset(zone, utc_s) -> offset_s */
+static int zone_offset(lua_State *L)
+{
+    struct span zone = check_span(L, 1);
+    int64_t utc_s = luaL_checkinteger(L, 2);
+    int32_t offset_s;
+    struct tzif file;
+    struct error e;
+    if (tzif_read(zone, &file)) {
+        offset_s = tzif_offset(&file, utc_s);
+    } else if (time_zone_offset(zone, utc_s, &offset_s, &e) != 0) {
+        return push_error(L, &e);
+    }
+    lua_pushinteger(L, offset_s);
+    return 1;
+}
+
+/* utc(zone, local_s) -> utc_s, skipped */
+static int zone_utc(lua_State *L)
+{
+    struct span zone = check_span(L, 1);
+    int64_t local_s = luaL_checkinteger(L, 2), utc_s;
+    bool skipped;
+    struct tzif file;
+    struct error e;
+    if (tzif_read(zone, &file)) {
+        utc_s = tzif_utc(&file, local_s, &skipped);
+    } else if (time_zone_utc(zone, local_s, &utc_s, &skipped, &e) != 0) {
+        return push_error(L, &e);
+    }
+    lua_pushinteger(L, utc_s);
+    lua_pushboolean(L, skipped);
+    return 2;
+}
+
+/* parse(text, zone | nil) -> { ms, is_local, skipped, zone } */
+static int zone_parse(lua_State *L)
+{
+    struct span zone = lua_isnoneornil(L, 2) ? SPAN_EMPTY : check_span(L, 2);
+    struct parsed_time time;
+    struct error e;
+    if (time_zone_parse(check_span(L, 1), zone, &time, &e) != 0) {
+        return push_error(L, &e);
+    }
+    lua_createtable(L, 0, 4);
+    lua_pushinteger(L, time.utc_ms);
+    lua_setfield(L, -2, "ms");
+    lua_pushboolean(L, time.local);
+    lua_setfield(L, -2, "is_local");
+    lua_pushboolean(L, time.skipped);
+    lua_setfield(L, -2, "skipped");
+    if (time.zone.len > 0) {
+        lua_pushlstring(L, time.zone.data, time.zone.len);
+        lua_setfield(L, -2, "zone");
+    }
+    return 1;
+}
+
+static int push_buffer(lua_State *L)
+{
+    const struct buf *text = lua_touserdata(L, 1);
+    lua_pushlstring(L, (const char *)text->data, text->len);
+    return 1;
+}
+
+/* rules() -> a line "NAME RULE" for each zone */
+static int zone_rules(lua_State *L)
+{
+    struct buf text = BUF_INIT;
+    time_zone_put_rules(&text);
+    lua_pushcfunction(L, push_buffer);
+    lua_pushlightuserdata(L, &text);
+    bool failed = lua_pcall(L, 1, 1, 0) != LUA_OK || text.failed;
+    buf_free(&text);
+    return failed ? luaL_error(L, "out of memory") : 1;
+}
+
+void lua_time_zone_open(lua_State *L, const char *venue_zone)
+{
+    static const luaL_Reg functions[] = { { "check", zone_check }, { "offset", zone_offset },
+                                          { "utc", zone_utc },     { "parse", zone_parse },
+                                          { "rules", zone_rules }, { NULL, NULL } };
+    luaL_newlib(L, functions);
+    lua_pushstring(L, venue_zone);
+    lua_setfield(L, -2, "venue_zone");
+}

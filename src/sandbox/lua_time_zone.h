@@ -1,0 +1,11 @@
+/* The Lua binding of base/time_zone.h, which lua/engine/time_zone.lua loads as "engine.tzdata". */
+#ifndef USHER_SANDBOX_LUA_TIME_ZONE_H
+#define USHER_SANDBOX_LUA_TIME_ZONE_H
+
+#include <lua.h>
+
+/* Pushes the module. `venue_zone` becomes its field of that name, and may be NULL. It also works in
+ * a Lua state without a sandbox. [-0, +1] MAY_RAISE */
+void lua_time_zone_open(lua_State *L, const char *venue_zone);
+
+#endif
