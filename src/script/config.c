@@ -21,6 +21,7 @@
 #include "base/json_read.h"
 #include "base/mem.h"
 #include "base/text_decode.h"
+#include "base/time_zone.h"
 #include "script/config_fields.h"
 
 #define CONFIG_INSTRUCTIONS_MAX 50000000
@@ -190,6 +191,17 @@ static void run_file(lua_State *L, const struct config_source *source)
     lua_call(L, 0, 1);
 }
 
+/* Rejects an unknown `web.shop.time_zone`. Missing tzdata is not an error here, because clients
+ * read the configuration too; `doctor` reports it for nodes. MAY_RAISE */
+static void check_time_zone(lua_State *L, const struct config *config)
+{
+    const char *zone = config->web.shop.time_zone;
+    struct error e;
+    if (zone != NULL && time_zone_check(span_of(zone), &e) == ERR_NOTFOUND) {
+        (void)luaL_error(L, "%s.web.shop.time_zone: %s; %s", config->profile, e.message, e.hint);
+    }
+}
+
 /* Loads the struct config_source that is passed as argument 1. Runs under pcall. MAY_RAISE */
 static int load_protected(lua_State *L)
 {
@@ -207,6 +219,7 @@ static int load_protected(lua_State *L)
         run_file(L, source);
     }
     resolve_profile(L, source);
+    check_time_zone(L, source->out);
     return 0;
 }
 
