@@ -179,8 +179,10 @@ set(USHER_PAGE_FILES ${PROJECT_BINARY_DIR}/page_files.c)
 add_custom_command(
   OUTPUT ${USHER_PAGE_FILES}
   COMMAND ${CMAKE_COMMAND} -DOUT=${USHER_PAGE_FILES} -DROOT=${PROJECT_SOURCE_DIR}/src/page
-          "-DFILES=${USHER_PAGE}" -P ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
-  DEPENDS ${USHER_PAGE} ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
+          "-DFILES=${USHER_PAGE}" -DCURRENCIES=${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
+          -P ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
+  DEPENDS ${USHER_PAGE} ${PROJECT_SOURCE_DIR}/lua/engine/currencies.lua
+          ${PROJECT_SOURCE_DIR}/src/net/page/page_files.cmake
   VERBATIM)
 usher_module(net EXTRA ${USHER_PAGE_FILES} LINK usher_service PkgConfig::UV PkgConfig::SSL
              PkgConfig::CURL PkgConfig::QRENCODE PkgConfig::ZLIB)

@@ -34,9 +34,12 @@ createServer(async (request, response) => {
             return;
         }
         const seats = order.seats.map((/** @type {any} */ place) => place.seat).join(", ");
-        const money = new Intl.NumberFormat("en", { style: "currency", currency: order.currency ?? "EUR" });
+        // Prices are in minor units. Intl's own number of decimals differs from ISO 4217 for HUF, IDR and others.
+        const { currency_exponent: digits = 2 } = await ask("/v1/prices", { event: order.seats[0].event });
+        const money = new Intl.NumberFormat("en", { style: "currency", currency: order.currency ?? "EUR",
+            minimumFractionDigits: digits, maximumFractionDigits: digits });
         response.end(`<!doctype html><html lang="en"><title>Pay</title><meta name="viewport" content="width=device-width">
-            <h1>${text(money.format(order.price / 100))}</h1><p>${text(seats)}</p>
+            <h1>${text(money.format(order.price / 10 ** digits))}</h1><p>${text(seats)}</p>
             <form method="post"><button>Pay</button></form>`);
     } catch (error) { // of a payment that was taken: give it back
         const why = error instanceof Error ? error.message : error;

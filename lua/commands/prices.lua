@@ -51,6 +51,7 @@ return {
             local event, null = req.event, tx:raw "null"
             local settings = tx:settings(event)
             return { event = event.id, currency = event.currency ~= "" and event.currency or null,
+                currency_exponent = event.currency ~= "" and require("usher.money").exponent(event.currency) or nil,
                 prices = prices(tx, event, settings), charges = charges(tx, event, settings) }
         end,
     },

@@ -1,11 +1,22 @@
 # Makes a C file with every file of FILES as a byte array: page_files[], sorted by name.
-# Run as: cmake -DOUT=... -DROOT=... -DFILES=a;b -P page_files.cmake
+# It adds shared/currencies.js, which it generates from the Lua table in CURRENCIES.
+# Run as: cmake -DOUT=... -DROOT=... -DFILES=a;b -DCURRENCIES=... -P page_files.cmake
 set(body "/* Made by src/net/page/page_files.cmake from src/page/. */\n#include \"net/page/page_files.h\"\n\n")
 set(rows "")
 set(n 0)
+file(READ ${CURRENCIES} table)
+string(REGEX MATCHALL "[A-Z][A-Z][A-Z] = [0-9]," exponents "${table}")
+list(JOIN exponents " " exponents)
+string(REPLACE " =" ":" exponents "${exponents}")
+set(generated ${ROOT}/shared/currencies.js)
+list(APPEND FILES ${generated})
 list(SORT FILES)
 foreach(file ${FILES})
-  file(READ ${file} hex HEX)
+  if(file STREQUAL generated)
+    string(HEX "export const EXPONENTS = { ${exponents} };\n" hex)
+  else()
+    file(READ ${file} hex HEX)
+  endif()
   string(LENGTH "${hex}" digits)
   math(EXPR len "${digits} / 2")
   string(REGEX REPLACE "([0-9a-f][0-9a-f])" "0x\\1," bytes "${hex}")

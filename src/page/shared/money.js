@@ -1,54 +1,35 @@
-/* Money and times, as people write them. */
+/* Formats amounts of money. */
+import { EXPONENTS } from "./currencies.js";
 import { locale } from "./text.js";
 
 /** @type {Map<string, Intl.NumberFormat>} */
 const formats = new Map();
 
-/** @param {string} currency @param {"symbol"|"name"} display */
-function formatOf(currency, display) {
-    const key = `${locale()} ${currency} ${display}`;
+/** @param {string} currency @param {"symbol"|"name"} display @param {number} digits decimal places to show */
+function formatOf(currency, display, digits) {
+    const key = `${locale()} ${currency} ${display} ${digits}`;
     let format = formats.get(key);
     if (!format) {
-        format = new Intl.NumberFormat(locale(), { style: "currency", currency, currencyDisplay: display });
+        format = new Intl.NumberFormat(locale(), { style: "currency", currency, currencyDisplay: display,
+            minimumFractionDigits: digits, maximumFractionDigits: digits });
         formats.set(key, format);
     }
     return format;
 }
 
-/** @param {number} minor @param {string|null|undefined} currency @param {"symbol"|"name"} display */
+/** The exponent never comes from the browser, which knows how many decimals are customary, not what ISO 4217 defines.
+ * @param {number} minor @param {string|null|undefined} currency @param {"symbol"|"name"} display */
 function write(minor, currency, display) {
     if (!currency) return new Intl.NumberFormat(locale()).format(minor);
-    const format = formatOf(currency, display);
-    const digits = format.resolvedOptions().maximumFractionDigits ?? 2;
-    const text = format.format(minor / 10 ** digits);
-    // "35 euros" is heard better than "35.00 euros".
-    return display === "name" && minor % 10 ** digits === 0 ? text.replace(/[.,]0+(?=\D|$)/, "") : text;
+    const exponent = EXPONENTS[currency] ?? 2, amount = minor / 10 ** exponent;
+    // A screen reader should say "35 euros", not "35.00 euros".
+    return formatOf(currency, display, display === "name" && Number.isInteger(amount) ? 0 : exponent).format(amount);
 }
 
-/** "€35.00" of 3500 EUR; a plain number without a currency.
+/** Returns "€35.00" for 3500 EUR, or a plain number if there is no currency.
  * @param {number} minor in minor units @param {string|null} [currency] */
 export function money(minor, currency) { return write(minor, currency, "symbol"); }
 
-/** "35 euros", for names that are read out.
+/** Returns "35 euros", for labels that are read aloud.
  * @param {number} minor @param {string|null} [currency] */
 export function moneyInWords(minor, currency) { return write(minor, currency, "name"); }
-
-/** The moment that an event's `start` means: ms, "2026-05-01 20:00" (UTC) or with its offset; null for no time.
- * @param {unknown} start
- * @returns {Date|null} */
-export function moment(start) {
-    if (typeof start === "number") return new Date(start);
-    if (typeof start !== "string") return null;
-    const text = start.trim().replace(" ", "T");
-    const when = new Date(/([zZ]|[+-]\d\d:?\d\d)$/.test(text) || !text.includes("T") ? text : text + "Z");
-    return Number.isNaN(when.getTime()) ? null : when;
-}
-
-/** @param {Date} when @param {Intl.DateTimeFormatOptions} how @param {string} [zone] */
-export function date(when, how, zone) {
-    try {
-        return new Intl.DateTimeFormat(locale(), { timeZone: zone, ...how }).format(when);
-    } catch { // a zone that this browser does not know
-        return new Intl.DateTimeFormat(locale(), how).format(when);
-    }
-}

@@ -1,15 +1,16 @@
 /* The programme: what is on, when, from what price, and how much is left. */
 import { readAll, request } from "../shared/api.js";
 import { fill, h } from "../shared/dom.js";
-import { money, moment } from "../shared/money.js";
+import { money } from "../shared/money.js";
 import { say } from "../shared/text.js";
+import { startOf } from "../shared/time.js";
 import { freeOf, isOver, timeOf, titleOf } from "./what.js";
 
 /** @typedef {import("./what.js").ShopEvent} ShopEvent */
 
 /** The day as a theatre's poster has it. @param {ShopEvent} event */
 function dayOf(event) {
-    if (!moment(event.attributes.start)) return h("span", { class: "day" });
+    if (!startOf(event)) return h("span", { class: "day" });
     return h("span", { class: "day" }, h("span", null, timeOf(event, { weekday: "short" })), " ",
         h("strong", null, timeOf(event, { day: "numeric" })), " ", h("span", null, timeOf(event, { month: "short" })));
 }
@@ -80,7 +81,7 @@ export async function showList(main, settings) {
     /** @type {ShopEvent[]} */
     const all = list.filter((/** @type {any} */ one) => one.event && one.status === "open");
     const events = all.some((one) => !isOver(one)) ? all.filter((one) => !isOver(one)) : all;
-    const start = (/** @type {ShopEvent} */ event) => moment(event.attributes.start)?.getTime() ?? Infinity;
+    const start = (/** @type {ShopEvent} */ event) => startOf(event)?.getTime() ?? Infinity;
     events.sort((a, b) => start(a) - start(b));
     const entries = events.map(entry);
     document.title = [say("programme"), settings.name].filter(Boolean).join(" · ");

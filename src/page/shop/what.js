@@ -1,10 +1,12 @@
 /* Words for events and places, from what the theatre has written into its events, charts and prices. */
 import { serverTime } from "../shared/api.js";
-import { date, money, moneyInWords, moment } from "../shared/money.js";
-import { say } from "../shared/text.js";
+import { money, moneyInWords } from "../shared/money.js";
+import { locale, say } from "../shared/text.js";
+import { formatTime, startOf } from "../shared/time.js";
 
 /** An event as the command `event` answers, with its prices.
  * @typedef {{ event: string, status: string, attributes: Record<string, any>, currency: string|null,
+ *   starts_at?: number, utc_offset_ms?: number,
  *   counts: Record<string, number>, area_counts?: { free: number }, categories?: string[],
  *   areas?: { area: string, category: string, capacity: number, free: number }[], prices?: Prices }} ShopEvent */
 /** @typedef {{ currency: string|null, prices: { category: string, type: string|null, price: number }[],
@@ -28,15 +30,16 @@ export const titleOf = (event) => String(event.attributes?.title ?? say("event-n
  * @param {ShopEvent} event @param {Intl.DateTimeFormatOptions} [how] */
 export function timeOf(event, how = { weekday: "long", day: "numeric", month: "long", year: "numeric", hour: "numeric",
     minute: "2-digit" }) {
-    const start = moment(event.attributes?.start);
-    return start ? date(start, how, event.attributes.zone ?? zone) : String(event.attributes?.time ?? "");
+    const start = startOf(event), { time, start: written, zone: own } = event.attributes ?? {};
+    if (!start) return String(time ?? (typeof written === "string" ? written : ""));
+    return formatTime(start, locale(), how, event.starts_at === undefined ? own ?? zone : zone);
 }
 
 const LASTS_MS = 3 * 3600 * 1000; // unless the event says its `duration` in minutes
 
 /** Has it ended? @param {ShopEvent} event */
 export function isOver(event) {
-    const start = moment(event.attributes?.start), minutes = Number(event.attributes?.duration);
+    const start = startOf(event), minutes = Number(event.attributes?.duration);
     return start !== null && start.getTime() + (minutes > 0 ? minutes * 60000 : LASTS_MS) < serverTime();
 }
 

@@ -11,6 +11,7 @@ import { request, wholeList } from "../../shared/api.js";
 /** @typedef {{ free: number, held: number, booked: number, blocked?: number }} Counts */
 /** @typedef {{ event: string, status: string, attributes: Record<string, any>, counts: Counts, area_counts?: Counts,
  *   chart: string, currency: string|null, ruleset: string|null, categories?: string[],
+ *   starts_at?: number, utc_offset_ms?: number,
  *   areas?: { area: string, category: string, capacity: number, held: number, booked: number, free: number }[] }} Event */
 
 /** Calls a command with its named arguments.

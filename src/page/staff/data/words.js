@@ -1,38 +1,24 @@
 /* Names, seats and times, as people at a counter say them. */
-import { moment } from "../../shared/money.js";
+import { formatTime, startOf } from "../../shared/time.js";
+
+export { startOf };
 
 /** @typedef {import("./ask.js").Order} Order */
 /** @typedef {import("./ask.js").Event} Event */
+/** @typedef {import("../../shared/time.js").Moment} Moment */
 
 // The page speaks English; the order of day and month, and the clock, are the reader's where they read English.
 const locale = navigator.languages.find((one) => one.startsWith("en-")) ?? "en-GB";
 
-/** @type {Record<"clock"|"day"|"wall", Intl.DateTimeFormat>} */
-let forms;
+const DEVICE_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+let zone = DEVICE_ZONE;
 
-/** The theatre's own time zone, where the profile says it; else that of this device. @param {string|undefined} timeZone */
-export function setZone(timeZone) {
-    const form = (/** @type {Intl.DateTimeFormatOptions} */ how, language = locale) => {
-        try {
-            return new Intl.DateTimeFormat(language, { ...how, timeZone });
-        } catch { // a zone that this browser does not know
-            return new Intl.DateTimeFormat(language, how);
-        }
-    };
-    forms = { clock: form({ hour: "numeric", minute: "2-digit" }), day: form({ weekday: "short", day: "numeric",
-        month: "short" }), wall: form({ dateStyle: "short", timeStyle: "medium" }, "sv") };
-}
-setZone(undefined);
+/** Sets the venue's time zone. Without one, the zone of this device is used. @param {string|undefined} timeZone */
+export function setZone(timeZone) { zone = timeZone ?? DEVICE_ZONE; }
 
-/** When the theatre's clock shows this. @param {string} text "2031-05-01T19:30", as a field for times has it */
-export function whenShown(text) {
-    const wanted = Date.parse(`${text}Z`);
-    let when = wanted;
-    for (let i = 0; i < 2; i++) { // the second round is for the days on which clocks are changed
-        when += wanted - Date.parse(`${forms.wall.format(when).replace(" ", "T")}Z`); // Swedes write "2031-05-01 19:30:00"
-    }
-    return new Date(when);
-}
+/** Returns the attributes of an event that starts at a local time of the venue. The server converts the time.
+ * @param {string} text "2031-05-01T19:30", the value of a datetime-local input */
+export const localStart = (text) => ({ start: zone === "UTC" ? `${text}Z` : `${text} ${zone}`, zone });
 
 /** @param {Event} event */
 export function titleOf(event) {
@@ -40,30 +26,37 @@ export function titleOf(event) {
     return String(title ?? name ?? `Event ${event.event}`);
 }
 
-/** @param {Event} event */
-export const startOf = (event) => moment(event.attributes?.start);
+/** @param {Moment|number} when @param {Intl.DateTimeFormatOptions} options */
+const format = (when, options) => formatTime(when, locale, options, zone);
 
-/** "19:30" @param {Date|number} when */
-export const clock = (when) => forms.clock.format(new Date(when)).replace(/\s/g, "\u00a0");
+/** "19:30" @param {Moment|number} when */
+export const clock = (when) => format(when, { hour: "numeric", minute: "2-digit" }).replace(/\s/g, "\u00a0");
 
-/** "Thu 24 Dec" @param {Date|number} when */
-export const day = (when) => forms.day.format(new Date(when));
+/** "Thu 24 Dec" @param {Moment|number} when */
+export const day = (when) => format(when, { weekday: "short", day: "numeric", month: "short" });
 
-/** "Thu 24 Dec, 19:30"; the year where it is another one. @param {Date|number|null} when */
-export function dayAndClock(when) {
-    if (when === null) return "";
-    const that = new Date(when), year = that.getFullYear() !== new Date().getFullYear();
-    return `${day(that)}${year ? ` ${that.getFullYear()}` : ""}, ${clock(that)}`;
+/** Checks whether two moments are on the same date, in the time zone of the first.
+ * @param {Moment|number} when @param {number} other */
+function isSameDay(when, other) {
+    const there = Object.assign(new Date(other), { offset: typeof when === "number" ? undefined : when.offset });
+    return format(when, { dateStyle: "medium" }) === format(there, { dateStyle: "medium" });
 }
 
-/** The same moment today is told by its time alone. @param {number} when */
-export const soon = (when) => day(when) === day(Date.now()) ? clock(when) : dayAndClock(when);
+/** "Thu 24 Dec, 19:30", with the year if it is not the current one. @param {Moment|number|null} when */
+export function dayAndClock(when) {
+    if (when === null) return "";
+    const year = format(when, { year: "numeric" });
+    return `${day(when)}${year === format(Date.now(), { year: "numeric" }) ? "" : ` ${year}`}, ${clock(when)}`;
+}
 
-/** Whether it is shown today: one that began last evening still is, until five in the morning.
+/** Like dayAndClock, but shows only the time for a moment today. @param {Moment|number} when */
+export const soon = (when) => isSameDay(when, Date.now()) ? clock(when) : dayAndClock(when);
+
+/** Checks whether an event is on today. Yesterday's events count until five in the morning.
  * @param {Event} event @param {number} [now] */
 export function isToday(event, now = Date.now()) {
     const start = startOf(event);
-    return start !== null && day(start) === day(now - 5 * 3600000) || start !== null && day(start) === day(now);
+    return start !== null && (isSameDay(start, now) || isSameDay(start, now - 5 * 3600000));
 }
 
 /** Refusals tell times in UTC; here they are read on the theatre's clock. @param {string} text */

@@ -49,7 +49,7 @@ const VIEWS = [["", "Seats"], ["list", "Orders"], ["waiting", "Waiting list"]];
 /** Title, time, and the ways to the event's other views. @param {Event} event @param {string} here */
 export function eventHead(event, here) {
     return h("header", { class: "event-head" }, h("div", null, h("h1", null, h("bdi", null, titleOf(event))),
-        h("p", { class: "soft" }, dayAndClock(startOf(event)?.getTime() ?? null), event.status === "open" ? "" : " · closed")),
+        h("p", { class: "soft" }, dayAndClock(startOf(event)), event.status === "open" ? "" : " · closed")),
         h("nav", { class: "tabs no-print", "aria-label": "This event" }, VIEWS.map(([part, name]) => h("a", {
             href: part ? addressOf("events", event.event, part) : addressOf("events", event.event),
             "aria-current": part === here ? "page" : null }, name))));

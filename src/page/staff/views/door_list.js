@@ -84,7 +84,7 @@ export async function open({ params: [id] }) {
     window.addEventListener("beforeprint", whole);
     draw();
     const table = sheet(COLUMNS, body, h("caption", { class: "print-only" }, title, ", ",
-        dayAndClock(startOf(event)?.getTime() ?? null)));
+        dayAndClock(startOf(event))));
     table.classList.add("list");
     return { wide: true, title: `${title}: orders`, element: h("div", { class: "stack" }, eventTop(event, "list"),
         h("div", { class: "line no-print tools" }, filter, sort, h("span", { class: "space" }),

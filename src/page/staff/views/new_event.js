@@ -4,7 +4,7 @@ import { fill, h } from "../../shared/dom.js";
 import { createSeatMap } from "../../shared/seat_map.js";
 import { ask, askAll, tryOut } from "../data/ask.js";
 import { askLayout, layoutOf } from "../data/layout.js";
-import { plural, whenShown } from "../data/words.js";
+import { localStart, plural } from "../data/words.js";
 import { addressOf, go } from "../parts/go.js";
 import { carryOut, problemBox } from "../parts/problem.js";
 
@@ -128,11 +128,10 @@ export async function open() {
     const form = h("form", { class: "stack", onsubmit(/** @type {SubmitEvent} */ event) {
         event.preventDefault();
         void carryOut(add, fault, async () => {
-            const when = whenShown(start.value);
             const made = await ask("add-event", { id: await freeId(), chart: chart.value || plan.value,
                 rules: rules.value.trim() || undefined,
                 currency: currency.value.toUpperCase() || undefined, attributes: { title: title.value.trim(),
-                    start: when.toISOString() } });
+                    ...localStart(start.value) } });
             go(addressOf("events", made.event));
         });
     } }, h("label", null, "Title", title), h("div", { class: "line fields" }, h("label", null, "Begins", start),

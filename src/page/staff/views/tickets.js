@@ -15,7 +15,7 @@ function ticket(order, event, theatre, code) {
     const places = placesOf(order, event.event);
     return h("article", { class: "ticket" }, h("div", null, h("p", { class: "small" }, theatre),
         h("h2", null, h("bdi", null, titleOf(event))),
-        h("p", { class: "when" }, dayAndClock(startOf(event)?.getTime() ?? null)),
+        h("p", { class: "when" }, dayAndClock(startOf(event))),
         h("p", { class: "seats" }, placeNames(places)),
         h("p", { class: "small" }, h("bdi", null, nameOf(order)), order.price > 0 && ` · ${money(order.price, order.currency)}`)),
     h("figure", null, code ? h("img", { src: code, alt: "Code for the door", width: 120, height: 120 }) : null,

@@ -3,7 +3,7 @@ import { readAll } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { askAll } from "../data/ask.js";
-import { clock, day, isToday, startOf, titleOf } from "../data/words.js";
+import { clock, day, dayAndClock, isToday, startOf, titleOf } from "../data/words.js";
 import { countsLine, fullness, totals } from "../parts/event_bar.js";
 import { addressOf, repeat } from "../parts/go.js";
 
@@ -85,7 +85,7 @@ export async function open() {
     async function refresh() {
         /** @type {Event[]} */
         const events = await readAll("/v1/events");
-        const now = events.map((event) => `${event.event} ${event.attributes?.start} ${titleOf(event)}`).join("\n")
+        const now = events.map((event) => `${event.event} ${dayAndClock(startOf(event))} ${titleOf(event)}`).join("\n")
             + day(Date.now());
         if (now !== shape) draw(events);
         shape = now;

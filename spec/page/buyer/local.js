@@ -1,0 +1,36 @@
+/* Amounts in every currency, and times in the event's zone. */
+const assert = require("node:assert");
+
+/* ISO 4217 minor units, from java.util.Currency, which lacks only UYW. All other codes have two. */
+const EXPONENTS = {
+    0: "ADP BEF BIF BYB BYR CLP DJF ESP GNF GRD ISK ITL JPY KMF KRW LUF MGF PTE PYG ROL RWF TPE TRL UGX UYI VND VUV XAF XOF "
+        + "XPF XAG XAU XBA XBB XBC XBD XDR XFO XFU XPD XPT XSU XTS XUA XXX",
+    3: "BHD IQD JOD KWD LYD OMR TND",
+    4: "CLF UYW",
+};
+const AMOUNTS = { 0: "12,345,678", 2: "123,456.78", 3: "12,345.678", 4: "1,234.5678" };
+
+/** Tries all codes of three letters, which include every currency. */
+exports.currencies = async ({ buyer, open, command }) => {
+    const page = await buyer();
+    await open(page, "/");
+    const { shown, spoken } = await page.evaluate(async () => {
+        const { money, moneyInWords } = await import("/page/shared/money.js");
+        const letters = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
+        const codes = letters.flatMap((a) => letters.flatMap((b) => letters.map((c) => a + b + c)));
+        return { shown: codes.map((code) => [code, /\d[\d,.]*\d/.exec(money(12345678, code))?.[0]]),
+            spoken: [moneyInWords(400000, "EUR"), moneyInWords(400050, "EUR"), moneyInWords(1000000, "JPY")] };
+    });
+    const exponentOf = (code) => Object.keys(EXPONENTS).find((digits) => EXPONENTS[digits].includes(code)) ?? 2;
+    assert.equal(shown.length, 26 ** 3);
+    assert.deepEqual(shown.filter(([code, amount]) => amount !== AMOUNTS[exponentOf(code)]).map(([code]) => code), []);
+    assert.deepEqual(spoken, ["4,000 euros", "4,000.50 euros", "1,000,000 Japanese yen"]);
+
+    await command("add-event", { id: "forint", chart: "A 1-4", currency: "HUF", attributes: { title: "Forint" } });
+    assert.equal((await command("prices", { event: "forint" })).currency_exponent, 2);
+    await open(page, "/");
+    await page.getByRole("link", { name: /Forint.*HUF\s4,500\.00/ }).waitFor();
+    await open(page, "/staff/events/forint");
+    await page.getByRole("gridcell", { name: "A1," }).click();
+    await page.getByRole("button", { name: /Sell .* for HUF\s4,500\.00/ }).waitFor();
+};

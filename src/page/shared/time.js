@@ -1,0 +1,41 @@
+/* Formats times. The server resolves an event's start and its UTC offset, because browsers differ in the date formats
+ * that they parse, and their time zone data may be out of date. */
+
+/** A moment, with the offset from UTC (in ms) at which it is shown, if the server knows one.
+ * @typedef {Date & { offset?: number }} Moment */
+/** @typedef {{ attributes?: Record<string, any>, starts_at?: number, utc_offset_ms?: number }} TimedEvent */
+
+// Every browser must parse this form. It is used when the response is from an older node, which sends no `starts_at`.
+const STANDARD_FORM = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{3})?)?(Z|[+-]\d\d:\d\d)$/;
+
+/** Returns when an event starts, or null if it has no valid start. @param {TimedEvent} event @returns {Moment|null} */
+export function startOf(event) {
+    const start = event.starts_at ?? event.attributes?.start;
+    const when = new Date(typeof start === "number" || STANDARD_FORM.test(start) ? start : NaN);
+    return Number.isNaN(when.getTime()) ? null : Object.assign(when, { offset: event.utc_offset_ms });
+}
+
+/** @type {Map<string, Intl.DateTimeFormat>} */
+const formats = new Map();
+
+/** @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string|undefined} timeZone */
+function formatOf(locale, options, timeZone) {
+    const key = JSON.stringify([locale, options, timeZone]);
+    let format = formats.get(key);
+    if (!format) {
+        try {
+            format = new Intl.DateTimeFormat(locale, { ...options, timeZone });
+        } catch { // This browser does not know the zone.
+            format = new Intl.DateTimeFormat(locale, options);
+        }
+        formats.set(key, format);
+    }
+    return format;
+}
+
+/** Formats a moment at its own offset, or else in `zone`, or else in the zone of this device.
+ * @param {Moment|number} when @param {string} locale @param {Intl.DateTimeFormatOptions} options @param {string} [zone] */
+export function formatTime(when, locale, options, zone) {
+    const offset = typeof when === "number" ? undefined : when.offset;
+    return formatOf(locale, options, offset === undefined ? zone : "UTC").format(Number(when) + (offset ?? 0));
+}
