@@ -1,241 +1,267 @@
-/* Every limit of the program, with its reason. */
+/* All of Usher's limits, each with the reason for its value. */
 #ifndef USHER_BASE_LIMITS_H
 #define USHER_BASE_LIMITS_H
 
-/* Ids travel in commands, logs and URLs; 128 bytes hold any UUID scheme. */
+/* IDs appear in commands, logs and URLs. 128 bytes are enough for any UUID scheme. */
 #define ID_BYTES_MAX            128
-/* A seat label is read by people. */
+/* Seat labels are printed on tickets, so they are short. */
 #define SEAT_LABEL_BYTES_MAX    64
-/* Attributes and metadata are notes, not documents. */
+/* Event attributes and order metadata are meant for short notes, not documents. */
 #define JSON_TEXT_BYTES_MAX     (64 * 1024)
 #define JSON_DEPTH_MAX          64
-/* One text that a script makes, in one go: some 300 ms of the loop. */
+/* These bound a JSON text that a script encodes in one call, which blocks the event loop for up to
+ * about 300 ms. */
 #define JSON_BYTES_MAX          (32 << 20)
 #define JSON_VALUES_MAX         2000000
-/* A kv value: a policy's own record. */
+/* The largest value that a policy can store under one key. */
 #define KV_VALUE_BYTES_MAX      (64 * 1024)
-/* One order: the largest party we accept at once. */
+/* The most seats in one order, which is the largest party that Usher accepts at once. */
 #define ORDER_SEATS_MAX         1000
-/* Charges of an order: a venue has two or three, and an order for several events those of each. */
+/* The most charges on one order. A venue has two or three, and an order for several events has
+ * those of each event. */
 #define ORDER_CHARGES_MAX       32
 #define CHARGE_TEXT_BYTES_MAX   60
-/* Ten times the largest stadium. */
+/* The most seats in a chart: ten times the largest stadium. */
 #define CHART_SEATS_MAX         1000000
-/* Category and flags of a seat share 16 bits; a house has a few dozen at most. */
+/* A seat's category and flags share 16 bits. A real venue has at most a few dozen categories. */
 #define CHART_CATEGORIES_MAX    1000
-/* Seats and areas are numbered below 2^20 in a chart's index. */
+/* A chart's index needs the numbers of all seats and areas to stay below 2^20. */
 #define CHART_AREAS_MAX         10000
-/* An area: the largest square of a city. */
+/* The largest capacity of a standing area, which is enough for any city square. */
 #define CHART_AREA_CAPACITY_MAX 10000000
-/* One request as it arrives, chart JSON of a large stadium included. */
+/* The largest request. It must hold the chart of a large stadium as JSON. */
 #define REQUEST_BYTES_MAX       (16 * 1024 * 1024)
 #define REQUEST_ARGS_MAX        4096
-/* One log entry: a whole batch. A request that alone exceeds it is TOOBIG. */
+/* The largest log entry, which holds a whole batch. A single request that exceeds it fails with
+ * TOOBIG. */
 #define ENTRY_BYTES_MAX         (32 * 1024 * 1024)
-/* A batch stops growing here, so that one entry is written in about 1 ms. */
+/* A batch stops growing at this size, so that writing one entry takes about 1 ms. */
 #define BATCH_BYTES_SOFT        (256 * 1024)
 #define BATCH_REQUESTS_MAX      1024
-/* Entries in flight: one being written, one on its way, one spare. */
+/* The most log entries in flight: one being written, one being sent, and one spare. */
 #define PIPELINE_ENTRIES_MAX    3
-/* Bytes of entries that a leader has appended and its own disk has not taken yet: others commit
- * without it meanwhile. About two seconds of the heaviest traffic; then the disk hangs, and
- * memory is what it would cost. */
+/* The most bytes of log entries that the leader may have appended but not yet written to its own
+ * disk, while the followers commit without it. This is about two seconds of the heaviest load. A
+ * disk that is further behind has stalled, and waiting for it would only use more memory. */
 #define UNSTORED_BYTES_MAX      (64 * 1024 * 1024)
-/* Requests that wait undecided on one node before BUSY. */
+/* The most requests that may wait for evaluation on one node. Further ones fail with BUSY. */
 #define QUEUE_REQUESTS_MAX      65536
-/* Of them, reads that wait for an index: enough for every connection of a follower that is behind,
- * too few to keep the others out. */
+/* The most queued reads that may wait for a log index. This is enough for every connection of a
+ * lagging follower, and still leaves space in the queue for other requests. */
 #define INDEX_WAITS_MAX         16384
-/* A batch also stops after this long, or slow rules would hold up heartbeats. */
+/* A batch also ends after this time, so that slow rules cannot delay heartbeats. */
 #define BATCH_TIME_NS           (5ull * 1000 * 1000)
-/* The same for reads in one loop turn. */
+/* The time limit for evaluating reads in one event loop iteration, for the same reason. */
 #define READS_TIME_NS           (5ull * 1000 * 1000)
-/* Housekeeping in one batch: holds expired, ended orders dropped. */
+/* The most holds that are expired, or ended orders that are deleted, in one batch. */
 #define BATCH_EXPIRE_MAX        256
-/* A request without a deadline of its own; the console's and most clients' patience. */
+/* The default deadline of a request. It matches the timeout of the console and of most clients. */
 #define REQUEST_DEADLINE_MS     30000
-/* An election takes at most two timeouts; after this long without a leader people are told. */
+/* An election takes at most two timeouts. After this long without a leader, requests fail with an
+ * error. */
 #define LEADERLESS_MS           1500
-/* Pause before a forwarded request is sent again to the same leader; doubles. */
+/* The delay before a forwarded request is resent to the same leader. It doubles with each
+ * attempt. */
 #define RESEND_MS               2000
-/* Forwarded requests are packed; a frame leaves early when this full. */
+/* Forwarded requests share a frame, which is sent early once it reaches this size. */
 #define FORWARD_BYTES_SOFT      (1024 * 1024)
-/* Main, metrics, script hooks, webhooks and one for an embedding program. */
+/* The service's listeners are the node itself, metrics, script hooks, webhooks and an embedding
+ * program. */
 #define SERVICE_LISTENERS_MAX   5
-/* Ended orders are kept this long for `order` and `explain`. */
+/* Ended orders are kept for this long, so that `order` and `explain` can still show them. */
 #define ENDED_KEEP_MS           (30ull * 24 * 60 * 60 * 1000)
-/* Remembered results: a request that is sent again within a day has one effect. */
+/* Results are remembered so that a request that is repeated within a day takes effect only once. */
 #define RESULTS_MAX             1000000
 #define RESULTS_KEEP_MS         (24ull * 60 * 60 * 1000)
-/* Lists stop here and say how to go on. */
+/* The most items in one list response. A longer list ends with a marker for the next page. */
 #define LIST_MAX                1000
-/* A peer frame; larger things go in chunks. */
+/* The largest frame between nodes. Larger data, such as a snapshot, is sent in chunks. */
 #define FRAME_BYTES_MAX         (40 * 1024 * 1024)
 #define SNAPSHOT_CHUNK_BYTES    (256 * 1024)
-/* Old policies kept for rollback. */
+/* The number of policy versions that are kept for rollback. */
 #define POLICIES_KEPT           16
-/* One bundle: every node compiles it on its loop, so it must stay a matter of milliseconds. */
+/* Every node compiles a policy bundle on its event loop, so that must take only milliseconds. */
 #define POLICY_BUNDLE_BYTES_MAX (1024 * 1024)
 #define POLICY_FILES_MAX        256
-/* A bundle may keep this much in memory once it is loaded; the rest of POLICY_MEMORY_BYTES is for
+/* The most memory that a loaded policy may keep. The rest of POLICY_MEMORY_BYTES is for
  * requests. */
 #define POLICY_LOADED_BYTES_MAX (64u * 1024 * 1024)
-/* Refusals kept by a leader for rehearsals: a file (two are kept), and what waits for it. */
+/* The leader records rejected requests for rehearsals. These limit each of its two files, and the
+ * data waiting to be written. */
 #define REFUSALS_FILE_BYTES     (4u * 1024 * 1024)
 #define REFUSALS_PENDING_BYTES  (1024 * 1024)
-/* Servers in one configuration: far above the 3 to 7 voters that make sense. */
+/* The most members of a cluster, which is far above the 3 to 7 voters that make sense. */
 #define CLUSTER_MEMBERS_MAX     64
-/* Entries in one AppendEntries; the library itself sends at most 32 at once. */
+/* The most entries accepted in one AppendEntries message. libraft itself sends at most 32. */
 #define MESSAGE_ENTRIES_MAX     1024
-/* "host:port" as people type it: a DNS name has at most 253 bytes. */
+/* The longest "host:port" address. A DNS name has at most 253 bytes. */
 #define ADDRESS_BYTES_MAX       255
-/* One TCP connect: a dead address must not hide a working one for long. */
+/* The timeout of one TCP connection attempt. It is short so that a dead address does not delay
+ * trying the next one. */
 #define CONNECT_TIMEOUT_MS      2000
-/* A name look-up: resolvers give up by themselves after 5 to 10 s. */
+/* The timeout of a name lookup. Resolvers give up on their own after 5 to 10 s. */
 #define LOOKUP_TIMEOUT_MS       5000
 
-/* One block a script may allocate: twice the largest request (a buffer that doubles),
- * so that no single copy or comparison of a string takes over a few milliseconds. */
+/* The largest block that a script may allocate. It allows a doubling buffer for the largest
+ * request, and keeps any single string copy or comparison within a few milliseconds. */
 #define SANDBOX_BLOCK_BYTES_MAX        (64u * 1024 * 1024)
-/* CPU time of one script run, the last line of defence behind its instruction budget. */
+/* The CPU time limit of one script run, in case the instruction budget does not stop it. */
 #define SANDBOX_CPU_MS_MAX             5000
-/* Values that unpack, byte and the like may put on the stack at once. */
+/* The most values that functions such as table.unpack and string.byte may return at once. */
 #define SANDBOX_UNPACK_MAX             10000
-/* CPU time of one transaction that clients may ask for: everybody else waits for it. Half of the
- * default election timeout, for members whose version does not tell that it is busy. Operators'
- * commands (a chart of a million seats) end at SANDBOX_CPU_MS_MAX. */
+/* The CPU time limit of a client's transaction, during which all other requests wait. It is half
+ * the default election timeout, because members of older versions cannot report that they are busy.
+ * Operators' commands, such as adding a chart of a million seats, may use SANDBOX_CPU_MS_MAX. */
 #define POLICY_CPU_MS_MAX              250
-/* Calls in each other. Each makes the collector's and the hook's work longer: Lua's own limit of
- * some 200,000 costs a quarter of a second. */
+/* The deepest nesting of Lua calls. Each level slows the garbage collector and the budget hook, and
+ * Lua's own limit of about 200,000 would cost a quarter of a second. */
 #define SANDBOX_CALLS_MAX              10000
-/* Default budget and memory of the policy VM: a booking takes about 300 instructions. */
+/* The default instruction budget and memory limit of the policy VM. A booking takes about 300
+ * instructions. */
 #define POLICY_INSTRUCTIONS            10000000ull
 #define POLICY_MEMORY_BYTES            (256u * 1024 * 1024)
-/* Extra instructions per byte of a request: a chart comes with its command. */
+/* The budget grows by this much per byte of the request, because a request may contain a whole
+ * chart. */
 #define POLICY_INSTRUCTIONS_PER_BYTE   50
-/* Instructions that each effect counts for: its memory (undo, the entry) is outside of the sandbox,
- * and a transaction that makes 100,000 of them has stopped the node for half a second already. */
+/* Each effect counts as this many instructions, because its undo record and log data are outside
+ * the sandbox's memory limit. A transaction with 100,000 effects already blocks the node for half a
+ * second. */
 #define POLICY_INSTRUCTIONS_PER_EFFECT 100
-/* Candidates that tx:best puts before the rules and the score function. */
+/* The most candidates that tx:best passes to the rules and the score function. */
 #define BEST_CANDIDATES_MAX            1000
-/* Percent of a run's budget that may be used once one attempt is over (tx:attempt). */
+/* tx:attempt stops its function when this percentage of the run's budget is used, which leaves the
+ * rest to the caller. */
 #define POLICY_ATTEMPT_PERCENT         75
-/* Hooks that make effects run hooks again; deeper is a loop. */
+/* A hook's effects can trigger further hooks. Nesting deeper than this is treated as an infinite
+ * loop. */
 #define POLICY_HOOK_DEPTH_MAX          8
-/* Rules that call tx:best or tx:judge are asked again by it; deeper is a loop. */
+/* A rule that calls tx:best or tx:judge causes the rules to be evaluated again. Nesting deeper than
+ * this is treated as an infinite loop. */
 #define POLICY_JUDGE_DEPTH_MAX         8
-/* Bytes waiting on one link; beyond it frames are dropped and their senders retry. */
+/* The most bytes queued on one peer link. Further frames are dropped, and their senders retry. */
 #define LINK_QUEUE_BYTES_MAX           (64 * 1024 * 1024)
-/* Accepted peer connections that have not proved the secret yet; the oldest goes. */
+/* The most peer connections that may be in the handshake at once. A new one evicts the oldest. */
 #define HANDSHAKES_MAX                 64
-/* A handshake takes two round trips; a silent client is cut off after this. */
+/* A peer's handshake takes two round trips. The connection is closed if it takes longer than
+ * this. */
 #define HANDSHAKE_MS                   5000
-/* Both ends of a link say something this often, and give it up after that silence: TCP
- * alone would notice a peer without power only after a quarter of an hour. */
+/* Both ends of a peer link send a keepalive every LINK_KEEP_MS, and close the link after
+ * LINK_SILENT_MS of silence. TCP alone would need about 15 minutes to notice a peer that has lost
+ * power. */
 #define LINK_KEEP_MS                   1000
 #define LINK_SILENT_MS                 10000
-/* A begun frame must be whole by then (40 MB at 1.3 MB/s), and after the first seconds have come
- * at this pace: a damaged length must not make a link wait for bytes that never come, nor take
- * the small frames that follow for a large one. */
+/* A frame must arrive completely within LINK_FRAME_MS (40 MB at 1.3 MB/s), and at a minimum rate
+ * after the first LINK_PACE_MS. Otherwise a corrupted length could make the link wait forever, or
+ * swallow the small frames that follow. */
 #define LINK_FRAME_MS                  30000
 #define LINK_PACE_MS                   2000
 #define LINK_PACE_BYTES_PER_S          (32 * 1024)
-/* Redialling: from/to, doubled each time, with jitter. */
+/* The delay before reconnecting to a peer doubles from the minimum to the maximum, with jitter. */
 #define LINK_RETRY_MIN_MS              20
 #define LINK_RETRY_MAX_MS              1000
 
-/* Node scripts: a slice is a third of a millisecond, a whole script about half a minute of
- * computing; one script may have this much memory, all of a node together that much. */
+/* A node script runs in slices of about a third of a millisecond, and may compute for about half a
+ * minute in total. The memory limits are for one script and for all scripts of a node. */
 #define SCRIPT_SLICE_INSTRUCTIONS 50000
 #define SCRIPT_SLICE_NS           (300ull * 1000)
 #define SCRIPT_INSTRUCTIONS_MAX   2000000000ull
 #define SCRIPT_MEMORY_BYTES_MAX   (128u * 1024 * 1024)
 #define SCRIPTS_MEMORY_BYTES_MAX  ((size_t)1024 * 1024 * 1024)
-/* Slices of one loop turn together: what a booking may have to wait for all scripts. */
+/* The time that all scripts together may use in one event loop iteration, which bounds how long
+ * they delay a booking. */
 #define SCRIPTS_TURN_NS           (2ull * 1000 * 1000)
-/* Defining commands and hooks while a script is loaded: about a tenth of a second. */
+/* The budget for loading a script, which only defines commands and hooks: about a tenth of a
+ * second. */
 #define SCRIPT_LOAD_INSTRUCTIONS  20000000ull
-/* One run of a hook or timer: about three seconds of computing. */
+/* The budget for one run of a hook or timer: about three seconds of computing. */
 #define SCRIPT_HOOK_INSTRUCTIONS  200000000ull
-/* Changes that a hook has not taken yet. Beyond it newer ones are left out, and the hook is told
- * how many. */
+/* The most changes that may wait for a hook. Newer ones are dropped, and the hook receives their
+ * count. */
 #define HOOK_QUEUE_MAX            1000
 #define HOOK_QUEUE_BYTES_MAX      (8 * 1024 * 1024)
-/* The node looks for new snapshots and keeps the place of its hooks this often. */
+/* The interval at which a node checks for new snapshots and saves the cursors of its hooks. */
 #define SCRIPTS_TICK_MS           200
-/* `stop` hooks have this long; the node has 5 s in all. */
+/* The time allowed for `stop` hooks, out of the 5 s that a node has for shutting down. */
 #define HOOK_STOP_MS              1500
-/* A doctor check or completion of a script that takes longer has failed. */
+/* The timeout for a script's doctor check or tab completion. */
 #define SCRIPT_CHECK_MS           5000
-/* append(): one text, one file before it is rotated, how many old ones stay. */
+/* The limits of append(): the size of one text, the size at which a file is rotated, and the number
+ * of old files kept. */
 #define APPEND_BYTES_MAX          (1024 * 1024)
 #define APPEND_FILE_BYTES         (64ull * 1024 * 1024)
 #define APPEND_FILES_KEPT         4
-/* Console sessions of a node; each has a Lua state of its own. */
+/* The most console sessions on one node. Each has its own Lua state. */
 #define SCRIPT_SESSIONS_MAX       500
-/* Scripts and statements at work at the same time on one node. */
+/* The most scripts and console statements that may run at once on one node. */
 #define SCRIPT_TASKS_MAX          1000
 
 /* ---- Client connections (src/net) ---- */
-/* Of each protocol: 10,000 people who watch a sale, and the programs beside them. */
+/* The most connections per protocol: enough for 10,000 people watching a sale, plus other
+ * clients. */
 #define CONNECTIONS_MAX           12000
-/* Descriptors that clients leave to the log, to snapshots and to peers (HANDSHAKES_MAX of them
- * unproved); never more than a quarter of all. Connections that say nothing leave half of it. */
+/* The file descriptors that clients cannot use, so that the log, snapshots and peers (including
+ * HANDSHAKES_MAX handshakes) always have some. It is capped at a quarter of all descriptors.
+ * Connections that have sent nothing yet may use half of this reserve. */
 #define DESCRIPTORS_KEPT          128
-/* Accepted, but not one byte sent yet; the oldest goes. */
+/* The most connections that have not sent a byte yet. A new one evicts the oldest. */
 #define SILENT_MAX                1024
-/* Pools connect ahead of need, but not much. */
+/* How long a new connection may stay silent. Connection pools connect early, but not by much. */
 #define SILENT_MS                 30000
-/* Nothing asked for so long without authentication, where the profile has users. */
+/* How long an unauthenticated connection may stay idle if the profile has users. */
 #define UNAUTHENTICATED_MS        60000
-/* A request that has begun must end: 16 MiB at 300 KiB/s. */
+/* The time allowed for receiving one request, which is enough for 16 MiB at 300 KiB/s. */
 #define PARTIAL_MS                60000
-/* What a client still sends after the last answer of its connection is read away until it has been
- * silent for so long; closing earlier would take that answer from it. */
+/* After its last response, a connection discards input until the client has been silent for this
+ * long. Closing earlier would reset the connection, and the client could lose that response. */
 #define CLIENT_LINGER_MS          5000
-/* Bytes waiting and none taken by the client for this long: it is gone. */
+/* A client that reads none of its pending output for this long is disconnected. */
 #define STALLED_MS                30000
-/* Requests of one connection that wait for answers; then it is not read from. */
+/* When this many requests or bytes of one connection await responses, the node stops reading from
+ * it. */
 #define PIPELINE_REQUESTS_MAX     4096
 #define PIPELINE_BYTES_MAX        (4 * 1024 * 1024)
-/* `resends` of a user: libraries connect again within seconds, and longer ones would make one of
- * the wishes of two customers. */
+/* The upper bound for a user's `resends` setting. Libraries reconnect within seconds, and a longer
+ * window could merge identical requests of two different customers. */
 #define RESENDS_MS_MAX            60000
-/* Requests between MULTI and EXEC: a library's default pipeline of an import. */
+/* The most requests between MULTI and EXEC. Some libraries wrap a whole import in one by
+ * default. */
 #define MULTI_REQUESTS_MAX        16384
-/* Answers a client has not taken: first its requests wait, then it is cut off. */
+/* The limits on a client's unread responses. At the first, its requests are paused. At the second,
+ * it is disconnected. */
 #define OUT_BYTES_SOFT            (1024 * 1024)
 #define OUT_BYTES_MAX             (64 * 1024 * 1024)
-/* The same of all clients together; beyond it the one that has left most is cut off. */
+/* The limit on the unread responses of all clients together. Beyond it, the client with the most is
+ * disconnected. */
 #define OUT_BYTES_ALL_MAX         (256 * 1024 * 1024)
-/* Live changes that a subscriber has not taken. */
+/* The most bytes of live changes that a subscriber may leave unread. */
 #define PUSH_BYTES_MAX            (8 * 1024 * 1024)
-/* Committed changes kept for those who come back: at a hundred bookings a second some ten minutes,
- * in the rush of a sale with thousands a second the seconds of a reconnect. */
+/* The history of committed changes that is kept for clients that reconnect. It covers about ten
+ * minutes at 100 bookings a second, and a few seconds at the peak of an on-sale. */
 #define CHANGES_KEPT_BYTES        (32 * 1024 * 1024)
-/* Seats that one entry changes in an event: beyond it a new map is drawn sooner, and a chart that
- * is blocked as a whole costs nothing while nobody watches. */
+/* If one log entry changes more seats of an event than this, watchers get the whole state instead,
+ * which is faster. Blocking a whole chart then costs nothing if nobody is watching. */
 #define EVENT_CHANGES_MAX         10000
-/* Changes that a reader of an event lacks: beyond it the state of most houses is shorter. */
+/* A watcher that is further behind than this gets the event's whole state, which is smaller for
+ * most venues. */
 #define EVENT_BACKLOG_BYTES_MAX   (256 * 1024)
-/* States of events kept for those who come next: the crowd behind a restart asks for the same few.
- */
+/* The cache of encoded event states. After a restart, many clients request the same few events. */
 #define STATES_KEPT               16
 #define STATES_KEPT_BYTES         (32 * 1024 * 1024)
-/* Changes that a feed of a node command keeps for a busy reader. Beyond it the feed begins anew. */
+/* The most bytes of changes that a node command's feed buffers for a slow reader. Beyond it, the
+ * feed restarts from the current state. */
 #define FEED_BYTES_MAX            (4 * 1024 * 1024)
-/* Output of a script that its console has not taken; then the script waits. */
+/* A script pauses when its console has this much unread output. */
 #define STREAM_BYTES_SOFT         (256 * 1024)
-/* A request before authentication: AUTH and its friends are short. */
+/* The largest request before authentication. AUTH and HELLO are short. */
 #define UNAUTHENTICATED_BYTES_MAX (16 * 1024)
-/* A line typed by hand, as Redis has it. */
+/* The longest inline command. Redis has the same limit. */
 #define INLINE_BYTES_MAX          (64 * 1024)
 #define SUBSCRIPTIONS_MAX         1024
-/* A passphrase is typed; hashing must not take megabytes. */
+/* The longest password. It is enough for any passphrase, and bounds the cost of hashing. */
 #define PASSWORD_BYTES_MAX        1024
-/* Logins whose slow hash waits for its turn (a quarter of a second each). */
+/* The most logins that may wait for password hashing, which takes a quarter of a second each. */
 #define AUTH_WAITING_MAX          64
-/* Wrong passwords on one connection. */
+/* A connection is closed after this many wrong passwords. */
 #define AUTH_FAILURES_MAX         5
 /* Failed HTTP logins from one address in this time. It is enough for typing errors. */
 #define AUTH_GUESSES_MAX          10
@@ -246,140 +272,161 @@
 #define AUTH_COUNTERS_MAX         16384
 
 /* ---- TLS (src/net/tls) ---- */
-/* Accepted, in the handshake or silent after it; the oldest goes. Each has some 20 KiB. */
+/* The most TLS connections that are in the handshake or have sent nothing since. Each uses about 20
+ * KiB. A new one evicts the oldest. */
 #define TLS_WAITING_MAX        1024
-/* Two round trips over a slow phone line. */
+/* The timeout of a TLS handshake, which allows two round trips over a slow mobile connection. */
 #define TLS_HANDSHAKE_MS       10000
-/* Handshakes in a row; then the loop has as long for other work. */
+/* After processing handshakes for this long, the event loop spends as long on other work. */
 #define TLS_SHAKE_NS           (1ull * 1000 * 1000)
-/* Encrypted and not taken by the client; the rest of an answer waits as it is. */
+/* The most encrypted bytes that may wait for a client. The rest of a response is encrypted
+ * later. */
 #define TLS_SEALED_BYTES       (256 * 1024)
-/* Certificates that the cluster makes for its nodes, and how long before their end it makes new
- * ones: a node that was off for a month has a good one still. */
+/* The lifetime of the certificates that the cluster generates, and how long before expiry it renews
+ * them. A node that was off for a month still has a valid one. */
 #define CERTIFICATE_DAYS       90
 #define CERTIFICATE_RENEW_DAYS 30
-/* Those from files are renewed by somebody else, who hears of it each day from then on. */
+/* The operator renews certificates that come from files. The node logs a daily warning from this
+ * many days before expiry. */
 #define CERTIFICATE_WARN_DAYS  14
 
 /* ---- HTTP (src/net/http) ---- */
-/* A method and an address: RFC 9112 asks for 8,000 at least. */
+/* The longest request line. RFC 9112 recommends supporting at least 8,000 bytes. */
 #define HTTP_LINE_BYTES_MAX  8192
-/* The same with all headers: cookies of a whole site come along. */
+/* The largest request head. Browsers send all the cookies of a site with each request. */
 #define HTTP_HEAD_BYTES_MAX  (32 * 1024)
 #define HTTP_FIELDS_MAX      100
-/* Extensions of chunks and trailers: nobody sends them, and they are thrown away. */
+/* The limit on chunk extensions and trailers, which are rare and are discarded. */
 #define HTTP_EXTRA_BYTES_MAX 4096
-/* Requests of one connection that wait for answers; then it is not read from. */
+/* When this many requests of one connection await responses, the node stops reading from it. */
 #define HTTP_PIPELINE_MAX    256
-/* Requests in one batch: as many as go into one log entry. */
+/* The most requests in one HTTP batch, which is as many as fit in one log entry. */
 #define HTTP_BATCH_MAX       BATCH_REQUESTS_MAX
-/* Requests of all connections that are being read or answered; then larger ones are refused. */
+/* The memory for the requests of all connections that are in progress. Beyond it, large requests
+ * are rejected. */
 #define HTTP_HELD_BYTES_MAX  (256 * 1024 * 1024)
-/* A head is small: who takes longer wants to keep connections busy. */
+/* The time allowed for sending a request head. A slower client is only tying up the connection. */
 #define HTTP_HEAD_MS         10000
-/* Proxies keep connections for a minute, browsers for longer, to ask again. */
+/* The idle timeout. It exceeds the minute for which proxies keep connections open for reuse. */
 #define HTTP_IDLE_MS         75000
-/* Proxies drop a connection that is silent; the specification advises a comment every 15 s. */
+/* The heartbeat interval of event streams. Proxies drop silent connections, and the specification
+ * of server-sent events recommends 15 s. */
 #define HTTP_COMMENT_MS      15000
-/* Pages of a list that are read together, a millisecond or two each; how long they wait for their
- * reader; and what those of all lists may take. */
+/* Pages of a list are read ahead so that they show the same state. These limit the number of pages
+ * (1 to 2 ms each), how long they are kept, and the memory for all lists. */
 #define HTTP_PAGES_MAX       10
 #define HTTP_PAGES_MS        60000
 #define HTTP_PAGES_BYTES     ((size_t)64 * 1024 * 1024)
-/* What a stream has not taken; then it is told the newest state later. */
+/* If an event stream has this much unread data, it skips changes and gets the newest state
+ * later. */
 #define HTTP_STREAM_BYTES    (64 * 1024)
-/* Streams written to in a row, a system call each, their bytes, and how often: a booking waits for
- * a millisecond or two at each of its steps, and 2,000 streams are served in 50 ms. */
+/* Event streams are written in rounds, with one system call per stream. These set the streams and
+ * bytes per round, and the interval. A round delays a booking by 1 to 2 ms, and 2,000 streams are
+ * served in 50 ms. */
 #define HTTP_STREAMS_TURN    64
 #define HTTP_STREAMS_BYTES   ((size_t)2 * 1024 * 1024)
 #define HTTP_STREAMS_MS      1
-/* A file of the page in `web.files`: photographs of a hall are the largest. */
+/* The largest file in `web.files`. Photographs of the venue are the largest in practice. */
 #define PAGE_FILE_BYTES_MAX  (4 * 1024 * 1024)
-/* Series for Prometheus: commands and events beyond it are left out. */
+/* The most commands and events that get their own Prometheus series. Further ones are omitted. */
 #define METRICS_COMMANDS_MAX 128
 #define METRICS_NAME_BYTES   64
 #define METRICS_EVENTS_MAX   500
-/* A client that was told the end closes at once; its last bytes may be on their way. */
+/* How long the node waits for a client to close after the last response. Its final bytes may still
+ * be in transit. */
 #define HTTP_END_MS          5000
 
 /* ---- Guests of the page (src/net/page) ---- */
-/* What those of one address may have on one node: an IPv4 address can be a company or a part of a
- * mobile network, some ten of whom buy at the same time. */
+/* The limits for all guests at one IP address, per node. An IPv4 address may serve a company or
+ * part of a mobile network, so about ten buyers may share it. */
 #define GUEST_HOLDS_MAX         40
 #define GUEST_SEATS_MAX         200
 #define GUEST_STREAMS_MAX       200
-/* Seats booked without payment: else one person empties a house with new cookies. */
+/* The most seats that one address may book without paying, per period. Otherwise one person could
+ * take all seats by using new cookies. */
 #define GUEST_BOOKED_MAX        200
 #define GUEST_BOOKED_S          3600
-/* Requests that change something: a person makes one in some seconds. */
+/* The most write requests of one address per period. A person makes one every few seconds. */
 #define GUEST_CHANGES_MAX       600
 #define GUEST_CHANGES_S         60
-/* Different codes of presales and discounts: a company brings some, programs try thousands. */
+/* The most distinct presale and discount codes that one address may try per period. A company may
+ * use several, but a guessing attack needs thousands. */
 #define GUEST_CODES_MAX         40
 #define GUEST_CODES_S           600
-/* Addresses that are remembered, some 1.3 KiB each; the longest unseen is forgotten. */
+/* The most addresses that are tracked, at about 1.3 KiB each. The least recently seen one is
+ * evicted. */
 #define VISITORS_MAX            16384
-/* A name as it stands on a ticket; an address as mail servers take it (RFC 5321). */
+/* The longest name on a ticket, and the longest e-mail address that mail servers accept (RFC
+ * 5321). */
 #define CONTACT_NAME_BYTES_MAX  200
 #define CONTACT_EMAIL_BYTES_MAX 254
-/* Layouts of houses, packed: some 100 KiB for 20,000 seats. A company has a few. */
+/* The number of compressed seat layouts in the cache. One takes about 100 KiB for 20,000 seats, and
+ * an organizer has only a few. */
 #define LAYOUTS_KEPT            16
 
-/* ---- Going out (src/net/outgoing, src/net/webhooks) ---- */
-/* Requests of scripts to other hosts at once; a hook that asks for each booking finds its pace. */
+/* ---- Outgoing requests (src/net/outgoing, src/net/webhooks) ---------------------------------- */
+/* The most concurrent HTTP requests of scripts. This throttles a hook that sends one per
+ * booking. */
 #define OUTGOING_CALLS_MAX        32
 #define OUTGOING_HEADERS_MAX      32
-/* A report of a large house goes in one piece. */
+/* The largest outgoing request body, which is enough for the report of a large venue. */
 #define OUTGOING_BODY_BYTES_MAX   (16 * 1024 * 1024)
 #define OUTGOING_HEAD_BYTES_MAX   (64 * 1024)
-/* All answers under way stay within the memory of one script. */
+/* The largest response body. All concurrent responses together then fit in the memory of one
+ * script. */
 #define OUTGOING_ANSWER_BYTES_MAX (4 * 1024 * 1024)
-/* Standard Webhooks advises 15 to 30 s for an answer. */
+/* The default timeout of an outgoing request. Standard Webhooks recommends 15 to 30 s. */
 #define OUTGOING_TIMEOUT_MS       20000
 #define OUTGOING_TIMEOUT_MS_MAX   300000
 #define OUTGOING_CONNECT_MS       10000
-/* Requests to one webhook at once, each of another event; what stands ready for them. */
+/* The most concurrent deliveries to one webhook, each for a different event, and the size of the
+ * window of messages that are loaded for them. */
 #define WEBHOOK_CALLS_MAX         8
 #define WEBHOOK_WINDOW            256
 #define WEBHOOK_WINDOW_BYTES      (1024 * 1024)
-/* Pauses between attempts double from one to the other: a receiver that was down for a day has its
- * messages ten minutes after it is back. */
+/* The retry delay doubles from the minimum to the maximum. A receiver that was down for a day gets
+ * its messages within ten minutes of coming back. */
 #define WEBHOOK_PAUSE_MIN_MS      1000
 #define WEBHOOK_PAUSE_MAX_MS      600000
-/* The place of a webhook goes into the log at most so often: what was sent since the last time is
- * sent again by a new leader. */
+/* A webhook's cursor is written to the log at most this often. A new leader resends whatever was
+ * delivered after the last write. */
 #define WEBHOOK_SAVE_MS           2000
-/* The same for what the others tell of one that fails, and for a place behind which nothing waits.
- */
+/* The intervals for writing the status of a failing webhook, so that other nodes can report it, and
+ * the cursor of a webhook that has nothing to deliver. */
 #define WEBHOOK_TELL_MS           30000
 #define WEBHOOK_IDLE_SAVE_MS      3600000
-/* Events named to a receiver that has missed something; beyond it all are to be read. */
+/* The most events that are listed for a receiver that has missed messages. Beyond it, the receiver
+ * must reload all events. */
 #define MISSED_EVENTS_MAX         1000
-/* Messages for webhooks that wait on each node: at 700 bytes each, a million and a half. The oldest
- * go first, and their receiver is told. */
+/* The disk space for undelivered webhook messages on each node: 1.5 million at 700 bytes each.
+ * Beyond it, the oldest are dropped and their receiver is notified. */
 #define BACKLOG_BYTES_MAX         (1024ull * 1024 * 1024)
 #define BACKLOG_FILE_BYTES        (4 * 1024 * 1024)
-/* What waits for the disk; it takes more than that within a second. */
+/* The most webhook data that may wait in memory to be written. A disk writes more than this in a
+ * second. */
 #define BACKLOG_TAIL_BYTES_MAX    (64 * 1024 * 1024)
-/* One message: an order of a thousand seats with metadata, far below. */
+/* The largest webhook message. An order of 1,000 seats with metadata is far smaller. */
 #define BACKLOG_RECORD_BYTES_MAX  (32 * 1024 * 1024)
 #define BACKLOG_READ_BYTES        (size_t)(64 * 1024)
-/* Connections kept for the next request. */
+/* The most idle outgoing connections that are kept for reuse. */
 #define OUTGOING_IDLE_MAX         32
 
-/* Store: money per place or order in minor units; sums of 1,000 stay far from 2^63. */
+/* The largest price of a ticket or order, in minor units. A sum of 1,000 of them stays far below
+ * 2^63. */
 #define PRICE_MAX        1000000000000000ll
-/* A kv key: a path of ids. */
+/* The longest key in the policy's key-value store. A key is typically a path of a few IDs. */
 #define KV_KEY_BYTES_MAX 512
-/* Ticket types and reasons of blocks are kept for ever, so both size and number end. */
+/* Ticket types and block reasons are stored forever, so both their size and their number are
+ * limited. */
 #define NAME_BYTES_MAX   256
 #define NAMES_MAX        1000000
-/* Cluster records: the cluster module's own, a handful. */
+/* The limits of the records that the cluster module keeps in the store. It needs only a few. */
 #define RECORDS_MAX      64
 #define RECORD_BYTES_MAX (64 * 1024)
-/* One RESULT_DROP stays within about a millisecond; repeat it for more. */
+/* This keeps one RESULT_DROP effect within about a millisecond. The leader repeats the effect to
+ * drop more. */
 #define RESULTS_DROP_MAX 4096
-/* Events are found by number in an array of pointers: 128 MB at the very end. */
+/* Events are looked up by number in an array of pointers, which takes 128 MB at this limit. */
 #define EVENT_NUMBER_MAX (1u << 24)
 
 #endif

@@ -1,15 +1,15 @@
-/* Globals, budget hook and compilation of a sandbox (sandbox.h).
+/* Sets up a sandbox's globals, enforces its budget and compiles its chunks.
  *
- * The stock libraries are opened once, the allowed functions are copied into fresh
- * tables, and the originals become unreachable: the registry's own globals table is
- * emptied and package.loaded dropped. A chunk's _ENV is a table of its own whose
- * metatable reads the real globals and refuses writes.
+ * Lua's standard libraries are opened once, and the allowed functions are copied into new tables.
+ * The originals then become unreachable, because the registry's globals table is replaced and
+ * package.loaded is removed. Each chunk has its own _ENV, whose metatable reads from the real
+ * globals and rejects writes.
  *
- * X1 no function that reads files, loads bytecode, makes coroutines or controls the
+ * X1 No function that reads files, loads bytecode, creates coroutines or controls the garbage
  *    collector is reachable from any global, metatable or upvalue of an allowed function.
- * X2 metatables a script can see are locked (__metatable = false), strings' included.
- * X3 a run that is over budget executes no further instruction outside the pcalls it
- *    is being thrown through. */
+ * X2 All metatables that a script can see are locked, including that of strings.
+ * X3 A run that has exceeded its budget executes no further instructions, except to unwind the
+ *    pcalls that the error passes through. */
 #include "sandbox/sandbox.h"
 
 #include <lualib.h>
@@ -46,15 +46,16 @@ static uint64_t wall_ns(void)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-/* The wall clock costs little, that of the CPU a system call: asked for only when so much time
- * may have passed. */
+/* Reading the CPU clock is a system call, so it is read only after this much time has passed on the
+ * cheaper monotonic clock. */
 #define LOOK_NS 200000
-/* Between two calls of sb->busy: well below the shortest heartbeat. */
+/* The interval between calls of sb->busy, which is well below the shortest heartbeat interval. */
 #define BUSY_NS 2000000
 
-/* Much memory is a part like this of what there may be: a string that doubles passes it in time. */
+/* Memory use counts as high above 1/FULL_PART of the limit. The threshold is low so that a string
+ * that keeps doubling passes it in time to be noticed. */
 #define FULL_PART        32
-/* Charges after which the clock is looked at, where C code works for long by itself. */
+/* C code that runs without the hook checks the clock after charging this many instructions. */
 #define CHARGES_PER_LOOK 50000
 
 static uint64_t cpu_ms_max(const struct sandbox *sb)
@@ -91,8 +92,9 @@ static void arm_hook(struct sandbox *sb, lua_State *L, int quantum)
     lua_sethook(L, budget_hook, LUA_MASKCOUNT, quantum);
 }
 
-/* A hook may be set at any moment, from a signal even. Never to a later moment than it is: a
- * script that makes and drops long strings would put it off for ever. */
+/* Lua allows setting a hook at any time, even from a signal handler. This never lengthens the
+ * interval, because a script that allocates and frees long strings could then postpone the hook
+ * forever. */
 void sandbox_look_closer(struct sandbox *sb)
 {
     if (sb->running != NULL && sb->quantum < sb->quantum_armed) {
@@ -111,7 +113,8 @@ void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES])
     }
 }
 
-/* The first place counts: what the error passes on its way is not to blame. */
+/* Records where the budget ran out. Only the first location is kept, because later ones are just
+ * code that the error passes through. */
 static void note_overrun(struct sandbox *sb, lua_State *L)
 {
     if (sb->where[0] == 0) {
@@ -136,7 +139,7 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
             raise_too_deep(L);
         }
         if (sb->memory_bytes > sb->memory_max / FULL_PART && !sb->no_memory) {
-            sandbox_where(L, sb->full); /* Lua's own error for it has no place */
+            sandbox_where(L, sb->full); /* Lua's out-of-memory error has no location. */
         }
         if (sb->quantum != sb->quantum_armed) {
             arm_hook(sb, L, sb->quantum);
@@ -150,7 +153,7 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
     }
     note_overrun(sb, L);
     if (lua_isyieldable(L)) {
-        lua_yield(L, 0); /* returns; the interpreter leaves right after the hook */
+        lua_yield(L, 0); /* This returns, and the interpreter yields after the hook. */
         return;
     }
     arm_hook(sb, L, 1);
@@ -191,7 +194,7 @@ void sandbox_charge(lua_State *L, uint64_t n)
 unsigned sandbox_used(const struct sandbox *sb)
 {
     uint64_t ns = sb->cpu_start_ns != 0 ? sb->cpu_now_ns - sb->cpu_start_ns : 0;
-    uint64_t time = ns / (cpu_ms_max(sb) * 10000u); /* of 1,000,000 ns in a ms, in percent */
+    uint64_t time = ns / (cpu_ms_max(sb) * 10000u); /* A percent of a millisecond is 10,000 ns. */
     uint64_t work = sb->spent / (sb->budget / 100 + 1);
     uint64_t most = time > work ? time : work;
     return most < 100 ? (unsigned)most : 100;
@@ -206,7 +209,9 @@ int sandbox_pcall(lua_State *L, int args, unsigned percent)
     int status = lua_pcall(L, args, LUA_MULTRET, 0);
     sb->budget = budget;
     sb->cpu_ms_max = ms_max;
-    if (sb->over) { /* the part is used up; is the whole? Calls that end early must not hide it */
+    /* The partial budget is exhausted, so check the whole budget now. Otherwise repeated calls
+     * could keep the run alive forever. */
+    if (sb->over) {
         sb->over = false;
         sb->where[0] = 0;
         arm_hook(sb, L, over_budget(sb) ? 1 : sb->quantum);
@@ -309,8 +314,8 @@ static int lock_pairs(lua_State *L)
 
 void sandbox_lock(lua_State *L)
 {
-    lua_newtable(L);          /* real, view */
-    lua_createtable(L, 0, 4); /* real, view, meta */
+    lua_newtable(L);          /* Stack: table, view. */
+    lua_createtable(L, 0, 4); /* Stack: table, view, metatable. */
     lua_pushvalue(L, -3);
     lua_setfield(L, -2, "__index");
     lua_pushcfunction(L, refuse_write);
@@ -325,7 +330,8 @@ void sandbox_lock(lua_State *L)
 
 /* ---- math ------------------------------------------------------------------- */
 
-/* math.random(): [0,1); (n): [1,n]; (m,n): [m,n]. Rejection keeps it uniform. */
+/* Implements math.random(), math.random(n) and math.random(m, n). Rejection sampling keeps the
+ * distribution uniform. */
 int sandbox_random(lua_State *L)
 {
     struct sandbox *sb = sandbox_of(L);
@@ -354,8 +360,8 @@ int sandbox_random(lua_State *L)
 
 /* ---- Opening ----------------------------------------------------------------- */
 
-/* Copies the named functions of the table at the top into the table below it, then
- * drops it. [-1, +0] */
+/* Copies the named functions from the table on top of the stack into the table below it, then pops
+ * the source. [-1, +0] */
 static void copy_allowed(lua_State *L, const char *const *names)
 {
     for (; *names != NULL; names++) {
@@ -408,12 +414,13 @@ static void open_utf8(lua_State *L)
     lua_setfield(L, -2, "utf8");
 }
 
-/* X2: ("x"):rep must find our functions, and nobody may change where it looks. */
+/* Makes method calls on strings use the sandbox's string library, and locks the string metatable
+ * (X2). */
 static void lock_strings(lua_State *L)
 {
     lua_pushliteral(L, "");
     lua_getmetatable(L, -1);
-    lua_pushvalue(L, -3); /* our string table, below the "" */
+    lua_pushvalue(L, -3); /* The sandbox's string table. */
     lua_setfield(L, -2, "__index");
     lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");
@@ -423,7 +430,7 @@ static void lock_strings(lua_State *L)
 static int open_protected(lua_State *L)
 {
     struct sandbox *sb = sandbox_of(L);
-    lua_newtable(L); /* the globals to be */
+    lua_newtable(L); /* The new table of globals. */
     open_base(L);
     open_math(L);
     open_utf8(L);
@@ -435,7 +442,7 @@ static int open_protected(lua_State *L)
     sandbox_lock(L);
     lua_setfield(L, -2, "table");
 
-    lua_newtable(L); /* metatable of every _ENV */
+    lua_newtable(L); /* The metatable of every _ENV. */
     lua_pushvalue(L, -2);
     lua_setfield(L, -2, "__index");
     lua_pushcfunction(L, refuse_write);
@@ -445,7 +452,7 @@ static int open_protected(lua_State *L)
     sb->env_meta = luaL_ref(L, LUA_REGISTRYINDEX);
     sb->globals = luaL_ref(L, LUA_REGISTRYINDEX);
 
-    /* X1: the stock tables go. */
+    /* Make the standard library tables unreachable (X1). */
     lua_newtable(L);
     lua_rawseti(L, LUA_REGISTRYINDEX, LUA_RIDX_GLOBALS);
     lua_pushnil(L);
@@ -453,7 +460,8 @@ static int open_protected(lua_State *L)
     return 0;
 }
 
-/* The global nearest to that name, the first of the alphabet among equals; NULL: none is near. */
+/* Returns the global whose name is closest to `name`, or NULL if none is close. Ties are resolved
+ * alphabetically. */
 static const char *near_global(lua_State *L, int globals, const char *name)
 {
     const char *best = NULL;
@@ -461,8 +469,7 @@ static const char *near_global(lua_State *L, int globals, const char *name)
     lua_pushnil(L);
     while (lua_next(L, globals)) {
         lua_pop(L, 1);
-        const char *candidate[] = { lua_tostring(L, -1),
-                                    NULL }; /* the keys are names, all of them */
+        const char *candidate[] = { lua_tostring(L, -1), NULL }; /* All keys are strings. */
         if (text_nearest(span_of(name), candidate) == NULL) {
             continue;
         }
@@ -475,7 +482,8 @@ static const char *near_global(lua_State *L, int globals, const char *name)
     return best;
 }
 
-/* [globals, key] */
+/* The __index metamethod of the globals in strict mode. It raises an error for the undefined
+ * name. */
 static int refuse_global(lua_State *L)
 {
     if (lua_type(L, 2) != LUA_TSTRING) {
@@ -547,7 +555,8 @@ struct compile {
     bool located; /* the error is one that Lua starts with the name and the line */
 };
 
-/* [(struct compile *), -, the function] */
+/* Compiles the struct compile that is passed as argument 1, and returns the function. Runs under
+ * pcall. */
 static int compile_protected(lua_State *L)
 {
     struct compile *c = lua_touserdata(L, 1);
@@ -562,7 +571,7 @@ static int compile_protected(lua_State *L)
     lua_newtable(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, sb->env_meta);
     lua_setmetatable(L, -2);
-    lua_setupvalue(L, -2, 1); /* _ENV */
+    lua_setupvalue(L, -2, 1); /* Set the chunk's _ENV. */
     return 1;
 }
 
@@ -575,7 +584,7 @@ int sandbox_compile(lua_State *L, struct span text, const char *name, struct err
         const char *why = lua_tostring(L, -1);
         (void)error_set(e, ERR_BADARG, "%s", why != NULL ? why : "cannot be compiled");
         if (!c.located) {
-            error_prefix(e, "%s", name); /* some errors of the compiler name no place */
+            error_prefix(e, "%s", name); /* Some compiler errors have no location. */
         }
         lua_pop(L, 1);
         return ERR_BADARG;
@@ -586,7 +595,7 @@ int sandbox_compile(lua_State *L, struct span text, const char *name, struct err
 void sandbox_chunk_global(lua_State *L, int function, const char *name)
 {
     if (lua_getupvalue(L, function, 1) == NULL) {
-        lua_pop(L, 1); /* a chunk without globals needs none */
+        lua_pop(L, 1); /* The chunk uses no globals. */
         return;
     }
     lua_insert(L, -2);
