@@ -147,4 +147,13 @@ int journal_snapshot_read(struct journal_snapshot_reader *r, void *out, size_t l
                           struct error *e); /* Sets *got to 0 at the end of the payload. */
 void journal_snapshot_close(struct journal_snapshot_reader *r);
 
+/* Callback that provides the next part of a snapshot's payload. It sets *len to 0 at the end. */
+typedef int (*journal_import_next)(void *arg, const uint8_t **data, size_t *len, struct error *e);
+
+/* Writes a complete snapshot file durably, to restore a backup. This call blocks, and must come
+ * directly after journal_open(). When the node next starts, its log continues after the
+ * snapshot. */
+int journal_import_snapshot(struct journal *j, uint64_t index, uint64_t term, struct span meta,
+                            journal_import_next next, void *arg, struct error *e);
+
 #endif

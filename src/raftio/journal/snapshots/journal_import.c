@@ -1,6 +1,6 @@
 /* Imports a snapshot into a data directory. It writes and syncs a .part file, renames it and syncs
  * the directory. If a step fails, it deletes the .part file and returns that step's error. */
-#include "raftio/journal/snapshots/journal_import.h"
+#include "raftio/journal/journal.h"
 
 #include <string.h>
 
