@@ -8,7 +8,7 @@
 
 #include "base/limits.h"
 #include "cluster/snapshot/snapshot_meta.h"
-#include "raftio/journal/snapshots/journal_import.h"
+#include "raftio/journal/journal.h"
 
 /* No cluster commits this many entries per millisecond on average, so none overtakes the clock. At
  * this rate indices keep to 14 digits, which lua-cjson prints exactly, until 2087. */
