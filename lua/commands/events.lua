@@ -3,45 +3,79 @@ local plan = require "engine.seating_plan"
 local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
-local time = require("usher.rules.common").time
 
 local SECONDS_MIN, SECONDS_MAX = 1000000000, 100000000000 -- in seconds 2001 to 5138, in ms before March 1973
+local START_MIN_MS, START_MAX_MS = -62167219200000, 253402300799999 -- the years 0 to 9999
+local START_HINT = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00+03:00", or ms since 1970]]
 
---- Rules count from `start`: one that they cannot read would stop the sale on its first day.
-local function check_start(start)
-    if start == nil then return end
-    local hint = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00+03:00", UTC, or ms since 1970]]
-    if type(start) == "number" and start >= SECONDS_MIN and start < SECONDS_MAX then
-        hint = ("that is seconds since 1970; in ms it is %d"):format(start * 1000 // 1)
-    elseif time(start) then
-        return
+--- This module is required on use, because a copy of this file must load on nodes that do not have it yet.
+local function zones() return require "engine.time_zone" end
+
+local function shown(value) return (type(value) == "table" and json.encode(value) or tostring(value)):sub(1, 60) end
+
+local function deny_start(start, hint)
+    deny { code = "BADARG", message = ("the attribute start is no time: '%s'"):format(shown(start)),
+        hint = hint or START_HINT }
+end
+
+local function check_zone(attribute, zone)
+    local known, message, _, hint = zones().check(shown(zone))
+    if not known then
+        deny { code = "BADARG", message = ("the attribute %s: %s"):format(attribute, message), hint = hint }
     end
-    local shown = type(start) == "table" and json.encode(start) or tostring(start)
-    deny { code = "BADARG", message = ("the attribute start is no time: '%s'"):format(shown:sub(1, 60)), hint = hint }
 end
 
---- Pages, programs and older nodes read offsets, not zones' names: a `start` with a name gets its offset.
-local function start_with_offset(start)
-    if type(start) ~= "string" then return nil end
-    local calendar, time_zone = require "engine.calendar", require "engine.time_zone" -- here: older nodes load this
-    local seconds, _, offset = time_zone.parse(start)
-    if not offset then return nil end
-    local wall, sign = seconds + offset, offset < 0 and "-" or "+"
-    local year, month, day = calendar.date(wall // 86400)
-    return ("%04d-%02d-%02dT%02d:%02d:%02d%s%02d:%02d"):format(year, month, day, wall // 3600 % 24, wall // 60 % 60,
-        wall % 60, sign, math.abs(offset) // 3600, math.abs(offset) // 60 % 60)
+local function check_numeric_start(start)
+    local ms = math.tointeger(start)
+    if start >= SECONDS_MIN and start < SECONDS_MAX then
+        deny_start(start, ("that is seconds since 1970; in ms it is %d"):format(start * 1000 // 1))
+    elseif not ms or ms < START_MIN_MS or ms > START_MAX_MS then
+        deny_start(start)
+    end
 end
 
---- The attributes' text, checked; nil when there are none to set.
-local function attributes_of(text)
+--- Checks a `start` that is text, and completes the attributes. A zone name in the text is replaced by its offset,
+--- which other programs and older nodes can read. An event without a `zone` gets the one that its time is in.
+local function resolve_start(attributes)
+    local start, time_zone = attributes.start, zones()
+    local written = time_zone.resolve(start)
+    local named = select(2, time_zone.split(start))
+    if not written and named and named:find "/" then check_zone("start", named) end
+    if not written then deny_start(start) end
+    attributes.zone = attributes.zone or written.zone or written.is_local and time_zone.venue() or nil
+    local zone = written.zone or written.is_local and attributes.zone
+    if not zone then return end
+    check_zone("zone", zone)
+    local time = time_zone.resolve(start, zone)
+    if time.skipped then
+        deny { code = "BADARG", message = ("the attribute start, '%s', does not exist in %s"):format(start, zone),
+            hint = "the clocks go forward at that time; choose a time before or after the change" }
+    end
+    if written.zone then attributes.start = time_zone.format(zone, time.ms) end
+end
+
+--- Checks and completes `start` and `zone`, because rules cannot count from a start that they cannot read. Values
+--- that the event already has are accepted, so that an event stored with a bad one can still be edited.
+---@return boolean changed whether `attributes` was modified
+local function check_time(attributes, stored)
+    local start, zone = attributes.start, attributes.zone
+    local function is_new(name) return json.encode { attributes[name] } ~= json.encode { stored[name] } end
+    if not is_new "start" and not is_new "zone" then return false end
+    if zone ~= nil and is_new "zone" then check_zone("zone", zone) end
+    if type(start) == "string" then
+        if is_new "start" or zone ~= nil and zones().resolve(start) then resolve_start(attributes) end
+    elseif start ~= nil and is_new "start" then
+        if type(start) == "number" then check_numeric_start(start) else deny_start(start) end
+    end
+    return attributes.start ~= start or attributes.zone ~= zone
+end
+
+--- Returns the attributes' checked text, or nil if there are none to set. `event` is nil for a new event.
+local function attributes_of(text, event)
     text = helpers.object_text(text, "attributes")
-    if not text or not text:find('"start"', 1, true) then return text end
+    if not text then return nil end
     local attributes = json.decode(text)
-    check_start(attributes.start)
-    local start = start_with_offset(attributes.start)
-    if not start then return text end
-    attributes.start = start
-    return json.encode(attributes)
+    return check_time(attributes, event and event.attributes or {}) and json.encode(attributes) or text
 end
 
 --- The event's attributes with those of `merge` in place of its own; null removes one (RFC 7396).
@@ -54,8 +88,7 @@ local function merged(event, merge)
         deny { code = "BADARG", message = "--merge changes nothing", hint = "--attributes sets all there are" }
     end
     for key in pairs(given) do own[key] = changes[key] end
-    check_start(own.start)
-    own.start = start_with_offset(own.start) or own.start
+    check_time(own, event.attributes)
     return json.encode(own)
 end
 
@@ -125,7 +158,7 @@ local function set_event(tx, req)
     local changes = change_chart(tx, req)
     if req.attributes or req.merge or req.rules or not changes then
         tx:event_set(req.event, {
-            attributes = attributes_of(req.attributes) or merged(req.event, req.merge),
+            attributes = attributes_of(req.attributes, req.event) or merged(req.event, req.merge),
             ruleset = req.rules, chart = not changes and req.chart or nil,
         })
     end
@@ -202,6 +235,7 @@ local function event(tx, req)
         currency = helpers.or_null(tx, ev.currency), seats = ev.seats_total,
         categories = json.list(ev:categories()), areas = areas,
         area_counts = #areas > 0 and sum or nil,
+        starts_at = ev.starts_at, time_zone = ev.time_zone, utc_offset_ms = ev.utc_offset_ms,
     }
 end
 

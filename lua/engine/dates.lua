@@ -30,24 +30,19 @@ end
 
 --- Makes the two functions.
 ---@param options table
----  read   a zone's name -> the bytes of its file, or nil; without it today's rules are right for all times
 ---  now    what date() shows when it is given nothing
 ---  time, date   what errors call the two;  depth  how many functions are between them and the author's line
 ---@return fun(date: string|table, zone?: string): integer ms_of
 ---@return fun(ms?: number, zone?: string): Date date_of
 function M.new(options)
     local author = 2 + (options.depth or 0)
-    local zones = {} -- by name, once they were read
 
-    -- nil for UTC; level: whose mistake it is.
+    -- Returns the zone if it exists, and nil for UTC. Otherwise it raises an error at `level`.
     local function zone_named(name, level)
         if name == nil or name == "UTC" then return nil end
-        if not zones[name] then
-            local bytes = options.read and type(name) == "string" and options.read(name)
-            zones[name] = bytes and time_zone.read(bytes) or time_zone.named(tostring(name))
-            if not zones[name] then error(("there is no time zone `%s`"):format(tostring(name)), level + 1) end
-        end
-        return zones[name]
+        local known, message, _, hint = time_zone.check(tostring(name))
+        if not known then error(message .. (hint and "; " .. hint or ""), level + 1) end
+        return name
     end
 
     local function ms_of(date, zone)

@@ -1,162 +1,106 @@
---- Time zones: from a local date and time to UTC, by the zone's own file (TZif, RFC 8536) or by the rule that we
---- have of it. Pure: bytes in, numbers out. Times are seconds since 1970.
+--- Time zones, from the system's tzdata. A zone is a name such as "Europe/Helsinki", or the result of M.read.
+--- Times are seconds since 1970 unless their name ends in `ms`.
 local calendar = require "engine.calendar"
+
+---@class ParsedTime
+---@field ms integer since 1970
+---@field is_local boolean the text has neither an offset nor a zone name
+---@field skipped boolean the clocks skip this time, so `ms` is later by the length of the gap
+---@field zone string? the zone name at the end of the text
 
 local M = {}
 
-local function number(bytes, at, n)
-    local value = 0
-    for i = at, at + n - 1 do value = value << 8 | bytes:byte(i) end
-    if n == 4 and value >= 1 << 31 then value = value - (1 << 32) end
-    return value -- 8 bytes wrap by themselves
-end
+--- The C functions are loaded on first use, so that plain Lua can load the rules without them.
+---@return Tzdata
+local function tzdata() return require "engine.tzdata" end
 
-local function counts(bytes, at)
-    local out = {}
-    for i, name in ipairs { "utc", "std", "leap", "time", "type", "char" } do
-        out[name] = number(bytes, at + 20 + (i - 1) * 4, 4)
-    end
-    return out
-end
+--- Checks that a zone exists and can be loaded.
+---@param zone string
+---@return true? known
+---@return string? message
+---@return "NOTFOUND"|"INTERNAL"|nil code INTERNAL if tzdata is missing or damaged
+---@return string? hint
+function M.check(zone) return tzdata().check(zone) end
 
---- "EET-2EEST,M3.5.0/3,M10.5.0/4" -> its rule; nil and the offset when there is no daylight saving in it.
-local function footer(text)
-    local function name(at)
-        local quoted = text:match("^<[^>]*>()", at)
-        return quoted or text:match("^%a+()", at)
-    end
-    local function clock(at, default)
-        local sign, h, past = text:match("^([+-]?)(%d+)()", at)
-        if not h then return default, at end
-        local seconds = tonumber(h) * 3600
-        for unit = 1, 2 do
-            local part, after = text:match("^:(%d+)()", past)
-            if part then seconds, past = seconds + tonumber(part) * (unit == 1 and 60 or 1), after end
-        end
-        return math.tointeger(sign == "-" and -seconds or seconds), past
-    end
-    local function date(at)
-        local month, week, day, past = text:match("^,M(%d+)%.(%d+)%.(%d+)()", at)
-        if not month then return nil end
-        local rule = { month = math.tointeger(tonumber(month)), week = math.tointeger(tonumber(week)),
-            day = math.tointeger(tonumber(day)), at = 7200 }
-        if text:sub(past, past) == "/" then rule.at, past = clock(past + 1, 7200) end
-        return rule, past
-    end
-    local at = name(1)
-    if not at then return nil end
-    local west
-    west, at = clock(at, 0)
-    local rule = { standard = -west }
-    at = name(at)
-    if not at then return nil, rule.standard end
-    west, at = clock(at, west - 3600)
-    rule.summer = -west
-    rule.from, at = date(at)
-    if not rule.from then return nil end
-    rule.to = date(at)
-    return rule.to and rule or nil
-end
-
---- Seconds of a rule's date in a year, in local time.
-local function date_in(rule, year)
-    local first = calendar.days(year, rule.month, 1)
-    local day = (rule.day - (first + 4) % 7) % 7 + (rule.week - 1) * 7
-    while day >= calendar.month_days(year, rule.month) do day = day - 7 end
-    return (first + day) * 86400 + rule.at
-end
-
---- The bytes of a zone's file -> what M.utc reads.
----@param bytes string
-function M.read(bytes)
-    local c, at, width = counts(bytes, 1), 45, 4
-    if bytes:byte(5) >= 50 then -- version 2: the same again with 8 bytes
-        at = at + c.time * 5 + c.type * 6 + c.char + c.leap * 8 + c.std + c.utc
-        c, at, width = counts(bytes, at), at + 44, 8
-    end
-    local zone = { times = {}, offsets = {}, all = {} }
-    local types = at + c.time * (width + 1)
-    local seen = {}
-    for i = 1, c.type do
-        local offset = number(bytes, types + (i - 1) * 6, 4)
-        zone.all[i] = offset
-        seen[i - 1] = offset
-    end
-    for i = 1, c.time do
-        zone.times[i] = number(bytes, at + (i - 1) * width, width)
-        zone.offsets[i] = seen[bytes:byte(at + c.time * width + i - 1)]
-    end
-    zone.first = zone.all[1] or 0
-    local past = types + c.type * 6 + c.char + c.leap * (width + 4) + c.std + c.utc
-    zone.rule = footer(bytes:match("^\n([^\n]*)\n", past) or "")
-    if zone.rule then
-        zone.all[#zone.all + 1] = zone.rule.standard
-        zone.all[#zone.all + 1] = zone.rule.summer
-    end
-    return zone
-end
-
---- Seconds east of Greenwich at a moment.
-function M.offset(zone, utc)
-    local n = #zone.times
-    if n == 0 or utc < zone.times[1] then
-        if n > 0 or not zone.rule then return zone.first end
-    elseif utc < zone.times[n] or not zone.rule then
-        local low, high = 1, n
-        while low < high do
-            local middle = (low + high + 1) // 2
-            if zone.times[middle] <= utc then low = middle else high = middle - 1 end
-        end
-        return zone.offsets[low]
-    end
-    local rule = zone.rule
-    local year = 1970 + utc // 31556952
-    local from, to = date_in(rule.from, year) - rule.standard, date_in(rule.to, year) - rule.summer
-    local summer
-    if from < to then summer = utc >= from and utc < to else summer = utc >= from or utc < to end
-    return summer and rule.summer or rule.standard
-end
-
---- Local seconds -> UTC seconds; nil when the clocks leap over that time. What happens twice (the
---- clocks go back) is its first time.
-function M.utc(zone, seconds)
-    local best
-    for _, offset in ipairs(zone.all) do
-        local utc = seconds - offset
-        if M.offset(zone, utc) == offset and (not best or utc < best) then best = utc end
-    end
-    return best
-end
-
---- A zone by its name such as "Europe/Helsinki", without its file: right for today's rules. Nil: there is none.
+--- Returns the zone with that name, or nil if there is none.
 ---@param name string
-function M.named(name)
-    for text, names in pairs(require "engine.zone_rules") do
-        if (" " .. names .. " "):find(" " .. name .. " ", 1, true) then
-            local rule, offset = footer(text)
-            return { times = {}, offsets = {}, first = offset, rule = rule,
-                all = rule and { rule.standard, rule.summer } or { offset } }
-        end
-    end
+---@return string? zone
+function M.named(name) return M.check(name) and name or nil end
+
+--- Returns the zone that the bytes of a TZif file describe, or nil if they are malformed.
+---@param bytes string
+---@return string? zone
+function M.read(bytes) return bytes:sub(1, 4) == "TZif" and M.named(bytes) or nil end
+
+--- Returns the profile's `web.shop.time_zone`, if it is set. Only policies see it.
+---@return string? zone
+function M.venue() return tzdata().venue_zone end
+
+--- Returns the zone's offset at a moment, in seconds east of UTC. Raises an error if the zone cannot be loaded.
+---@param zone string
+---@param utc integer
+---@return integer offset
+function M.offset(zone, utc) return (assert(tzdata().offset(zone, utc))) end
+
+--- Converts a local time to UTC. Returns nil if the clocks skip that time. A time that occurs twice means its first
+--- occurrence. Raises an error if the zone cannot be loaded.
+---@param zone string
+---@param seconds integer
+---@return integer? utc
+function M.utc(zone, seconds)
+    local utc, skipped = assert(tzdata().utc(zone, seconds))
+    return not skipped and utc or nil
 end
 
---- "2026-05-01 20:00 Europe/Helsinki" -> "2026-05-01 20:00", "Europe/Helsinki"; nil when it names no zone.
----@param text string
-function M.split(text) return text:match "^(.-)%s*%[?(%a+/[%a_/+-]+)%]?$" end
+--- Returns the same time of day a number of calendar days later. If the clocks skip that time on that day, the result
+--- is later by the length of the gap.
+---@param zone string
+---@param ms integer
+---@param days integer negative for earlier days
+---@return integer ms
+function M.add_days(zone, ms, days)
+    if days == 0 then return ms end -- `ms` may be the second occurrence of its time
+    local seconds = ms // 1000
+    return assert(tzdata().utc(zone, seconds + M.offset(zone, seconds) + days * 86400)) * 1000 + ms % 1000
+end
 
---- Reads what calendar.parse reads, and a local time with the name of its zone behind it. Nil: it is no time, the
---- zone is not known, or its clocks leap over it.
+--- Formats a moment with the zone's offset, for example "2026-05-01T20:00:00+03:00". Fractions of a second are dropped.
+---@param zone string
+---@param ms integer
+---@return string
+function M.format(zone, ms)
+    local minutes = M.offset(zone, ms // 1000) // 60 -- RFC 3339 has no seconds in offsets
+    local wall = ms // 1000 + minutes * 60
+    local year, month, day = calendar.date(wall // 86400)
+    return ("%04d-%02d-%02dT%02d:%02d:%02d%s%02d:%02d"):format(year, month, day, wall // 3600 % 24, wall // 60 % 60,
+        wall % 60, minutes < 0 and "-" or "+", math.abs(minutes) // 60, math.abs(minutes) % 60)
+end
+
+--- Splits "2026-05-01 20:00 Europe/Helsinki" into the time and the zone name. Returns nil if the text names no zone.
 ---@param text string
----@return integer|nil seconds since 1970
----@return integer|nil ms of the second that has begun, when there are any
----@return integer|nil offset of the zone that is named, in seconds
+---@return string? time
+---@return string? name
+function M.split(text) return text:match "^([%dTt:.,+ -]-%d[Zz]?) *%[?(%a[%a/_-][%w/_+-]*)%]?$" end
+
+--- Parses what calendar.parse accepts, or a local time that is followed by a zone name. Any other local time is in
+--- `zone`, or in UTC if that is nil.
+---@param text string
+---@param zone? string
+---@return ParsedTime? time
+---@return string? message
+---@return "BADARG"|"NOTFOUND"|"INTERNAL"|nil code BADARG if the text is not a time; otherwise as for M.check
+function M.resolve(text, zone) return tzdata().parse(text, zone) end
+
+--- Parses like M.resolve without a zone. Returns nil for any failure, and for a time that the clocks skip.
+---@param text string
+---@return integer? seconds since 1970
+---@return integer? ms the fraction of a second, if there is one
+---@return integer? offset of the zone that the text names, in seconds
 function M.parse(text)
-    local time, name = M.split(text)
-    local seconds, utc, ms = calendar.parse(time or text)
-    if not name or not seconds then return seconds, ms end
-    local zone = not utc and M.named(name)
-    local moment = zone and M.utc(zone, seconds) or nil
-    return moment, ms, moment and seconds - moment
+    local time = M.resolve(text)
+    if not time or time.skipped then return nil end
+    local seconds, ms = time.ms // 1000, time.ms % 1000
+    return seconds, ms > 0 and ms or nil, time.zone and M.offset(time.zone, seconds)
 end
 
 return M

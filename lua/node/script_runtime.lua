@@ -11,9 +11,9 @@
 ---   host.failed(message)        a handler raised: counted, logged
 ---   host.append(file, text) -> true | nil, message, code
 ---   host.http(method, url, timeout, body, header, ...) -> status, head, body | nil, message, code, hint
----   host.zone(name) -> bytes of a time zone's file, or nil
 local host = ...
 local dates = require "engine.dates"
+local time_zone = require "engine.time_zone"
 
 local M = {}
 
@@ -289,17 +289,21 @@ function M.sleep(duration) host.sleep(milliseconds(duration, "sleep", 2)) end
 function M.on(name, f, options) return (host.on(name, f, options)) end
 
 --- Calls `f` again and again. It never overlaps itself.
----@param duration number|string seconds, or "30s", or "24h at 03:00": at that time of the day, in UTC
+---@param duration number|string seconds, or "30s", or a time of day: "24h at 03:00" (UTC) or
+--- "24h at 03:00 Europe/Berlin"
 ---@param f fun()
 ---@param options? { where: "each"|"leader" }
 function M.every(duration, f, options)
-    local period, hour, minute = tostring(duration):match "^(%w+) at (%d%d?):(%d%d)$"
+    local period, hour, minute, rest = tostring(duration):match "^(%w+) at (%d%d?):(%d%d)(.*)$"
     if not period then return (host.every(milliseconds(duration, "every", 2), f, options)) end
     local ms, at = milliseconds(period, "every", 2), (tonumber(hour) * 60 + tonumber(minute)) * 60000
-    if ms ~= 24 * 3600000 or tonumber(hour) > 23 or tonumber(minute) > 59 then
-        error('every takes a time of the day as "24h at 03:00" (UTC)', 2)
+    local zone = rest == "" and "UTC" or rest:match "^ +(%S+)$"
+    if ms ~= 24 * 3600000 or tonumber(hour) > 23 or tonumber(minute) > 59 or not zone then
+        error('every takes a time of the day as "24h at 03:00" (UTC) or "24h at 03:00 Europe/Berlin"', 2)
     end
-    return (host.every(ms, f, options, at))
+    local known, message, _, hint = time_zone.check(zone)
+    if not known then error("every: " .. message .. (hint and "; " .. hint or ""), 2) end
+    return (host.every(ms, f, options, at, zone))
 end
 
 --- Adds a check to `doctor`.
@@ -318,15 +322,17 @@ function M.append(file, text) return host.append(file, text) end
 M.http = require "node.http_request"(host, milliseconds)
 
 --- Programs written for lua-cjson find it here; a script is one file.
----@param name "cjson"|"cjson.safe"
+---@param name "cjson"|"cjson.safe"|"usher.money"
 function M.require(name)
     if name == "cjson" or name == "cjson.safe" then return require("engine." .. name) end
-    error(('a script requires "cjson" or "cjson.safe", not `%s`: it is one file'):format(tostring(name)), 2)
+    if name == "usher.money" then return require(name) end
+    error(('a script requires "cjson", "cjson.safe" or "usher.money", not `%s`: it is one file')
+        :format(tostring(name)), 2)
 end
 
 -- ---- Dates ---------------------------------------------------------------------------
 
-local ms_of, date_of = dates.new { read = host.zone, now = host.now }
+local ms_of, date_of = dates.new { now = host.now }
 
 --- The moment of a date, in ms since 1970: of a text such as "2026-05-01 10:00" or "2026-05-01T10:00:00.000+03:00",
 --- which may end with the zone's name, or of a table as date() gives it. What is beyond a month or a day counts

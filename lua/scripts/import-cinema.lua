@@ -2,7 +2,8 @@
 ---     usher run lua/scripts/import-cinema.lua @lua/scripts/cinema.json [Europe/Helsinki | 2026-05-01+03:00]
 --- A theater becomes the chart `theater-ID`, a showtime the event `ID`; seats that were paid for become
 --- booked orders of the customer `import`. Run again, it adds what is new. The time of a showtime becomes the
---- attribute `start`, from which rules count: UTC unless a zone is named. With a date and its offset all showtimes move
+--- attribute `start`, from which rules count. A local time is in the given zone, or else in the profile's
+--- `web.shop.time_zone`, or else in UTC. With a date and its offset all showtimes move
 --- by whole days, so that the first evening is that one (the demo's is today).
 if not arg[1] then
     print("usage: usher run import-cinema.lua @cinema.json [ZONE | DATE+OFFSET]")
@@ -17,7 +18,7 @@ local zone = not first and arg[2] or nil
 local added, kept, booked, lapsed = 0, 0, 0, 0
 
 --- 1.0, as some programs write it, is 1.
-local function id_of(value) return tostring(math.tointeger(value) or value) end
+local function id_of(value) return tostring(value ~= nil and math.tointeger(value) or value) end
 
 --- Counts what a command has made. Was it new? What is there already stays as it is.
 local function is_new(what, made, message, code, hint)
@@ -31,6 +32,37 @@ local function is_new(what, made, message, code, hint)
     return made ~= nil
 end
 
+local function reject(message, hint) error({ message = message, code = "BADARG", hint = hint }, 0) end
+
+--- Returns the `start` of a showtime, or rejects its time. A time with its own offset or zone keeps that.
+local function start_of(showtime)
+    local text = showtime.time
+    if not first and (text == nil or math.type(text) == "integer") then return text end
+    local what = ("showtime %s: the time %s"):format(id_of(showtime.id), text == nil and "null" or json.encode(text))
+    if type(text) ~= "string" or not pcall(time, text) then
+        reject(what .. " is not valid", 'write it as "2027-07-01 19:00"')
+    end
+    local is_local = pcall(time, text, "+00:00") -- time() rejects a zone for a text that has its own
+    if not zone or not is_local then return text end
+    local exists, ms = pcall(time, text, zone)
+    if not exists then reject(("%s does not exist in %s"):format(what, zone), "the clocks go forward at that time") end
+    local utc = date(ms)
+    return ("%sT%sZ"):format(utc.date, utc.time)
+end
+
+--- Checks the argument and all showtimes, so that a bad time stops the import before anything is added.
+local function check_input()
+    local known, problem = pcall(date, 0, zone)
+    if not known then reject(problem) end
+    if first and not pcall(time, first .. "T00:00" .. offset) then reject(arg[2] .. " is not a date with an offset") end
+    for i, showtime in ipairs(cinema.showtimes or {}) do
+        if type(showtime) ~= "table" or showtime.id == nil or showtime.theaterId == nil then
+            reject(("showtime number %d needs an id and a theaterId"):format(i))
+        end
+        start_of(showtime)
+    end
+end
+
 --- Moves the showtimes so that the first evening is the one that is asked for.
 local function move_showtimes(showtimes)
     local earliest = math.huge
@@ -41,22 +73,16 @@ local function move_showtimes(showtimes)
     end
 end
 
---- What `start` takes, of a local time.
-local function start_of(text)
-    if not text or not zone then return text end
-    local utc = date(time(text, zone))
-    return ("%sT%sZ"):format(utc.date, utc.time)
-end
-
 local function add_showtime(showtime, movie)
     local id, theater = id_of(showtime.id), id_of(showtime.theaterId)
     local about = { title = movie.title, duration = tonumber(movie.duration) or movie.duration, time = showtime.time,
-        start = start_of(showtime.time), theater = showtime.theaterId }
+        start = start_of(showtime), zone = zone, theater = showtime.theaterId }
     local chart = "theater-" .. theater
     if not is_new("showtime " .. id, usher.add_event { id = id, chart = chart, attributes = about }) then return end
     for seat, reserved in pairs(showtime.reservedSeats or {}) do
         if reserved.paid then
-            assert(usher.book { id, "import", seat })
+            local order, message, code, hint = usher.book { id, "import", seat }
+            if not order then error({ message = "showtime " .. id .. ": " .. message, code = code, hint = hint }, 0) end
             booked = booked + 1
         else
             lapsed = lapsed + 1
@@ -65,6 +91,7 @@ local function add_showtime(showtime, movie)
 end
 
 local function import()
+    check_input()
     local movies = {}
     for _, movie in ipairs(cinema.movies or {}) do movies[id_of(movie.id)] = movie end
     for _, theater in ipairs(cinema.theaters or {}) do

@@ -1,5 +1,5 @@
 --- The calendar and the clock of the venue. `tx.now` and `event.start` are ms since 1970, the same everywhere; what a
---- clock on the wall shows depends on the zone. Its rules are those of today, also for times long ago.
+--- clock on the wall shows depends on the zone. Zones come from the system's tzdata.
 ---
 ---     local time = require "usher.time"
 ---     local opens = time.ms("2026-05-01 10:00", "Europe/Helsinki")

@@ -18,7 +18,10 @@
 ---@field ruleset string "" for the policy's own
 ---@field currency string "" until the first order
 ---@field zone string|nil the attribute `zone`
----@field start integer ms, from the attribute `start` (ms, or UTC text); without one reading it refuses with CONFLICT
+---@field start integer ms, from the attribute `start`; without one reading it refuses with CONFLICT
+---@field starts_at integer|nil the same as `start`, but nil if the event has no valid one
+---@field time_zone string|nil the zone of `starts_at`: the attribute `zone`, or else the profile's `web.shop.time_zone`
+---@field utc_offset_ms integer|nil the offset of `time_zone` at `starts_at`, east of UTC
 ---@field chart string the chart's id
 ---@field counts Counts numbered seats by status
 ---@field seats_total integer numbered seats of the chart

@@ -18,7 +18,7 @@ describe("an event's attributes", function()
         h:refuses([[set-event 1 --merge '{}']], { code = "BADARG", message = "--merge changes nothing" })
     end)
 
-    it("have a start with the offset that its zone has on that day", function()
+    it("store a start that names a zone as an offset, and keep the zone", function()
         for text, want in pairs {
             ["2027-05-01 20:00 Europe/Helsinki"] = "2027-05-01T20:00:00+03:00",
             ["2027-01-01T20:00[Europe/Helsinki]"] = "2027-01-01T20:00:00+02:00",
@@ -30,7 +30,7 @@ describe("an event's attributes", function()
             ["2027-01-10T19:30:00.000Z"] = "2027-01-10T19:30:00.000Z",
         } do
             h:grants(([[set-event 1 --attributes '{"title":"Dune","start":"%s"}']]):format(text))
-            assert.same({ title = "Dune", start = want }, attributes())
+            assert.same({ title = "Dune", start = want, zone = text:match "%a+/[%a_]+" }, attributes())
             h:grants(([[set-event 1 --merge '{"start":"%s"}']]):format(text))
             assert.equal(want, attributes().start)
         end

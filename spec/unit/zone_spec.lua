@@ -2,7 +2,7 @@ local calendar = require "engine.calendar"
 local zone = require "engine.time_zone"
 
 local function file(name)
-    local f = io.open("/usr/share/zoneinfo/" .. name, "rb")
+    local f = io.open((os.getenv "TZDIR" or "/usr/share/zoneinfo") .. "/" .. name, "rb")
     if not f then return nil end
     local bytes = f:read("a")
     f:close()
@@ -120,16 +120,44 @@ describe("time zones", function()
         assert.equal(25, tried)
     end)
 
-    it("are known by name without their files, each by one rule", function()
-        local seen = {}
-        for rule, names in pairs(require "engine.zone_rules") do
-            for name in names:gmatch "%S+" do
-                assert.is_nil(seen[name], name)
-                seen[name] = rule
-                assert.truthy(zone.parse("2027-06-15 12:00 " .. name), name)
-            end
+    it("are found by any name in tzdata, and by no path", function()
+        for _, name in ipairs { "Etc/UTC", "Etc/GMT+5", "Japan", "Asia/Calcutta", "europe/berlin", "+05:30" } do
+            assert.is_true(zone.check(name), name)
         end
-        assert.is_nil(zone.named "Europe/Nowhere")
-        assert.is_nil(zone.named "Europe")
+        for _, name in ipairs { "Europe/Nowhere", "Europe", "", "../zoneinfo/Japan", "/Japan", "Europe//Berlin",
+            "Japan\0", "localtime", "zone.tab", ("A"):rep(200) } do
+            assert.equal("NOTFOUND", select(3, zone.check(name)), name)
+        end
+        assert.equal("did you mean America/New_York?", select(4, zone.check "America/New_Yrok"))
+    end)
+
+    it("are still listed by engine.zone_rules", function()
+        assert.matches("Europe/Berlin", require("engine.zone_rules")["CET-1CEST,M3.5.0,M10.5.0/3"])
+    end)
+
+    it("agree with Python's zoneinfo in every zone for the next ten years", function()
+        local pipe = assert(io.popen "python3 spec/support/zoneinfo_cases.py")
+        local time, name, zones, cases, wrong = require "usher.time", nil, 0, 0, {}
+        for line in pipe:lines() do
+            local kind, given, want = line:match "^(%a) (%S+) ?(%S*)$"
+            local got
+            if kind == "Z" then
+                name, zones, got = given, zones + 1, ""
+            elseif kind == "U" then
+                local date = time.date(tonumber(given) * 1000, name)
+                got = date.date .. "T" .. date.time
+            else
+                local parsed = zone.resolve(given .. " " .. name)
+                local exists, ms = pcall(time.ms, given, name)
+                assert(exists ~= parsed.skipped and (not exists or ms == parsed.ms), line)
+                got = parsed.ms // 1000 .. (parsed.skipped and "!" or "")
+            end
+            cases = cases + 1
+            if got ~= want and #wrong < 10 then wrong[#wrong + 1] = ("%s: %s, got %s"):format(name, line, got) end
+        end
+        assert(pipe:close())
+        assert.same({}, wrong)
+        assert.is_true(zones > 400 and cases > 50000)
+        print(("%d zones, %d cases"):format(zones, cases - zones))
     end)
 end)

@@ -66,6 +66,7 @@ struct cluster_vitals {
     uint64_t policy_state;                               /* POLICY_ bits */
     uint64_t policy_place[POLICY_PLACE_WORDS]; /* FILE:LINE of its error, 8 bytes a word, the
                                                   first one lowest; 0 behind its end */
+    uint64_t tzdata; /* the version of tzdata as text, packed like policy_place; 0: not known */
 };
 
 struct cluster_options {

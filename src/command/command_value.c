@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "base/text_decode.h"
 #include "base/text_time.h"
+#include "base/time_zone.h"
 #include "command/command.h"
 
 /* What is shown of a wrong value: short, and never longer than a line. */
@@ -239,7 +240,13 @@ static int check_seat(struct call_value *v, struct error *e)
 static int check_time(struct call_value *v, struct error *e)
 {
     uint64_t ago;
-    if (text_epoch_ms(v->text, &v->number) || text_date_ms(v->text, &v->number)) {
+    struct parsed_time time;
+    if (text_epoch_ms(v->text, &v->number)) {
+        return 0;
+    }
+    int rc = time_zone_parse(v->text, SPAN_EMPTY, &time, NULL);
+    if (rc == 0 && !time.skipped && time.utc_ms >= 0) {
+        v->number = time.utc_ms;
         return 0;
     }
     if (text_duration_ms(v->text, &ago) && ago > 0) {

@@ -136,6 +136,7 @@ int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e
                                          .client = o->client,
                                          .service = o->o.service,
                                          .cluster = cluster,
+                                         .venue_zone = o->o.venue_zone,
                                          .dir = o->o.dir };
     return o->o.config->webhooks_count > 0 ? webhooks_new(&wo, &o->webhooks, e) : 0;
 }

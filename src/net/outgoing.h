@@ -21,7 +21,8 @@ struct outgoing_options {
     const struct config_outgoing *config;
     struct service *service;
     struct scripts *scripts;
-    const char *dir; /* the node's data directory */
+    const char *dir;        /* the node's data directory */
+    const char *venue_zone; /* as in policy_options */
 };
 int outgoing_new(const struct outgoing_options *o, struct outgoing **out, struct error *e);
 /* Webhooks begin. Before the loop runs; blocking. */

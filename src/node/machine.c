@@ -10,6 +10,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/time_zone.h"
 
 #define READ_BYTES (1024 * 1024)
 
@@ -33,6 +34,11 @@ void machine_vitals(const struct machine *m, struct cluster_vitals *v)
 {
     struct rlimit limit;
     int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    char tzdata[TIME_ZONE_VERSION_BYTES];
+    time_zone_version(tzdata);
+    for (size_t i = 0; tzdata[i] != 0; i++) {
+        v->tzdata |= (uint64_t)(uint8_t)tzdata[i] << (i * 8);
+    }
     v->profile_hash = m->profile_hash;
     v->build_hash = m->build_hash;
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {

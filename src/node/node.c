@@ -258,7 +258,7 @@ static int start_loop(struct node *n, struct error *e)
 static int start_lua(struct node *n, struct error *e)
 {
     const struct config *config = n->o->config;
-    struct policy_options po = { .lua_dir = config->lua };
+    struct policy_options po = { .lua_dir = config->lua, .venue_zone = config->web.shop.time_zone };
     n->env->ops->random(n->env, po.seed, sizeof po.seed);
     n->registry = registry_new();
     if (n->registry == NULL) {
@@ -341,6 +341,7 @@ static int start_outgoing(struct node *n, struct error *e)
         .loop = &n->loop,
         .env = n->env,
         .config = &n->o->config->outgoing,
+        .venue_zone = n->o->config->web.shop.time_zone,
         .service = n->service,
         .scripts = n->scripts,
         .dir = n->o->dir,

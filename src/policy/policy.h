@@ -22,6 +22,7 @@ struct policy_options {
     uint64_t operator_ms_max;  /* CPU time of an operator's command; 0: SANDBOX_CPU_MS_MAX */
     size_t memory_max;         /* bytes; 0: default 256 MiB */
     const char *lua_dir;       /* overrides of compiled-in files, NULL for none */
+    const char *venue_zone; /* time zone of events that name none, or NULL; must outlive the VM */
 };
 
 /* Builds the VM with the compiled-in commands and the default policy and adds
@@ -29,6 +30,7 @@ struct policy_options {
 int policy_new(const struct policy_options *o, struct registry *registry, struct policy **out,
                struct error *e);
 void policy_free(struct policy *p);
+const char *policy_venue_zone(const struct policy *p); /* as in policy_options */
 /* Begins the VM's randomness anew: the same seed and calls give the same ids (tests). */
 void policy_reseed(struct policy *p, const uint64_t seed[2]);
 

@@ -152,6 +152,29 @@ local function check_same(members, name, key, what, advice)
     return row(name, "ok", "the same " .. what .. " everywhere")
 end
 
+--- Compares the nodes' time zone data. Older nodes report no version and are left out.
+local function check_tzdata(members)
+    local missing, versions, first, differ = {}, {}, nil, false
+    for _, member in ipairs(fresh(members)) do
+        local version = member.vitals.tzdata
+        if version == "none" then
+            missing[#missing + 1] = member
+        elseif version ~= "" then
+            first = first or version
+            differ = differ or version ~= first
+            versions[#versions + 1] = ("%s has %s"):format(member.address, version)
+        end
+    end
+    if #missing > 0 then
+        return row("tzdata", "warn", "tzdata is not installed on " .. names_of(missing),
+            "install the tzdata package or set TZDIR: events, rules and timers that use a time zone fail without it")
+    elseif differ then
+        return row("tzdata", "warn", "the versions differ: " .. table.concat(versions, ", "),
+            "update the tzdata package on every node, or local times may shift when the leader changes")
+    end
+    return row("tzdata", "ok", ("version %s on %d of %d nodes"):format(first or "unknown", #versions, #members))
+end
+
 --- Those of `members` that say `key` of their policy, and where the error of the first one is.
 local function that_say(members, key)
     local list = {}
@@ -333,6 +356,7 @@ return {
             rows[#rows + 1] = check_policy(members)
             rows[#rows + 1] = check_same(members, "profile", "profile_hash", "profiles",
                 "make users, secret, scripts, policy and timeout the same in each config.lua, then restart one by one")
+            rows[#rows + 1] = check_tzdata(members)
             rows[#rows + 1] = check_disk(members)
             rows[#rows + 1] = check_files(members)
             rows[#rows + 1] = check_scripts()

@@ -245,24 +245,14 @@ local function users()
 end
 
 local UNITS = { s = 1000, m = 60000, h = 3600000, d = 86400000 }
-local MONTHS = { 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31 }
 
--- "5m": so long ago. Else ms since 1970, or a UTC time as every argument `time` takes it. nil: neither.
+-- Reads how long ago ("5m"), ms since 1970, or a date as time() accepts it. Returns nil for any other text.
 local function moment(text)
     local count, unit = text:match("^(%d%d?%d?%d?%d?%d?)([smhd])$")
     if count then return math.max(0, now() - math.tointeger(count) * UNITS[unit]) end
     if text:find("^%d+$") then return math.tointeger(text) end
-    local y, m, d, rest = text:match("^(%d%d%d%d)%-(%d%d)%-(%d%d)(.-)Z?$")
-    if not y then return nil end
-    local h, i, s = rest:match("^[T ](%d%d):(%d%d):?(%d?%d?)$")
-    if not h and rest ~= "" then return nil end
-    y, m, d = math.tointeger(y), math.tointeger(m), math.tointeger(d)
-    h, i, s = tonumber(h or 0), tonumber(i or 0), tonumber(s ~= "" and s or 0)
-    if y < 1970 or m < 1 or m > 12 or d < 1 or d > MONTHS[m] or h > 23 or i > 59 or s > 59 then return nil end
-    if m == 2 and d == 29 and (y % 4 ~= 0 or y % 100 == 0 and y % 400 ~= 0) then return nil end
-    local year = m <= 2 and y - 1 or y -- days from civil (H. Hinnant), as src/command/command_value.c
-    local days = year * 365 + year // 4 - year // 100 + year // 400 + (153 * (m + (m > 2 and -3 or 9)) + 2) // 5 + d
-    return math.tointeger((((days - 719469) * 24 + h) * 60 + i) * 60000 + s * 1000)
+    local valid, ms = pcall(time, text)
+    return valid and ms >= 0 and ms or nil
 end
 
 function verbs.rehearse(req, ctx)

@@ -41,7 +41,10 @@ local KINDS = {
         return ms and ms > 0 and ms or nil
     end },
     moment = { 'a time that exists, such as "2026-05-01 10:00", or "-48h" before the event\'s start',
-        function(v) return M.moment(v) end },
+        function(v)
+            local moment, zone_error = M.moment(v)
+            return moment, zone_error and ": " .. zone_error
+        end },
     table = { "a table", function(v) return type(v) == "table" and v or nil end },
 }
 KINDS.roles = { "a list of roles", KINDS.texts[2] }
@@ -184,29 +187,58 @@ function M.time(value)
     return seconds and seconds * 1000 + (ms or 0) or nil
 end
 
---- When the event starts: its attribute `start`, in ms or as UTC text.
+--- Rejects the request because a time zone cannot be loaded. Using UTC instead would move the sale by hours.
+local function deny_zone(event, message)
+    policy.deny { code = "CONFLICT", message = ("event %s: %s"):format(event.id, message) }
+end
+
+--- Returns when the event starts, from its attribute `start`. A local time is in the zone that the attribute `zone`
+--- names, or in UTC if the event has no such attribute or there is no such zone.
 ---@param event Event
 ---@return integer ms
 function M.start_of(event)
     local attributes = event.attributes
-    local start = M.time(attributes.start)
+    local start, zone = attributes.start, attributes.zone
+    if type(start) == "string" and type(zone) == "string" then
+        local parsed, message, code = time_zone.resolve(start, zone)
+        if parsed then return parsed.ms end
+        if code == "INTERNAL" then deny_zone(event, message) end
+    end
+    start = M.time(start)
     if not start then
         policy.deny { code = "CONFLICT", message = ("event %s does not say when it starts"):format(event.id),
-            hint = [[set-event EVENT --merge '{"start":"2026-05-01 20:00"}']] }
+            hint = [[set-event EVENT --merge '{"start":"2026-05-01 20:00 Europe/Berlin"}']] }
     end
     return start
 end
 
---- A moment: a time, or a duration with a sign that is counted from the event's start.
+--- Returns the same time of day as the event's start, a number of calendar days later in the event's zone.
+local function days_from_start(event, days)
+    local start, zone = M.start_of(event), event.time_zone
+    if not zone then
+        local named = event.attributes.zone
+        local _, message, code = time_zone.check(type(named) == "string" and named or time_zone.venue() or "UTC")
+        if code == "INTERNAL" then deny_zone(event, message) end
+    end
+    return time_zone.add_days(zone or "UTC", start, days)
+end
+
+--- Reads a moment: a time, or a signed duration from the event's start. Days ("-30d") are calendar days in the
+--- event's zone, and all other units ("-48h") are elapsed time.
 ---@param value integer|string
 ---@return nil|fun(event: Event): integer
+---@return string? zone_error if the time names a zone that cannot be loaded
 function M.moment(value)
     local at = M.time(value)
     if at then return function() return at end end
     local sign, text = tostring(value):match("^([+-])(.+)$")
     local ms = sign and policy.duration(text)
-    if not ms then return nil end
+    if not ms then
+        local _, message, code = time_zone.resolve(tostring(value))
+        return nil, code ~= "BADARG" and message or nil
+    end
     if sign == "-" then ms = -ms end
+    if text:sub(-1) == "d" then return function(event) return days_from_start(event, ms // 86400000) end end
     return function(event) return M.start_of(event) + ms end
 end
 

@@ -15,8 +15,9 @@ local function codes_of(codes)
             if math.type(key) == "integer" and type(value) == "string" then
                 out[value], list[key] = true, value
             elseif type(key) == "string" then
-                out[key] = common.moment(value)
-                    or common.misuse(3, "window: the time of code '%s' is no time", key)
+                local moment, zone_error = common.moment(value)
+                out[key] = moment or common.misuse(3, "window: the time of code '%s' is no time%s", key,
+                    zone_error and ": " .. zone_error or "")
             else
                 any = false
                 break
@@ -35,8 +36,8 @@ end
 ---@field codes? string[]|table<string, integer|string>
 ---@field exempt? string[]
 
---- When seats are sold, by the time of the entry; times are UTC, or "-30d" before the event's
---- attribute `start`.
+--- Limits when seats are sold. A time is in UTC unless it has an offset or a zone name. "-30d" is
+--- 30 calendar days before the event's attribute `start`, in the event's zone.
 ---   without codes: nothing is sold before `from`, nor from `to` on
 ---   with codes (a presale): nothing before `from`; until `to` only with one of the codes;
 ---   from `to` on for everybody. codes = { GOLD = time, FAN = time } are good each from its time

@@ -173,17 +173,9 @@ end
 
 local function time_of(value)
     if type(value) == "number" then return value end
-    local y, mo, d, h, mi, s = value:match("^(%d%d%d%d)-(%d%d)-(%d%d)[ T]?(%d*):?(%d*):?(%d*)Z?$")
-    if not y then error(("%q is no time such as 2026-05-01 10:00"):format(value), 0) end
-    local function n(text) return math.tointeger(tonumber(text)) or 0 end
-    -- days from civil
-    y, mo, d = n(y), n(mo), n(d)
-    local shifted = mo > 2 and y or y - 1
-    local era = shifted // 400
-    local yoe = shifted - era * 400
-    local doy = (153 * (mo + (mo > 2 and -3 or 9)) + 2) // 5 + d - 1
-    local days = era * 146097 + yoe * 365 + yoe // 4 - yoe // 100 + doy - 719468
-    return ((days * 24 + n(h)) * 60 + n(mi)) * 60000 + n(s) * 1000
+    local time = core.tzdata.parse(value)
+    if not time then error(("%q is no time such as 2026-05-01 10:00"):format(value), 0) end
+    return time.ms
 end
 
 --- Makes a house.

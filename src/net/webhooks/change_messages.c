@@ -58,6 +58,7 @@ struct change_teller {
     struct store *store;
     uint64_t index, time_ms;
     unsigned kinds;
+    const char *venue_zone;
     uint32_t number;
     struct buf removed; /* ids of events, each with its length before it: theirs is the last word */
     struct buf offers;  /* length-prefixed IDs of the holds that a waiting list offered */
@@ -218,7 +219,7 @@ static void tell_event(struct change_teller *t, struct span id)
         buf_clear(&t->body);
         put_head(&t->body, types[MESSAGE_EVENT], t->time_ms);
         if (ev != NULL) {
-            render_event(&t->body, t->store, ev, t->index);
+            render_event(&t->body, t->store, ev, t->venue_zone, t->index);
         } else {
             buf_put_u8(&t->body, '{');
             json_field_string(&t->body, "event", id);
@@ -256,9 +257,12 @@ static void read_effects(struct change_teller *t, struct span effects, struct bu
 }
 
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
-                     void (*cb)(void *arg, const struct change_message *m), void *arg)
+                     const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
+                     void *arg)
 {
-    struct change_teller t = { .store = s, .index = index, .kinds = kinds, .cb = cb, .arg = arg };
+    struct change_teller t = {
+        .store = s, .index = index, .kinds = kinds, .venue_zone = venue_zone, .cb = cb, .arg = arg
+    };
     struct buf scratch = BUF_INIT;
     struct reader r;
     struct entry_head head;

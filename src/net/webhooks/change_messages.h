@@ -40,9 +40,11 @@ struct change_message {
 };
 
 /* Tells those of `kinds` (bits) to cb, in order. From inside a commit, as store_changes(). A
- * message is valid during its call. False: out of memory, some are missing. */
+ * message is valid during its call. False: out of memory, some are missing. `venue_zone` is
+ * as in policy_options. */
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
-                     void (*cb)(void *arg, const struct change_message *m), void *arg);
+                     const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
+                     void *arg);
 /* {"type":"missed",...,"data":{"after":41,"index":90,"events":["1"]}}: messages between these
  * entries are not known; the events that have changed since are to be read anew, all of them when
  * `events` is null. False: none has. */

@@ -160,8 +160,8 @@ void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
     if (!backlog_lacks(w->backlog, index)) {
         return;
     }
-    if (entry.len > 0 &&
-        !change_messages(store_of(w), index, entry, w->kinds, on_message, w->backlog)) {
+    if (entry.len > 0 && !change_messages(store_of(w), index, entry, w->kinds, w->o.venue_zone,
+                                          on_message, w->backlog)) {
         backlog_skip(w->backlog, index);
         return;
     }

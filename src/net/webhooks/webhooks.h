@@ -16,6 +16,7 @@ struct webhooks;
 struct webhooks_options {
     struct env *env;
     const struct config_outgoing *config; /* outlives it, as the rest */
+    const char *venue_zone;               /* as in policy_options */
     struct http_client *client;
     struct service *service;
     struct cluster *cluster;

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/json.h"
+#include "policy/objects/event_time.h"
 #include "policy/objects/orders/order_lines.h"
 #include "policy/objects/orders/order_purchase.h"
 #include "policy/objects/places.h"
@@ -293,7 +294,21 @@ static void put_area_counts(struct buf *out, struct store *s, const struct event
     }
 }
 
-void render_event(struct buf *out, struct store *s, const struct event *ev, uint64_t index)
+static void put_event_time(struct buf *out, const struct event *ev, const char *venue_zone)
+{
+    struct event_time time;
+    event_time_read(ev->attributes, venue_zone, &time);
+    if (time.known) {
+        json_field_int(out, "starts_at", time.start_ms);
+    }
+    if (time.known && time.zone[0] != 0) {
+        json_field_string(out, "time_zone", span_of(time.zone));
+        json_field_int(out, "utc_offset_ms", time.offset_s * 1000LL);
+    }
+}
+
+void render_event(struct buf *out, struct store *s, const struct event *ev, const char *venue_zone,
+                  uint64_t index)
 {
     buf_put(out, "{", 1);
     json_field_string(out, "event", ev->id);
@@ -307,6 +322,7 @@ void render_event(struct buf *out, struct store *s, const struct event *ev, uint
     } else {
         buf_put(out, "{}", 2);
     }
+    put_event_time(out, ev, venue_zone);
     json_put_key(out, "counts");
     buf_put(out, "{", 1);
     for (int i = 0; i < SEAT_STATUS_COUNT; i++) {
@@ -352,7 +368,9 @@ bool render_object_at(lua_State *L, int index, struct buf *out, uint64_t log_ind
     }
     switch (o->kind) {
     case OBJECT_ORDER: render_order(out, vm_store(L), object_order(L, index), log_index); break;
-    case OBJECT_EVENT: render_event(out, vm_store(L), object_event(L, index), log_index); break;
+    case OBJECT_EVENT:
+        render_event(out, vm_store(L), object_event(L, index), vm_of(L)->venue_zone, log_index);
+        break;
     case OBJECT_SEAT:
         object_check_alive(L, o);
         render_place(out, vm_event(L, o->event), o->number, o->count, span_make(NULL, 0));

@@ -10,7 +10,8 @@
 void render_order(struct buf *out, struct store *s, const struct order *o, uint64_t index);
 /* Like render_order(), but omits the closing brace so that the caller can add fields. */
 void render_order_unclosed(struct buf *out, struct store *s, const struct order *o, uint64_t index);
-void render_event(struct buf *out, struct store *s, const struct event *ev, uint64_t index);
+void render_event(struct buf *out, struct store *s, const struct event *ev, const char *venue_zone,
+                  uint64_t index);
 /* Appends the object at `index` of the stack; false when it has no JSON form. A
  * lua_json_other_cb. [-0, +0] */
 bool render_object(lua_State *L, int index, struct buf *out);

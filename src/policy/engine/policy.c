@@ -279,6 +279,8 @@ static int open_policy(struct policy *p, const struct policy_options *o, struct 
     return set_up(p, e);
 }
 
+const char *policy_venue_zone(const struct policy *p) { return p->venue_zone; }
+
 int policy_new(const struct policy_options *o, struct registry *registry, struct policy **out,
                struct error *e)
 {
@@ -287,6 +289,7 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
         return error_set(e, ERR_NOMEM, "no memory for the policy VM");
     }
     struct policy *p = &engine->vm;
+    p->venue_zone = o->venue_zone;
     engine->registry = registry;
     engine->budget = o->instructions_max != 0 ? o->instructions_max : POLICY_INSTRUCTIONS;
     engine->operator_ms_max = o->operator_ms_max;

@@ -2,6 +2,7 @@
  * store at each access; what is built as a table is the script's own copy. */
 #include <lauxlib.h>
 
+#include "policy/objects/event_time.h"
 #include "policy/objects/object_class.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
@@ -25,6 +26,21 @@ static void push_attributes(lua_State *L, const struct event *ev)
     lua_json_decode(L, ev->attributes);
 }
 
+/* Pushes `starts_at`, `time_zone` or `utc_offset_ms`, or nil if the event lacks it. [-0, +1] */
+static void push_time_field(lua_State *L, const struct event *ev, int field)
+{
+    struct event_time time;
+    sandbox_charge(L, ev->attributes.len / 16 + 1);
+    event_time_read(ev->attributes, vm_of(L)->venue_zone, &time);
+    if (!time.known || (field != FIELD_starts_at && time.zone[0] == 0)) {
+        lua_pushnil(L);
+    } else if (field == FIELD_time_zone) {
+        lua_pushstring(L, time.zone);
+    } else {
+        lua_pushinteger(L, field == FIELD_starts_at ? time.start_ms : time.offset_s * 1000LL);
+    }
+}
+
 bool event_field(lua_State *L, const struct object *o, int field)
 {
     const struct event *ev = vm_event(L, o->event);
@@ -43,6 +59,9 @@ bool event_field(lua_State *L, const struct object *o, int field)
             return true;
         }
         return false;
+    case FIELD_starts_at:
+    case FIELD_time_zone:
+    case FIELD_utc_offset_ms: push_time_field(L, ev, field); return true;
     case FIELD_counts: push_counts(L, ev); return true;
     case FIELD_chart: vm_push_span(L, ev->chart_id); return true;
     case FIELD_index: lua_pushinteger(L, (lua_Integer)ev->index); return true;

@@ -14,6 +14,7 @@
 #include "policy/engine/bundles/bundle_files.h"
 #include "policy/policy.h"
 #include "sandbox/lua_json.h"
+#include "sandbox/lua_time_zone.h"
 
 #define VM_NAME    "usher.house.vm"
 #define STORE_NAME "usher.house.store"
@@ -614,5 +615,7 @@ int luaopen_usher_house(lua_State *L)
     luaL_newlib(L, functions);
     (void)lua_json_open(L, NULL);
     lua_setfield(L, -2, "json");
+    lua_time_zone_open(L, NULL);
+    lua_setfield(L, -2, "tzdata");
     return 1;
 }

@@ -354,7 +354,7 @@ static int rehearse_entries(struct rehearsal *h, struct span entries, struct err
 
 static int open_candidate(struct rehearsal *h, struct error *e)
 {
-    struct policy_options o = { .seed = { 1, 2 } };
+    struct policy_options o = { .seed = { 1, 2 }, .venue_zone = h->o->venue_zone };
     h->words = mem_alloc(WORDS_MAX * sizeof *h->words);
     h->registry = registry_new();
     if (h->words == NULL || h->registry == NULL) {

@@ -23,8 +23,9 @@ struct rehearse_options {
     uint64_t since_ms;  /* ... and only from then on */
     const struct rehearse_user *users;
     size_t users_count;
-    int other_access;     /* of users that are not in the list */
-    struct span refusals; /* records of recorded_refusals.h, in any order */
+    int other_access;       /* of users that are not in the list */
+    struct span refusals;   /* records of recorded_refusals.h, in any order */
+    const char *venue_zone; /* as in policy_options */
     const atomic_bool *stop;
     void (*pace)(void *arg); /* NULL, or called before each request: may sleep */
     void *arg;

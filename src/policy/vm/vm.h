@@ -70,6 +70,7 @@ struct policy {
     struct buf scratch;          /* for text of a single function: the next one overwrites it */
     int tx;                      /* reference: the object that commands, rules and hooks get */
     int event_start;             /* reference: the Lua function behind event.start */
+    const char *venue_zone;      /* as in policy_options */
     char trace; /* its address is the registry's key for what rules said in a dry run */
     struct object_cache objects;
     struct judging judging;

@@ -306,7 +306,7 @@ int host_on(lua_State *L)
     return 0;
 }
 
-/* every(ms, fn, options, at_ms) */
+/* every(ms, fn, options, at_ms, zone). The caller has checked the zone. */
 int host_every(lua_State *L)
 {
     lua_Integer ms = luaL_checkinteger(L, 1);
@@ -315,9 +315,11 @@ int host_every(lua_State *L)
     require_loading(L, "every()");
     lua_Integer at = luaL_optinteger(L, 4, -1);
     luaL_argcheck(L, at < ms, 4, "within the period");
+    const char *zone = luaL_optstring(L, 5, "UTC");
     struct handler *h = handler_new(L, "every", leader_option(L, 3));
     h->period_ms = (uint64_t)ms;
     h->at_ms = at;
+    (void)snprintf(h->zone, sizeof h->zone, "%s", zone);
     return 0;
 }
 
@@ -361,6 +363,22 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
 /* ---- Timers and ends --------------------------------------------------------------------------
  */
 
+/* Returns the first moment after `after_ms` at which the handler's zone shows its time of day. On
+ * the day of a clock change, a skipped time moves forward and a repeated time counts once. */
+static int64_t next_daily_ms(const struct handler *h, int64_t after_ms)
+{
+    for (int64_t day = after_ms / 86400000 - 2;; day++) {
+        int64_t utc_s;
+        bool skipped;
+        /* This cannot fail, because a zone that was loaded once stays loaded. */
+        (void)time_zone_utc(span_of(h->zone), day * 86400 + h->at_ms / 1000, &utc_s, &skipped,
+                            NULL);
+        if (utc_s * 1000 > after_ms) {
+            return utc_s * 1000;
+        }
+    }
+}
+
 /* `ran`: it has just run, perhaps a little early by the wall clock: not again for half a period. */
 static void start_period(struct handler *h, bool ran)
 {
@@ -368,8 +386,7 @@ static void start_period(struct handler *h, bool ran)
     uint64_t wait = h->period_ms;
     if (h->at_ms >= 0) {
         uint64_t now = env->ops->wall_ms(env), from = now + (ran ? h->period_ms / 2 : 0);
-        uint64_t past = (from + h->period_ms - (uint64_t)h->at_ms) % h->period_ms;
-        wait = from + h->period_ms - past - now;
+        wait = (uint64_t)next_daily_ms(h, (int64_t)from) - now;
     }
     env->ops->timer_start(h->timer, wait);
 }

@@ -4,6 +4,7 @@
 #define USHER_SCRIPT_HOOKS_IMPL_H
 
 #include "base/log.h"
+#include "base/time_zone.h"
 #include "script/hooks/hooks.h"
 #include "script/tasks/task.h"
 
@@ -27,8 +28,9 @@ struct handler {
     char where[160]; /* file:line that made it */
     int fn;          /* registry reference */
     bool leader_only;
-    uint64_t period_ms; /* timers only */
-    int64_t at_ms; /* ... at this time of each period since 1970 (UTC); -1: after each period */
+    uint64_t period_ms;              /* timers only */
+    int64_t at_ms;                   /* the time of day of a daily timer; -1: after each period */
+    char zone[TIME_ZONE_NAME_BYTES]; /* the time zone of `at_ms` */
     struct env_timer *timer;
     struct task *task; /* NULL until there is something to do */
     struct hook_item *first, *last, *working;

@@ -16,7 +16,6 @@ void script_add_node_member(lua_State *L); /* node_member.c */
 void log_open_lib(lua_State *L);           /* log_view.c: `entry` and `log_range` */
 
 int host_http(lua_State *L);
-int host_zone(lua_State *L);
 int node_backup(lua_State *L);
 int node_snapshot(lua_State *L);
 int node_snapshot_bytes(lua_State *L);

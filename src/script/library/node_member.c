@@ -85,18 +85,19 @@ static int node_change(lua_State *L)
     return 1;
 }
 
-/* The FILE:LINE that a node tells, which may be no text at all: only what can stand in one. */
-static void set_place(lua_State *L, const struct cluster_vitals *v)
+/* Sets a field to text that a peer packed into at most POLICY_PLACE_WORDS words. The text ends at
+ * the first byte that is not printable. */
+static void set_packed_text(lua_State *L, const char *key, const uint64_t *words, size_t count)
 {
     char text[POLICY_PLACE_WORDS * 8 + 1] = "";
-    for (size_t i = 0; i < sizeof text - 1; i++) {
-        char c = (char)(v->policy_place[i / 8] >> (i % 8 * 8) & 0xff);
+    for (size_t i = 0; i < count * 8; i++) {
+        char c = (char)(words[i / 8] >> (i % 8 * 8) & 0xff);
         if (c <= ' ' || c > '~') {
             break;
         }
         text[i] = c;
     }
-    set_string(L, "policy_place", text);
+    set_string(L, key, text);
 }
 
 static void push_vitals(lua_State *L, const struct cluster_member *m)
@@ -126,7 +127,8 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     set_bool(L, "policy_refused", (v->policy_state & POLICY_REFUSED) != 0);
     set_bool(L, "policy_unruled", (v->policy_state & POLICY_UNRULED) != 0);
     set_bool(L, "policy_failed", (v->policy_state & POLICY_FAILED) != 0);
-    set_place(L, v);
+    set_packed_text(L, "policy_place", v->policy_place, POLICY_PLACE_WORDS);
+    set_packed_text(L, "tzdata", &v->tzdata, 1);
     set_hex(L, "profile_hash", v->profile_hash);
     set_hex(L, "build_hash", v->build_hash);
     set_integer(L, "files", v->files);

@@ -429,6 +429,8 @@ int node_rehearse(lua_State *L)
     read_bundle(L, &r->bundle);
     read_users(L, r);
     r->options.bundle = span_make((const char *)r->bundle.data, r->bundle.len);
+    const struct policy *rules = script_vm(L)->scripts->rules;
+    r->options.venue_zone = rules != NULL ? policy_venue_zone(rules) : NULL;
     r->options.last = read_number(L, "last");
     r->options.since_ms = read_number(L, "since");
     struct await *a = r->await;

@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "command/command_lua.h"
 #include "sandbox/lua_json.h"
+#include "sandbox/lua_time_zone.h"
 #include "script/tasks/await.h"
 
 struct vm *script_vm(lua_State *L)
@@ -96,6 +97,8 @@ static int open_runtime(lua_State *L)
     sandbox_lock(L);
     sandbox_set_global(L, "json");
     lua_newtable(L);
+    lua_time_zone_open(L, NULL);
+    lua_setfield(L, -2, "engine.tzdata");
     push_ours(L, "node/script_runtime", lua_gettop(L));
     (void)vm->scripts->push_host(L);
     lua_call(L, 1, 1);

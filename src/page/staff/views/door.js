@@ -59,7 +59,7 @@ function refusal(error, order, events) {
     if (error.code === "NOTFOUND" && order) {
         const other = events.get(order.seats[0]?.event), start = other && startOf(other);
         return verdict("stop", "Another event", h("p", { class: "who" }, other ? titleOf(other) : order.seats[0]?.event),
-            start && h("p", null, soon(start.getTime())));
+            start && h("p", null, soon(start)));
     }
     if (order?.status === "held") {
         return verdict("stop", "Not paid", h("p", null, "The seats are held, not sold."),
@@ -161,7 +161,7 @@ function begin(events) {
         .sort((a, b) => Number(isToday(b)) - Number(isToday(a))
             || (startOf(a)?.getTime() ?? Infinity) - (startOf(b)?.getTime() ?? Infinity));
     const event = h("select", { id: "event", required: true }, near.map((one) => h("option", { value: one.event },
-        `${startOf(one) ? `${soon(startOf(one)?.getTime() ?? 0)}  ` : ""}${titleOf(one)}`)));
+        `${startOf(one) ? `${soon(startOf(one) ?? 0)}  ` : ""}${titleOf(one)}`)));
     const door = h("input", { id: "door-name", maxlength: 30, placeholder: "such as north", autocomplete: "off" });
     return h("form", { class: "card stack duty", onsubmit(/** @type {SubmitEvent} */ submitted) {
         submitted.preventDefault();

@@ -1,0 +1,80 @@
+/* Reads an event's start and time zone from its attributes. start_of() in
+ * lua/usher/rules/common.lua must find the same start. */
+#include "policy/objects/event_time.h"
+
+#include <string.h>
+
+#include "base/json_read.h"
+
+#define START_MIN_MS (-62167219200000.0) /* the years 0 to 9999 */
+#define START_MAX_MS 253402300799999.0
+
+struct time_attributes {
+    char start[128]; /* "" unless `start` is a string */
+    char zone[TIME_ZONE_NAME_BYTES];
+    bool numeric; /* `start` is a whole number within the limits */
+    int64_t start_ms;
+};
+
+/* Copies a string value. Any other value, or one that does not fit, gives "". */
+static void copy_string(const struct json_scan *s, enum json_token token, char *out, size_t size)
+{
+    memset(out, 0, size);
+    if (token == JSON_STRING && s->text.len > 0 && s->text.len < size) {
+        memcpy(out, s->text.data, s->text.len);
+    }
+}
+
+static void read_start(const struct json_scan *s, enum json_token token,
+                       struct time_attributes *out)
+{
+    double ms = token == JSON_INT ? (double)s->integer : s->number;
+    copy_string(s, token, out->start, sizeof out->start);
+    out->numeric = (token == JSON_INT || token == JSON_FLOAT) && ms >= START_MIN_MS &&
+                   ms <= START_MAX_MS && ms == (double)(int64_t)ms;
+    out->start_ms = out->numeric ? (int64_t)ms : 0;
+}
+
+static void read_attributes(struct span json, struct time_attributes *out)
+{
+    struct json_scan s;
+    struct span raw;
+    json_scan_init(&s, json);
+    bool more = json.len > 0 && json_next(&s) == JSON_OBJECT;
+    while (more && json_next(&s) == JSON_KEY) {
+        bool is_start = span_is(s.text, "start"), is_zone = span_is(s.text, "zone");
+        const char *from = s.p;
+        enum json_token token = json_next(&s);
+        if (is_start) {
+            read_start(&s, token, out);
+        } else if (is_zone) {
+            copy_string(&s, token, out->zone, sizeof out->zone);
+        }
+        more = json_skip(&s, token, from, &raw);
+    }
+    json_scan_free(&s);
+}
+
+void event_time_read(struct span attributes, const char *venue_zone, struct event_time *out)
+{
+    struct time_attributes given = { 0 };
+    read_attributes(attributes, &given);
+    struct parsed_time time = { .utc_ms = given.start_ms };
+    int rc =
+        given.numeric ? 0 : time_zone_parse(span_of(given.start), span_of(given.zone), &time, NULL);
+    if (rc == ERR_NOTFOUND) {
+        rc = time_zone_parse(span_of(given.start), SPAN_EMPTY, &time, NULL);
+    }
+    *out = (struct event_time){ .known = rc == 0, .start_ms = time.utc_ms };
+    const struct span zones[] = { span_of(given.zone), time.zone,
+                                  span_of(venue_zone != NULL ? venue_zone : "") };
+    for (size_t i = 0; out->known && i < sizeof zones / sizeof zones[0]; i++) {
+        rc = time_zone_offset(zones[i], time.utc_ms / 1000, &out->offset_s, NULL);
+        if (rc == 0) {
+            memcpy(out->zone, zones[i].data, zones[i].len);
+        }
+        if (rc != ERR_NOTFOUND) {
+            break;
+        }
+    }
+}

@@ -1,0 +1,21 @@
+/* Resolves when an event starts from its attributes `start` and `zone`, so that clients need
+ * neither a date parser nor time zone data. */
+#ifndef USHER_POLICY_EVENT_TIME_H
+#define USHER_POLICY_EVENT_TIME_H
+
+#include "base/time_zone.h"
+
+struct event_time {
+    bool known;       /* The event has a valid `start`. The other fields are set only then. */
+    int64_t start_ms; /* since 1970 */
+    char zone[TIME_ZONE_NAME_BYTES]; /* the event's zone; "" if it has none that can be loaded */
+    int32_t offset_s;                /* of `zone` at the start, east of UTC */
+};
+
+/* `attributes` is a JSON object or empty. The event's zone is the attribute `zone`, or else the
+ * zone that `start` names, or else `venue_zone`, which may be NULL. A local `start` is in the
+ * attribute `zone`, or else in UTC. An unknown zone is ignored, because older versions stored any
+ * value. */
+void event_time_read(struct span attributes, const char *venue_zone, struct event_time *out);
+
+#endif
