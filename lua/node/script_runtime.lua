@@ -26,6 +26,18 @@ local function word(value)
     return tostring(value)
 end
 
+local function is_list(value) return type(value) == "table" and json.is_list(value) end
+
+--- Joins a list for an argument that takes several values in one word, as its usage "NAME[,NAME...]" shows.
+--- Returns any other value unchanged.
+local function joined(argument, value)
+    local commas = argument.type == "string" and not argument.many and argument.value:find("[,", 1, true)
+    if not (commas and is_list(value)) then return value end
+    local items = {}
+    for i, item in ipairs(value) do items[i] = word(item) end
+    return table.concat(items, ",")
+end
+
 --- The words of a command. A `--` keeps values that begin like options from being taken for some.
 local function line_of(name, options, values)
     local line = { name, table.unpack(options) }
@@ -50,7 +62,7 @@ local function words_of(name, arguments)
     for key, value in pairs(arguments) do given[key] = value end
     local options = {}
     local function add(list, value)
-        if type(value) == "table" and json.is_list(value) then
+        if is_list(value) then
             for _, item in ipairs(value) do list[#list + 1] = word(item) end
         else
             list[#list + 1] = word(value)
@@ -59,7 +71,7 @@ local function words_of(name, arguments)
     local at = 1
     for _, argument in ipairs(definition.args) do
         local key = argument.name:gsub("-", "_")
-        local value = given[key]
+        local value = joined(argument, given[key])
         given[key] = nil
         if argument.option then
             if value ~= nil and value ~= false then
@@ -73,7 +85,8 @@ local function words_of(name, arguments)
             add(words, value)
         else
             while given[at] ~= nil do
-                words[#words + 1] = word(given[at])
+                local one = joined(argument, given[at])
+                if argument.many and argument.type ~= "json" then add(words, one) else words[#words + 1] = word(one) end
                 given[at] = nil
                 at = at + 1
                 if not argument.many then break end

@@ -19,7 +19,7 @@ local function follow(ctx, feed, from, event)
         local text, index, code = next_change(feed)
         if text then
             if index > from then ctx:frame("change", text) end
-            if text:find('"removed":true', 1, true) then return end
+            if json.decode(text).removed == true then return end
         elseif code then
             return nil, index, code
         end

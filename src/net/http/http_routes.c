@@ -129,8 +129,7 @@ static void run(struct http_exchange *x, const struct route *r, struct span part
     if (well) {
         r->run(x, r, parts);
     } else {
-        answer_fail(x, 400, ERR_BADARG, "a byte is written as % and two hexadecimal digits",
-                    "the address is not well formed");
+        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
     }
     for (size_t i = 0; i < PATH_STARS_MAX; i++) {
         buf_free(&decoded[i]);

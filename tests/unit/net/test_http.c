@@ -218,7 +218,7 @@ static void test_arguments(void **state)
     EXPECT(h, post("/v1/tell", "\xff\xfe{"), "400 ", "UTF-16");
     EXPECT(h, ASK("/v1/tel", ""), "404 ", "unknown command 'tel'", "did you mean 'tell'?");
     EXPECT(h, ASK("/v1/te%6Cl", ""), "200 ");
-    EXPECT(h, ASK("/v1/te%6", ""), "400 ");
+    EXPECT(h, ASK("/v1/te%6", ""), "404 ");
     EXPECT(h, ASK("/v2/tell", ""), "404 ");
     EXPECT(h, "GET /v1/tell HTTP/1.1\r\n" HOST "\r\n", "405 ", "Allow: POST, OPTIONS");
     EXPECT(h, "OPTIONS /v1/events HTTP/1.1\r\n" HOST "\r\n", "204 ", "Allow: GET, HEAD, POST");

@@ -79,7 +79,8 @@ static void test_accepts(void **state)
     expect(POST("Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\nB;x=\"y z\"\r\n and so on.\r\n"
                 "0\r\nX-Sum: 1\r\n\r\n"),
            READ_POST("16", "hello and so on."));
-    expect("GET http://LOCALHOST:8000/x HTTP/1.1\r\n" HOST "\r\n", READ_GET("/x?"));
+    expect("GET HTTP://localhost:8000/x HTTP/1.1\r\n" HOST "\r\n", READ_GET("/x?"));
+    expect("GET https://other?a HTTP/1.1\r\n" HOST "\r\n", "GET other /?a 1 fields, 0 bytes:\n");
     expect("OPTIONS * HTTP/1.1\r\n" HOST "\r\n", "OPTIONS localhost:8000 *? 1 fields, 0 bytes:\n");
     expect("GET / HTTP/1.0\r\n\r\n", "GET  /? 0 fields, 0 bytes: last\n");
     expect(GET("/") "Connection: x, Close\r\n\r\n",
@@ -131,7 +132,8 @@ static void test_ambiguous(void **state)
         "GET / HTTP/1.1\r\nHost:\r\n\r\n",
         "GET / HTTP/1.1\r\nHost: a, b\r\n\r\n",
         "GET / HTTP/1.1\r\nHost: a/b\r\n\r\n",
-        "GET http://other/ HTTP/1.1\r\n" HOST "\r\n",
+        "GET http://ann@other/ HTTP/1.1\r\n" HOST "\r\n",
+        "GET http:///x HTTP/1.1\r\n" HOST "\r\n",
         "GET  / HTTP/1.1\r\n" HOST "\r\n",
         "GET /  HTTP/1.1\r\n" HOST "\r\n",
         "GET / HTTP/1.1 \r\n" HOST "\r\n",
@@ -248,7 +250,8 @@ static void put_request(struct rng *rng, struct buf *b)
 {
     buf_printf(b, "%s%s %s HTTP/1.%s\r\n", PICK(rng, "", "", "", "\r\n"),
                PICK(rng, "GET", "POST", "OPTIONS", "DELETE", "PATCH"),
-               PICK(rng, "/", "/v1/events?after=1", "/a%20b", "/x//y/../z", "http://a:1/v1", "*"),
+               PICK(rng, "/", "/v1/events?after=1", "/a%20b", "/a|^?{`}\\%", "/x//y/../z",
+                    "http://a:1/v1", "*"),
                PICK(rng, "1", "1", "1", "0"));
     buf_printf(b, "%s%s", PICK(rng, "Host: a:1\r\n", "host:a:1\r\n", "Host: \ta:1 \r\n"),
                PICK(rng, "", "Accept: */*\r\n", "X:\r\n", "Cookie: a=b; c=\"d\" \r\n",

@@ -142,7 +142,12 @@ void answer_body(struct http_exchange *x, int status, const char *type, struct s
     }
     buf_put_str(b, "\r\n");
     put_headers(b, x);
-    buf_put_str(b, is_last(x) ? "Connection: close\r\n\r\n" : "\r\n");
+    if (is_last(x)) {
+        buf_put_str(b, "Connection: close\r\n");
+    } else if (x->in.version_1_0) { /* otherwise the client waits for the connection to close */
+        buf_put_str(b, "Connection: keep-alive\r\n");
+    }
+    buf_put_str(b, "\r\n");
     if (!span_is(x->in.method, "HEAD")) {
         buf_put(b, body.data, body.len);
     }

@@ -61,13 +61,26 @@ static void refuse_broken(struct http_conn *c)
     refuse_rest(c, status, status == 503 ? ERR_NOMEM : code, c->reader.reason);
 }
 
+/* An https URL may be served only over TLS or to a trusted gateway that received it over TLS
+ * (RFC 9110, 7.4). Returns false if the request was rejected. */
+static bool scheme_fits(struct http_exchange *x)
+{
+    if (!x->in.https || proxy_secure(x)) {
+        return true;
+    }
+    answer_fail(x, 421, ERR_BADARG,
+                "use TLS, or list the gateway in web.proxies and let it send X-Forwarded-Proto",
+                "the request is for an https URL, but the connection is not encrypted");
+    return false;
+}
+
 /* Before the body is read: may it be asked here, and who asks? */
 static void head_read(struct http_conn *c)
 {
     struct http_exchange *x = c->reading;
     bool more_comes = x->in.has_body || x->in.last;
     exchange_queue(x);
-    if (!guard_admits(x)) {
+    if (!scheme_fits(x) || !guard_admits(x)) {
         if (c->login == NULL) {
             exchange_refused(c, more_comes);
         }

@@ -7,7 +7,8 @@
  *
  * Invariants
  *   1. a request is framed by one Content-Length, by one "chunked", or has no body.
- *   2. spans of a request point into its head, which does not grow once they are set. */
+ *   2. spans of a request point into its head, which does not grow once they are set, or to
+ * constants. */
 #include "net/http/reading/http_reader.h"
 
 #include <string.h>
@@ -43,6 +44,8 @@ enum byte_class {
     HIGH4(x), HIGH4(x + 4), HIGH4(x + 8), HIGH4(x + 12), HIGH4(x + 16), HIGH4(x + 20),             \
         HIGH4(x + 24), HIGH4(x + 28)
 
+/* RFC 3986 does not allow | ^ ` { } and the backslash in a target, but browsers follow the WHATWG
+ * URL standard and send them unencoded. They cannot affect the framing of a request. */
 static const uint8_t classes[256] = {
     ['\r'] = C_CR,   ['\n'] = C_LF,  [' '] = C_SP,   ['\t'] = C_TAB,    [':'] = C_COLON,
     [';'] = C_SEMI,  HEX4('0'),      HEX4('4'),      ['8'] = C_HEX,     ['9'] = C_HEX,
@@ -51,11 +54,11 @@ static const uint8_t classes[256] = {
     WORD4('w'),      WORD4('G'),     WORD4('K'),     WORD4('O'),        WORD4('S'),
     WORD4('W'),      ['!'] = C_WORD, ['$'] = C_WORD, ['%'] = C_WORD,    ['&'] = C_WORD,
     ['\''] = C_WORD, ['*'] = C_WORD, ['+'] = C_WORD, ['-'] = C_WORD,    ['.'] = C_WORD,
-    ['_'] = C_WORD,  ['~'] = C_WORD, ['#'] = C_MARK, ['^'] = C_MARK,    ['`'] = C_MARK,
-    ['|'] = C_MARK,  ['('] = C_PATH, [')'] = C_PATH, [','] = C_PATH,    ['='] = C_EQUAL,
+    ['_'] = C_WORD,  ['~'] = C_WORD, ['#'] = C_MARK, ['^'] = C_WORD,    ['`'] = C_WORD,
+    ['|'] = C_WORD,  ['('] = C_PATH, [')'] = C_PATH, [','] = C_PATH,    ['='] = C_EQUAL,
     ['@'] = C_PATH,  ['/'] = C_PATH, ['?'] = C_PATH, ['['] = C_PATH,    [']'] = C_PATH,
-    ['"'] = C_QUOTE, ['<'] = C_TEXT, ['>'] = C_TEXT, ['\\'] = C_ESCAPE, ['{'] = C_TEXT,
-    ['}'] = C_TEXT,  HIGH32(0x80),   HIGH32(0xa0),   HIGH32(0xc0),      HIGH32(0xe0),
+    ['"'] = C_QUOTE, ['<'] = C_TEXT, ['>'] = C_TEXT, ['\\'] = C_ESCAPE, ['{'] = C_PATH,
+    ['}'] = C_PATH,  HIGH32(0x80),   HIGH32(0xa0),   HIGH32(0xc0),      HIGH32(0xe0),
 };
 
 enum reader_state {
@@ -105,7 +108,7 @@ static const uint8_t ways[S_TABLE_END][C_COUNT] = {
     [S_FIRST] = { TOKEN(S_METHOD) },
     [S_METHOD] = { TOKEN(S_METHOD), [C_SP] = S_TARGET_FIRST },
     [S_TARGET_FIRST] = { URI(S_TARGET) },
-    [S_TARGET] = { URI(S_TARGET), [C_SP] = S_VERSION },
+    [S_TARGET] = { URI(S_TARGET), [C_ESCAPE] = S_TARGET, [C_SP] = S_VERSION },
     [S_VERSION] = { [C_HEX] = S_VERSION,
                     [C_WORD] = S_VERSION,
                     [C_PATH] = S_VERSION,
@@ -215,32 +218,6 @@ static bool version_known(struct http_reader *r, struct span version)
     return false;
 }
 
-/* "/path?query", "http://host/path?query" or, for OPTIONS, "*". */
-static bool split_target(struct http_reader *r, struct span target)
-{
-    static const char scheme[] = "http://";
-    struct http_request *q = r->request;
-    size_t n = sizeof scheme - 1;
-    if (target.len > n && text_ieq(span_make(target.data, n), span_of(scheme))) {
-        const char *slash = memchr(target.data + n, '/', target.len - n);
-        size_t host = slash != NULL ? (size_t)(slash - target.data) - n : target.len - n;
-        if (slash == NULL || !text_ieq(span_make(target.data + n, host), q->host)) {
-            (void)broken(r, 400, "the target and Host name different hosts");
-            return false;
-        }
-        target = span_make(slash, target.len - n - host);
-    }
-    bool any = span_is(target, "*") && span_is(q->method, "OPTIONS");
-    if (target.data[0] != '/' && !any) {
-        (void)broken(r, 400, "the target does not begin with a slash");
-        return false;
-    }
-    const char *mark = memchr(target.data, '?', target.len);
-    q->path = span_make(target.data, mark != NULL ? (size_t)(mark - target.data) : target.len);
-    q->query = mark != NULL ? span_make(mark + 1, target.len - q->path.len - 1) : span_make("", 0);
-    return true;
-}
-
 /* A name or an address, and maybe a port. */
 static bool host_makes_sense(struct span host)
 {
@@ -252,6 +229,50 @@ static bool host_makes_sense(struct span host)
         }
     }
     return host.len > 0;
+}
+
+/* Removes `prefix`, in any case, from the start of *text. Returns false if it is not there. */
+static bool skip_prefix(struct span *text, const char *prefix)
+{
+    size_t n = strlen(prefix);
+    if (text->len < n || !text_ieq(span_make(text->data, n), span_of(prefix))) {
+        return false;
+    }
+    *text = span_make(text->data + n, text->len - n);
+    return true;
+}
+
+/* Reads "/path?query", "http[s]://host[/path][?query]" or, for OPTIONS, "*". A host in the target
+ * replaces the Host header (RFC 9112, 3.2.2). */
+static bool split_target(struct http_reader *r, struct span target)
+{
+    struct http_request *q = r->request;
+    q->https = skip_prefix(&target, "https://");
+    if (q->https || skip_prefix(&target, "http://")) {
+        size_t n = 0;
+        while (n < target.len && target.data[n] != '/' && target.data[n] != '?') {
+            n++;
+        }
+        q->host = span_make(target.data, n);
+        if (!host_makes_sense(q->host)) {
+            (void)broken(r, 400, "the host in the request target is not valid");
+            return false;
+        }
+        target = span_make(target.data + n, target.len - n);
+    } else if (target.data[0] != '/' && !(span_is(target, "*") && span_is(q->method, "OPTIONS"))) {
+        (void)broken(r, 400, "the target does not begin with a slash");
+        return false;
+    }
+    const char *mark = memchr(target.data, '?', target.len);
+    size_t path_len = mark != NULL ? (size_t)(mark - target.data) : target.len;
+    q->path = path_len > 0 ? span_make(target.data, path_len) : span_of("/");
+    q->query = mark != NULL ? span_make(mark + 1, target.len - path_len - 1) : span_make("", 0);
+    /* Browsers turn it into a slash, and some proxies do too, so they would see another path. */
+    if (memchr(q->path.data, '\\', q->path.len) != NULL) {
+        (void)broken(r, 400, "a backslash in the path must be percent-encoded");
+        return false;
+    }
+    return true;
 }
 
 static bool take_host(struct http_reader *r)

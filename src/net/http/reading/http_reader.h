@@ -27,6 +27,7 @@ struct http_request {
     struct http_field fields[HTTP_FIELDS_MAX];
     uint16_t fields_count;
     bool version_1_0;
+    bool https;    /* the target is an absolute URL with this scheme */
     bool last;     /* the client closes behind it */
     bool has_body; /* even when it is empty: its framing was given */
     bool expects;  /* it waits for "100 Continue" before it sends the body */

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json.h"
 #include "base/json_read.h"
 #include "base/limits.h"
 #include "base/text.h"
@@ -192,12 +193,51 @@ static int take_value(struct gathering *g, const struct arg_def *def, struct jso
     return put(g, def, raw);
 }
 
+/* Whether the argument takes several values in one word, as its usage "NAME[,NAME...]" shows. */
+static bool takes_commas(const struct arg_def *def)
+{
+    return def->type == ARG_STRING && def->meta != NULL && strstr(def->meta, "[,") != NULL;
+}
+
+/* Joins the elements of the list that `s` is in with commas. */
+static int take_comma_list(struct gathering *g, const struct arg_def *def, struct json_scan *s)
+{
+    struct buf word = BUF_INIT;
+    enum json_token token;
+    int rc = 0;
+    while ((token = json_next(s)) == JSON_INT || (token == JSON_STRING && s->text.len > 0 &&
+                                                  memchr(s->text.data, ',', s->text.len) == NULL)) {
+        buf_put_str(&word, word.len > 0 ? "," : "");
+        if (token == JSON_INT) {
+            json_put_int(&word, s->integer);
+        } else {
+            buf_put(&word, s->text.data, s->text.len);
+        }
+    }
+    if (token == JSON_FAILED) {
+        *g->e = s->error;
+        rc = g->e->code;
+    } else if (word.failed) {
+        rc = error_set(g->e, ERR_NOMEM, "out of memory");
+    } else if (token != JSON_LIST_END || word.len == 0) {
+        rc = error_set(g->e, ERR_BADARG, "%s: expected a list of one or more names without commas",
+                       def->name);
+    } else {
+        rc = put(g, def, buf_span(&word));
+    }
+    buf_free(&word);
+    return rc;
+}
+
 static int take_member(struct gathering *g, const struct arg_def *def, struct json_scan *s)
 {
     const char *from = s->p;
     enum json_token token = json_next(s);
     if (token == JSON_NULL && def->type != ARG_JSON) {
         return 0; /* as if it were not there */
+    }
+    if (token == JSON_LIST && !def->many && takes_commas(def)) {
+        return take_comma_list(g, def, s);
     }
     if (token != JSON_LIST || !def->many) {
         return token == JSON_FAILED ? (*g->e = s->error, g->e->code)
@@ -272,12 +312,9 @@ bool percent_decode(struct span text, bool plus_is_blank, struct buf *out)
 {
     for (size_t i = 0; i < text.len; i++) {
         char c = text.data[i];
-        if (c == '%') {
-            int high = i + 2 < text.len ? text_hex_digit(text.data[i + 1]) : -1;
-            int low = i + 2 < text.len ? text_hex_digit(text.data[i + 2]) : -1;
-            if (high < 0 || low < 0) {
-                return false;
-            }
+        int high = c == '%' && i + 2 < text.len ? text_hex_digit(text.data[i + 1]) : -1;
+        int low = high >= 0 ? text_hex_digit(text.data[i + 2]) : -1;
+        if (low >= 0) {
             c = (char)(high * 16 + low);
             i += 2;
         } else if (c == '+' && plus_is_blank) {
@@ -298,7 +335,7 @@ static int take_pair(struct gathering *g, struct span pair, struct buf *scratch)
     well = well &&
            (equal == NULL || percent_decode(span_make(equal + 1, pair.len - n - 1), true, scratch));
     if (!well) {
-        return error_set(g->e, ERR_BADARG, "'%.*s' in the address is not well formed", SHOWN(pair));
+        return error_set(g->e, ERR_NOMEM, "out of memory");
     }
     const char *text = scratch->data != NULL ? (const char *)scratch->data : "";
     struct span name = span_make(text, name_len);

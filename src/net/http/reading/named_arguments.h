@@ -17,7 +17,8 @@ int named_arguments_json(const struct command_def *def, struct span json, struct
 /* The same of "after=7&full"; `positionals` go before what stands there. */
 int named_arguments_query(const struct command_def *def, const struct span *positionals,
                           size_t count, struct span query, struct word_list *out, struct error *e);
-/* Undoes %41 and the like. False: not well formed. */
+/* Appends `text` with %41 and the like decoded. A percent sign without two hexadecimal digits
+ * stands for itself, as in the WHATWG URL standard. Returns false if memory ran out. */
 bool percent_decode(struct span text, bool plus_is_blank, struct buf *out);
 
 #endif

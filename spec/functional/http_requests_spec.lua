@@ -1,0 +1,107 @@
+--- Requests as browsers, old clients and gateways send them, and lists as arguments.
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local process = require "spec.support.process"
+
+describe("the HTTP server", function()
+    local c, web
+    setup(function()
+        local port, sites = cluster.free_port(), {}
+        for i = 1, 60 do sites[i] = ("'https://tickets.venue-%d.example'"):format(i) end
+        web = curl.new(port)
+        c = cluster.new { n = 1,
+            profile = ('web = { listen = "localhost:%d", embed = { %s } }'):format(port, table.concat(sites, ",")) }
+        c:must(1, "add-chart", "hall", '[{"row":"A","seats":40}]')
+        for _, id in ipairs { "1", "2", "a|b^c", "100%" } do c:must(1, "add-event", id, "hall") end
+    end)
+    teardown(function() c:close() end)
+
+    local function get(target, ...) return web:get(1, "/", "--request-target", target, ...) end
+
+    it("sends a header of any length", function()
+        assert.matches("venue-60.example", select(3, get "/")["content-security-policy"], 1, true)
+    end)
+
+    it("serves pages whose query has characters that browsers do not encode", function()
+        for _, query in ipairs { "utm_campaign=a|b", "x={y}", "a=^b", "a=b\\c", "a=`b`", "off=50%", "a=%zz&b[]=1" } do
+            for _, path in ipairs { "/", "/events/1", "/staff" } do
+                assert.equal(200, (get(path .. "?" .. query)), path .. "?" .. query)
+            end
+        end
+    end)
+
+    it("reads such characters in paths and arguments", function()
+        for _, id in ipairs { "a|b^c", "100%" } do
+            for _, path in ipairs { "/v1/events/", "/shop/events/" } do
+                local status, event = get(path .. id)
+                assert.same({ 200, id }, { status, event.event })
+            end
+            assert.equal(200, (get("/v1/events?after=" .. id)))
+        end
+        assert.equal("100%", select(2, get "/v1/events/100%25").event)
+    end)
+
+    it("still rejects characters that no browser sends", function()
+        for _, target in ipairs { '/?a="b"', "/?a=<b>", "/?a#b", "/a\\b" } do
+            assert.equal(400, (get(target)), target)
+        end
+    end)
+
+    it("confirms keep-alive to an HTTP/1.0 client and otherwise closes the connection", function()
+        assert.equal("keep-alive", select(3, get("/livez", "--http1.0", "-H", "Connection: Keep-Alive")).connection)
+        assert.equal("close", select(3, get("/livez", "--http1.0")).connection)
+        assert.is_nil(select(3, get "/livez").connection)
+    end)
+
+    it("takes the host from a target in absolute form", function()
+        local origin = web:address(1, "")
+        assert.equal(200, (get(origin .. "/v1/events/1")))
+        assert.equal(200, (get(origin .. "/v1/events/1", "-H", "Host: ignored.example")))
+        assert.equal(200, (get(origin)))
+        assert.equal(200, (get(origin .. "?next=/a")))
+        assert.equal(421, (get "http://other.example/v1/events/1"))
+        assert.equal(400, (get(origin:gsub("//", "//ann@") .. "/")))
+    end)
+
+    it("treats an https target on an unencrypted connection as misdirected", function()
+        assert.equal(421, (get(web:address(1, "/v1/events/1"):gsub("^http", "https") .. "")))
+    end)
+
+    it("accepts a list of events for `best`, also in a batch", function()
+        for _, events in ipairs { { "2" }, { "1", "2" }, { 1, 2 } } do
+            local best = { events = events, customer = "ann", count = 1 }
+            local status, order = web:post(1, "/v1/best", best)
+            assert.same({ 200, #events }, { status, #(order.seats or {}) })
+            assert.equal(200, select(2, web:post(1, "/v1/batch", { { command = "best", arguments = best } }))[1].status)
+        end
+        for _, events in ipairs { "[]", '[["1"]]', '["1","1"]' } do
+            local body = ('{"events":%s,"customer":"ann","count":1}'):format(events)
+            assert.equal(400, (web:get(1, "/v1/best", "--json", body)), events)
+        end
+    end)
+
+    it("accepts lists from Lua, by name and by position", function()
+        local script = c.dir .. "/lists.lua"
+        require("spec.support.files").write(script, [[
+            assert(#assert(usher.best { events = { "1", "2" }, customer = "bob", count = 1 }).seats == 2)
+            assert(#assert(usher.best { { "1", "2" }, "bob", 1 }).seats == 2)
+            assert(#assert(usher.best { "1", "bob", 0, { "1=adult", "1=child" } }).seats == 2)
+            local one, two = assert(usher.hold { "1", "cy", { "A1", "A2" } }), assert(usher.hold { "1", "cy", "A3" })
+            assert(#assert(usher.confirm { one.order, { two.order } }).orders == 2)
+        ]])
+        local status, _, err = c:run("run", script)
+        assert.equal(0, status, err)
+    end)
+end)
+
+describe("the HTTP server behind a gateway that ends TLS", function()
+    it("accepts an https target", function()
+        local port = cluster.free_port()
+        local c = cluster.new { n = 1,
+            profile = ('web = { listen = "localhost:%d", proxies = { "127.0.0.1", "::1" } }'):format(port) }
+        finally(function() c:close() end)
+        local _, out = process.run { "curl", "-sS", "-i", "-H", "X-Forwarded-Proto: https", "--request-target",
+            ("https://localhost:%d/livez"):format(port), ("http://localhost:%d/"):format(port) }
+        assert.equal("200", out:match("^HTTP/1.1 (%d+)"))
+    end)
+end)
