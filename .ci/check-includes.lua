@@ -77,7 +77,7 @@ local outside = {
     ["uv"] = { net = true, node = true, console = true, env_uv = true },
     ["lua"] = { sandbox = true, command = true, policy = true, script = true, console = true },
     ["lauxlib"] = { sandbox = true, command = true, policy = true, script = true, console = true },
-    ["lualib"] = { sandbox = true, policy = true, script = true, console = true },
+    ["lualib"] = { sandbox = true, command = true, policy = true, script = true, console = true },
     ["hiredis"] = { console = true },
     ["openssl"] = { base = true, raftio = true, service = true, net = true, node = true, console = true },
     ["xxhash"] = { base = true },

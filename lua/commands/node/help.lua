@@ -39,19 +39,11 @@ local function wrap(text)
     end))
 end
 
-local function error_lines(definition)
-    local lines = {}
-    for code, text in pairs(definition.errors) do lines[#lines + 1] = ("  %-9s %s"):format(code, text) end
-    table.sort(lines)
-    return #lines > 0 and "errors:\n" .. table.concat(lines, "\n") or nil
-end
-
 local function help_one(definition)
     local parts = { definition.usage, definition.summary }
     if #definition.args > 0 then parts[#parts + 1] = argument_lines(definition) end
     if definition.description then parts[#parts + 1] = "\n" .. wrap(definition.description) .. "\n" end
     parts[#parts + 1] = common_options(definition)
-    parts[#parts + 1] = error_lines(definition)
     parts[#parts + 1] = "access: " .. definition.access
     if definition.example then parts[#parts + 1] = "example: " .. definition.example end
     return table.concat(parts, "\n")

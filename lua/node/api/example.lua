@@ -1,0 +1,77 @@
+--- Converts the example command line of a definition to the JSON body of the same request over HTTP.
+local M = {}
+
+-- Splits a command line at spaces. Single and double quotes keep a word together.
+local function split(line)
+    local words, word, quote = {}, nil, nil
+    for c in line:gmatch "." do
+        if c == quote then
+            quote = nil
+        elseif not quote and (c == "'" or c == '"' and not word) then
+            quote, word = c, word or {}
+        elseif not quote and c == " " then
+            words[#words + 1], word = word and table.concat(word), nil
+        else
+            word = word or {}
+            word[#word + 1] = c
+        end
+    end
+    words[#words + 1] = word and table.concat(word)
+    return words
+end
+
+local function json_of(argument, text)
+    local is_number = (argument.type == "int" or argument.type == "money") and text:find "^%-?%d+$"
+    local is_boolean = argument.type == "bool" and (text == "true" or text == "false")
+    if is_number or is_boolean or argument.type == "json" then return text end
+    return '"' .. text:gsub('[%c"\\]', function(c) return c:find "%c" and ("\\u%04x"):format(c:byte()) or "\\" .. c end)
+        .. '"'
+end
+
+-- Returns the values of each argument, or nil if the words do not fit the definition.
+local function values_of(definition, words)
+    local options, values, next_word, position = {}, {}, 2, 1
+    for _, argument in ipairs(definition.args) do
+        values[argument] = {}
+        if argument.option then options["--" .. argument.name] = argument end
+    end
+    while words[next_word] do
+        local word = words[next_word]
+        local name, text = word:match "^(%-%-[^=]+)=?(.*)$"
+        local argument = name and options[name]
+        if not name then
+            argument, text = definition.args[position], word
+            if not argument or argument.option then return nil end
+            if not argument.many then position = position + 1 end
+        elseif argument and argument.type == "bool" and word == name then
+            text = "true"
+        elseif word == name then
+            next_word = next_word + 1
+            text = words[next_word]
+        end
+        if not argument or not text then return nil end
+        table.insert(values[argument], json_of(argument, text))
+        next_word = next_word + 1
+    end
+    return values
+end
+
+--- Returns the example as JSON text, or nil if the definition has none or it does not fit the arguments.
+---@param definition table A command, as `commands` returns it.
+---@return string?
+function M.body(definition)
+    local values = definition.example ~= "" and values_of(definition, split(definition.example))
+    if not values then return nil end
+    local members = {}
+    for _, argument in ipairs(definition.args) do
+        local text = table.concat(values[argument], ",")
+        if #values[argument] > 0 then
+            members[#members + 1] = (argument.many and '"%s":[%s]' or '"%s":%s'):format(argument.name, text)
+        elseif argument.required then
+            return nil
+        end
+    end
+    return "{" .. table.concat(members, ",") .. "}"
+end
+
+return M

@@ -1,0 +1,281 @@
+--- Builds a node's OpenAPI document from its command definitions, including those of its policy and its scripts.
+local example = require "node.api.example"
+local http = require "node.api.routes"
+local schema = require "node.api.schema"
+
+---@class OpenApiInput
+---@field commands table[] The definitions, as `commands` returns them.
+---@field errors { code: string, status: integer }[] The error codes with their HTTP status.
+---@field version string The version of Usher.
+---@field server string The node's public URL, or "/".
+---@field streams boolean Whether to write OpenAPI 3.2, the first version that can describe event streams.
+
+local function ref(kind, name) return { ["$ref"] = ("#/components/%s/%s"):format(kind, name) } end
+
+local function content(media, body_schema) return { [media] = { schema = body_schema } } end
+
+local function sentence(text) return (text:gsub("^%l", string.upper):gsub("[^.]$", "%0.")) end
+
+-- ---- Arguments ---------------------------------------------------------------------------------
+
+local ARGUMENT_TYPES = { int = "integer", money = "integer", bool = "boolean", json = "any" }
+
+-- These arguments accept more forms in JSON than their type implies.
+local WIDER_TYPES = {
+    ["add-event chart"] = "string|table<string, any>[]|table<string, any>",
+    ["best events"] = "string|string[]",
+    ["deploy-policy source"] = "string|table<string, string>",
+    ["set value"] = "any",
+}
+
+-- Arguments that no definition lists.
+local COMMON_ARGUMENTS = {
+    dry_run = { name = "dry_run", type = "bool",
+        help = "evaluate the request without changing anything; the response gains the fields of `DryRun`" },
+    min_index = { name = "min_index", type = "int", help = "wait until the node has applied this log index" },
+    linearizable = { name = "linearizable", type = "bool", help = "check with the leader that the data is current" },
+    ["local"] = { name = "local", type = "bool", help = "use this node's data without waiting, even if it is stale" },
+    contact = { name = "contact", schema = "Contact", required = true, help = "the buyer's contact details" },
+}
+
+local function seat_schema()
+    return { anyOf = { { type = "string" }, schema.object {
+        { "seat", "string", "The label of the seat or area." },
+        { "event?", "string", "The event, if it differs from the request's." },
+        { "type?", "string", "The ticket type." },
+        { "count?", "integer", "The number of places in an area." },
+        { "data?", "any", "Data for the policy's rules and prices." },
+    } } }
+end
+
+local function argument_schema(command, argument)
+    local expression = argument.schema or WIDER_TYPES[command.name .. " " .. argument.name]
+    local one = argument.type == "seat" and seat_schema()
+        or schema.of(expression or ARGUMENT_TYPES[argument.type] or "string")
+    one.enum = argument.choices and argument.choices[1] and argument.choices
+    local whole = argument.many and not expression and { type = "array", items = one } or one
+    whole.description = argument.help and sentence(argument.help)
+    return whole
+end
+
+-- Returns the arguments with these names. One that a policy's version of the command lacks is left out.
+local function select_arguments(command, names)
+    local own, selected = {}, {}
+    for _, argument in ipairs(command.args) do own[argument.name] = argument end
+    for name in names:gmatch "%S+" do selected[#selected + 1] = own[name] or COMMON_ARGUMENTS[name] end
+    return selected
+end
+
+local function request_body(command, arguments)
+    local properties, required = {}, json.list()
+    for _, argument in ipairs(arguments) do
+        properties[argument.name] = argument_schema(command, argument)
+        required[#required + 1] = argument.required and argument.name or nil
+    end
+    local body = { type = "object", properties = properties, required = required }
+    return { required = true, content = content("application/json", body) }
+end
+
+-- ---- Responses ---------------------------------------------------------------------------------
+
+-- Returns the error responses of a command. Codes that share an HTTP status share a response.
+local function error_responses(input, command)
+    local responses = { default = ref("responses", "Problem") }
+    for _, kind in ipairs(input.errors) do
+        local text, status = command and command.errors[kind.code], tostring(kind.status)
+        if text then
+            local earlier = responses[status] and responses[status].description .. "\n\n" or ""
+            responses[status] = { description = ("%s`%s`: %s"):format(earlier, kind.code, text),
+                content = content("application/problem+json", schema.of "Problem") }
+        end
+    end
+    return responses
+end
+
+-- A user's command may declare no type, or a wrong one. That must not make the whole document unavailable.
+local function command_response(command)
+    local ok, result = pcall(schema.of, command.response or "any")
+    return { description = ok and "The command succeeded." or ("The response is untyped: %s."):format(result),
+        content = content("application/json", ok and result or {}) }
+end
+
+local function stream_content(input)
+    if not input.streams then return content("text/event-stream", { type = "string" }) end
+    return { ["text/event-stream"] = { itemSchema = { type = "object", required = { "data" }, properties = {
+        id = { type = "string", description = "The log index." },
+        retry = { type = "integer", description = "How long to wait before reconnecting, in milliseconds." },
+        data = { type = "string", contentMediaType = "application/json", contentSchema = schema.of "Seats|Changes" },
+    } } } }
+end
+
+local function route_responses(input, route, command)
+    local responses, success = error_responses(input, command), { description = "The request succeeded." }
+    success.content = route.stream and stream_content(input)
+        or content(route.media or "application/json", schema.of(route.response or "string"))
+    success.headers = route.paged and { Link = ref("headers", "Link"),
+        ["Usher-Changed-Since"] = ref("headers", "ChangedSince") } or nil
+    responses["200"] = success
+    responses["304"] = route.cached and { description = "The client's cached response is still current." } or nil
+    responses["503"] = route.unready and { description = "The node is not ready.", content = success.content }
+        or responses["503"]
+    return responses
+end
+
+-- ---- Operations --------------------------------------------------------------------------------
+
+local function command_operation(input, command)
+    local writes = command.kind == "transaction" and not command.read
+    local common = writes and "dry_run" or command.read and "min_index local linearizable" or ""
+    local arguments = table.move(command.args, 1, #command.args, 1, {})
+    for name in common:gmatch "%S+" do arguments[#arguments + 1] = COMMON_ARGUMENTS[name] end
+    local operation = {
+        operationId = command.name, tags = { command.group }, summary = command.summary,
+        description = ("%sNeeds access `%s`."):format(command.description and command.description .. "\n\n" or "",
+            command.access),
+        parameters = writes and { ref("parameters", "Key") } or nil,
+        requestBody = request_body(command, arguments),
+        responses = error_responses(input, command),
+    }
+    operation.responses["200"] = command_response(command)
+    local body = example.body(command)
+    operation.requestBody.content["application/json"].example = body and json.decode(body) or nil
+    return operation
+end
+
+local function route_parameters(route, command, arguments)
+    local parameters = json.list()
+    local function add(parameter) parameters[#parameters + 1] = parameter end
+    for name in route[2]:gmatch "{(%w+)}" do
+        add { name = name, ["in"] = "path", required = true, schema = { type = "string" },
+            description = ("The %s's ID."):format(name) }
+    end
+    for _, argument in ipairs(route[1] == "GET" and arguments or {}) do
+        local value = argument_schema(command, argument)
+        add { name = argument.name, ["in"] = "query", schema = value, description = value.description }
+    end
+    if route.cached then add(ref("parameters", "IfNoneMatch")) end
+    if route.stream then
+        add(ref("parameters", "After"))
+        add(ref("parameters", "LastEventId"))
+    end
+    if route[1] == "POST" and route[2] ~= "/shop/key" then add(ref("parameters", "Key")) end
+    return parameters
+end
+
+local function route_operation(input, route, command)
+    local arguments = command and select_arguments(command, route.arguments or "") or {}
+    local operation = {
+        operationId = route[3], summary = route.summary, description = route.description,
+        parameters = route_parameters(route, command, arguments),
+        responses = route_responses(input, route, command),
+    }
+    if route.body then
+        operation.requestBody = { required = true, content = content("application/json", schema.of(route.body)) }
+    elseif route[1] == "POST" then
+        operation.requestBody = request_body(command, arguments)
+    end
+    if route[2]:find "^/shop/" then
+        operation.tags, operation.security = { "shop" }, { {}, { guest = json.list() } }
+    else
+        operation.tags = { not route[2]:find "^/v1/" and "monitoring" or route[1] == "GET" and "reads" or "orders" }
+        operation.security = route.open and { {} } or nil
+    end
+    return operation
+end
+
+local function paths_of(input)
+    local paths, commands = {}, {}
+    for _, command in ipairs(input.commands) do
+        commands[command.name] = command
+        if not command.console_only then
+            paths["/v1/" .. command.name] = { post = command_operation(input, command) }
+        end
+    end
+    for _, route in ipairs(http.routes) do -- As in the server, a route takes precedence over a command.
+        local command = route.command and (commands[route.command] or { name = route.command, args = {}, errors = {} })
+        paths[route[2]] = paths[route[2]] or {}
+        paths[route[2]][route[1]:lower()] = route_operation(input, route, command)
+    end
+    return paths
+end
+
+local function webhooks()
+    local all = {}
+    for _, message in ipairs(http.webhooks) do
+        local name, data, summary = table.unpack(message)
+        all[name] = { post = {
+            operationId = "webhook." .. name, tags = { "webhooks" }, summary = summary, security = { {} },
+            parameters = { ref("parameters", "WebhookId"), ref("parameters", "WebhookTimestamp"),
+                ref("parameters", "WebhookSignature") },
+            requestBody = { required = true, content = content("application/json", schema.object {
+                { "type", ("'%s'"):format(name), "The type of the message." },
+                { "timestamp", "string", "When it happened, in ISO 8601." },
+                { "data", data, "The subject of the message." },
+            }) },
+            responses = {
+                ["2XX"] = { description = "The receiver accepts the message." },
+                ["410"] = { description = "Usher stops this webhook until an operator runs `webhooks --retry`." },
+                default = { description = "Usher sends the message again later." },
+            },
+        } }
+    end
+    return all
+end
+
+-- ---- The document ------------------------------------------------------------------------------
+
+local function header(name, type, description, required)
+    return { name = name, ["in"] = "header", schema = { type = type }, description = description, required = required }
+end
+
+local function components(input)
+    local codes = {}
+    for i, kind in ipairs(input.errors) do codes[i] = kind.code end
+    local key = header("Idempotency-Key", "string", "An ID that makes retries safe. Requests with the same key and "
+        .. "arguments have one effect and the same response, at any node.")
+    key.schema.maxLength = 128
+    return {
+        schemas = schema.all(codes),
+        securitySchemes = {
+            user = { type = "http", scheme = "basic", description = "A user from the profile." },
+            key = { type = "http", scheme = "bearer", description = "An API key from `key create`." },
+            guest = { type = "apiKey", ["in"] = "cookie", name = "usher_guest",
+                description = "Identifies a guest of the shop. The node sets the cookie if a request lacks it." },
+        },
+        parameters = {
+            Key = key,
+            IfNoneMatch = header("If-None-Match", "string", "The ETag of the response that the client has cached."),
+            After = { name = "after", ["in"] = "query", schema = { type = "integer" },
+                description = "Send only the changes after this log index." },
+            LastEventId = header("Last-Event-ID", "integer", "The ID of the last message received. Overrides `after`."),
+            WebhookId = header("webhook-id", "string", "The message's ID. A repeated message has the same ID.", true),
+            WebhookTimestamp = header("webhook-timestamp", "integer", "When it was sent, in seconds since 1970.", true),
+            WebhookSignature = header("webhook-signature", "string", "The Standard Webhooks signatures.", true),
+        },
+        headers = {
+            Link = { schema = { type = "string" }, description = 'The URL of the next page, with rel="next".' },
+            ChangedSince = { schema = { type = "integer" },
+                description = "The log index of the first page. Only sent if this page shows a newer state." },
+        },
+        responses = {
+            Problem = { description = "The request failed, or its outcome is unknown.",
+                content = content("application/problem+json", schema.of "Problem") },
+        },
+    }
+end
+
+--- Returns the document, ready for json.encode.
+---@param input OpenApiInput
+---@return table
+return function(input)
+    return {
+        openapi = input.streams and "3.2.0" or "3.1.0",
+        info = { title = "Usher", version = input.version,
+            description = "Hold, book and release seats. Any node accepts any request, and no seat is sold twice." },
+        servers = { { url = input.server } },
+        security = { {}, { user = json.list() }, { key = json.list() } },
+        paths = paths_of(input),
+        webhooks = webhooks(),
+        components = components(input),
+    }
+end

@@ -1,0 +1,111 @@
+--- Describes the HTTP routes other than POST /v1/COMMAND, and the webhook messages, for the OpenAPI document. A spec
+--- compares this file with the route tables in src/net/http and the message types in src/net/webhooks.
+
+---@class ApiRoute
+---@field [1] string The method.
+---@field [2] string The path, with {name} for each parameter.
+---@field [3] string The operation ID. Generated clients use it as a function name, so it never changes.
+---@field summary string
+---@field description? string
+---@field response? string The type of a JSON response.
+---@field media? string The media type of a response that is not JSON.
+---@field stream? boolean The response is a stream of server-sent events.
+---@field command? string The command that the route runs. Its definition describes `arguments` and the errors.
+---@field arguments? string The names of the accepted query parameters or body fields, separated by spaces.
+---@field body? string The type of a request body that does not consist of a command's arguments.
+---@field cached? boolean The response has an ETag.
+---@field paged? boolean A long list continues at the URL in the Link header.
+---@field unready? boolean Status 503 has the same body as status 200.
+---@field open? boolean The route needs no credentials.
+
+local READ = " min_index local linearizable"
+local STREAM = "Sends the current state as `Seats`, and then each committed change as `Changes`. The ID of each "
+    .. "message is its log index, so a client can resume at any node."
+
+---@type ApiRoute[]
+local routes = {
+    { "GET", "/v1/events", "getEvents", summary = "List the events", response = "Events",
+        command = "events", arguments = "after" .. READ, cached = true, paged = true },
+    { "GET", "/v1/events/{event}", "getEvent", summary = "Get an event", response = "Event",
+        command = "event", arguments = READ, cached = true },
+    { "GET", "/v1/events/{event}/seats", "getSeats", summary = "Get the status of an event's seats", response = "Seats",
+        command = "seats", arguments = "full customer" .. READ, cached = true },
+    { "GET", "/v1/events/{event}/prices", "getPrices", summary = "Get an event's prices", response = "Prices",
+        command = "prices", arguments = READ, cached = true },
+    { "GET", "/v1/events/{event}/stream", "getChanges", summary = "Follow the changes to an event's seats",
+        description = STREAM, stream = true },
+    { "GET", "/v1/orders/{order}", "getOrder", summary = "Get an order", response = "Order",
+        command = "order", arguments = READ, cached = true },
+    { "GET", "/v1/orders/{order}/ticket.svg", "getTicket", summary = "Get an order's QR code", media = "image/svg+xml",
+        command = "order" },
+    { "POST", "/v1/batch", "batch", summary = "Send several requests at once", response = "BatchAnswer[]",
+        description = "Runs up to 1,024 requests in order. Each succeeds or fails independently.",
+        body = "BatchRequest[]" },
+
+    { "GET", "/livez", "livez", summary = "Check that the node is running", media = "text/plain", open = true },
+    { "GET", "/readyz", "readyz", summary = "Check that the node can serve requests", response = "Readiness",
+        unready = true, open = true },
+    { "GET", "/metrics", "metrics", summary = "Get the metrics in the Prometheus text format", media = "text/plain",
+        description = "Needs access `operator`." },
+
+    { "GET", "/shop/settings", "shopGetSettings", summary = "Get the shop's settings", response = "ShopSettings" },
+    { "GET", "/shop/events", "shopGetEvents", summary = "List the events that are on sale", response = "Events",
+        command = "events", arguments = "after min_index", cached = true, paged = true },
+    { "GET", "/shop/events/{event}", "shopGetEvent", summary = "Get an event with its prices", response = "ShopEvent",
+        command = "event", arguments = "min_index", cached = true },
+    { "GET", "/shop/events/{event}/seats", "shopGetSeats", summary = "Get the status of an event's seats",
+        response = "Seats", command = "seats", arguments = "min_index", cached = true },
+    { "GET", "/shop/events/{event}/layout", "shopGetLayout", summary = "Get an event's seating chart",
+        response = "Layout", cached = true },
+    { "GET", "/shop/events/{event}/stream", "shopGetChanges", summary = "Follow the changes to an event's seats",
+        description = STREAM, stream = true },
+    { "GET", "/shop/orders", "shopGetOrders", summary = "List the guest's held, booked and cancelled orders",
+        response = "Orders", command = "orders", arguments = "after min_index", cached = true, paged = true },
+    { "GET", "/shop/orders/{order}", "shopGetOrder", summary = "Get an order", response = "GuestOrder|OrderSummary",
+        description = "Another guest's order is returned without its customer and metadata.", command = "order" },
+    { "GET", "/shop/orders/{order}/ticket.svg", "shopGetTicket", summary = "Get an order's QR code",
+        media = "image/svg+xml", command = "order" },
+    { "GET", "/shop/key", "shopGetKey", summary = "Get the guest's key", response = "GuestKey" },
+    { "POST", "/shop/key", "shopSetKey", summary = "Continue as the guest with this key", response = "GuestKeyAccepted",
+        description = "Sets the guest cookie, so that a buyer can use another device.", body = "GuestKey" },
+    { "POST", "/shop/hold", "shopHold", summary = "Hold seats", response = "GuestOrder",
+        command = "hold", arguments = "event seats code" },
+    { "POST", "/shop/best", "shopBest", summary = "Hold the best available seats", response = "GuestOrder",
+        command = "best", arguments = "events count tickets category split code" },
+    { "POST", "/shop/book", "shopBook", summary = "Book seats to pay for at the door", response = "GuestOrder",
+        description = "Not allowed if `web.checkout` is set.",
+        command = "book", arguments = "event seats code contact" },
+    { "POST", "/shop/set-seats", "shopSetSeats", summary = "Replace the seats of a hold", response = "GuestOrder",
+        command = "set-seats", arguments = "order seats code" },
+    { "POST", "/shop/extend", "shopExtend", summary = "Extend a hold", response = "GuestOrder",
+        command = "extend", arguments = "order" },
+    { "POST", "/shop/release", "shopRelease", summary = "Release a hold, or some of its seats", response = "GuestOrder",
+        command = "release", arguments = "order seats" },
+    { "POST", "/shop/confirm", "shopConfirm", summary = "Book a hold to pay for at the door", response = "GuestOrder",
+        description = "Not allowed if `web.checkout` is set.",
+        command = "confirm", arguments = "order price code contact" },
+    { "POST", "/shop/contact", "shopSetContact", summary = "Store contact details with a hold", response = "GuestOrder",
+        command = "set-order", arguments = "order contact" },
+    { "POST", "/shop/wait", "shopWait", summary = "Join a waiting list", response = "Wait|GuestOrder",
+        command = "wait", arguments = "event count tickets category code" },
+    { "POST", "/shop/leave", "shopLeave", summary = "Leave a waiting list", response = "Wait",
+        command = "unwait", arguments = "event" },
+}
+
+--- The webhook messages: { type, type of `data`, when it is sent }.
+---@type string[][]
+local webhooks = {
+    { "order.held", "WebhookOrder", "Seats were held" },
+    { "order.booked", "WebhookOrder", "An order was confirmed or booked" },
+    { "order.released", "WebhookOrder", "A hold, or some of its seats, was released" },
+    { "order.expired", "WebhookOrder", "A hold expired" },
+    { "order.cancelled", "WebhookOrder", "An order, or some of its seats, was cancelled" },
+    { "order.moved", "WebhookOrder", "An order has different seats, or was split" },
+    { "order.changed", "WebhookOrder", "An order has a different customer, metadata, price or ticket types" },
+    { "order.served", "WebhookOrder", "A customer on the waiting list received a hold" },
+    { "event.changed", "Event|EventRemoved", "An event was added, changed, opened, closed or removed" },
+    { "missed", "WebhookMissed", "Messages were dropped" },
+    { "test", "WebhookPing", "An operator ran `webhooks --test`" },
+}
+
+return { routes = routes, webhooks = webhooks }

@@ -1,0 +1,122 @@
+--- Converts type expressions to JSON Schema. The syntax is a subset of LuaCATS:
+---
+---   Order                  a type from types.lua, or ErrorCode
+---   string, integer, number, boolean, null, any
+---   time                   an integer: milliseconds since 1970
+---   money                  an integer: minor units of a currency
+---   'held', true           exactly this value
+---   Seat[]                 a list
+---   table<string, Seat>    an object with arbitrary keys
+---   Order|More, (...)      alternatives, and grouping
+local types = require "node.api.types"
+
+local M = {}
+
+local SCALARS = { string = "string", integer = "integer", number = "number", boolean = "boolean", null = "null",
+    time = "integer", money = "integer" }
+local UNITS = { time = " In milliseconds since 1970.", money = " In minor units, such as cents." }
+
+local declared = { ErrorCode = {} }
+for _, declaration in ipairs(types) do declared[declaration.name] = declaration end
+
+-- Uses `enum` or a list of types where possible, because client generators handle those better than `anyOf`.
+local function union_of(choices)
+    if #choices == 1 then return choices[1] end
+    local values, names = {}, {}
+    for _, choice in ipairs(choices) do
+        if choice.enum then
+            table.move(choice.enum, 1, #choice.enum, #values + 1, values)
+        elseif type(choice.type) == "string" and next(choice, next(choice)) == nil then
+            names[#names + 1] = choice.type
+        else
+            return { anyOf = choices }
+        end
+    end
+    if #names == 0 then return { type = "string", enum = values } end
+    return #values == 0 and { type = names } or { anyOf = choices }
+end
+
+--- Returns the JSON Schema of a type expression. Raises an error if it is malformed or names an unknown type.
+---@param expression string
+---@return table
+function M.of(expression)
+    local at = 1
+    local function accept(pattern)
+        local _, last, capture = expression:find("^%s*" .. pattern, at)
+        if last then at = last + 1 end
+        return last and (capture or true)
+    end
+    local function expect(pattern)
+        return accept(pattern) or error(("the type '%s' is malformed at character %d"):format(expression, at), 0)
+    end
+
+    local read_until
+    local function read_single()
+        if accept "%(" then return read_until "%)" end
+        if accept "table<string," then return { type = "object", additionalProperties = read_until ">" } end
+        local literal = accept "'([^']*)'"
+        if literal then return { type = "string", enum = { literal } } end
+        local name = expect "(%a+)"
+        if name == "any" then return {} end
+        if name == "true" then return { type = "boolean", const = true } end
+        if SCALARS[name] then return { type = SCALARS[name] } end
+        if not declared[name] then error(("there is no type '%s'"):format(name), 0) end
+        return { ["$ref"] = "#/components/schemas/" .. name }
+    end
+    function read_until(closing)
+        local choices = {}
+        repeat
+            local schema = read_single()
+            while accept "%[%]" do schema = { type = "array", items = schema } end
+            choices[#choices + 1] = schema
+        until not accept "|"
+        expect(closing)
+        return union_of(choices)
+    end
+    return read_until "$"
+end
+
+--- Returns the fields of an object type, starting with the inherited ones.
+---@param declaration ApiType
+---@return string[][]
+function M.fields(declaration)
+    local all = declaration.extends and M.fields(declared[declaration.extends]) or {}
+    return table.move(declaration.fields, 1, #declaration.fields, #all + 1, all)
+end
+
+--- Returns the JSON Schema of an object. Other fields are allowed, because later versions may add some.
+---@param fields string[][] As in ApiType.
+---@return table
+function M.object(fields)
+    local schema, required = { type = "object", properties = {} }, {}
+    for _, field in ipairs(fields) do
+        local name, mark = field[1]:match "^(.-)([?*]?)$"
+        local property = M.of(field[2])
+        property.description = field[3] .. (UNITS[field[2]:match "^%a*"] or "")
+        if mark == "*" then
+            schema.patternProperties = { ["^" .. name] = property }
+        else
+            schema.properties[name] = property
+            required[#required + 1] = mark == "" and name or nil
+        end
+    end
+    schema.required = required[1] and required
+    return schema
+end
+
+--- Returns the JSON Schema of every declared type, by name.
+---@param error_codes string[]
+---@return table<string, table>
+function M.all(error_codes)
+    local schemas = {
+        ErrorCode = { type = "string", enum = error_codes, description = "An error code. The codes never change." },
+    }
+    for _, declaration in ipairs(types) do
+        local schema = declaration.is and M.of(declaration.is) or M.object(M.fields(declaration))
+        schema.description = declaration.description
+        schemas[declaration.name] = schema
+    end
+    return schemas
+end
+
+return M
