@@ -164,13 +164,13 @@ describe("a backup", function()
     it("that is damaged in any way is refused with the place, and nothing is made", function()
         local bytes = #read(first)
         local cases = {
-            { "cut", function(b) return b:sub(1, -2) end, "its end is missing" },
-            { "half", function(b) return b:sub(1, #b // 2) end, "its end is missing" },
-            { "stub", function(b) return b:sub(1, 100) end, "cut short" },
-            { "longer", function(b) return b .. "x" end, "its end is missing" },
-            { "header", function(b) return b:sub(1, 30) .. string.char(b:byte(31) ~ 1) .. b:sub(32) end, "its header" },
-            { "other", function() return "not a backup at all" end, "is not a backup of usher" },
-            { "empty", function() return "" end, "is not a backup of usher" },
+            { "cut", function(b) return b:sub(1, -2) end, "the trailer is missing" },
+            { "half", function(b) return b:sub(1, #b // 2) end, "the trailer is missing" },
+            { "stub", function(b) return b:sub(1, 100) end, "is truncated" },
+            { "longer", function(b) return b .. "x" end, "the trailer is missing" },
+            { "header", function(b) return b:sub(1, 30) .. string.char(b:byte(31) ~ 1) .. b:sub(32) end, "the header" },
+            { "other", function() return "not a backup at all" end, "is not an usher backup" },
+            { "empty", function() return "" end, "is not an usher backup" },
         }
         for k = 1, 12 do
             local at = 513 + (bytes - 513) * k // 13

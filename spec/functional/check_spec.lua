@@ -96,13 +96,13 @@ describe("usher check", function()
         local status, out, err = check(path)
         assert.equal(1, status)
         assert.equal("", out)
-        assert.matches("^CONFLICT the data directory .* is in use by a running node; stop that node", err)
+        assert.matches("^CONFLICT the data directory .* is in use by a running node; stop the node", err)
         node:kill()
         node:wait(10)
         status, out, err = check(dir)
         assert.equal(1, status)
         assert.equal("", out)
-        assert.matches("^NOTFOUND .* is not the data directory of a node; give the directory", err)
+        assert.matches("^NOTFOUND .* is not the data directory of a node; specify the directory", err)
         assert.equal(2, (process.run { cluster.usher, "check" }))
         assert.equal(2, (process.run { cluster.usher, "check", path, "more" }))
     end)
@@ -123,14 +123,14 @@ describe("usher check", function()
     -- One bit in each kind of file: {file, offset, what is said}. A vote or a mark has a second copy.
     for _, case in ipairs {
         { "identity", 20, "identity at offset 0: the identity is damaged" },
-        { "identity", 8, "identity at offset 8: its format version is not known here" },
-        { LOG, 70, LOG .. " at offset 64: a record is damaged that was durable" },
-        { LOG, 40, LOG .. " at offset 0: a record is damaged that was durable" },
+        { "identity", 8, "identity at offset 8: its format version is not supported" },
+        { LOG, 70, LOG .. " at offset 64: a record is damaged, and the record at offset" },
+        { LOG, 40, LOG .. " at offset 0: a record is damaged, and the record at offset" },
         { LOG, 1400, LOG .. " at offset %d+: a? ?[%a ,]*was durable" }, -- the last record: the mark knows it
         { SNAPSHOT, 20, SNAPSHOT .. " at offset 0: the snapshot's header is damaged" },
         { SNAPSHOT, 70, SNAPSHOT .. " at offset 64: the snapshot's configuration is damaged" },
         { SNAPSHOT, 400, SNAPSHOT .. " at offset %d+: a block of the snapshot is damaged" },
-        { SNAPSHOT, 725, SNAPSHOT .. " at offset 698: the snapshot's end is damaged" },
+        { SNAPSHOT, 725, SNAPSHOT .. " at offset 698: the snapshot's trailer is damaged" },
     } do
         it(("finds a flipped bit in %s at %d, and no node votes with it"):format(case[1], case[2]), function()
             local path, dir = copy()

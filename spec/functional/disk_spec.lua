@@ -42,9 +42,9 @@ local function healed()
     process.wait_for("the disks are well again", 60, function()
         for i = 1, 3 do
             local words = c.nodes[i].process:output()
-            local full = math.max((words:match(".*()new requests are refused") or 0),
+            local full = math.max((words:match(".*()new requests are rejected") or 0),
                 (words:match(".*()no space for the next log segment") or 0))
-            if full > (words:match(".*()there is space again") or 0) then return nil, "node " .. i end
+            if full > (words:match(".*()disk space is available again") or 0) then return nil, "node " .. i end
         end
         return true
     end)
@@ -62,8 +62,8 @@ describe("a failing disk", function()
 
     -- {what fails, how the node's last words read}
     for _, case in ipairs {
-        { "sync EIO log-", "cannot [%w ]-sync .*/log%-%x+: Input/output error: stopping, nothing is tried again" },
-        { "write EIO log-", "cannot write[%w ]- .*/log%-%x+: Input/output error: stopping, nothing is tried again" },
+        { "sync EIO log-", "cannot [%w ]-sync .*/log%-%x+: Input/output error; this error is fatal" },
+        { "write EIO log-", "cannot write[%w ]- .*/log%-%x+: Input/output error; this error is fatal" },
     } do
         it("ends a node at once, and loses nothing: " .. case[1], function()
             for _, role in ipairs { "leader", "follower" } do
@@ -79,7 +79,7 @@ describe("a failing disk", function()
                 local words = c.nodes[i].process:output():sub(before + 1)
                 assert.matches(case[2], words)
                 -- Once: a failed write or sync is never tried again.
-                assert.equal(1, select(2, words:gsub("nothing is tried again", "")))
+                assert.equal(1, select(2, words:gsub("this error is fatal", "")))
                 soon("the others serve", function() return book(other(i)) end)
                 c:faults(i)
                 c:start(i)

@@ -98,7 +98,7 @@ describe("a cluster", function()
         c:start(i)
         assert.equal(1, c.nodes[i].process:wait(60))
         local words = c.nodes[i].process:output()
-        assert.matches("log%-0000000000000001 at offset %d+: a record is damaged that was durable", words)
+        assert.matches("log%-0000000000000001 at offset %d+: a record is damaged, and the record at offset", words)
         assert.matches("usher node %-%-id N %-%-rebuild", words)
 
         c:start(i, "--rebuild")

@@ -55,15 +55,15 @@ int entry_open(struct reader *r, const void *data, size_t len, struct entry_head
     head->digest_before = reader_u64(r);
     head->transactions = reader_u32(r);
     if (r->failed) {
-        return error_set(e, ERR_CORRUPT, "entry: shorter than its head");
+        return error_set(e, ERR_CORRUPT, "entry: shorter than its header");
     }
     if (head->version != ENTRY_VERSION) {
         r->failed = true;
-        return error_set(e, ERR_CORRUPT, "entry: version %u is not known here", head->version);
+        return error_set(e, ERR_CORRUPT, "entry: unsupported version %u", head->version);
     }
     if (head->transactions > reader_left(r) / TX_BYTES_MIN) {
         r->failed = true;
-        return error_set(e, ERR_CORRUPT, "entry: counts more transactions than it holds");
+        return error_set(e, ERR_CORRUPT, "entry: the transaction count exceeds its size");
     }
     return 0;
 }
@@ -150,7 +150,7 @@ static int apply_window(struct store *s, const struct effect_window *w, struct e
         }
         int rc = effect_replay(s, &w->effects[i], e);
         if (rc != 0) {
-            error_prefix(e, "effect %d refused", (int)w->effects[i].kind);
+            error_prefix(e, "effect %d was rejected", (int)w->effects[i].kind);
             return rc == ERR_NOMEM ? rc : ERR_CORRUPT;
         }
         if (w->ends_tx[i]) {
@@ -191,13 +191,14 @@ int entry_apply(struct store *s, const void *data, size_t len, uint64_t index, s
     }
     if (head.digest_before != store_digest(s)) {
         return error_set(e, ERR_CONFLICT,
-                         "entry %llu: the state here (digest %016llx) is not the leader's "
+                         "entry %llu: this node's state (digest %016llx) differs from the leader's "
                          "(%016llx)",
                          (unsigned long long)index, (unsigned long long)store_digest(s),
                          (unsigned long long)head.digest_before);
     }
     if (head.time_ms < store_time_ms(s) || index <= store_index(s)) {
-        return error_set(e, ERR_CORRUPT, "entry %llu: its time or index goes back",
+        return error_set(e, ERR_CORRUPT,
+                         "entry %llu: its time or index is older than the current state's",
                          (unsigned long long)index);
     }
     store_group_begin(s, head.time_ms, index);

@@ -20,14 +20,14 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
         return 0;
     }
     if (o->places_count == 0) {
-        return fail_invariant(e, "S1", "a live order without a seat", id);
+        return fail_invariant(e, "S1", "a live order has no seats", id);
     }
     uint32_t status = o->status == ORDER_HELD ? SEAT_HELD : SEAT_BOOKED;
     for (uint32_t i = 0; i < o->places_count; i++) {
         const struct place *p = &o->places[i];
         const struct event_object *ev = event_at(s, p->event);
         if (ev == NULL) {
-            return fail_invariant(e, "S1", "a live order at an event that is not there", id);
+            return fail_invariant(e, "S1", "a live order refers to a missing event", id);
         }
         if (p->number & PLACE_AREA) {
             if ((p->number & ~PLACE_AREA) >= chart_areas(ev->pub.chart) || p->count == 0) {
@@ -35,7 +35,7 @@ static int check_places(const struct store *s, uint32_t slot, const struct order
             }
         } else if (p->number >= chart_seats(ev->pub.chart) || p->count != 1 ||
                    ev->body->seats[p->number] != (status << WORD_SHIFT | slot)) {
-            return fail_invariant(e, "S1", "an order's seat does not point at it", id);
+            return fail_invariant(e, "S1", "a seat does not refer back to its order", id);
         }
     }
     return 0;
@@ -58,7 +58,7 @@ int check_order(const struct store *s, uint32_t slot, struct error *e)
         return fail_invariant(e, "S4", "an order is not in its queue", id);
     }
     if ((o->status == ORDER_HELD) != (o->expires_ms != 0)) {
-        return fail_invariant(e, "S4", "an expiry without a hold, or a hold without one", id);
+        return fail_invariant(e, "S4", "an order's expiry time does not match its status", id);
     }
     return check_places(s, slot, o, e);
 }
@@ -86,7 +86,7 @@ static int check_orders(const struct store *s, uint64_t *seats, struct error *e)
         return fail_invariant(e, "S3", "orders are miscounted", all);
     }
     if (held != s->held.len || ended != s->ended.len) {
-        return fail_invariant(e, "S4", "the queues hold something else", all);
+        return fail_invariant(e, "S4", "the expiry queues do not match the orders", all);
     }
     return 0;
 }
@@ -107,7 +107,8 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
         before = slot;
         ++*listed;
     }
-    return c->last == before ? 0 : fail_invariant(e, "S3", "a customer's list ends elsewhere", id);
+    return c->last == before ? 0
+                             : fail_invariant(e, "S3", "a customer's list has the wrong tail", id);
 }
 
 static void count_place(struct customer_use *use, const struct order *o, const struct place *p)
@@ -245,13 +246,14 @@ static int check_lists(const struct store *s, const struct event_object *ev, str
         const struct order_record *r = record_at(s, ev->extra[i]);
         if (r->v == NULL || r->v->places[0].event == ev->pub.number ||
             (i > 0 && record_at(s, ev->extra[i - 1])->serial >= r->serial)) {
-            return fail_invariant(e, "S3", "an event's further orders are broken", ev->pub.id);
+            return fail_invariant(e, "S3", "an event's array of extra orders is broken",
+                                  ev->pub.id);
         }
         add_areas(r->v, ev->pub.number, use, over);
     }
     return before == ev->last
                ? 0
-               : fail_invariant(e, "S3", "an event's list ends elsewhere", ev->pub.id);
+               : fail_invariant(e, "S3", "an event's list has the wrong tail", ev->pub.id);
 }
 
 static int check_areas(const struct store *s, const struct event_object *ev, struct error *e)
@@ -291,7 +293,8 @@ int check_event(const struct store *s, const struct event_object *ev, struct err
         bool taken = status == SEAT_HELD || status == SEAT_BOOKED;
         if (taken && (slot == 0 || slot >= s->records.next || record_at(s, slot)->v == NULL ||
                       !order_live(record_at(s, slot)->v))) {
-            return fail_invariant(e, "S1", "a taken seat points at no live order", ev->pub.id);
+            return fail_invariant(e, "S1", "a taken seat does not refer to a live order",
+                                  ev->pub.id);
         }
         if ((status == SEAT_FREE && slot != 0) ||
             (status == SEAT_BLOCKED && slot >= s->names_len)) {
@@ -376,10 +379,10 @@ int store_check(const struct store *s, struct error *e)
             (uint64_t)s->events[n]->pub.counts[SEAT_HELD] + s->events[n]->pub.counts[SEAT_BOOKED];
     }
     if (rc == 0 && taken != seats) {
-        rc = fail_invariant(e, "S1", "seats are taken that no order holds", span_of("seats"));
+        rc = fail_invariant(e, "S1", "some taken seats belong to no order", span_of("seats"));
     }
     if (rc == 0 && digest_sum(s) != s->sum) {
-        rc = fail_invariant(e, "S6", "the digest is not that of the state", span_of("digest"));
+        rc = fail_invariant(e, "S6", "the digest does not match the state", span_of("digest"));
     }
     return rc;
 }

@@ -236,13 +236,13 @@ int env_uv_new(uv_loop_t *loop, struct env **out, struct error *e)
     }
     if (u == NULL || u->read_buffer == NULL || u->ring == NULL) {
         free_memory(u);
-        return error_set(e, ERR_NOMEM, "no memory for the event loop's buffers");
+        return error_set(e, ERR_NOMEM, "out of memory for the event loop's buffers");
     }
     u->env.ops = &ops;
     u->loop = loop;
     if (env_uv_jobs_open(u) != 0) {
         free_memory(u);
-        return error_set(e, ERR_IO, "no descriptor for the event loop's workers");
+        return error_set(e, ERR_IO, "cannot create a file descriptor for the event loop's workers");
     }
     (void)uv_loop_configure(loop, UV_METRICS_IDLE_TIME); /* stages_turn() needs the idle time. */
     /* These calls cannot fail, because they need no file descriptor. The handles are unreferenced,

@@ -184,7 +184,7 @@ static void lookup_done(uv_getaddrinfo_t *req, int rc, struct addrinfo *res)
         }
     }
     if (rc != 0) {
-        log_debug("look-up of %s: %s", c->address, uv_strerror(rc));
+        log_debug("cannot resolve %s: %s", c->address, uv_strerror(rc));
         connect_report(c, ERR_NOTFOUND, NULL);
         return;
     }
@@ -211,7 +211,7 @@ void env_uv_connect(struct env *env, const char *address, env_connect_cb cb, voi
     }
     rc = start_lookup(c, c->host);
     if (rc != 0) {
-        log_debug("look-up of %s: %s", c->address, uv_strerror(rc));
+        log_debug("cannot resolve %s: %s", c->address, uv_strerror(rc));
         c->status = ERR_NOTFOUND;
         start_timeout(c, 0);
         return;

@@ -54,7 +54,7 @@ static bool open_ring(struct socket_ring *r)
         int rc = io_uring_queue_init(SOCKET_CALLS_MAX, &r->uring, IORING_SETUP_SUBMIT_ALL);
         r->state = rc == 0 ? RING_OPEN : RING_NONE;
         if (rc != 0) {
-            log_debug("no io_uring (error %d): a system call for each socket", -rc);
+            log_debug("io_uring is unavailable (error %d); using one system call per socket", -rc);
         }
     }
     return r->state == RING_OPEN;

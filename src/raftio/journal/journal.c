@@ -51,7 +51,7 @@ void journal_fail(struct journal *j, const struct error *e)
         return;
     }
     j->failed = e->code != 0 ? e->code : ERR_IO;
-    log_error("%s: stopping, nothing is tried again", e->message);
+    log_error("%s; this error is fatal, so the node is stopping", e->message);
     pump_later(j); /* The pump fails the operations that are waiting for disk space. */
     if (j->options.fatal != NULL) {
         j->options.fatal(j->options.arg, e);

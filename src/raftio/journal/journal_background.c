@@ -42,7 +42,7 @@ static void removal_run(struct env_job *job)
     }
     if (rc != 0) {
         /* A leftover segment only wastes space. The next open sees that the snapshot covers it. */
-        log_warn("an old log segment stays: %s", e.message);
+        log_warn("cannot delete an old log segment: %s", e.message);
     }
     j->removal.status = ops->sync_dir(j->env, j->dir, &j->removal.error);
 }
@@ -54,7 +54,8 @@ static void removal_done(struct env_job *job)
     if (j->removal.status == ERR_BUSY) {
         /* Skipping the directory sync is safe: if a deleted segment reappears after a power loss,
          * the snapshot covers it. */
-        log_warn("%s; the next removal syncs what this one has removed", j->removal.error.message);
+        log_warn("%s; the directory will be synced when the next segment is deleted",
+                 j->removal.error.message);
     } else if (j->removal.status != 0) {
         journal_fail(j, &j->removal.error);
     }
@@ -100,8 +101,8 @@ static void postpone_spare(struct journal *j)
 {
     int status = j->spare.status;
     if (j->spare_error != status) {
-        log_warn("no %s for the next log segment: %s; trying again every second",
-                 status == ERR_NOSPACE ? "space" : "descriptor", j->spare.error.message);
+        log_warn("no %s for the next log segment: %s; retrying every second",
+                 status == ERR_NOSPACE ? "space" : "file descriptor", j->spare.error.message);
     }
     j->spare_error = status;
     j->spare_postponed = true;
@@ -184,10 +185,11 @@ static void tick_done(struct env_job *job)
         j->free_bytes = j->tick_free_bytes;
         bool low = journal_space_is_low(j, j->tick_free_bytes) || j->spare_error == ERR_NOSPACE;
         if (low && !j->low_space) {
-            log_warn("%s: the disk is nearly full (%" PRIu64 " MiB free): new requests are refused",
+            log_warn("%s: the disk is nearly full (%" PRIu64
+                     " MiB free): new requests are rejected",
                      j->dir, j->tick_free_bytes >> 20);
         } else if (!low && j->low_space) {
-            log_info("%s: there is space again (%" PRIu64 " MiB free)", j->dir,
+            log_info("%s: disk space is available again (%" PRIu64 " MiB free)", j->dir,
                      j->tick_free_bytes >> 20);
         }
         j->low_space = low;

@@ -54,7 +54,7 @@ int segment_create(struct env *env, const char *dir, uint64_t number, uint64_t b
     const struct env_ops *ops = env->ops;
     char *path = journal_segment_path(dir, number);
     if (path == NULL) {
-        return error_set(e, ERR_NOMEM, "no memory for a log segment");
+        return error_set(e, ERR_NOMEM, "out of memory while creating a log segment");
     }
     struct env_file *f = NULL;
     int rc = ops->file_open(env, path,
@@ -103,7 +103,7 @@ bool log_add_segment(struct log_writer *w, uint64_t number, uint64_t first_index
 
 static int no_memory(struct error *e)
 {
-    return error_set(e, ERR_NOMEM, "no memory to write the log");
+    return error_set(e, ERR_NOMEM, "out of memory while writing the log");
 }
 
 /* ---- Writing ---- */

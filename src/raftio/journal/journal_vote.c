@@ -28,7 +28,7 @@
 /* The hint for damaged files. The node has cast votes and acknowledged entries based on these
  * files, so it must not continue with only a part of them. */
 #define REBUILD                                                                                    \
-    "do not vote with what is left: restore the files, or rebuild the node from the others: "      \
+    "the node cannot run safely with damaged files: restore them, or rebuild it from the others: " \
     "usher node --id N --rebuild"
 
 int journal_corrupt(struct error *e, const char *path, uint64_t offset, const char *fmt, ...)
@@ -56,7 +56,7 @@ static int open_named(struct env *env, const char *dir, const char *name, int fl
 {
     char *path = journal_path(dir, name);
     if (path == NULL) {
-        return error_set(e, ERR_NOMEM, "no memory to open %s", name);
+        return error_set(e, ERR_NOMEM, "out of memory while opening %s", name);
     }
     int rc = env->ops->file_open(env, path, flags, out, e);
     if (rc == ERR_NOTFOUND && (flags & ENV_CREATE) == 0) {
@@ -146,8 +146,9 @@ static int reject_foreign_slot(const char *dir, const char *name, uint64_t at,
     char path[ERROR_MESSAGE_BYTES];
     (void)snprintf(path, sizeof path, "%s/%s", dir, name);
     return journal_corrupt(e, path, at,
-                           status == FORMAT_FOREIGN ? "it belongs to another node"
-                                                    : "its format version is not known here");
+                           status == FORMAT_FOREIGN
+                               ? "it belongs to another node"
+                               : "its format version is not supported by this version of usher");
 }
 
 /* Reads both vote files and keeps the newest valid vote. Records which file, if any, needs
@@ -168,7 +169,7 @@ static int read_vote(struct slots *s, const char *dir, struct error *e)
     if (status[0] != FORMAT_OK && status[1] != FORMAT_OK) {
         char path[ERROR_MESSAGE_BYTES];
         (void)snprintf(path, sizeof path, "%s/vote-0", dir);
-        return journal_corrupt(e, path, 0, "this vote slot and vote-1 are both damaged");
+        return journal_corrupt(e, path, 0, "this file and its copy vote-1 are both damaged");
     }
     int best = status[0] != FORMAT_OK;
     if (status[0] == FORMAT_OK && status[1] == FORMAT_OK) {
@@ -271,7 +272,7 @@ int identity_write(struct env *env, const char *dir, const struct journal_identi
     identity_encode(bytes, id);
     struct env_file *f = NULL;
     int rc = part == NULL || path == NULL
-                 ? error_set(e, ERR_NOMEM, "no memory to write the identity")
+                 ? error_set(e, ERR_NOMEM, "out of memory while writing the identity file")
                  : ops->file_open(env, part, ENV_WRITE | ENV_CREATE | ENV_TRUNCATE, &f, e);
     if (rc == 0) {
         rc = ops->file_write(f, 0, bytes, sizeof bytes, e);
@@ -306,7 +307,8 @@ int journal_read_file(struct env *env, const char *path, uint8_t **data, size_t 
     if (rc == 0) {
         bytes = size < SIZE_MAX ? mem_alloc((size_t)size) : NULL;
         rc = bytes == NULL
-                 ? error_set(e, ERR_NOMEM, "no memory to read %s (%" PRIu64 " bytes)", path, size)
+                 ? error_set(e, ERR_NOMEM, "out of memory while reading %s (%" PRIu64 " bytes)",
+                             path, size)
                  : ops->file_read(f, 0, bytes, (size_t)size, len, e);
     }
     ops->file_close(f);
@@ -323,13 +325,14 @@ int identity_read(struct env *env, const char *dir, struct journal_identity *out
     char *path = journal_path(dir, "identity");
     uint8_t *data = NULL;
     size_t len = 0;
-    int rc = path == NULL ? error_set(e, ERR_NOMEM, "no memory to read the identity")
+    int rc = path == NULL ? error_set(e, ERR_NOMEM, "out of memory while reading the identity file")
                           : journal_read_file(env, path, &data, &len, e);
     if (rc == 0) {
         switch (len == IDENTITY_BYTES ? identity_decode(data, len, out) : FORMAT_BAD) {
         case FORMAT_OK: break;
         case FORMAT_VERSION:
-            rc = journal_corrupt(e, path, 8, "its format version is not known here");
+            rc = journal_corrupt(e, path, 8,
+                                 "its format version is not supported by this version of usher");
             break;
         default: rc = journal_corrupt(e, path, 0, "the identity is damaged"); break;
         }

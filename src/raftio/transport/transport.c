@@ -33,6 +33,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/released_texts.h"
 #include "raftio/transport/transport_conn.h"
 
 #define TICK_MS          250
@@ -107,9 +108,9 @@ static void describe_peer(const struct peer_conn *c, char *out, size_t cap)
     if (l != NULL || c->authenticated) {
         (void)snprintf(out, cap, "%s", l != NULL ? l->address : c->peer.address);
     } else if (c->peer.address[0] != 0) {
-        (void)snprintf(out, cap, "somebody who claims to be %s", c->peer.address);
+        (void)snprintf(out, cap, "an unauthenticated peer claiming to be %s", c->peer.address);
     } else {
-        (void)snprintf(out, cap, "a stranger");
+        (void)snprintf(out, cap, "an unidentified peer");
     }
 }
 
@@ -118,7 +119,7 @@ static void log_reason(struct transport *t, enum log_level level, const struct p
 {
     char text[1000], who[300];
     describe_peer(c, who, sizeof who);
-    (void)snprintf(text, sizeof text, "%s%s: %s%s%s", who, from_peer ? " refuses us" : "",
+    (void)snprintf(text, sizeof text, "%s%s: %s%s%s", who, from_peer ? " rejected this node" : "",
                    why->message, why->hint[0] != 0 ? "; " : "", why->hint);
     if (may_log(t, text)) {
         log_write(level, LOG_MODULE, "%s", text);
@@ -145,10 +146,10 @@ static int admit_peer(void *arg, struct peer_conn *c, struct error *e)
         return ERR_CONFLICT;
     }
     if (same_address) {
-        return error_set(e, ERR_CONFLICT, "two nodes call themselves %s", p->address);
+        return error_set(e, ERR_CONFLICT, "two nodes use the address %s", p->address);
     }
     if (c->dialer && l != NULL && strcmp(l->address, p->address) != 0) {
-        (void)error_set(e, ERR_CONFLICT, "dialled %s, but the node there calls itself %s",
+        (void)error_set(e, ERR_CONFLICT, "connected to %s, but that node's address is %s",
                         l->address, p->address);
         error_hint(e, "every node must use the same list of addresses");
         return ERR_CONFLICT;
@@ -264,7 +265,7 @@ static void on_connected(void *arg, int status, struct env_stream *stream)
     struct error e;
     error_clear(&e);
     if (status != 0) {
-        (void)error_set(&e, status, status == ERR_NOTFOUND ? "no such host" : "no answer");
+        (void)error_set(&e, status, status == ERR_NOTFOUND ? "no such host" : RELEASED_NO_ANSWER);
         log_debug("cannot reach %s: %s", l->address, e.message);
         link_down(l, NULL, &e);
         link_retry(l);
@@ -398,12 +399,12 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     *out = NULL;
     size_t len = strlen(o->address);
     if (len == 0 || len > ADDRESS_BYTES_MAX) {
-        return error_set(e, ERR_BADARG, "an address has 1 to %d bytes", ADDRESS_BYTES_MAX);
+        return error_set(e, ERR_BADARG, "an address must be 1 to %d bytes long", ADDRESS_BYTES_MAX);
     }
     ASSERT(o->node_id != 0);
     struct transport *t = mem_zalloc(sizeof *t);
     if (t == NULL) {
-        return error_set(e, ERR_NOMEM, "no memory for the transport");
+        return error_set(e, ERR_NOMEM, "out of memory while creating the transport");
     }
     t->env = env;
     t->o = *o;
@@ -418,7 +419,7 @@ int transport_new(struct env *env, const struct transport_options *o, struct tra
     memcpy(t->shared.address, o->address, len);
     if (!crypto_base_key(o->secret, t->shared.key)) {
         mem_free(t);
-        return error_set(e, ERR_INTERNAL, "libcrypto has no HMAC-SHA-256");
+        return error_set(e, ERR_INTERNAL, "libcrypto does not provide HMAC-SHA-256");
     }
     t->tick = env->ops->timer_new(env, on_tick, t);
     env->ops->timer_start(t->tick, TICK_MS);

@@ -119,7 +119,7 @@ __attribute__((format(printf, 4, 5))) void conn_fail(struct peer_conn *c, enum c
 
 void conn_out_of_memory(struct peer_conn *c)
 {
-    conn_fail(c, FAULT_LOST, ERR_NOMEM, "no memory for the connection");
+    conn_fail(c, FAULT_LOST, ERR_NOMEM, "out of memory for the connection");
 }
 
 void conn_linger(struct peer_conn *c, enum conn_fault fault, const struct error *why)
@@ -248,7 +248,7 @@ static void handle_control(struct peer_conn *c, const uint8_t *data, size_t len)
             return;
         }
     }
-    conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "control frame %u in state %s", type,
+    conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "unexpected control frame %u in state %s", type,
               conn_state_name(c->state));
 }
 
@@ -281,7 +281,8 @@ static void handle_frame(struct peer_conn *c, const uint8_t *frame, size_t body_
         frame_cipher_open(c->cipher_in, span_make((const char *)frame, FRAME_HEAD_BYTES),
                           frame + FRAME_HEAD_BYTES, body_len, plaintext);
     if (body == NULL) {
-        conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "a frame failed its check (altered or replayed)");
+        conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT,
+                  "a frame failed authentication (modified or replayed)");
         return;
     }
     struct reader r;
@@ -298,8 +299,8 @@ static void handle_frame(struct peer_conn *c, const uint8_t *frame, size_t body_
     if (channel == CHANNEL_CONTROL) {
         handle_control(c, body, body_len);
     } else if (channel > CHANNEL_SERVICE || c->dialer || c->state != CONN_UP) {
-        conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "a frame on channel %u in state %s", channel,
-                  conn_state_name(c->state));
+        conn_fail(c, FAULT_PROTOCOL, ERR_CORRUPT, "unexpected frame on channel %u in state %s",
+                  channel, conn_state_name(c->state));
     } else {
         c->hooks->frame(c->arg, c, (enum transport_channel)channel, body, body_len);
     }
@@ -315,7 +316,8 @@ static bool frame_length(struct peer_conn *c, const uint8_t *head, size_t *len)
     /* A dialer, and any connection that is not UP yet, receives only short control frames. */
     size_t max = c->state == CONN_UP && !c->dialer ? FRAME_BYTES_MAX : HANDSHAKE_BYTES_MAX;
     if (*len > max) {
-        conn_fail(c, FAULT_PROTOCOL, ERR_TOOBIG, "a frame of %zu bytes (at most %zu)", *len, max);
+        conn_fail(c, FAULT_PROTOCOL, ERR_TOOBIG, "a frame of %zu bytes exceeds the limit of %zu",
+                  *len, max);
         return false;
     }
     return true;
@@ -401,7 +403,7 @@ static void on_closed(void *arg, int status)
         conn_set_state(c, CONN_CLOSED);
         const char *closed = early ? "the other side closed the connection during the handshake"
                                    : "the other side closed the connection";
-        (void)error_set(&e, ERR_IO, "%s", status != 0 ? "the connection was cut" : closed);
+        (void)error_set(&e, ERR_IO, "%s", status != 0 ? "the connection was lost" : closed);
         c->hooks->down(c->arg, c, FAULT_LOST, false, &e);
     }
     c->hooks->gone(c->arg, c);
@@ -433,10 +435,10 @@ void conn_tick(struct peer_conn *c, uint64_t now)
         break;
     case CONN_UP:
         if (now - c->last_received_ms >= LINK_SILENT_MS) {
-            conn_fail(c, FAULT_TIMEOUT, ERR_IO, "nothing heard for %d s", LINK_SILENT_MS / 1000);
+            conn_fail(c, FAULT_TIMEOUT, ERR_IO, "nothing received for %d s", LINK_SILENT_MS / 1000);
         } else if (frame_is_overdue(c, now)) {
-            conn_fail(c, FAULT_PROTOCOL, ERR_IO, "only %zu bytes of a frame in %llu ms", c->in.len,
-                      (unsigned long long)(now - c->in_since_ms));
+            conn_fail(c, FAULT_PROTOCOL, ERR_IO, "received only %zu bytes of a frame in %llu ms",
+                      c->in.len, (unsigned long long)(now - c->in_since_ms));
         } else if (now - c->last_sent_ms >= LINK_KEEP_MS) {
             conn_send_control(c, CONTROL_KEEP, NULL);
         }

@@ -265,7 +265,7 @@ static void handle_proof(struct peer_conn *c, const uint8_t *body, size_t len)
     if (!crypto_equal(proof, body, PROOF_BYTES)) {
         /* A real node with a different secret would have rejected our proof instead of sending a
          * wrong one. */
-        conn_fail(c, FAULT_PROTOCOL, ERR_NOAUTH, "a wrong proof of the secret");
+        conn_fail(c, FAULT_PROTOCOL, ERR_NOAUTH, "its proof of the cluster secret is wrong");
         return;
     }
     if (!create_ciphers(c)) {
@@ -344,7 +344,8 @@ size_t handshake_feed(struct peer_conn *c, const uint8_t *bytes, size_t len)
             if (c->handshake_in[magic] != PROTOCOL_VERSION) {
                 struct error e;
                 error_clear(&e);
-                (void)error_set(&e, ERR_CONFLICT, "peer protocol %u here, %u there",
+                (void)error_set(&e, ERR_CONFLICT,
+                                "the nodes use different peer protocol versions (%u and %u)",
                                 PROTOCOL_VERSION, c->handshake_in[magic]);
                 error_hint(&e, "run the same major version on every node");
                 send_reject(c, FAULT_VERSION, &e);

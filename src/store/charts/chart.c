@@ -204,7 +204,7 @@ static int read_names(struct chart *c, struct reader *r, uint32_t count, bool ma
     for (uint32_t i = 0; i < count; i++) {
         names[i] = reader_bytes(r);
         if (r->failed || !chart_name_is_valid(names[i], may_be_empty)) {
-            return fail_corrupt(e, "bad title");
+            return fail_corrupt(e, "invalid section, category or table name");
         }
     }
     return 0;
@@ -234,7 +234,7 @@ static int read_rows(struct chart *c, struct reader *r, struct error *e)
         row->count = (uint32_t)count;
         seats += count;
     }
-    return seats == c->seats ? 0 : fail_corrupt(e, "rows and seats differ");
+    return seats == c->seats ? 0 : fail_corrupt(e, "the rows do not add up to the number of seats");
 }
 
 /* Initializes n from an array of name lengths, which must each be between `shortest` and `longest`.
@@ -254,7 +254,7 @@ static int init_names(struct chart *c, struct chart_names *n, const uint8_t *len
             n->marks[i / NAMES_STEP] = (uint32_t)at;
         }
         if (lens[i] < shortest || lens[i] > longest) {
-            return fail_corrupt(e, "bad length of a name");
+            return fail_corrupt(e, "invalid name length");
         }
         at += lens[i];
     }
@@ -337,7 +337,7 @@ static int check_seats(struct chart *c, struct error *e)
     for (uint32_t i = 0; i < c->categories_count; i++) {
         for (uint32_t j = 0; j < i; j++) {
             if (span_eq(c->categories[i], c->categories[j])) {
-                return fail_corrupt(e, "category twice");
+                return fail_corrupt(e, "duplicate category");
             }
         }
     }
@@ -363,7 +363,7 @@ static int read_areas(struct chart *c, struct reader *r, struct error *e)
         return error_set(e, ERR_NOMEM, "chart: out of memory");
     }
     if (lens == NULL) {
-        return fail_corrupt(e, "short");
+        return fail_corrupt(e, "truncated");
     }
     for (uint32_t i = 0; i < c->areas_count; i++) {
         uint64_t category = reader_varint(r), capacity = reader_varint(r);
@@ -382,7 +382,7 @@ static int read_areas(struct chart *c, struct reader *r, struct error *e)
     }
     c->area_names.pool = (const char *)reader_raw(r, (size_t)bytes);
     if (r->failed) {
-        return fail_corrupt(e, "short");
+        return fail_corrupt(e, "truncated");
     }
     for (uint32_t i = 0; i < c->areas_count; i++) {
         c->areas[i].name = chart_name(&c->area_names, i);
@@ -401,7 +401,7 @@ static int read_seats(struct chart *c, struct reader *r, unsigned has, struct er
     c->ys = has & CHART_HAS_XY ? reader_raw(r, (size_t)c->seats * 4) : NULL;
     const uint8_t *alias_lens = has & CHART_HAS_ALIASES ? reader_raw(r, c->seats) : NULL;
     if (r->failed) {
-        return fail_corrupt(e, "short");
+        return fail_corrupt(e, "truncated");
     }
     int rc = init_names(c, &c->labels, lens, c->seats, 1, SEAT_LABEL_BYTES_MAX, &labels_bytes, e);
     if (rc == 0 && alias_lens != NULL) {

@@ -248,10 +248,10 @@ static const char *validate_seat(const struct chart_builder *b, const struct cha
         return "too many seats";
     }
     if (!text_is_label(seat->label)) {
-        return "a label is 1 to 64 printable bytes without blanks or : * = / ,";
+        return "a label must be 1 to 64 printable bytes without spaces or : * = / ,";
     }
     if (seat->alias.len > 0 && !text_is_id(seat->alias)) {
-        return "an alias is 1 to 128 printable bytes without blanks or : * = / ,";
+        return "an alias must be 1 to 128 printable bytes without spaces or : * = / ,";
     }
     if (seat->row >= b->rows_count) {
         return "no such row";
@@ -326,7 +326,7 @@ int64_t chart_add_area(struct chart_builder *b, const struct chart_area *area, s
     }
     if (!text_is_label(area->name)) {
         return reject_item(e, "area", area->name,
-                           "a name is 1 to 64 printable bytes without blanks or : * = / ,");
+                           "a name must be 1 to 64 printable bytes without spaces or : * = / ,");
     }
     if (area->category >= b->categories_count) {
         return reject_item(e, "area", area->name, "no such category");
@@ -335,7 +335,8 @@ int64_t chart_add_area(struct chart_builder *b, const struct chart_area *area, s
         return reject_item(e, "area", area->name, "the capacity must be 1 to 10000000");
     }
     if (set_find(&b->labels, area->name) >= 0 || set_find(&b->aliases, area->name) >= 0) {
-        return reject_item(e, "area", area->name, "is the label or alias of a seat");
+        return reject_item(e, "area", area->name,
+                           "the name is already the label or alias of a seat");
     }
     struct chart_area copy = { { NULL, 0 }, area->category, area->capacity };
     if (!buf_reserve(&b->areas, sizeof copy)) {
@@ -416,7 +417,8 @@ int chart_builder_encode(struct chart_builder *b, struct buf *out, struct error 
     /* Names can collide in the final hash table even though they did not in the builder's. */
     if (rc != 0) {
         out->len = start;
-        return error_set(e, rc == ERR_CORRUPT ? ERR_BADARG : rc, "the chart is refused");
+        return error_set(e, rc == ERR_CORRUPT ? ERR_BADARG : rc,
+                         "the chart has too many colliding names");
     }
     chart_free(made);
     return 0;

@@ -85,7 +85,7 @@ int chart_index_add(struct chart_index *ix, const struct chart_names *names, uin
     uint64_t hash = chart_hash(name);
     struct chart_match m = chart_index_find(ix, names, name, hash);
     if (m.exact >= 0) {
-        return error_set(e, ERR_BADARG, "%s %.*s is there twice", what, SPAN_ARG(name));
+        return error_set(e, ERR_BADARG, "%s %.*s appears twice", what, SPAN_ARG(name));
     }
     if (m.folded_count >= FOLDED_MAX) {
         return error_set(e, ERR_BADARG, "too many names differ from %s %.*s only in case", what,

@@ -12,7 +12,8 @@ int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e
         return 0;
     }
     if (text.len > NAME_BYTES_MAX) {
-        return error_set(e, ERR_TOOBIG, "a name or reason of %zu bytes; at most %d", text.len,
+        return error_set(e, ERR_TOOBIG,
+                         "the ticket type or reason has %zu bytes, but the limit is %d", text.len,
                          NAME_BYTES_MAX);
     }
     *id = name_find(s, text);
@@ -20,8 +21,8 @@ int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e
         return 0;
     }
     if (s->names_len > NAMES_MAX) {
-        return error_set(e, ERR_LIMIT, "more than %d different ticket types and reasons",
-                         NAMES_MAX);
+        return error_set(e, ERR_LIMIT,
+                         "cannot store more than %d different ticket types and reasons", NAMES_MAX);
     }
     struct name *n = undo_reserve(s, 1) ? name_make(s, text) : NULL;
     if (n == NULL) {
@@ -35,10 +36,10 @@ int intern_name(struct store *s, struct span text, uint32_t *id, struct error *e
 int do_kv_set(struct store *s, const struct effect *f, struct error *e)
 {
     if (f->id.len == 0 || f->id.len > KV_KEY_BYTES_MAX || !text_is_utf8(f->id)) {
-        return error_set(e, ERR_BADARG, "a key has 1 to %d bytes of UTF-8", KV_KEY_BYTES_MAX);
+        return error_set(e, ERR_BADARG, "a key must be 1 to %d bytes of UTF-8", KV_KEY_BYTES_MAX);
     }
     if (f->text.len > KV_VALUE_BYTES_MAX) {
-        return error_set(e, ERR_TOOBIG, "a value of %zu bytes; at most %d", f->text.len,
+        return error_set(e, ERR_TOOBIG, "the value has %zu bytes, but the limit is %d", f->text.len,
                          KV_VALUE_BYTES_MAX);
     }
     struct kv_node *old = (struct kv_node *)(void *)tree_find(s->kv, f->id), *fresh = NULL;
@@ -81,12 +82,12 @@ static void set_result_order(const struct store *s, struct result_entry *r, int 
 int do_result(struct store *s, const struct effect *f, struct error *e)
 {
     if (f->request.len == 0 || f->request.len > ID_BYTES_MAX || f->user.len > ID_BYTES_MAX) {
-        return error_set(e, ERR_BADARG, "a request id has 1 to %d bytes", ID_BYTES_MAX);
+        return error_set(e, ERR_BADARG, "a request id must be 1 to %d bytes long", ID_BYTES_MAX);
     }
     uint32_t key[4];
     result_key(f->user, f->request, key);
     if (result_find(s, key) != NULL) {
-        return error_set(e, ERR_CONFLICT, "request %.*s has a result already",
+        return error_set(e, ERR_CONFLICT, "request %.*s already has a result",
                          SPAN_ARG(f->request));
     }
     int rc = results_total(s) >= RESULTS_MAX ? drop_results(s, 1, e) : 0;
@@ -142,8 +143,8 @@ int do_policy_put(struct store *s, const struct effect *f, struct error *e)
                          f->version);
     }
     if (f->text.len > REQUEST_BYTES_MAX) {
-        return error_set(e, ERR_TOOBIG, "a policy of %zu bytes; at most %d", f->text.len,
-                         REQUEST_BYTES_MAX);
+        return error_set(e, ERR_TOOBIG, "the policy has %zu bytes, but the limit is %d",
+                         f->text.len, REQUEST_BYTES_MAX);
     }
     if (f->user.len > ID_BYTES_MAX || !is_sha256(f->sha256)) {
         return error_set(e, ERR_BADARG, "a policy needs its SHA-256 and an author's name");
@@ -162,12 +163,12 @@ int do_record_set(struct store *s, const struct effect *f, struct error *e)
 {
     int rc = check_id(f->id, "the record's name", e);
     if (rc == 0 && f->text.len > RECORD_BYTES_MAX) {
-        rc = error_set(e, ERR_TOOBIG, "a record of %zu bytes; at most %d", f->text.len,
+        rc = error_set(e, ERR_TOOBIG, "the record has %zu bytes, but the limit is %d", f->text.len,
                        RECORD_BYTES_MAX);
     }
     struct blob_object *old = (struct blob_object *)(void *)tree_find(s->blobs, f->id);
     if (rc == 0 && old == NULL && f->text.len > 0 && s->blobs_total >= RECORDS_MAX) {
-        rc = error_set(e, ERR_LIMIT, "more than %d cluster records", RECORDS_MAX);
+        rc = error_set(e, ERR_LIMIT, "cannot store more than %d cluster records", RECORDS_MAX);
     }
     if (rc != 0 || (old == NULL && f->text.len == 0)) {
         return rc;

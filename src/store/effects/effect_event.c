@@ -23,7 +23,9 @@ int do_chart_put(struct store *s, const struct effect *f, struct error *e)
         return 0; /* Adding an identical chart again changes nothing. */
     }
     if (old != NULL && old->used > 0) {
-        return error_set(e, ERR_CONFLICT, "chart %.*s is in use and differs", SPAN_ARG(f->id));
+        return error_set(e, ERR_CONFLICT,
+                         "chart %.*s is in use and cannot be replaced by a different chart",
+                         SPAN_ARG(f->id));
     }
     struct chart *chart;
     rc = chart_decode(f->text, &chart, e);
@@ -79,7 +81,8 @@ static int check_currency(struct span currency, struct error *e)
     for (size_t i = 0; ok && i < currency.len; i++) {
         ok = currency.data[i] >= 'A' && currency.data[i] <= 'Z';
     }
-    return ok ? 0 : error_set(e, ERR_BADARG, "a currency has three capital letters, like EUR");
+    return ok ? 0
+              : error_set(e, ERR_BADARG, "a currency must be three capital letters, such as EUR");
 }
 
 int do_event_put(struct store *s, const struct effect *f, struct error *e)
@@ -96,15 +99,15 @@ int do_event_put(struct store *s, const struct effect *f, struct error *e)
         rc = check_currency(f->currency, e);
     }
     if (rc == 0 && event_find(s, f->id) != NULL) {
-        rc = error_set(e, ERR_CONFLICT, "event %.*s exists already", SPAN_ARG(f->id));
+        rc = error_set(e, ERR_CONFLICT, "event %.*s already exists", SPAN_ARG(f->id));
     }
     if (rc == 0 && f->number != s->next_event) {
         rc = error_set(e, ERR_CONFLICT, "the next event's number is %u, not %u", s->next_event,
                        f->number);
     }
     if (rc == 0 && f->number >= EVENT_NUMBER_MAX) {
-        rc =
-            error_set(e, ERR_LIMIT, "no more than %u events in a cluster's life", EVENT_NUMBER_MAX);
+        rc = error_set(e, ERR_LIMIT, "a cluster cannot create more than %u events in total",
+                       EVENT_NUMBER_MAX);
     }
     if (rc == 0) {
         rc = find_chart(s, f->id2, &cell, e);
@@ -325,7 +328,8 @@ int do_event_set(struct store *s, const struct effect *f, struct error *e)
         rc = check_currency(currency, e);
     }
     if (rc == 0 && ev->sold && !span_eq(currency, ev->pub.currency)) {
-        rc = error_set(e, ERR_CONFLICT, "the currency of event %.*s is fixed by its first order",
+        rc = error_set(e, ERR_CONFLICT,
+                       "the currency of event %.*s cannot change after its first order",
                        SPAN_ARG(f->id));
     }
     if (rc == 0 && (f->set & SET_CHART)) {
@@ -364,7 +368,7 @@ static int decode_seat_mapping(struct span text, const struct chart *from, const
         }
     }
     if (rc == 0 && (!ok || reader_left(&r) > 0)) {
-        rc = error_set(e, ERR_BADARG, "the list of seats does not fit the charts");
+        rc = error_set(e, ERR_BADARG, "the seat mapping does not match the charts");
     }
     mem_free(taken);
     if (rc != 0) {
@@ -385,7 +389,7 @@ int do_event_rechart(struct store *s, const struct effect *f, struct error *e)
     }
     int rc = find_chart(s, f->id2, &cell, e);
     if (rc == 0 && cell == ev->body->chart) {
-        rc = error_set(e, ERR_CONFLICT, "event %.*s has that chart", SPAN_ARG(f->id));
+        rc = error_set(e, ERR_CONFLICT, "event %.*s already uses that chart", SPAN_ARG(f->id));
     }
     if (rc == 0) {
         rc = decode_seat_mapping(f->text, ev->pub.chart, cell->chart, &seats, e);
@@ -410,7 +414,8 @@ static int find_seat(const struct store *s, const struct place *p, struct event_
         return error_set(e, ERR_NOTFOUND, "no event has number %u", p->event);
     }
     if (p->number & PLACE_AREA) {
-        return error_set(e, ERR_BADARG, "an area cannot be blocked; its capacity is the chart's");
+        return error_set(e, ERR_BADARG,
+                         "an area cannot be blocked; change its capacity in the chart instead");
     }
     if (p->number >= chart_seats((*ev)->pub.chart)) {
         return error_set(e, ERR_NOTFOUND, "event %.*s has no seat number %u",

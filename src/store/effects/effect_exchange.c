@@ -47,12 +47,12 @@ static int divide_first_order(struct exchange *x, const struct order *first,
         const struct place *own = &first->places[i];
         uint32_t listed = count_same_places(p->places, p->count, own);
         if (listed > 0 && listed != count_same_places(first->places, first->places_count, own)) {
-            return error_set(e, ERR_BADARG, "an exchange names a seat more than once");
+            return error_set(e, ERR_BADARG, "an exchange lists a seat more than once");
         }
         if (listed > 0) {
             x->kept[x->kept_count++] = *own;
         } else if (own->number & PLACE_AREA) {
-            return error_set(e, ERR_BADARG, "only numbered seats are exchanged");
+            return error_set(e, ERR_BADARG, "only numbered seats can be exchanged");
         } else {
             x->second[x->second_count++] = *own;
             x->balance += own->price;
@@ -76,7 +76,7 @@ static int take_from_second(struct exchange *x, const struct order *second, uint
         }
     }
     struct span id = order_id(second);
-    return error_set(e, ERR_CONFLICT, "order %.*s does not hold what is to be exchanged",
+    return error_set(e, ERR_CONFLICT, "order %.*s does not hold the seats to be exchanged",
                      SPAN_ARG(id));
 }
 
@@ -108,7 +108,7 @@ static int exchange_init(struct store *s, const struct order *first, const struc
     }
     x->second_count = n;
     if (rc == 0 && (x->gained == 0 || x->gained != x->given || p->count != first->places_count)) {
-        rc = error_set(e, ERR_BADARG, "an exchange gives as many seats as it gets");
+        rc = error_set(e, ERR_BADARG, "both orders must exchange the same number of seats");
     }
     return rc;
 }
@@ -127,7 +127,8 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
     const struct order *a = record_at(s, slot[0])->v, *b = record_at(s, slot[1])->v;
     int64_t price = b->price + x->balance;
     if (f->price != a->price - x->balance || price < 0) {
-        return error_set(e, ERR_BADARG, "an exchange keeps the sum of both prices");
+        return error_set(e, ERR_BADARG,
+                         "an exchange must not change the total price of both orders");
     }
     struct order *steps[3] = {
         order_make(s, a, order_id(a), customer_of(a), x->kept, x->kept_count, order_metadata(a)),
@@ -166,8 +167,8 @@ int do_exchange(struct store *s, const struct effect *f, struct error *e)
         rc = check_live(s, second, e);
     }
     if (rc == 0 && f->places_count > ORDER_SEATS_MAX) {
-        rc = error_set(e, ERR_TOOBIG, "%u places in one order; at most %d", f->places_count,
-                       ORDER_SEATS_MAX);
+        rc = error_set(e, ERR_TOOBIG, "the order has %u places, but the limit is %d",
+                       f->places_count, ORDER_SEATS_MAX);
     }
     if (rc == 0) {
         rc = effect_places_init(s, f, &p, e);

@@ -99,7 +99,7 @@ int check_id(struct span id, const char *what, struct error *e)
 int check_json(struct span text, const char *what, struct error *e)
 {
     if (text.len > JSON_TEXT_BYTES_MAX) {
-        return error_set(e, ERR_TOOBIG, "%s of %zu bytes; at most %d", what, text.len,
+        return error_set(e, ERR_TOOBIG, "%s: %zu bytes exceed the limit of %d", what, text.len,
                          JSON_TEXT_BYTES_MAX);
     }
     return 0;
@@ -117,7 +117,7 @@ int check_new_order_id(const struct store *s, struct span id, struct error *e)
 {
     int rc = check_id(id, "the order's id", e);
     if (rc == 0 && order_find(s, id) != 0) {
-        rc = error_set(e, ERR_CONFLICT, "order %.*s exists already", SPAN_ARG(id));
+        rc = error_set(e, ERR_CONFLICT, "order %.*s already exists", SPAN_ARG(id));
     }
     return rc;
 }
@@ -140,7 +140,7 @@ int check_live(const struct store *s, const struct order *o, struct error *e)
 int check_expiry_time(const struct store *s, uint64_t until_ms, struct error *e)
 {
     if (until_ms <= s->time_ms) {
-        return error_set(e, ERR_BADARG, "the hold would end before it begins");
+        return error_set(e, ERR_BADARG, "the hold's expiry time must be in the future");
     }
     return 0;
 }
@@ -186,7 +186,7 @@ int effect_places_init(struct store *s, const struct effect *f, struct effect_pl
 {
     *p = (struct effect_places){ f->places, f->places_count, NULL };
     if (p->count > ORDER_SEATS_MAX) {
-        return error_set(e, ERR_TOOBIG, "%u places in one order; at most %d", p->count,
+        return error_set(e, ERR_TOOBIG, "the order has %u places, but the limit is %d", p->count,
                          ORDER_SEATS_MAX);
     }
     int rc = 0;
@@ -226,7 +226,7 @@ static int find_held(struct store *s, struct span id, uint32_t *slot, struct err
     const struct order *o = record_at(s, *slot)->v;
     int rc = check_live(s, o, e);
     if (rc == 0 && o->status == ORDER_BOOKED) {
-        rc = error_set(e, ERR_CONFLICT, "order %.*s is booked already", SPAN_ARG(id));
+        rc = error_set(e, ERR_CONFLICT, "order %.*s is already booked", SPAN_ARG(id));
     }
     return rc;
 }
@@ -275,7 +275,7 @@ static int check_finish(const struct order *o, int code, struct error *e)
     }
     if (!order_live(o)) {
         return error_set(e, o->status == ORDER_EXPIRED ? ERR_EXPIRED : ERR_CONFLICT,
-                         "order %.*s is %s already", SPAN_ARG(id), order_status_name(o->status));
+                         "order %.*s is already %s", SPAN_ARG(id), order_status_name(o->status));
     }
     if (o->status == ORDER_BOOKED && code != ORDER_CANCELLED) {
         return error_set(e, ERR_CONFLICT, "order %.*s is booked, so it can only be cancelled",

@@ -22,7 +22,7 @@ static int fail_not_held(const struct store *s, const struct order *o, const str
         label = chart_label(ev->chart, number);
     }
     return error_set(e, ERR_NOTFOUND, "order %.*s does not hold %.*s%s", SPAN_ARG(id),
-                     SPAN_ARG(label), want->number & PLACE_AREA ? " as often as that" : "");
+                     SPAN_ARG(label), want->number & PLACE_AREA ? " in that quantity" : "");
 }
 
 /* Moves `count` places, with their share of the price, from `from` to the `taken` list. */
@@ -59,8 +59,8 @@ int divide_places(struct store *s, const struct order *o, const struct effect *f
 {
     memset(p, 0, sizeof *p);
     if (f->places_count > ORDER_SEATS_MAX) {
-        return error_set(e, ERR_TOOBIG, "%u places of one order; at most %d", f->places_count,
-                         ORDER_SEATS_MAX);
+        return error_set(e, ERR_TOOBIG, "the request lists %u places, but the limit is %d",
+                         f->places_count, ORDER_SEATS_MAX);
     }
     uint32_t capacity = o->places_count * 2u + f->places_count;
     p->bytes = sizeof(struct place) * capacity;
@@ -142,7 +142,8 @@ int do_split(struct store *s, const struct effect *f, struct error *e)
     if (p.kept_count == 0) {
         rc = error_set(e, ERR_BADARG, "a split must leave a seat in order %.*s", SPAN_ARG(f->id));
     } else if (p.taken_count > ORDER_SEATS_MAX) {
-        rc = error_set(e, ERR_TOOBIG, "too many places in one order; at most %d", ORDER_SEATS_MAX);
+        rc = error_set(e, ERR_TOOBIG, "the new order has too many places; the limit is %d",
+                       ORDER_SEATS_MAX);
     } else {
         rc = split_off(s, o, slot, f, &p, e);
     }
@@ -164,7 +165,8 @@ int do_give(struct store *s, const struct effect *f, struct error *e)
         rc = check_id(f->customer, "the customer's id", e);
     }
     if (rc == 0 && span_eq(f->customer, order_customer(o))) {
-        rc = error_set(e, ERR_CONFLICT, "order %.*s is this customer's already", SPAN_ARG(f->id));
+        rc = error_set(e, ERR_CONFLICT, "order %.*s already belongs to this customer",
+                       SPAN_ARG(f->id));
     }
     if (rc != 0) {
         return rc;

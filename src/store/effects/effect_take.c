@@ -66,7 +66,7 @@ static int confirm_late(struct store *s, const struct effect *f, struct effect_p
         p->places = o->places;
         p->count = o->places_count;
     } else if (!same_seats(p, o)) {
-        return error_set(e, ERR_BADARG, "a late confirm takes the order's own seats again");
+        return error_set(e, ERR_BADARG, "a late confirm must use the order's original seats");
     }
     int rc = check_events(s, p->places, p->count, false, e);
     if (rc == 0) {

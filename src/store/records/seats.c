@@ -61,12 +61,13 @@ static int check_seat(struct store *s, struct event_object *ev, const struct pla
                          p->number);
     }
     if (p->count != 1) {
-        return error_set(e, ERR_BADARG, "a numbered seat is taken once, not %u times", p->count);
+        return error_set(e, ERR_BADARG, "the count for a numbered seat must be 1, not %u",
+                         p->count);
     }
     uint32_t word = ev->body->seats[p->number];
     if (word == WORD_MARK) {
         struct span label = chart_label(ev->pub.chart, p->number);
-        return error_set(e, ERR_BADARG, "seat %.*s of event %.*s is named twice", SPAN_ARG(label),
+        return error_set(e, ERR_BADARG, "seat %.*s of event %.*s is listed twice", SPAN_ARG(label),
                          SPAN_ARG(id));
     }
     bool own = slot != 0 && word_status(word) != SEAT_BLOCKED && (word & WORD_MASK) == slot;
@@ -101,7 +102,8 @@ static int check_area(struct event_object *ev, const struct place *places, uint3
         return error_set(e, ERR_NOTFOUND, "event %.*s has no area number %u", SPAN_ARG(id), area);
     }
     if (p->count == 0 || p->count > ORDER_SEATS_MAX) {
-        return error_set(e, ERR_BADARG, "%u places of an area: must be 1 to %d", p->count,
+        return error_set(e, ERR_BADARG,
+                         "cannot take %u places in an area: the count must be 1 to %d", p->count,
                          ORDER_SEATS_MAX);
     }
     struct chart_area info = chart_area(ev->pub.chart, area);
@@ -139,7 +141,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
         return error_set(e, ERR_BADARG, "an order needs at least one seat");
     }
     if (count > ORDER_SEATS_MAX) {
-        return error_set(e, ERR_TOOBIG, "%u places in one order; at most %d", count,
+        return error_set(e, ERR_TOOBIG, "the order has %u places, but the limit is %d", count,
                          ORDER_SEATS_MAX);
     }
     exclude_own_area_places(s, slot, true);
@@ -161,7 +163,7 @@ int places_check(struct store *s, uint32_t slot, const struct place *places, uin
     if (rc != 0) {
         done--; /* The rejected place was not marked. */
     } else if (total > ORDER_SEATS_MAX) {
-        rc = error_set(e, ERR_TOOBIG, "%llu places in one order; at most %d",
+        rc = error_set(e, ERR_TOOBIG, "the order has %llu places, but the limit is %d",
                        (unsigned long long)total, ORDER_SEATS_MAX);
     }
     while (done-- > 0) {

@@ -68,7 +68,7 @@ static int link_event(struct store_loader *l, const struct event_item *it, struc
         !text_is_id(it->id) || event_find(s, it->id) != NULL ||
         it->attributes.len > JSON_TEXT_BYTES_MAX || it->ruleset.len > ID_BYTES_MAX ||
         (it->currency.len != 0 && it->currency.len != 3)) {
-        return loader_corrupt(e, "an event does not fit");
+        return loader_corrupt(e, "invalid event");
     }
     struct event_object *ev = event_make(s, it->number, it->id);
     if (ev == NULL) {
@@ -139,7 +139,7 @@ static int link_blocked(struct store_loader *l, struct error *e)
             uint64_t seat = reader_varint(&r), reason = reader_varint(&r);
             if (r.failed || ev == NULL || seat >= chart_seats(ev->pub.chart) ||
                 ev->body->seats[seat] != 0 || reason >= s->names_len) {
-                return loader_corrupt(e, "a blocked seat does not fit");
+                return loader_corrupt(e, "invalid blocked seat");
             }
             seat_set(s, ev, (uint32_t)seat,
                      (uint32_t)SEAT_BLOCKED << WORD_SHIFT | (uint32_t)reason);
@@ -175,7 +175,7 @@ static int link_order(struct store_loader *l, struct staged_order *staged, struc
     if (staged->serial < s->next_serial || order_find(s, order_id(o)) != 0 ||
         !places_are_valid(l, o) ||
         (order_live(o) && places_check(s, 0, o->places, o->places_count, true, NULL) != 0)) {
-        return loader_corrupt(e, "an order does not fit");
+        return loader_corrupt(e, "invalid order");
     }
     s->next_serial = staged->serial;
     uint32_t slot = order_reserve(s, o) ? order_slot(s) : 0;
@@ -259,7 +259,7 @@ int loader_link(struct store_loader *l, struct error *e)
     s->next_event = l->meta.next_event;
     link_results(l);
     if (store_digest(s) != l->meta.digest) {
-        return loader_corrupt(e, "the state does not have the digest it was written with");
+        return loader_corrupt(e, "the loaded state does not match the snapshot's digest");
     }
     rc = store_check(s, e);
     if (rc != 0) {

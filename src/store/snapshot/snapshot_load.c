@@ -309,11 +309,11 @@ static int consume_block(struct store_loader *l, const uint8_t *p, size_t len, s
             return 0;
         }
         if (memcmp(p, SNAPSHOT_MAGIC, 8) != 0) {
-            return loader_corrupt(e, "this is no snapshot");
+            return loader_corrupt(e, "not a snapshot");
         }
         (void)reader_raw(&r, 8);
         if (reader_u32(&r) != SNAPSHOT_VERSION) {
-            return loader_corrupt(e, "written by another version");
+            return loader_corrupt(e, "unsupported format version");
         }
         l->head_seen = true;
         l->checksum = snapshot_checksum(p, SNAPSHOT_HEAD_BYTES, 0);
@@ -360,8 +360,9 @@ int store_load_feed(struct store_loader *l, const void *data, size_t len, struct
 
 int store_load_end(struct store_loader *l, struct store **out, struct error *e)
 {
-    int rc = l->ended && l->input.len == 0 ? loader_link(l, e)
-                                           : loader_corrupt(e, "it is cut short, or goes on");
+    int rc = l->ended && l->input.len == 0
+                 ? loader_link(l, e)
+                 : loader_corrupt(e, "truncated, or followed by extra data");
     if (rc == 0) {
         *out = l->store;
         l->store = NULL;

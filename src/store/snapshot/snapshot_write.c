@@ -273,7 +273,7 @@ int store_snapshot_begin(struct store *s, struct snapshot **out, struct error *e
 {
     ASSERT(!s->rewound && !s->tx_open);
     if (s->snapshot != NULL) {
-        return error_set(e, ERR_BUSY, "a snapshot is being written already");
+        return error_set(e, ERR_BUSY, "a snapshot is already being written");
     }
     struct snapshot *n = mem_zalloc(sizeof *n);
     if (n == NULL) {

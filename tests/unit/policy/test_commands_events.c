@@ -139,7 +139,7 @@ static void test_events(void **state)
         { "add-event 4 [{'row':'A'}]", "!BADARG seats is missing" },
         { "add-event 4 hall --attributes [1]", "!BADARG --attributes is a JSON object" },
         { "add-event 4 hall --rules gala", "!NOTFOUND gala" },
-        { "add-event 4 hall --currency euro", "!BADARG a currency has three capital letters" },
+        { "add-event 4 hall --currency euro", "!BADARG a currency must be three capital letters" },
         { "add-event 4:4 hall", "!BADARG not a valid id" },
         { "add-event 4", "!BADARG add-event needs chart" },
         { "set-event 1 --attributes {'b':1,'a':2}", "{'event':'1','attributes':{'a':2,'b':1}}" },

@@ -223,7 +223,7 @@ static void test_single_bad_read_loses_nothing(void **state)
         f->env->ops = &wrong;
         if (try_open(f, &e) != 0) {
             assert_int_equal(e.code, ERR_IO);
-            assert_non_null(strstr(e.message, "reads differently each time"));
+            assert_non_null(strstr(e.message, "returned different data when it was read twice"));
             rejected++;
             f->env->ops = ops;
             damage_open(f);

@@ -206,7 +206,7 @@ static void silent_peer_times_out(void **state)
         assert_true(transport_is_up(w.a.t, "b:1"));
         sim_run(w.sim, 4000);
         assert_false(transport_is_up(w.a.t, "b:1"));
-        assert_non_null(strstr(w.a.why.message, "nothing heard"));
+        assert_non_null(strstr(w.a.why.message, "nothing received"));
         assert_int_equal(w.a.why.code, ERR_IO);
         if (how == 1) {
             sim_resume(w.b.env);
@@ -273,7 +273,8 @@ static void rejects_different_secret(void **state)
     assert_int_equal(w.a.admits + w.b.admits + w.a.frames + w.b.frames, 0);
     assert_int_equal(w.a.why.code, ERR_NOAUTH);
     lines_contain("b:1: the two nodes have different secrets");
-    lines_contain("somebody who claims to be a:1 refuses us: the two nodes have different secrets");
+    lines_contain("an unauthenticated peer claiming to be a:1 rejected this node: the two nodes "
+                  "have different secrets");
     assert_true(lines.count <= 4);
     world_end(&w);
 }
@@ -326,7 +327,7 @@ static void rejection_reaches_both_sides(void **state)
         assert_string_equal(w.a.why.message, rejecting->reject_message);
         assert_string_equal(w.b.why.message, rejecting->reject_message);
         assert_int_equal(w.a.why.code, ERR_DENIED);
-        lines_contain("refuses us: node 12 is not the node 99 known here");
+        lines_contain("rejected this node: node 12 is not the node 99 known here");
         lines_contain("run replace-node");
         assert_true(lines.count <= 6);
         rejecting->reject_message = NULL;
@@ -383,7 +384,7 @@ static void detects_identity_conflicts(void **state)
     tnode_open(&w.b, w.sim, "b:1");
     transport_connect(w.a.t, "b:1");
     sim_run(w.sim, 3000);
-    lines_contain("two nodes call themselves a:1");
+    lines_contain("two nodes use the address a:1");
     world_end(&w);
 
     world_make(&w, 10);
@@ -392,7 +393,7 @@ static void detects_identity_conflicts(void **state)
     tnode_open(&w.b, w.sim, "b:1");
     transport_connect(w.a.t, "b:1");
     sim_run(w.sim, 3000);
-    assert_string_equal(w.a.why.message, "dialled b:1, but the node there calls itself other:1");
+    assert_string_equal(w.a.why.message, "connected to b:1, but that node's address is other:1");
     world_end(&w);
 }
 

@@ -385,11 +385,11 @@ static void oversize_lengths(void **state)
     struct scene s;
     scene_open(&s, 7, ATTACK_FLIP, FIRST_FRAME + 3);
     assert_int_equal(scene_send(&s), 0);
-    lines_contain("a frame of 2147483672 bytes (at most 41943040)");
+    lines_contain("a frame of 2147483672 bytes exceeds the limit of 41943040");
     assert_link_recovers(&s);
     scene_open(&s, 7, ATTACK_FLIP_BACK, WELCOME + 1);
     assert_int_equal(scene_send(&s), 0);
-    lines_contain("a frame of 32769 bytes (at most 1024)");
+    lines_contain("a frame of 32769 bytes exceeds the limit of 1024");
     assert_link_recovers(&s);
 }
 
@@ -423,7 +423,7 @@ static void repeated_swapped_and_missing_frames(void **state)
         struct scene s;
         scene_open(&s, k, ATTACK_DUPLICATE, k + 1); /* Messages 0 and 1 are the handshake. */
         assert_int_equal(scene_send(&s), k);
-        lines_contain("a frame failed its check");
+        lines_contain("a frame failed authentication");
         assert_link_recovers(&s);
         scene_open(&s, k, ATTACK_SWAP, k + 1);
         assert_int_equal(scene_send(&s), k - 1);
@@ -501,7 +501,8 @@ static void replayed_connection(void **state)
     assert_int_equal(s.b.frames, FRAMES);
     assert_int_equal(s.b.admits, admits);
     assert_true(transport_is_up(s.a.t, "b:1")); /* The real connection was not displaced. */
-    lines_contain("somebody who claims to be a:1: a wrong proof of the secret");
+    lines_contain(
+        "an unauthenticated peer claiming to be a:1: its proof of the cluster secret is wrong");
     buf_free(&x.got);
     scene_end(&s);
 }
@@ -595,8 +596,10 @@ static void rejects_other_protocol_version(void **state)
     assert_int_equal(x.got.data[0], 1);
     assert_int_equal(x.got.data[1], 4);
     buf_put_u8(&x.got, 0);
-    assert_string_equal((char *)x.got.data + 5, "peer protocol 1 here, 2 there");
-    lines_contain("a stranger: peer protocol 1 here, 2 there; run the same major version");
+    assert_string_equal((char *)x.got.data + 5,
+                        "the nodes use different peer protocol versions (1 and 2)");
+    lines_contain("an unidentified peer: the nodes use different peer protocol versions (1 and 2); "
+                  "run the same major version");
     buf_free(&x.got);
     scene_end(&s);
 }

@@ -75,7 +75,7 @@ static void test_bad_effect_undoes_whole_entry(void **state)
     for (uint32_t each = 1; each <= EFFECTS; each += 6) {
         for (uint32_t at = 1; at < EFFECTS; at++) {
             assert_int_equal(apply(k, each, at, NONE), ERR_CORRUPT);
-            assert_non_null(strstr(k->e.message, "refused"));
+            assert_non_null(strstr(k->e.message, "rejected"));
             assert_int_equal(apply(k, each, NONE, at), ERR_CORRUPT);
             assert_non_null(strstr(k->e.message, "unknown kind"));
             assert_true(store_digest(k->s) == digest && store_groups_in_flight(k->s) == 0);

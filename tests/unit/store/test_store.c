@@ -68,7 +68,7 @@ static void test_take_rejects_bad_arguments(void **state)
 {
     struct kit *k = *state;
     assert_rejected(k, kit_take(k, "o1", "ann", "1", "A1 A1", 0), ERR_BADARG,
-                    "seat A1 of event 1 is named twice");
+                    "seat A1 of event 1 is listed twice");
     assert_rejected(k, kit_take(k, "o1", "ann", "1", "", 0), ERR_BADARG,
                     "an order needs at least one seat");
     assert_rejected(k, kit_take(k, "-o", "ann", "1", "A1", 0), ERR_BADARG,
@@ -76,9 +76,9 @@ static void test_take_rejects_bad_arguments(void **state)
     assert_rejected(k, kit_take(k, "o", "a n", "1", "A1", 0), ERR_BADARG,
                     "the customer is not a valid id");
     assert_rejected(k, kit_take(k, "o", "ann", "1", "A1", T0), ERR_BADARG,
-                    "the hold would end before it begins");
+                    "the hold's expiry time must be in the future");
     assert_rejected(k, kit_take(k, "o", "ann", "1", "FLOOR*0", 0), ERR_BADARG,
-                    "0 places of an area: must be 1 to 1000");
+                    "cannot take 0 places in an area: the count must be 1 to 1000");
     struct place places[] = { { .event = 9, .count = 1 },
                               { .event = 1, .number = 99, .count = 1 },
                               { .event = 1, .count = 2 },
@@ -92,7 +92,7 @@ static void test_take_rejects_bad_arguments(void **state)
     f.places = &places[1];
     assert_rejected(k, kit_do(k, f), ERR_NOTFOUND, "event 1 has no seat number 99");
     f.places = &places[2];
-    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a numbered seat is taken once, not 2 times");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "the count for a numbered seat must be 1, not 2");
     f.places = &places[3];
     assert_rejected(k, kit_do(k, f), ERR_NOTFOUND, "event 1 has no area number 7");
     f.places = &places[4];
@@ -106,11 +106,12 @@ static void test_take_rejects_bad_arguments(void **state)
         many[i] = (struct place){ .event = 1, .number = PLACE_AREA, .count = 1 };
     }
     f.places = many;
-    assert_rejected(k, kit_do(k, f), ERR_TOOBIG, "1001 places in one order; at most 1000");
+    assert_rejected(k, kit_do(k, f), ERR_TOOBIG,
+                    "the order has 1001 places, but the limit is 1000");
     free(many);
     assert_int_equal(kit_take(k, "o", "ann", "1", "A1", 0), 0);
     assert_rejected(k, kit_take(k, "o", "ann", "1", "A2", 0), ERR_CONFLICT,
-                    "order o exists already");
+                    "order o already exists");
 }
 
 /* A closed event rejects new orders, but its holds can be confirmed. An order has one currency, and
@@ -132,10 +133,10 @@ static void test_closed_event_and_currency_rules(void **state)
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A1", T0 + 10), 0);
     eur.currency = sp("USD");
     assert_rejected(k, kit_do(k, eur), ERR_CONFLICT,
-                    "the currency of event 1 is fixed by its first order");
+                    "the currency of event 1 cannot change after its first order");
     sek.currency = sp("sek");
     assert_rejected(k, kit_do(k, sek), ERR_BADARG,
-                    "a currency has three capital letters, like EUR");
+                    "a currency must be three capital letters, such as EUR");
     assert_int_equal(kit_do(k, closed), 0);
     assert_rejected(k, kit_take(k, "o2", "ann", "1", "A2", 0), ERR_DENIED, "event 1 is closed");
     assert_int_equal(kit_do(k, (struct effect){ .kind = EFFECT_CONFIRM, .id = sp("o1") }), 0);
@@ -153,7 +154,8 @@ static void test_confirm_and_extend_only_before_expiry(void **state)
     assert_int_equal(kit_do(k, extend), 0);
     assert_int_equal(store_order(k->s, sp("o1"))->first_held_ms, T0);
     extend.until_ms = T0 + 99;
-    assert_rejected(k, kit_do(k, extend), ERR_BADARG, "the hold would end before it begins");
+    assert_rejected(k, kit_do(k, extend), ERR_BADARG,
+                    "the hold's expiry time must be in the future");
     k->time_ms = T0 + 200;
     extend.until_ms = T0 + 300;
     assert_rejected(k, kit_do(k, confirm), ERR_EXPIRED, "the hold of order o1 has expired");
@@ -165,7 +167,7 @@ static void test_confirm_and_extend_only_before_expiry(void **state)
     confirm.id = sp("o2");
     assert_int_equal(kit_do(k, confirm), 0);
     assert_int_equal(store_order(k->s, sp("o2"))->expires_ms, 0);
-    assert_rejected(k, kit_do(k, confirm), ERR_CONFLICT, "order o2 is booked already");
+    assert_rejected(k, kit_do(k, confirm), ERR_CONFLICT, "order o2 is already booked");
 }
 
 /* Finishing an order frees its seats but keeps its list of places. An order can be finished only
@@ -187,11 +189,11 @@ static void test_finish_frees_seats(void **state)
     assert_ptr_equal(store_oldest_ended(k->s), o);
     assert_null(store_next_expiry(k->s));
     assert_rejected(k, kit_places_effect(k, EFFECT_FINISH, "o1", ORDER_EXPIRED, "1", ""),
-                    ERR_EXPIRED, "order o1 is expired already");
+                    ERR_EXPIRED, "order o1 is already expired");
     assert_rejected(k, kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_CANCELLED, "1", "A1"),
                     ERR_NOTFOUND, "order o2 does not hold A1");
     assert_rejected(k, kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_CANCELLED, "1", "FLOOR*5"),
-                    ERR_NOTFOUND, "order o2 does not hold FLOOR as often as that");
+                    ERR_NOTFOUND, "order o2 does not hold FLOOR in that quantity");
     assert_int_equal(kit_places_effect(k, EFFECT_FINISH, "o2", ORDER_CANCELLED, "1", "B1 FLOOR*3"),
                      0);
     o = store_order(k->s, sp("o2"));
@@ -248,7 +250,7 @@ static void test_late_confirm(void **state)
     late.places_count = kit_places(k, "1", "A3", other);
     late.places = other;
     assert_rejected(k, kit_do(k, late), ERR_BADARG,
-                    "a late confirm takes the order's own seats again");
+                    "a late confirm must use the order's original seats");
     late.places_count = 0;
     assert_int_equal(kit_do(k, late), 0);
     const struct order *o = store_order(k->s, sp("o1"));
@@ -266,7 +268,7 @@ static void test_reseat(void **state)
     assert_rejected(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A3 A4"), ERR_TAKEN,
                     "seat A4 of event 1 is booked");
     assert_rejected(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A2 A3 A2"), ERR_BADARG,
-                    "seat A2 of event 1 is named twice");
+                    "seat A2 of event 1 is listed twice");
     assert_rejected(k, kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "FLOOR*11"), ERR_TAKEN,
                     "area FLOOR of event 1 has 10 places left");
     assert_int_equal(kit_places_effect(k, EFFECT_RESEAT, "o1", 0, "1", "A2 A3 FLOOR*10"), 0);
@@ -288,7 +290,7 @@ static void test_split(void **state)
     f.places_count = kit_places(k, "1", "A2 FLOOR*1", places);
     f.places = places;
     f.id2 = sp("o1");
-    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "order o1 exists already");
+    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "order o1 already exists");
     f.id2 = sp("o2");
     assert_int_equal(kit_do(k, f), 0);
     const struct order *a = store_order(k->s, sp("o1")), *b = store_order(k->s, sp("o2"));
@@ -348,7 +350,7 @@ static void test_block_and_unblock(void **state)
     assert_int_equal(kit_take(k, "o1", "ann", "1", "A2", 0), 0);
     f.places_count = kit_places(k, "1", "FLOOR*1", places);
     assert_rejected(k, kit_do(k, f), ERR_BADARG,
-                    "an area cannot be blocked; its capacity is the chart's");
+                    "an area cannot be blocked; change its capacity in the chart instead");
 }
 
 /* Only ended orders can be dropped. A stored result then no longer names the order. */

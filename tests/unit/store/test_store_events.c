@@ -9,7 +9,8 @@ static void test_chart_in_use_is_immutable(void **state)
     struct buf b = kit_chart(2, 2);
     struct effect f = { .kind = EFFECT_CHART_PUT, .id = sp("hall") };
     f.text = span_make((const char *)b.data, b.len);
-    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "chart hall is in use and differs");
+    assert_rejected(k, kit_do(k, f), ERR_CONFLICT,
+                    "chart hall is in use and cannot be replaced by a different chart");
     f.id = sp("spare");
     assert_int_equal(kit_do(k, f), 0);
     uint64_t digest = store_digest(k->s);
@@ -31,7 +32,7 @@ static void test_add_and_remove_events(void **state)
     struct kit *k = *state;
     struct effect put = { .kind = EFFECT_EVENT_PUT, .id = sp("1"), .id2 = sp("hall"), .number = 3 };
     struct effect del = { .kind = EFFECT_EVENT_REMOVE, .id = sp("2") };
-    assert_rejected(k, kit_do(k, put), ERR_CONFLICT, "event 1 exists already");
+    assert_rejected(k, kit_do(k, put), ERR_CONFLICT, "event 1 already exists");
     put.id = sp("3");
     put.number = 4;
     assert_rejected(k, kit_do(k, put), ERR_CONFLICT, "the next event's number is 3, not 4");
@@ -41,7 +42,7 @@ static void test_add_and_remove_events(void **state)
     put.id2 = sp("hall");
     put.currency = sp("euro");
     assert_rejected(k, kit_do(k, put), ERR_BADARG,
-                    "a currency has three capital letters, like EUR");
+                    "a currency must be three capital letters, such as EUR");
     put.currency = sp("EUR");
     put.text = sp("{\"title\":\"x\"}");
     assert_int_equal(kit_do(k, put), 0);
@@ -211,11 +212,12 @@ static void test_set_list_and_delete_keys(void **state)
     assert_int_equal(kit_do(k, f), 0);
     assert_true(store_digest(k->s) == digest);
     f.id = sp("");
-    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a key has 1 to 512 bytes of UTF-8");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a key must be 1 to 512 bytes of UTF-8");
     char *big = calloc(1, KV_VALUE_BYTES_MAX + 1);
     f.id = sp("big");
     f.text = span_make(big, KV_VALUE_BYTES_MAX + 1);
-    assert_rejected(k, kit_do(k, f), ERR_TOOBIG, "a value of 65537 bytes; at most 65536");
+    assert_rejected(k, kit_do(k, f), ERR_TOOBIG,
+                    "the value has 65537 bytes, but the limit is 65536");
     free(big);
 }
 
@@ -234,9 +236,9 @@ static void test_store_and_drop_results(void **state)
     assert_int_equal(r.code, ERR_TAKEN);
     assert_int_equal(r.index, k->index);
     assert_false(store_result(k->s, sp("v"), sp("r"), &r));
-    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "request r has a result already");
+    assert_rejected(k, kit_do(k, f), ERR_CONFLICT, "request r already has a result");
     f.request = sp("");
-    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a request id has 1 to 128 bytes");
+    assert_rejected(k, kit_do(k, f), ERR_BADARG, "a request id must be 1 to 128 bytes long");
     assert_int_equal(store_oldest_result_ms(k->s), T0);
     k->time_ms++;
     kit_group(k);
@@ -340,7 +342,7 @@ static void test_cluster_records_are_limited(void **state)
         assert_int_equal(kit_do(k, f), 0);
     }
     f.id = sp("more");
-    assert_rejected(k, kit_do(k, f), ERR_LIMIT, "more than 64 cluster records");
+    assert_rejected(k, kit_do(k, f), ERR_LIMIT, "cannot store more than 64 cluster records");
     f.id = sp("r1");
     f.text = sp("");
     assert_int_equal(kit_do(k, f), 0);

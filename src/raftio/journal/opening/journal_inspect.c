@@ -82,7 +82,7 @@ static int read_snapshot(struct journal_inspection *in, struct inspected_snapsho
     struct journal_snapshot_reader *r = NULL;
     struct buf meta = BUF_INIT;
     uint8_t *piece = mem_alloc(SNAPSHOT_BLOCK_MAX);
-    int rc = piece == NULL ? error_set(e, ERR_NOMEM, "no memory to read a snapshot")
+    int rc = piece == NULL ? error_set(e, ERR_NOMEM, "out of memory while reading a snapshot")
                            : journal_inspect_snapshot(in, s, &r, &meta, e);
     size_t got = rc == 0;
     while (rc == 0 && got > 0) {
@@ -138,14 +138,14 @@ static int inspect_files(struct opening *o, struct journal_inspection *in)
         rc = opening_list(o);
     }
     if (rc == ERR_CONFLICT) {
-        error_hint(o->e, "stop that node first, or ask it itself: `usher health`, `usher status`");
+        error_hint(o->e, "stop the node first, or query it with `usher health` or `usher status`");
     }
     if (rc != 0) {
         return rc;
     }
     if (!o->has_identity && o->count == 0 && in->snapshots_count == 0) {
         error_set(o->e, ERR_NOTFOUND, "%s is not the data directory of a node", j->dir);
-        error_hint(o->e, "give the directory that holds the file `identity`, by default "
+        error_hint(o->e, "specify the directory that contains the file `identity`, by default "
                          "data/PROFILE/ADDRESS");
         return ERR_NOTFOUND;
     }
@@ -156,7 +156,7 @@ static int inspect_files(struct opening *o, struct journal_inspection *in)
     rc = identity_read(j->env, j->dir, &j->identity, o->e);
     if (rc == ERR_NOTFOUND) {
         rc = journal_corrupt(o->e, j->dir, 0,
-                             "the file \"identity\" is missing from a used data directory");
+                             "the file \"identity\" is missing, but the directory contains data");
     }
     in->has_identity = rc == 0;
     in->found.identity = j->identity;
@@ -191,7 +191,7 @@ int journal_inspect(struct env *env, const char *dir, struct journal_inspection 
     char *copy = mem_strndup(dir, strlen(dir));
     if (in->j == NULL || copy == NULL) {
         mem_free(copy);
-        return error_set(e, ERR_NOMEM, "no memory to read %s", dir);
+        return error_set(e, ERR_NOMEM, "out of memory while reading %s", dir);
     }
     in->j->env = in->j->slots.env = in->j->log.env = env;
     in->j->dir = copy;

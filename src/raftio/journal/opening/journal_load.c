@@ -41,7 +41,7 @@ static int read_segment(struct opening *o, size_t i, struct replay_segment *s, u
     struct journal *j = o->j;
     char *path = journal_segment_path(j->dir, o->numbers[i]);
     *s = (struct replay_segment){ .number = o->numbers[i] };
-    int rc = path == NULL ? error_set(o->e, ERR_NOMEM, "no memory to read the log")
+    int rc = path == NULL ? error_set(o->e, ERR_NOMEM, "out of memory while reading the log")
                           : journal_read_file(j->env, path, data, &s->size, o->e);
     if (rc == 0 && s->size > SEGMENT_FILE_MAX) {
         rc = journal_corrupt(o->e, path, 0, "the segment is too large");
@@ -57,7 +57,7 @@ static int replay_one(struct opening *o, struct replay_segment *s, bool first, b
 {
     char *path = journal_segment_path(o->j->dir, s->number);
     if (path == NULL) {
-        return error_set(o->e, ERR_NOMEM, "no memory to read the log");
+        return error_set(o->e, ERR_NOMEM, "out of memory while reading the log");
     }
     s->path = path;
     s->last = last;
@@ -70,7 +70,7 @@ static int replay_one(struct opening *o, struct replay_segment *s, bool first, b
         }
     } else if (rc == 0 &&
                !log_add_segment(&o->j->log, s->number, s->restarted ? 0 : s->first_index)) {
-        rc = error_set(o->e, ERR_NOMEM, "no memory to read the log");
+        rc = error_set(o->e, ERR_NOMEM, "out of memory while reading the log");
     }
     s->path = NULL;
     mem_free(path);
@@ -86,9 +86,12 @@ static int confirm_torn_write(struct opening *o, size_t i, const struct replay_s
     int rc = s->cut_bytes > 0 ? read_segment(o, i, &again, &data) : 0;
     if (rc == 0 && data != NULL &&
         (again.size != s->size || memcmp(again.data, s->data, s->size) != 0)) {
-        rc = error_set(o->e, ERR_IO, "%s: log segment %" PRIx64 " reads differently each time",
+        rc = error_set(o->e, ERR_IO,
+                       "%s: log segment %" PRIx64 " returned different data when it was read twice",
                        o->j->dir, s->number);
-        error_hint(o->e, "the disk or the memory fails; start the node again, and replace them");
+        error_hint(
+            o->e,
+            "the disk or the memory is faulty; restart the node, and replace the faulty hardware");
     }
     mem_free(data);
     return rc;
@@ -108,14 +111,15 @@ static int find_end(struct opening *o, const struct replay_segment *s, size_t la
     o->rewrite_from = position_segment(mark) == s->number ? position_offset(mark) : 0;
     if (s->sealed) {
         if (last + 1 == o->count) {
-            return fail_missing_segment(o, s->number + 1, "the one before it is sealed");
+            return fail_missing_segment(o, s->number + 1, "the previous segment is sealed");
         }
         o->number++;
         o->offset = 0;
     }
     if (mark > position_make(o->number, o->offset)) {
-        return fail_missing_segment(o, position_segment(mark),
-                                    "the durable mark says that it held acknowledged entries");
+        return fail_missing_segment(
+            o, position_segment(mark),
+            "the durable mark shows that it contained acknowledged entries");
     }
     return 0;
 }
@@ -124,7 +128,7 @@ int load_segments(struct opening *o)
 {
     struct journal *j = o->j;
     if (o->count == 0) {
-        return fail_missing_segment(o, 1, "there is none at all");
+        return fail_missing_segment(o, 1, "the directory has no log segments");
     }
     o->begin = o->count - 1;
     while (o->begin > 0 && o->numbers[o->begin - 1] + 1 == o->numbers[o->begin]) {
@@ -135,7 +139,7 @@ int load_segments(struct opening *o)
     j->recovery_data = mem_zalloc(n * sizeof *j->recovery_data);
     if (s == NULL || j->recovery_data == NULL) {
         mem_free(s);
-        return error_set(o->e, ERR_NOMEM, "no memory to read the log");
+        return error_set(o->e, ERR_NOMEM, "out of memory while reading the log");
     }
     j->recovery_count = n;
     size_t used = 0; /* Number of segments up to and including the last non-empty one. */
@@ -154,7 +158,8 @@ int load_segments(struct opening *o)
     if (rc == 0 && used == 0) {
         /* All segments are empty. That is valid only for a new log, which starts at segment 1. */
         if (s[0].number != 1 || j->slots.current_mark.a > position_make(1, 0)) {
-            rc = journal_corrupt(o->e, j->dir, 0, "the log is empty, but held entries before");
+            rc = journal_corrupt(o->e, j->dir, 0,
+                                 "the log is empty, but it previously contained entries");
         }
         o->number = s[0].number;
     } else if (rc == 0) {
@@ -202,7 +207,7 @@ static int zero_range(struct env *env, struct env_file *f, uint64_t from, uint64
     }
     uint8_t *zeros = mem_zalloc(to - from < ZERO_PIECE ? (size_t)(to - from) : ZERO_PIECE);
     if (zeros == NULL) {
-        return error_set(e, ERR_NOMEM, "no memory to clear the log's end");
+        return error_set(e, ERR_NOMEM, "out of memory while clearing the end of the log");
     }
     int rc = 0;
     while (from < to && rc == 0) {
@@ -218,7 +223,7 @@ static int open_segment(struct opening *o, uint64_t number, struct env_file **ou
 {
     struct journal *j = o->j;
     char *path = journal_segment_path(j->dir, number);
-    int rc = path == NULL ? error_set(o->e, ERR_NOMEM, "no memory to open the log")
+    int rc = path == NULL ? error_set(o->e, ERR_NOMEM, "out of memory while opening the log")
                           : j->env->ops->file_open(j->env, path, ENV_READ | ENV_WRITE | ENV_DIRECT,
                                                    out, o->e);
     if (rc != 0) {

@@ -101,7 +101,7 @@ int opening_list(struct opening *o)
     struct journal *j = o->j;
     int rc = j->env->ops->list_dir(j->env, j->dir, classify_file, o, o->e);
     if (rc == 0 && o->no_memory) {
-        rc = error_set(o->e, ERR_NOMEM, "no memory to list %s", j->dir);
+        rc = error_set(o->e, ERR_NOMEM, "out of memory while listing %s", j->dir);
     }
     if (rc == 0 && o->count > 0) {
         qsort(o->numbers, o->count, sizeof *o->numbers, compare_numbers);
@@ -114,7 +114,7 @@ int opening_lock(struct opening *o, int flags)
     struct journal *j = o->j;
     char *path = journal_path(j->dir, "lock");
     if (path == NULL) {
-        return error_set(o->e, ERR_NOMEM, "no memory to open %s", j->dir);
+        return error_set(o->e, ERR_NOMEM, "out of memory while opening %s", j->dir);
     }
     int rc = j->env->ops->file_open(j->env, path, flags, &j->lock, o->e);
     mem_free(path);
@@ -149,7 +149,7 @@ static int check_no_data(struct opening *o)
         char *path = journal_path(j->dir, name);
         uint8_t *data = NULL;
         size_t len = 0;
-        rc = path == NULL ? error_set(o->e, ERR_NOMEM, "no memory to open %s", j->dir)
+        rc = path == NULL ? error_set(o->e, ERR_NOMEM, "out of memory while opening %s", j->dir)
                           : journal_read_file(j->env, path, &data, &len, o->e);
         struct file_slot s = { 0 };
         if (rc == 0 && i < o->count) {
@@ -165,7 +165,7 @@ static int check_no_data(struct opening *o)
     }
     if (rc == 0 && has_data) {
         rc = journal_corrupt(o->e, j->dir, 0,
-                             "the file \"identity\" is missing from a used data directory");
+                             "the file \"identity\" is missing, but the directory contains data");
     }
     return rc;
 }
@@ -316,7 +316,8 @@ static void fill_recovery(struct opening *o)
         journal_track_entry_size(j, rec->first_index + i, o->replay.sizes[i]);
     }
     if (rec->cut_bytes > 0) {
-        log_warn("%s: a torn tail of %" PRIu64 " bytes was cut from the log (never acknowledged)",
+        log_warn("%s: dropped an incomplete write of %" PRIu64
+                 " bytes from the end of the log (never acknowledged)",
                  j->dir, rec->cut_bytes);
     }
 }
@@ -330,7 +331,7 @@ int journal_open(struct env *env, const char *dir, const struct journal_options 
     if (j == NULL || copy == NULL) {
         mem_free(j);
         mem_free(copy);
-        return error_set(e, ERR_NOMEM, "no memory to open %s", dir);
+        return error_set(e, ERR_NOMEM, "out of memory while opening %s", dir);
     }
     j->env = j->slots.env = j->log.env = env;
     j->dir = copy;

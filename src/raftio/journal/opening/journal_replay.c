@@ -51,11 +51,11 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
     case RECORD_ENTRY:
         if (rec->index != r->next_index || rec->index == UINT64_MAX) {
             return journal_corrupt(e, s->path, offset,
-                                   "entry %" PRIu64 " stands where entry %" PRIu64 " belongs",
+                                   "found entry %" PRIu64 " where entry %" PRIu64 " was expected",
                                    rec->index, r->next_index);
         }
         if (!grow_entries(r)) {
-            return error_set(e, ERR_NOMEM, "no memory to read the log");
+            return error_set(e, ERR_NOMEM, "out of memory while reading the log");
         }
         r->entries[r->entries_count] = (struct journal_entry){
             .term = rec->term, .type = rec->type, .data = rec->data, .len = rec->len
@@ -67,7 +67,7 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
     case RECORD_TRUNCATE:
         if (rec->index >= r->next_index || rec->index == 0) {
             return journal_corrupt(e, s->path, offset,
-                                   "truncation at %" PRIu64 " in a log that ends before it",
+                                   "truncation at %" PRIu64 " is past the end of the log",
                                    rec->index);
         }
         if (rec->index < r->first_index) {
@@ -78,7 +78,7 @@ static int replay_record(struct replay *r, struct replay_segment *s, uint64_t of
         return 0;
     case RECORD_RESTART:
         if (rec->index == UINT64_MAX) {
-            return journal_corrupt(e, s->path, offset, "restart at an impossible index");
+            return journal_corrupt(e, s->path, offset, "a restart record has an invalid index");
         }
         r->first_index = r->next_index = rec->index + 1;
         r->entries_count = 0;
@@ -125,7 +125,8 @@ static int check_tail(const struct replay *r, struct replay_segment *s, struct e
     uint64_t proof = zero ? 0 : find_durability_proof(r, s, bad);
     if (proof != 0) {
         return journal_corrupt(e, s->path, bad,
-                               "a record is damaged that was durable (see the one at %" PRIu64 ")",
+                               "a record is damaged, and the record at offset %" PRIu64
+                               " shows that it had been synced",
                                proof);
     }
     if (r->mark > position) {
@@ -150,7 +151,9 @@ int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
     s->end = 0;
     enum format_status status = segment_header_decode(s->data, s->size, r->node_id, &h);
     if (status == FORMAT_VERSION) {
-        return journal_corrupt(e, s->path, 8, "the segment's format version is not known here");
+        return journal_corrupt(
+            e, s->path, 8,
+            "the segment's format version is not supported by this version of usher");
     }
     if (status == FORMAT_FOREIGN) {
         return journal_corrupt(e, s->path, 16, "the segment belongs to another node");
@@ -159,15 +162,16 @@ int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
         return check_tail(r, s, e);
     }
     if (h.number != s->number || h.first_index == 0) {
-        return journal_corrupt(e, s->path, 24, "the segment calls itself number %" PRIx64,
+        return journal_corrupt(e, s->path, 24,
+                               "the segment's header is invalid or has the wrong number %" PRIx64,
                                h.number);
     }
     if (r->next_index == 0) {
         r->first_index = r->next_index = h.first_index;
     } else if (h.first_index != r->next_index) {
         return journal_corrupt(e, s->path, 32,
-                               "the segment goes on at entry %" PRIu64
-                               ", but the one before ends before entry %" PRIu64,
+                               "the segment starts at entry %" PRIu64
+                               ", but the previous segment ends before entry %" PRIu64,
                                h.first_index, r->next_index);
     }
     s->first_index = h.first_index;
@@ -187,7 +191,7 @@ int replay_segment(struct replay *r, struct replay_segment *s, struct error *e)
         s->end += size;
     }
     if (!bytes_are_zero(s->data + s->end, s->size - s->end)) {
-        return journal_corrupt(e, s->path, s->end, "there are bytes behind the segment's end");
+        return journal_corrupt(e, s->path, s->end, "there is data after the end of the segment");
     }
     return 0;
 }

@@ -141,9 +141,9 @@ void backup_close(struct backup_reader *r)
 static int fail_damaged(const struct backup_reader *r, uint64_t at, const char *what,
                         struct error *e)
 {
-    error_set(e, ERR_CORRUPT, "%s is no whole backup: at byte %llu %s", r->path,
+    error_set(e, ERR_CORRUPT, "%s is not a valid backup: at byte %llu, %s", r->path,
               (unsigned long long)at, what);
-    error_hint(e, "take another copy of the file, or an older backup; nothing was changed");
+    error_hint(e, "use another copy of the file or an older backup; nothing was changed");
     return ERR_CORRUPT;
 }
 
@@ -151,7 +151,7 @@ static int read_exact(struct backup_reader *r, uint64_t at, void *out, size_t le
 {
     size_t got = 0;
     int rc = r->env->ops->file_read(r->file, at, out, len, &got, e);
-    return rc == 0 && got != len ? fail_damaged(r, at + got, "it is cut short", e) : rc;
+    return rc == 0 && got != len ? fail_damaged(r, at + got, "the file is truncated", e) : rc;
 }
 
 static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struct backup_head *head,
@@ -164,25 +164,26 @@ static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struc
         return rc;
     }
     if (got < sizeof bytes && got >= 8 && memcmp(bytes, BACKUP_MAGIC, 8) == 0) {
-        return fail_damaged(r, got, "it is cut short", e);
+        return fail_damaged(r, got, "the file is truncated", e);
     }
     switch (decode_header(bytes, got, head)) {
     case FORMAT_OK: break;
     case FORMAT_VERSION:
-        error_set(e, ERR_BADARG, "%s is a backup in a format that this program does not know",
+        error_set(e, ERR_BADARG,
+                  "%s is a backup in a format that this version of usher does not support",
                   r->path);
         error_hint(e, "restore it with the version of usher that wrote it, or a newer one");
         return ERR_BADARG;
     case FORMAT_FOREIGN:
-        error_set(e, ERR_BADARG, "%s is not a backup of usher", r->path);
-        error_hint(e, "give a file that `usher backup FILE` has written");
+        error_set(e, ERR_BADARG, "%s is not an usher backup", r->path);
+        error_hint(e, "specify a file written by `usher backup FILE`");
         return ERR_BADARG;
-    default: return fail_damaged(r, 0, "its header is damaged", e);
+    default: return fail_damaged(r, 0, "the header is damaged", e);
     }
     r->frame = snapshot_header_for(head);
     uint8_t tail[SNAPSHOT_TRAILER_BYTES];
     if (size < sizeof bytes + sizeof tail) {
-        return fail_damaged(r, size, "it is cut short", e);
+        return fail_damaged(r, size, "the file is truncated", e);
     }
     r->at = sizeof bytes;
     r->end = size - sizeof tail;
@@ -191,7 +192,8 @@ static int read_header_and_trailer(struct backup_reader *r, uint64_t size, struc
         (snapshot_trailer_decode(tail, sizeof tail, &r->frame, &r->trailer) != FORMAT_OK ||
          r->trailer.bytes > size || r->trailer.blocks > size ||
          r->trailer.bytes + r->trailer.blocks * SNAPSHOT_BLOCK_HEADER != r->end - r->at)) {
-        rc = fail_damaged(r, r->end, "its end is missing or damaged (was it copied whole?)", e);
+        rc = fail_damaged(r, r->end,
+                          "the trailer is missing or damaged (was the file copied completely?)", e);
     }
     return rc;
 }
@@ -275,7 +277,7 @@ int backup_read(struct backup_reader *r, void *out, size_t len, size_t *got, str
         done += part;
     }
     if (done == 0 && (r->seen.blocks != r->trailer.blocks || r->seen.bytes != r->trailer.bytes)) {
-        return fail_damaged(r, r->end, "its end does not fit what stands before it", e);
+        return fail_damaged(r, r->end, "the trailer does not match the file's contents", e);
     }
     *got = done;
     return 0;

@@ -66,7 +66,7 @@ static int write_at_end(struct journal_snapshot_writer *w, const void *data, siz
 
 static int write_out(struct journal_snapshot_writer *w, struct error *e)
 {
-    int rc = w->out.failed ? error_set(e, ERR_NOMEM, "no memory to write a snapshot")
+    int rc = w->out.failed ? error_set(e, ERR_NOMEM, "out of memory while writing a snapshot")
                            : write_at_end(w, w->out.data, w->out.len, e);
     buf_clear(&w->out);
     return rc;
@@ -124,7 +124,7 @@ static void remove_old_snapshots(struct journal *j)
     struct found_snapshots f = { .n = 0 };
     struct error e = { 0 };
     if (j->env->ops->list_dir(j->env, j->dir, find_snapshot, &f, &e) != 0) {
-        log_warn("old snapshots stay: %s", e.message);
+        log_warn("cannot delete old snapshots: %s", e.message);
         return;
     }
     for (size_t i = 0; i < f.n; i++) {
@@ -134,7 +134,7 @@ static void remove_old_snapshots(struct journal *j)
         }
         char *path = newer < SNAPSHOTS_KEPT ? NULL : snapshot_path(j->dir, f.index[i], f.term[i]);
         if (path != NULL && j->env->ops->remove(j->env, path, &e) != 0) {
-            log_warn("an old snapshot stays: %s", e.message);
+            log_warn("cannot delete an old snapshot: %s", e.message);
         }
         mem_free(path);
     }

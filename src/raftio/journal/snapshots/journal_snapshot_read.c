@@ -56,7 +56,7 @@ static int read_exact(struct journal_snapshot_reader *r, uint64_t at, void *out,
     size_t got = 0;
     int rc = r->env->ops->file_read(r->file, at, out, len, &got, e);
     if (rc == 0 && got != len) {
-        rc = journal_corrupt(e, r->path, at + got, "the snapshot is cut short");
+        rc = journal_corrupt(e, r->path, at + got, "the snapshot is truncated");
     }
     return rc;
 }
@@ -75,18 +75,19 @@ static int read_header_and_trailer(struct journal_snapshot_reader *r, uint64_t i
     }
     enum format_status status = snapshot_header_decode(head, sizeof head, &r->header);
     if (status != FORMAT_OK || r->header.index != index || r->header.term != term) {
-        return journal_corrupt(e, r->path, 0,
-                               status == FORMAT_VERSION
-                                   ? "the snapshot's format version is not known here"
-                                   : "the snapshot's header is damaged");
+        return journal_corrupt(
+            e, r->path, 0,
+            status == FORMAT_VERSION
+                ? "the snapshot's format version is not supported by this version of usher"
+                : "the snapshot's header is damaged");
     }
     uint64_t frame = sizeof head + r->header.meta_len + sizeof tail;
     if (size < frame) {
-        return journal_corrupt(e, r->path, size, "the snapshot is cut short");
+        return journal_corrupt(e, r->path, size, "the snapshot is truncated");
     }
     buf_clear(meta);
     if (!buf_reserve(meta, r->header.meta_len)) {
-        return error_set(e, ERR_NOMEM, "no memory to read %s", r->path);
+        return error_set(e, ERR_NOMEM, "out of memory while reading %s", r->path);
     }
     rc =
         r->header.meta_len == 0 ? 0 : read_exact(r, sizeof head, meta->data, r->header.meta_len, e);
@@ -105,7 +106,7 @@ static int read_header_and_trailer(struct journal_snapshot_reader *r, uint64_t i
         r->trailer.bytes > body ||
         r->trailer.blocks != (body - r->trailer.bytes) / SNAPSHOT_BLOCK_HEADER ||
         (body - r->trailer.bytes) % SNAPSHOT_BLOCK_HEADER != 0) {
-        return journal_corrupt(e, r->path, size - sizeof tail, "the snapshot's end is damaged");
+        return journal_corrupt(e, r->path, size - sizeof tail, "the snapshot's trailer is damaged");
     }
     r->left = r->trailer.bytes;
     r->at = sizeof head + r->header.meta_len;
@@ -117,13 +118,13 @@ static int reader_open(struct env *env, const char *dir, uint64_t index, uint64_
 {
     struct journal_snapshot_reader *r = mem_zalloc(sizeof *r);
     if (r == NULL) {
-        return error_set(e, ERR_NOMEM, "no memory to read a snapshot");
+        return error_set(e, ERR_NOMEM, "out of memory while reading a snapshot");
     }
     r->env = env;
     r->path = snapshot_path(dir, index, term);
     r->block = mem_alloc(SNAPSHOT_BLOCK_MAX);
     int rc = r->path == NULL || r->block == NULL
-                 ? error_set(e, ERR_NOMEM, "no memory to read a snapshot")
+                 ? error_set(e, ERR_NOMEM, "out of memory while reading a snapshot")
                  : env->ops->file_open(env, r->path, ENV_READ, &r->file, e);
     if (rc != 0) {
         r->file = NULL;
