@@ -1,10 +1,10 @@
---- Admission: each ticket once, whichever door. What is kept is told in engine/admissions.lua.
+--- The check-in commands `admit` and `admissions`. engine/admissions.lua describes what they store.
 local helpers = require "engine.order_helpers"
 
--- Not required above, so that older nodes load a copy of this file.
+-- The module is loaded on use, because a copy of this file must load on older nodes that lack it.
 local function admissions() return require "engine.admissions" end
 
--- "2026-05-01T19:42:10Z"
+-- Formats milliseconds since 1970 as "2026-05-01T19:42:10Z".
 local function text_of(ms)
     local calendar, seconds = require "engine.calendar", ms // 1000
     local year, month, day = calendar.date(seconds // 86400)
@@ -12,7 +12,7 @@ local function text_of(ms)
         seconds % 60)
 end
 
---- The event that is meant: of an order for several one has to be named.
+--- Returns the event that the request is about. If the order spans several events, the request must name one.
 local function event_of(req)
     if req.event then return req.event end
     if #req.seats > 0 then return req.seats[1].event end
@@ -26,7 +26,7 @@ local function event_of(req)
     return event
 end
 
--- The places that are meant, as the order has them.
+-- Returns the places that the request names, or else all of the order's places at the event.
 local function places_of(req, event)
     if #req.seats > 0 then
         local _, found = helpers.without(req.order, req.seats)
@@ -43,8 +43,8 @@ local function places_of(req, event)
     return out
 end
 
---- An order's tickets for an event, and who of them is in. The id is raw, or a repeated request would be answered
---- with the order itself.
+--- Builds the response: the order's tickets for one event and their check-in status. The order's ID is raw JSON,
+--- because otherwise the engine would respond to a repeated request with the order itself.
 local function shown(tx, order, event, admitted)
     local out = { order = tx:raw(json.encode(order.id)), event = event.id, customer = order.customer,
         places = 0, admitted = 0, seats = json.list {} }
@@ -60,7 +60,7 @@ local function shown(tx, order, event, admitted)
     return out
 end
 
--- Refuses a ticket that was used. Tells when and where, and which of the order are still good.
+-- Rejects a ticket that was already used. The error says when and where, and which tickets are still unused.
 local function refuse_again(order, event, admitted, place, one)
     local left = {}
     for _, other in ipairs(order.seats) do
@@ -122,7 +122,7 @@ local function admit(tx, req)
     return shown(tx, order, event, admitted)
 end
 
---- Who is in, order by order, in the order of sale. One order is answered with all its tickets, in or not.
+--- Lists the orders that have check-ins, in the order of sale. With --order, returns that order even if it has none.
 local function list_admitted(tx, req)
     if req.order then
         return json.list { shown(tx, req.order, req.event, admissions().read(tx, req.order)) }

@@ -1,23 +1,22 @@
---- Taking seats: hold, book, best, extend, confirm.
+--- The commands that reserve seats: hold, book, best, extend and confirm.
 ---
---- Nearly every request is a `hold` or `book` that is granted, so these go straight to tx:take. Only
---- when it refuses do they look further: the customer may ask again for its own seats, or other seats
---- nearby may be granted.
+--- Nearly every request is a `hold` or `book` that succeeds, so these call tx:take directly. Only if that fails do they
+--- check whether the customer already has these seats, or whether other seats nearby are available.
 ---
---- For a few free seats the engine itself does what the compiled-in `hold` and `book` do
---- (src/policy/engine/direct_take.c). A copy of them always runs as it is written.
+--- For a few free seats, the engine runs a C version of the built-in `hold` and `book` instead
+--- (src/policy/engine/direct_take.c). A policy's copy of these commands always runs as written.
 local alternatives = require "engine.alternatives"
 local helpers = require "engine.order_helpers"
-local pcall = pcall -- a local is found faster than a global
+local pcall = pcall -- A local is faster to look up than a global.
 
--- "EVENT:SEAT" -> the ticket type there, "" for none.
+-- Returns a table that maps "EVENT:SEAT" to the place's ticket type, or to "" if it has none.
 local function tickets_of(places)
     local out = {}
     for _, place in ipairs(places) do out[place.event.id .. ":" .. place.label] = place.type or "" end
     return out
 end
 
---- The order of this customer that has exactly these seats with these tickets, or nil.
+--- Returns the customer's order that has exactly the requested seats and ticket types, or nil.
 local function own_order(req)
     local order
     for _, place in ipairs(req.seats) do
@@ -34,7 +33,7 @@ local function own_order(req)
     return order
 end
 
--- Would these seats be granted instead? The first gets the ticket type of the first that was asked for.
+-- Returns whether the rules would allow `seats` instead of the requested ones, with the same ticket types.
 local function granted(tx, req, hold, seats)
     local places = {}
     for k, seat in ipairs(seats) do places[k] = { seat = seat, type = req.seats[k].type } end
@@ -42,7 +41,8 @@ local function granted(tx, req, hold, seats)
         metadata = req.metadata, price = true }
 end
 
--- The seats as words of a command. `plain`: all are at the event that the command names.
+-- Formats seats as command arguments, with the requested ticket types. `plain` means that all of them are at the
+-- command's own event, so none needs an event prefix.
 local function words_of(req, seats, plain)
     local words = json.list {}
     for k, seat in ipairs(seats) do
@@ -53,8 +53,8 @@ local function words_of(req, seats, plain)
     return words
 end
 
---- The nearest seats that would be granted, as words, or nil. It tries a few close by, then looks through
---- the house once: this is a courtesy, not a search.
+--- Returns the nearest seats that the rules would allow, as command arguments, or nil. The search is not exhaustive: it
+--- tries a few blocks nearby and then scans the chart once.
 local function alternative_to(tx, req, hold)
     local first, one = req.seats[1], true
     local event = first.event
@@ -71,7 +71,7 @@ local function alternative_to(tx, req, hold)
     return seats and (not judged or granted(tx, req, hold, seats)) and words_of(req, seats, plain) or nil
 end
 
--- Adds to the refusal of a taken seat, or of a full area, what may be had instead.
+-- Adds available alternatives to the rejection of a taken seat or a full area.
 local function offer_instead(tx, req, hold, denial)
     local words, field, how = denial.alternative or alternative_to(tx, req, hold), "free_nearby", "free nearby: "
     if not words then
@@ -85,8 +85,8 @@ local function offer_instead(tx, req, hold, denial)
     denial.offered = { [field] = words, hint = denial.hint }
 end
 
---- What to answer when tx:take has refused: the customer's own order, if these seats are its already, else
---- the refusal with more help.
+--- Handles a rejection by tx:take. Returns the customer's own order if it already has these seats. Otherwise raises the
+--- rejection again with a better hint.
 local function refused(tx, req, hold, denial)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" then error(denial, 0) end
     local order = own_order(req)
@@ -131,14 +131,14 @@ local function events_of(tx, text)
     return out
 end
 
--- How long a hold over these events lasts unless the request says so.
+-- Returns the default duration of a hold that spans these events, which is the shortest of their `hold_ttl`.
 local function least_ttl(tx, events)
     local least = math.huge
     for _, event in ipairs(events) do least = math.min(least, tx:settings(event).hold_ttl) end
     return least
 end
 
--- Nothing was found. When a single rule has refused every block, its own words help most.
+-- Rejects a `best` request that found no seats. If one rule rejected every block, its own message is the most useful.
 local function refuse_best(req, reason, why)
     local denial = why and why.denial or {}
     deny { code = denial.code or why and "DENIED" or "TAKEN", message = denial.message or reason,
@@ -167,7 +167,8 @@ local function best(tx, req)
     if #choices == 0 then refuse_best(req, reason, why) end
     local order, denial = helpers.take_first(tx, choices,
         { customer = req.customer, hold = ttl, metadata = req.metadata })
-    if not order and why then refuse_best(req, reason, why) end -- about the seats, which were wanted first
+    -- Report why the numbered seats, the first choice, failed.
+    if not order and why then refuse_best(req, reason, why) end
     return order or error(denial, 0)
 end
 
@@ -184,12 +185,12 @@ local function extend(tx, req)
     return tx:extend(order, ends_at)
 end
 
---- Has the hold run out? Its time may be over before the order is marked as expired.
+--- Returns whether the hold has run out, which can happen shortly before the order is marked as expired.
 local function lapsed(tx, order)
     return order.status == "expired" or (order.status == "held" and order.expires_at <= tx.now)
 end
 
--- Refuses to confirm an expired hold unless all of its events allow that (late_confirm).
+-- Rejects the confirmation of an expired hold unless all of its events set `late_confirm`.
 local function check_late(tx, order)
     local event = helpers.never_late(tx, order)
     if not event then return end
@@ -214,7 +215,7 @@ local function confirm_order(tx, order, req)
     return tx:take { late = order, metadata = metadata }
 end
 
---- Nobody pays one price and is booked at another: a shop says with --price what it has charged.
+--- Rejects the request if the amount that the shop has charged (--price) differs from the order's price.
 local function check_price(wanted, price, booked)
     if wanted and wanted ~= price then
         deny { code = "CONFLICT", message = ("the order costs %d, not %d"):format(price, wanted),
@@ -222,7 +223,7 @@ local function check_price(wanted, price, booked)
     end
 end
 
--- A basket as it is answered: all its orders, and what they cost together.
+-- Builds the response for several orders: the list of orders and their total price.
 local function basket(req)
     local orders, sum, seen = json.list { req.order, table.unpack(req.others) }, 0, {}
     for _, order in ipairs(orders) do
@@ -236,7 +237,7 @@ local function basket(req)
     return { orders = orders, price = sum }
 end
 
---- Several orders are booked together or not at all.
+--- Confirms one or more orders. Either all of them are booked or none is.
 local function confirm(tx, req)
     if #(req.others or {}) == 0 then
         local was_booked = req.order.status == "booked"

@@ -1,4 +1,4 @@
---- The layouts of houses, each for all its events.
+--- The commands that manage seating charts. Several events can share one chart.
 local plan = require "engine.seating_plan"
 local helpers = require "engine.order_helpers"
 
@@ -16,15 +16,15 @@ local function charts(tx, req)
     return helpers.list(list, more, more and "charts --after " .. last)
 end
 
---- Every seat of a chart, for a picture of the house before an event is added.
+--- Returns every seat of a chart, so that a client can show a preview before it adds an event.
 local function seats_of(tx, id)
-    return require("engine.plan.write").full(tx:chart_plan(id)) -- here, so that older nodes load a copy of this file
+    return require("engine.plan.write").full(tx:chart_plan(id)) -- Loaded on use, because older nodes lack this module.
 end
 
---- The chart as a file of that form.
+--- Exports a chart in the requested format.
 local function chart(tx, req)
     local house = tx:chart_plan(req.chart)
-    local write = require "engine.plan.write" -- here, so that older nodes load a copy of this file
+    local write = require "engine.plan.write" -- Loaded on use, because older nodes lack this module.
     if req.form == "csv" then return write.csv(house) end
     if req.form == "ranges" then
         return write.ranges(house) or deny { code = "CONFLICT", message = "this chart cannot be written as ranges",

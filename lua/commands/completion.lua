@@ -1,4 +1,4 @@
---- What may stand in the place of an argument: of a policy's command only the policy knows.
+--- The command `complete-argument`. Completion functions of a policy's commands can only run inside the policy.
 local helpers = require "engine.order_helpers"
 
 local function complete(tx, req)

@@ -1,10 +1,10 @@
---- Events: what is sold, in which house, and whether it is open.
+--- The commands that add, change, remove and show events.
 local plan = require "engine.seating_plan"
 local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
 
-local SECONDS_MIN, SECONDS_MAX = 1000000000, 100000000000 -- in seconds 2001 to 5138, in ms before March 1973
+local SECONDS_MIN, SECONDS_MAX = 1000000000, 100000000000 -- 2001 to 5138 as seconds, but before 1974 as milliseconds
 local START_MIN_MS, START_MAX_MS = -62167219200000, 253402300799999 -- the years 0 to 9999
 local START_HINT = [[write "2026-05-01 20:00 Europe/Helsinki", "2026-05-01T20:00+03:00", or ms since 1970]]
 
@@ -78,12 +78,12 @@ local function attributes_of(text, event)
     return check_time(attributes, event and event.attributes or {}) and json.encode(attributes) or text
 end
 
---- The event's attributes with those of `merge` in place of its own; null removes one (RFC 7396).
+--- Returns the event's attributes as JSON, with the fields of `merge` replaced. A null value removes a field.
 local function merged(event, merge)
     if not merge then return nil end
     local own = event.attributes_text ~= "" and json.decode(event.attributes_text) or {}
     local changes = json.decode(helpers.object_text(merge, "merge"))
-    local given = require("engine.cjson").decode(merge) -- this one has nulls; required here for older nodes, too
+    local given = require("engine.cjson").decode(merge) -- This decoder keeps nulls. Older nodes lack it.
     if next(given) == nil then
         deny { code = "BADARG", message = "--merge changes nothing", hint = "--attributes sets all there are" }
     end
@@ -92,7 +92,7 @@ local function merged(event, merge)
     return json.encode(own)
 end
 
---- Whether it is a plan. Of charts' ids none begins with a bracket or has a blank.
+--- Returns whether `text` is a seating plan rather than a chart ID. IDs never start with a bracket or contain a space.
 local function is_plan(text)
     return text:find("^%s*[%[{]") or text:find("[\r\n]") or text:find("%s.*%d%s*%-%s*%d+%s*$")
 end
@@ -107,7 +107,7 @@ local function chart_for(tx, req)
     end
     local house = plan.parse(req.chart)
     local id, n = req.id, 1
-    while tx:chart(id) do -- an earlier event of that name left its chart behind
+    while tx:chart(id) do -- A removed event with the same ID may have left its chart.
         n = n + 1
         id = ("%s-%d"):format(req.id, n)
     end
@@ -127,13 +127,14 @@ local function add_event(tx, req)
     }
 end
 
---- Who keeps, gets and loses which seat by another chart.
+--- Summarizes which taken seats a change of chart keeps, moves, renames and loses.
 local function summary_of(changes)
     return { kept = changes.kept, moved = json.list(changes.moved), renamed = json.list(changes.renamed),
         lost = json.list(changes.lost) }
 end
 
---- Another chart for an event that has been sold. Nil while the cluster cannot do it by the seats' ids.
+--- Gives an event another chart and keeps its orders on their seats. Returns the changes, or nil if the chart stays the
+--- same or the cluster's feature level cannot remap seats yet.
 local function change_chart(tx, req)
     if not req.chart or req.chart == req.event.chart then return nil end
     local changes = tx:event_rechart(req.event, req.chart)
@@ -173,7 +174,8 @@ local function set_open(open)
     end
 end
 
---- Ends what lives at this event; orders over several events keep their other seats.
+--- Cancels all held and booked seats at an event, and returns the number of orders. An order that spans several events
+--- keeps its other seats.
 local function cancel_orders(tx, event)
     local ended = 0
     while true do
@@ -190,8 +192,8 @@ local function cancel_orders(tx, event)
     end
 end
 
---- Lines of people that are longer than a transaction can drop go in parts: the event is closed then,
---- and the answer says how to go on.
+--- Removes an event. If its waiting list or queue is too long to delete in one transaction, the event is only closed,
+--- and the response says how to continue.
 local function remove_event(tx, req)
     local id, ended = req.event.id, 0
     if req.cancel_orders then
@@ -243,7 +245,8 @@ local EVENT = { "event", "event", help = "the event's ID" }
 local ATTRIBUTES = { "attributes", "json",
     help = "a JSON object that describes the event, such as its title and start" }
 
---- Labels of what one customer has of an event, as JSON; whose seats are whose is for operators.
+--- Returns the labels of one customer's seats at the event as JSON, or nil without --customer. Only operators may see
+--- which seats a customer has.
 local function own_seats(tx, req)
     if not req.customer then return nil end
     if tx.user.access ~= "operator" and tx.user.access ~= "admin" then

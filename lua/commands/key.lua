@@ -1,5 +1,5 @@
---- Keys of programs that speak HTTP: told once, kept as a hash, one access level each. They lie among the
---- policy's values under a name that `set` cannot write; net/http/guard/http_login.c reads them.
+--- The command `key`, which manages API keys for HTTP clients. Only the hash of a key is stored. It is kept in the
+--- policy's key-value store under a prefix that `set` cannot write, and net/http/guard/http_login.c reads it.
 local PREFIX = "\1key:"
 local LEVELS = { "public", "client", "operator", "admin" }
 
@@ -72,7 +72,7 @@ return {
             CONFLICT = "A key with this name already exists.",
         },
         run = function(tx, req) return actions[req.action](tx, req) end,
-        again = function(tx, req) -- the secret is told once
+        again = function(tx, req) -- A repeated request does not get the secret again.
             if req.action == "list" then return actions.list(tx) end
             if req.action == "create" then return { name = req.name, access = req.access or "client" } end
             return { name = req.name, revoked = true }

@@ -1,7 +1,7 @@
---- The policy's own values: get, set, keys.
+--- The commands for the policy's key-value store: get, set and keys.
 local helpers = require "engine.order_helpers"
 
---- A value is JSON; a plain word stands for itself, so that `set mode strict` works.
+--- Parses a value as JSON. Text that does not look like JSON is taken as a string, so that `set mode strict` works.
 local function value_of(text)
     local value, message = json.decode(text)
     if value ~= nil or text == "null" then return value end

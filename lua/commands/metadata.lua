@@ -1,4 +1,4 @@
---- The note kept with an order, such as who comes: a shop learns that after the seats are held.
+--- The command `set-order`. A shop often learns details such as the buyer's name only after the seats are held.
 local helpers = require "engine.order_helpers"
 
 return {

@@ -1,11 +1,11 @@
---- Changing orders: move, set-seats, swap, split, give.
+--- The commands that change existing orders: move, set-seats, swap, split and give.
 local helpers = require "engine.order_helpers"
 
--- Who is in the house follows the seats. Not required above, so that older nodes load a copy of this file.
+-- Check-ins move with the seats. The module is loaded on use, because a copy of this file must load on older nodes.
 local function admissions() return require "engine.admissions" end
 
---- "FROM TO [FROM TO]...": the seats given up and the seats taken instead, which keep their
---- ticket types. Returns all that the order has afterwards, what it gives, and what it gets for each.
+--- Reads the arguments FROM TO [FROM TO]... Each new seat inherits the ticket type of the seat that it replaces.
+--- Returns three lists: all places of the order after the move, the places that it gives up, and their replacements.
 local function pairs_of(order, seats)
     if #seats % 2 ~= 0 then
         deny { code = "BADARG", message = "seats come in pairs: FROM TO, FROM TO ...",
@@ -23,7 +23,7 @@ local function pairs_of(order, seats)
     local rest, found = helpers.without(order, from)
     local at, got = 0, {}
     for _, place in ipairs(to) do
-        local open = place.count -- one FROM may be places of several ticket types
+        local open = place.count -- In an area, one FROM can cover several ticket types.
         while open > 0 do
             at = at + 1
             got[at] = { seat = place.seat, area = place.area, event = place.event,
@@ -45,7 +45,7 @@ local function move(tx, req)
     return order
 end
 
--- The places that the order has not got yet, of those that it is to have.
+-- Returns those of `seats` that the order does not have yet.
 local function gains_of(order, seats)
     local has, gains = {}, {}
     for _, place in ipairs(order.seats) do has[place.seat or place.area] = true end
@@ -55,9 +55,9 @@ local function gains_of(order, seats)
     return gains
 end
 
--- The nearest free seats that the order may have in place of the new ones, or nil.
+-- Returns the nearest block of free seats that the rules would allow instead of the new seats (`gains`), or nil.
 local function nearest(tx, order, seats, gains)
-    local at = {} -- label -> its number among the new ones
+    local at = {} -- Maps a label to its position in `gains`.
     for i, place in ipairs(gains) do
         if not place.seat or place.event ~= gains[1].event then return nil end
         at[place.label] = i
@@ -74,7 +74,7 @@ local function nearest(tx, order, seats, gains)
     end
 end
 
--- Names what can be had in place of the new seats, when one of them is taken.
+-- Adds available alternatives to a rejection if one of the new seats is taken. Returns the rejection.
 local function offer_instead(tx, order, seats, denial)
     local gains = gains_of(order, seats)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" or denial.alternative or #gains == 0 then return denial end
@@ -88,7 +88,7 @@ local function offer_instead(tx, order, seats, denial)
     return denial
 end
 
--- What the order has and these places: of an area as many more.
+-- Returns the order's places plus `seats`. Places in the same area with the same ticket type are added up.
 local function with_more(order, seats)
     local all, at = {}, {}
     for _, list in ipairs { order.seats, seats } do
@@ -106,7 +106,7 @@ local function with_more(order, seats)
     return all
 end
 
---- A hold grows, shrinks and changes its tickets as a buyer makes up their mind, and stays one order with one end.
+--- Replaces the seats of a hold, which keeps its ID and its expiry.
 local function set_seats(tx, req)
     local order = req.order
     helpers.need_live(order)
@@ -150,7 +150,7 @@ local function split(tx, req)
     return { orders = json.list { req.order, new } }
 end
 
---- A guest who makes an account, a ticket that is resold: the order stays as it is and gets another customer.
+--- Transfers an order to another customer. Nothing else about the order changes.
 local function give(tx, req)
     helpers.need_live(req.order)
     if req.order.customer == req.customer then return helpers.with(tx, req.order, { already = true }) end

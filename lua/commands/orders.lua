@@ -1,4 +1,4 @@
---- Looking at orders, explaining them, forgetting people.
+--- The commands that read orders, and `forget`, which anonymizes a customer.
 local queue = require "usher.queue"
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
@@ -42,7 +42,8 @@ local function names_of(rules)
     return out
 end
 
--- The rules and settings of an event now. An old deploy may have left it without its ruleset (`missing`).
+-- Returns an event's current rules and time limits. Sets `missing` if the active policy lacks the event's ruleset,
+-- which older versions allowed.
 local function rules_of(tx, event)
     local out = { event = event.id, ruleset = helpers.or_null(tx, event.ruleset) }
     if event.ruleset ~= "" and not tx:rulesets()[event.ruleset] then
@@ -56,7 +57,7 @@ local function rules_of(tx, event)
     return out
 end
 
--- The version that was active at a time, nil when it is not known any more.
+-- Returns the policy version that was active at `time`, or nil if it is no longer stored.
 local function version_at(tx, time)
     for version = tx.policy.version, 1, -1 do
         local record = tx:policy_record(version)
@@ -66,8 +67,8 @@ local function version_at(tx, time)
     return 0
 end
 
---- Which policy granted an order its seats, which judged its last change (a confirm keeps the seats), at
---- which entry of the log, and the rules of today.
+--- Reports which policy version granted an order its seats, which version was active at its last change, and which
+--- rules apply now. The two versions can differ because, for example, a confirmation keeps the seats.
 local function explain(tx, req)
     local order = req.order
     local version = order.policy

@@ -1,9 +1,8 @@
---- The policies of the cluster, as data: what `policy deploy`, `rollback`, `list` and `show`
---- (lua/commands/node/policy.lua) carry out. They are compiled in and no bundle can replace
---- them: whatever is deployed, the way back stays open.
+--- The transactions behind `policy deploy`, `rollback`, `list` and `show` (lua/commands/node/policy.lua). A bundle
+--- cannot replace these commands, so a bad policy can always be rolled back.
 local KEPT = 16
 
---- { ["policy.lua"] = text, ... } from JSON, or from the text of a lone policy.lua.
+--- Returns a table from file names to text. `source` is such a table as JSON, or the text of a single policy.lua.
 local function files_of(source)
     if not source:find("^%s*{") then return { ["policy.lua"] = source } end
     local files, message = json.decode(source)
@@ -25,7 +24,7 @@ local function newest(tx)
     return record and record.version or 0, record
 end
 
---- Refuses a change that was decided by looking at another version than the newest.
+--- Returns the newest version. Rejects the request if --expect names a different one.
 local function expect(tx, req)
     local version, record = newest(tx)
     if req.expect and req.expect ~= version then
@@ -67,8 +66,8 @@ end
 
 local function deploy(tx, req) return put(tx, req, files_of(req.source)) end
 
---- The version that a rollback to `version` brought back, or nil when that one was deployed. Older programs did
---- not record it: then it is the newest version with the same content.
+--- Returns the version that `version` restored, or nil if `version` was a normal deployment. Older releases did not
+--- record this, so for their versions it is the newest earlier one with the same content.
 local function source_of(tx, version)
     local record = version > 0 and tx:policy_record(version)
     if not record then return nil end
@@ -79,16 +78,15 @@ local function source_of(tx, version)
     end
 end
 
---- The version that a rollback without a number restores: the one before the active content was deployed. After
---- a rollback that is the one before the version it brought back, so that each goes a step further. 0 is the
---- default policy; nil: there is nothing before.
+--- Returns the version that a rollback without a number restores, or nil if there is none. That is the version before
+--- the active content was first deployed, so each further rollback goes one step back. 0 is the default policy.
 local function previous(tx, version)
     local source = version
     while source do version, source = source, source_of(tx, source) end
     return version > 0 and version - 1 or nil
 end
 
--- The version that a rollback from `version` restores, or nil.
+-- Returns the version that this request restores when `version` is the newest, or nil.
 local function restored(tx, req, version)
     return req.version or version > 0 and tx:policy_record(version) and previous(tx, version) or nil
 end
@@ -116,9 +114,9 @@ local function rollback(tx, req)
     return put(tx, req, files, { restored = to })
 end
 
--- ---- A request that comes again ---------------------------------------------------
--- Others may have deployed since. The answer is the newest version with these files, or the one behind --expect;
--- none when no such version is kept.
+-- ---- Repeated requests ------------------------------------------------------------
+-- Other policies may have been deployed since the first request. The response describes the newest version that has
+-- these files, or the one after --expect. It names no version if none of them is still stored.
 
 local function version_with(tx, req, files)
     local last = newest(tx)
@@ -143,7 +141,7 @@ local function rollback_again(tx, req)
     return answer_again(tx, req, to and content(tx, to), { restored = to })
 end
 
--- The answer of a version with its name, and what it restored.
+-- Builds the response for a version, including the policy's name and the version that it restored.
 local function described(tx, version, extra)
     local record = tx:policy_record(version)
     extra.name = record.name

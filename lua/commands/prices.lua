@@ -1,14 +1,14 @@
---- What seats cost: the price list of an event.
+--- The command `prices`, which returns the price list of an event.
 local policy = require "engine.policy"
 
--- What a ticket costs alone, and what is charged beside it; nil when there is none such.
+-- Returns the price of a single ticket and the charges on it, or nil if the policy does not sell such a ticket.
 local function quote(tx, place, kind)
     local granted, _, price, charges = tx:judge { verb = "take", customer = "guest", price = true, rules = false,
         seats = { { [place.seat and "seat" or "area"] = place, type = kind } } }
     if granted then return price, charges end
 end
 
--- The types that the policy names, or those of its list of prices.
+-- Returns the ticket types that the policy declares, or else those in its price list.
 local function types_of(settings) return settings.types or policy.ticket_types[settings.price] or {} end
 
 local function prices(tx, event, settings)
@@ -24,7 +24,7 @@ local function prices(tx, event, settings)
     return out
 end
 
--- A function is asked about one ticket of the first category.
+-- Lists the event's charges. If the policy computes them in a function, it is called for one sample ticket.
 local function charges(tx, event, settings)
     local out, list = json.list {}, settings.charges or {}
     if type(list) == "function" then list = select(2, quote(tx, event:samples()[1])) or {} end

@@ -1,15 +1,15 @@
---- Giving seats back: release, cancel, cancel-seat.
+--- The commands that free seats: release, cancel and cancel-seat.
 local helpers = require "engine.order_helpers"
 
---- The named places as the order has them; nil when they are all of it, or none is named.
+--- Returns the order's places that `seats` names, or nil if the request applies to the whole order.
 local function part_of(order, seats)
     if #seats == 0 then return nil end
     local rest, found = helpers.without(order, seats)
     return #rest > 0 and found or nil
 end
 
--- Releases some places of a hold. Its seats become an order of their own that ends: rules.rehold reads
--- from ended orders who held a seat, and for how long. A seat that merely left a hold would leave no trace.
+-- Releases some places of a hold. The seats are split into a separate order, which is then released. This leaves a
+-- record of who held each seat and for how long, which rules.rehold needs.
 local function release_some(tx, order, places)
     local seats, heads = {}, {}
     for _, place in ipairs(places) do
@@ -35,7 +35,7 @@ end
 
 local LEVELS = { public = 1, client = 2, operator = 3, admin = 4 }
 
---- Cancels by place. A client, who may not see other people's orders, has to say whose seat it is.
+--- Frees one seat. A client may not see other customers' orders, so it must name the customer.
 local function cancel_seat(tx, req)
     local seat, customer = req.seat.seat, req.customer
     if not seat then

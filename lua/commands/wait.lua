@@ -1,8 +1,8 @@
---- Waiting lists: wait, waits, unwait. How seats are given is told in usher/waiting_list.lua.
+--- The waiting list commands: wait, waits and unwait. engine/waiting_list.lua describes how seats are offered.
 local helpers = require "engine.order_helpers"
 local waiting_list = require "engine.waiting_list"
 
--- { child = 1 }, or nil when nobody has a ticket type.
+-- Counts the tickets of each type, as in { child = 1 }. Returns nil if no ticket has a type.
 local function tickets_of(types)
     local out
     for _, kind in ipairs(types or {}) do
@@ -27,7 +27,7 @@ local function check(req)
     if req.count < 1 or untyped < 0 then deny { code = "BADARG", message = "count: at least 1 seat" } end
     local places = req.event.seats_total
     for _, area in ipairs(req.event:areas()) do places = places + area.capacity end
-    if req.count > places then -- that wait would never end
+    if req.count > places then -- Such a party could never be seated.
         deny { code = "BADARG", message = ("event %s has %d places in all"):format(req.event.id, places) }
     end
     if not req.category then return end
@@ -38,7 +38,8 @@ local function check(req)
         hint = "it has " .. table.concat(req.event:categories(), ", ") }
 end
 
---- Where a wait that is asked for again has come to: its place, the order it was served with, or nothing.
+--- Responds to a repeated `wait` with the customer's current position, or with the order that they have received, or
+--- with `waiting = false` if they have left the list.
 local function wait_again(tx, req)
     local one, place = waiting_list.find(tx, req.event, req.customer)
     if one then return shown(req.event, one, place) end
@@ -47,8 +48,8 @@ local function wait_again(tx, req)
     return order and helpers.with(tx, order, out) or out
 end
 
--- Refuses a customer whom the rules would never offer seats. They judge as they will then: with the codes that
--- came along, and without the roles of the user who asks now.
+-- Rejects a customer to whom the rules would never offer seats. The rules are evaluated as they will be at the time of
+-- an offer: with the request's codes, and without the current user's roles.
 local function judge(tx, req)
     tx:with_codes(req.code or {}, tx.now)
     local granted, denial = tx:judge { verb = "wait", event = req.event, customer = req.customer,
@@ -57,8 +58,8 @@ local function judge(tx, req)
     if not granted then error(denial, 0) end
 end
 
---- Joins the line, if the rules on "wait" grant it. A customer gets seats at once when some are free for it and
---- for nobody in front. One that has an unconfirmed offer of this line is answered with that.
+--- Adds the customer to the waiting list if the rules allow it. Returns a hold immediately if there are free seats that
+--- nobody further ahead can use, or if the customer already has an unconfirmed offer from this list.
 local function wait(tx, req)
     check(req)
     if req.event.status ~= "open" then

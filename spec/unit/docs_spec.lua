@@ -1,14 +1,14 @@
--- docs/rules.md is made from the annotations, and those name what is there.
+-- Checks that the Lua API reference is current, and that the annotations that it is generated from are complete.
 local docs = dofile ".ci/docs/lua_api.lua"
 
 local read = require("spec.support.files").read
 
-describe("the policy reference", function()
-    it("is the page that ./dev docs makes now", function()
+describe("the Lua API reference", function()
+    it("is up to date", function()
         assert.equal(docs.text(), read(docs.page), "run ./dev docs")
     end)
 
-    it("annotates every method of tx and of events that C offers, and no other", function()
+    it("documents exactly the methods of tx and of events that C provides", function()
         local types = read "lua/usher/types.lua"
         local function annotated(class)
             local out = {}
@@ -26,7 +26,7 @@ describe("the policy reference", function()
         assert.same(offered('{ "([%w_]+)", event_[%w_]+ }', "event"), annotated "Event")
     end)
 
-    it("annotates the globals of a bundle, and every key of a policy, a rule and a command", function()
+    it("documents the globals of a bundle, and every key of a policy, a rule and a command", function()
         local types, source = read "lua/usher/types.lua", read "lua/engine/policy.lua"
         for _, name in ipairs { "policy", "rule", "deny", "command" } do
             assert.truthy(types:find("\nfunction " .. name .. "(", 1, true), name)
@@ -52,7 +52,7 @@ describe("the policy reference", function()
         for key in code:gmatch('_member%(L, t, "(%w+)"') do annotated("ArgumentSpec", key) end
     end)
 
-    it("has every shipped rule", function()
+    it("documents every built-in rule", function()
         local page = read(docs.page)
         for name in pairs(require "usher.rules") do
             if name ~= "time" then assert.truthy(page:find("### `rules." .. name .. "(", 1, true), name) end

@@ -1,7 +1,5 @@
-/* What a command definition is: names of types and levels, the check a definition must
- * pass before it enters the registry (command_registry.c), its usage line and its JSON.
- * The grammar of requests is in command_parse.c, that of single values in
- * command_value.c. */
+/* Validates command definitions and writes their usage and their JSON. command_parse.c parses whole
+ * requests, and command_value.c parses single values. */
 #include "command/command.h"
 
 #include <ctype.h>
@@ -38,7 +36,7 @@ const char *arg_type_name(int type)
 {
     return type >= 0 && type <= ARG_ONE_OF ? type_names[type] : "?";
 }
-/* Where a definition says no more itself: for help, prompts and completion. */
+/* Help, prompts and completion use these texts if an argument has no help of its own. */
 const char *arg_type_help(int type)
 {
     switch (type) {
@@ -117,7 +115,8 @@ void command_def_free(struct command_def *def)
     mem_free(def);
 }
 
-/* A command's or argument's name is typed by people and becomes a Lua name. */
+/* Returns whether a command or argument name is valid. It must be easy to type and usable in
+ * Lua. */
 static bool name_ok(const char *name)
 {
     size_t n = name == NULL ? 0 : strlen(name);
@@ -160,7 +159,7 @@ static int check_args(const struct command_def *def, struct error *e)
                 return error_set(e, ERR_BADARG, "two arguments are called '%s'", a->name);
             }
         }
-        /* A command of a node has no effects to leave out: it may mean something of its own. */
+        /* The common --dry-run only undoes transactions, so a node command may define its own. */
         bool own_dry_run = def->kind == COMMAND_NODE && strcmp(a->name, "dry-run") == 0;
         if (a->option && !own_dry_run && command_option_reserved(span_of(a->name))) {
             return error_set(e, ERR_BADARG, "--%s is an option of every command", a->name);
@@ -218,7 +217,8 @@ static void put_upper(struct buf *out, const char *name, size_t len)
     }
 }
 
-/* The word for one value: given, else D for a duration and the like, else the name. */
+/* Appends an argument's placeholder: its `meta`, its choices, a letter for its type, or its name in
+ * upper case. */
 static void put_meta(struct buf *out, const struct arg_def *a)
 {
     if (a->meta != NULL) {

@@ -1,8 +1,8 @@
-/* Command definitions and the argument grammar: one definition feeds console,
- * one-shot, RESP, HTTP, scripts and OpenAPI (HTTP and OpenAPI: planned).
+/* Command definitions, the registry that holds them, and the parser for requests. One definition
+ * serves the console, the command line, RESP, HTTP, scripts, OpenAPI and the manual.
  *
- * Definitions are made in Lua (`command{...}`) by the policy VM (kind
- * "transaction") and the script VM (kind "node") and collected in one registry. */
+ * Definitions are written in Lua as `command{...}`. The policy VM defines transaction commands, and
+ * the script VMs define node commands. */
 #ifndef USHER_COMMAND_H
 #define USHER_COMMAND_H
 
@@ -32,33 +32,33 @@ enum arg_type {
     ARG_ONE_OF,
 };
 const char *arg_type_name(int type);
-const char *arg_type_help(int type);  /* what such a word looks like; NULL: any text */
-int arg_type_parse(struct span name); /* -1 when unknown */
+const char *arg_type_help(int type);  /* Returns the default help for a type, or NULL. */
+int arg_type_parse(struct span name); /* Returns -1 for an unknown name. */
 
 enum access_level { ACCESS_PUBLIC, ACCESS_CLIENT, ACCESS_OPERATOR, ACCESS_ADMIN };
 const char *access_name(int level);
-int access_parse(struct span name); /* -1 when unknown */
+int access_parse(struct span name); /* Returns -1 for an unknown name. */
 
 enum command_kind { COMMAND_TRANSACTION, COMMAND_NODE };
-/* How a transaction command that never writes is read by default. */
-enum command_read { READ_NONE /* it writes */, READ_LOCAL, READ_LINEARIZABLE };
+/* The default consistency of a transaction command that only reads. */
+enum command_read { READ_NONE /* The command writes. */, READ_LOCAL, READ_LINEARIZABLE };
 
 struct arg_def {
-    char *name, *help, *dflt; /* dflt, help may be NULL */
-    char *meta;               /* the word in the usage; NULL: made from name and type */
+    char *name, *help, *dflt; /* `help` and `dflt` may be NULL. */
+    char *meta;               /* The placeholder in the usage. If NULL, it is derived. */
     int type;                 /* enum arg_type */
-    char **choices;           /* ARG_ONE_OF: NULL-ended */
-    bool many;                /* last positional, or a repeatable option */
-    bool pairs;               /* ARG_SEAT, many: FROM TO, a seat may be one's TO, another's FROM */
-    bool or_text;             /* ARG_JSON: text that does not begin like JSON is taken, too */
+    char **choices;           /* For ARG_ONE_OF, a NULL-terminated list. */
+    bool many;                /* The last positional argument, or an option, may repeat. */
+    bool pairs;               /* The seats are FROM TO pairs, so a seat may appear twice. */
+    bool or_text;             /* For ARG_JSON, also accept text that does not look like JSON. */
     bool optional;
-    bool completes; /* it has a function `complete` of its own */
-    bool option;    /* --name; ARG_BOOL options are flags without a value */
+    bool completes; /* The argument has its own `complete` function. */
+    bool option;    /* It is written as --name. An ARG_BOOL option takes no value. */
 };
 
 struct command_def {
     char *name, *group, *summary, *example;
-    char **aliases; /* NULL-ended */
+    char **aliases; /* A NULL-terminated list. */
     /* For help, OpenAPI and the manual. Each of these may be NULL. */
     char *since;              /* The version of Usher that introduced the command. */
     char *description;        /* Paragraphs, separated by empty lines. */
@@ -66,62 +66,66 @@ struct command_def {
     char *errors[ERR_COUNT_]; /* For each error code, when the command returns it. */
     bool console_only;        /* The command needs a terminal, so OpenAPI omits it. */
     int kind, access, read;
-    struct arg_def *args; /* positionals first, then options */
+    struct arg_def *args; /* The positional arguments, followed by the options. */
     size_t args_count;
-    unsigned refs; /* further holders (calls in progress); 0 in a new definition */
+    unsigned refs; /* The number of references in addition to the owner's. */
 };
-/* Gives up one hold; frees with mem_free everything (strings, arrays and `def` come from
- * mem_*) when it was the last. NULL is allowed. */
+/* Drops one reference. After the last one, frees the definition and everything in it with
+ * mem_free(). `def` may be NULL. */
 void command_def_free(struct command_def *def);
-/* 0 when the definition makes sense (registry_add asks); else ERR_BADARG. */
+/* Validates a definition. Returns 0 or ERR_BADARG. registry_add() calls this. */
 int command_def_check(const struct command_def *def, struct error *e);
-/* Options that every command has: no definition may use these names. */
+/* Returns whether `name` is one of the common options, which a definition may not use. */
 bool command_option_reserved(struct span name);
 
-/* The registry: name or alias -> definition. Later definitions of the same name
- * replace earlier ones of the same kind; a name of the other kind is refused (CONFLICT),
- * and so is an alias that is another command's name. A definition that makes no sense
- * (an argument after the one that repeats, a default of the wrong form) is BADARG. */
+/* The registry maps names and aliases to definitions. A definition replaces an earlier one with the
+ * same name and kind. registry_add() returns ERR_CONFLICT if the name belongs to a command of the
+ * other kind or an alias belongs to another command, and ERR_BADARG if the definition is invalid. A
+ * built-in command that was added after the first release never conflicts: the user's command hides
+ * it. */
 struct registry;
 struct registry *registry_new(void);
 void registry_free(struct registry *r);
-int registry_add(struct registry *r, struct command_def *def /* owned on 0 */, struct error *e);
+int registry_add(struct registry *r, struct command_def *def /* owned on success */,
+                 struct error *e);
 void registry_remove_kind(struct registry *r, int kind);
-/* Case-insensitive. */
+/* Returns the command with this name or alias, ignoring case, or NULL. */
 const struct command_def *registry_find(const struct registry *r, struct span name);
-/* The same, but NULL for a command of ours that gives its name up to a user's. */
+/* Like registry_find(), but returns NULL for a built-in command that a user's command may hide. */
 const struct command_def *registry_owner(const struct registry *r, struct span name);
-/* Another number after every change of the definitions. */
+/* Returns a counter that increases whenever the definitions change. */
 uint64_t registry_changes(const struct registry *r);
-const char *registry_nearest(const struct registry *r, struct span name); /* or NULL */
-/* Sorted by name. */
+/* For "did you mean"; may be NULL. */
+const char *registry_nearest(const struct registry *r, struct span name);
+/* These two list the visible commands, sorted by name. */
 size_t registry_count(const struct registry *r);
 const struct command_def *registry_at(const struct registry *r, size_t i);
-/* `--code X` and the like: whether the word after this one is a secret; and of `--code=X` how many
- * bytes may be shown, 0: all of it (command_secret.c). */
+/* These two find secret values, such as that of `--code X`. The first returns whether the argument
+ * after `word` is a secret. For `--code=X`, the second returns how many bytes may be shown, or 0 if
+ * `word` holds no secret. */
 bool command_hides_next(struct span word);
 size_t command_hides_after(struct span word);
-/* A word in front of any `--`: whether it is `--request` or `--request=ID`. */
+/* Returns whether `word` is `--request` or `--request=ID`. The caller must stop at `--`. */
 bool command_names_request(struct span word);
-/* "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]... [--metadata J]" */
+/* Appends the usage, such as "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]...". */
 void command_usage(const struct command_def *def, struct buf *out);
-/* Definition as a JSON object (help, completion, docs, OpenAPI). */
+/* Appends the definition as a JSON object, for help, completion and OpenAPI. */
 void command_json(const struct command_def *def, struct buf *out);
 /* Like command_json(), but without the description, the response and the errors. It is for callers
  * that read a definition once per call. */
 void command_brief_json(const struct command_def *def, struct buf *out);
 
-/* One request in normal form. Positional and option values as text, checked for
- * form (int, duration, id ...) but not yet resolved against the store. All memory
- * is in `arena`; spans of the caller's argv are copied. */
+/* One argument value of a parsed request. Its syntax is valid, but it has not been looked up in the
+ * store. Its memory belongs to the `struct call`. */
 struct call_value {
     const struct arg_def *def;
-    struct span text; /* a flag given: "true"; a choice in its defined spelling */
-    int64_t number;   /* int, money; duration in ms; bool 0 or 1; time: call_time_ms() */
-    bool plain;       /* seat: nothing but a label, no need for seat_word_parse() */
-    bool given;       /* false: the default */
+    struct span text; /* A flag is "true". A choice is spelled as in the definition. */
+    /* An int, money, a duration in ms, or a bool. For a time, use call_time_ms(). */
+    int64_t number;
+    bool plain; /* The seat is a bare label, so it needs no seat_word_parse(). */
+    bool given; /* False if this is the default value. */
 };
-/* A time in ms since 1970: "2h" is two hours before now_ms. */
+/* Returns a time argument in ms since 1970. A duration such as "2h" counts back from `now_ms`. */
 static inline int64_t call_time_ms(const struct call_value *v, uint64_t now_ms)
 {
     int64_t now = (int64_t)now_ms, ago = -v->number;
@@ -132,45 +136,48 @@ static inline int64_t call_time_ms(const struct call_value *v, uint64_t now_ms)
 }
 struct call {
     const struct command_def *def;
-    struct call_value *values; /* in definition order; many: repeated */
+    struct call_value *values; /* In definition order, one for each repetition. */
     size_t values_count;
-    struct span request; /* --request, may be empty */
+    struct span request; /* The value of --request. It may be empty. */
     bool dry_run;
-    uint64_t min_index; /* --min-index of reads */
-    int read;           /* enum command_read, after --local/--linearizable */
-    bool any_age;       /* --local was given: not even a session's own writes are waited for */
+    uint64_t min_index; /* The value of --min-index, or 0. */
+    int read;           /* enum command_read, after applying --local or --linearizable */
+    bool any_age;       /* --local was given, so the read does not wait for the session's writes. */
     struct buf arena;
-    struct buf argv; /* encoded: varint count, then bytes each; the command by its own name
-                        first, without --request. values point into it. */
+    /* The encoded arguments: a varint count, then each argument with its length. The first is the
+     * command's canonical name, and --request is left out. `values` point into this buffer. */
+    struct buf argv;
 };
-/* argv[0] is the command. ERR_NOTFOUND (unknown command, with the nearest) or
- * ERR_BADARG that says which argument, what is wrong, and the usage; TOOBIG over
- * REQUEST_ARGS_MAX or REQUEST_BYTES_MAX. `out` is zeroed, or was used before: then what it
- * held is given up and its memory is used again (the service parses without allocating).
- * On error it is empty. Its definition stays alive while it holds it, whatever happens to
- * the registry; where it matters, compare with registry_find(). */
+/* Parses a request whose first argument is the command. Returns ERR_NOTFOUND for an unknown
+ * command, ERR_BADARG with the usage as its hint, or ERR_TOOBIG beyond REQUEST_ARGS_MAX or
+ * REQUEST_BYTES_MAX.
+ *
+ * `out` must be zeroed or come from an earlier call, whose memory is then reused. It is empty after
+ * an error. The call holds a reference to its definition, which stays valid even if the registry
+ * replaces it; compare with registry_find() to detect that. */
 int call_parse(const struct registry *r, size_t argc, const struct span *argv, struct call *out,
                struct error *e);
 void call_free(struct call *c);
-/* Of command and values: tells a retry from another request under the same id. */
+/* Returns a hash of the command and its values. It distinguishes a retry from a different request
+ * with the same request ID. */
 uint64_t call_digest(const struct call *c);
-/* The first value of an argument or option by name, NULL when absent. */
+/* Returns the first value of the argument or option with this name, or NULL. */
 const struct call_value *call_value(const struct call *c, const char *name);
 
-/* One value checked for its type's form, as call_parse does: fills number, plain and,
- * for choices and bools, text. ERR_BADARG says what is expected, not for which argument. */
+/* Validates the syntax of one value and fills in `number` and `plain`. It normalizes `text` for
+ * choices and bools. The ERR_BADARG message does not name the argument. */
 int arg_check(const struct arg_def *def, struct call_value *v, struct error *e);
 
-/* A seat as a word: [EVENT:]LABEL | LABEL..LABEL | AREA*COUNT, then [=TYPE]; or
- * the JSON form {"seat":,"event":,"type":,"count":,"data":}. Spans point into `text`, or
- * into `scratch` when a JSON string has escapes. Only the form is checked. */
+/* A parsed seat argument. The syntax is [EVENT:]LABEL, LABEL..LABEL or AREA*COUNT, optionally
+ * followed by =TYPE, or a JSON object with "seat", "event", "type", "count" and "data". The spans
+ * point into the parsed text, or into `scratch` if a JSON string has escapes. */
 struct seat_word {
-    struct span event; /* empty: the command's own */
+    struct span event; /* Empty for the command's own event. */
     struct span label;
-    struct span to;   /* end of a range, else empty */
-    uint32_t count;   /* 0: no count was given */
-    struct span type; /* ticket type, may be empty */
-    struct span data; /* JSON text, may be empty */
+    struct span to;   /* The end of a range, or empty. */
+    uint32_t count;   /* 0 if no count was given. */
+    struct span type; /* The ticket type, or empty. */
+    struct span data; /* JSON text, or empty. */
 };
 int seat_word_parse(struct span text, struct buf *scratch, struct seat_word *out, struct error *e);
 

@@ -1,8 +1,9 @@
-/* A definition is read once per load, member by member, into memory of its own: it outlives
- * the Lua table, which a later bundle may replace while a call is still queued.
+/* Copies a Lua `command{...}` table into a struct command_def. The copy is needed because a new
+ * policy may replace the table while a call is still queued.
  *
- * The reading runs in a pcall: a table from a script may have metamethods, and memory may
- * run out. What was read until then hangs on the definition and is freed with it. */
+ * The table is read inside a pcall, because it may have metamethods and memory may run out.
+ * Everything is attached to the definition as soon as it is allocated, so one command_def_free()
+ * cleans up after an error. */
 #include "command/command_lua.h"
 
 #include <lauxlib.h>
@@ -14,7 +15,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-#define ARGS_MAX 64 /* arguments and options of one command */
+#define ARGS_MAX 64 /* The most arguments and options that one command may have. */
 
 struct reading {
     struct command_def *def;
@@ -34,8 +35,8 @@ static char *copy_text(lua_State *L, int index)
     return copy;
 }
 
-/* The text member `name` of the table at `t`; NULL when absent. A number or boolean (a
- * default) becomes text. */
+/* Returns a copy of the field `name` of the table at `t`, or NULL if it is absent. Numbers and
+ * booleans are converted to text. */
 static char *text_member(lua_State *L, int t, const char *name)
 {
     char *copy = NULL;
@@ -62,8 +63,8 @@ static bool flag_member(lua_State *L, int t, const char *name)
     return on;
 }
 
-/* Refuses keys of the table at `t` that are none of `names`: mostly misspelt ones. Of numbers those
- * from 1 to `places` are allowed. `what` begins the error. */
+/* Raises an error if the table at `t` has a key that is neither in `names` nor an integer from 1 to
+ * `places`. This catches misspelled keys. The message starts with `what`. */
 static void check_keys(lua_State *L, int t, const char *const *names, lua_Integer places,
                        const char *what)
 {
@@ -88,7 +89,8 @@ static void check_keys(lua_State *L, int t, const char *const *names, lua_Intege
     }
 }
 
-/* A list of texts as a NULL-ended array, which is stored in *to before it is filled. */
+/* Copies a list of strings into a NULL-terminated array. *to is set first, so that an error leaks
+ * nothing. */
 static void text_list(lua_State *L, int list, char ***to, const char *what)
 {
     if (lua_type(L, list) != LUA_TTABLE) {
@@ -98,7 +100,7 @@ static void text_list(lua_State *L, int list, char ***to, const char *what)
     *to = mem_zalloc((n + 1) * sizeof(**to));
     if (*to == NULL) {
         luaL_error(L, "no memory for a command");
-        return; /* never reached */
+        return; /* Not reached. */
     }
     for (size_t i = 0; i < n; i++) {
         if (lua_rawgeti(L, list, (lua_Integer)i + 1) != LUA_TSTRING) {
@@ -109,7 +111,8 @@ static void text_list(lua_State *L, int list, char ***to, const char *what)
     }
 }
 
-/* A word out of a set, by a parser that returns -1 for others; `otherwise` when absent. */
+/* Returns the field `name` as converted by `parse`, or `otherwise` if it is absent. Raises an error
+ * if `parse` returns -1. */
 static int word_member(lua_State *L, int t, const char *name, int (*parse)(struct span),
                        int otherwise)
 {
@@ -149,10 +152,11 @@ static struct arg_def *new_arg(lua_State *L, struct command_def *def)
     if (def->args_count == ARGS_MAX) {
         luaL_error(L, "more than %d arguments", ARGS_MAX);
     }
-    return &def->args[def->args_count++]; /* zeroed, and freed with the definition */
+    return &def->args[def->args_count++]; /* It is zeroed, and freed with the definition. */
 }
 
-/* The type at list place `at` of the table: a name, or one_of{...} as a table. */
+/* Reads an argument's type from position `at` of its table. The type is a name or a list of
+ * choices. */
 static void read_type(lua_State *L, int t, lua_Integer at, struct arg_def *arg)
 {
     int type = lua_rawgeti(L, t, at);
@@ -176,7 +180,7 @@ static void read_type(lua_State *L, int t, lua_Integer at, struct arg_def *arg)
     lua_pop(L, 1);
 }
 
-/* complete = function(ctx, prefix) ... end: what it gives is asked for by its place. */
+/* Returns whether the table has a `complete` function. The function itself stays in Lua. */
 static bool read_complete(lua_State *L, int t, const char *what)
 {
     int type = lua_getfield(L, t, "complete");
@@ -187,7 +191,7 @@ static bool read_complete(lua_State *L, int t, const char *what)
     return type == LUA_TFUNCTION;
 }
 
-/* The rest of an argument, whose name is set: {..., type, many=, default=, help=, ...}. */
+/* Reads everything about an argument except its name from the table at `t`. */
 static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *arg)
 {
     static const char *const keys[] = { "help",    "default",  "meta",    "many",     "pairs",
@@ -206,7 +210,7 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
     arg->optional = flag_member(L, t, "optional") || arg->dflt != NULL || arg->option;
 }
 
-/* args = { {"event", "event"}, ... } */
+/* Reads a list of arguments or options, such as { { "event", "event" }, ... }. */
 static void read_args(lua_State *L, int list, struct command_def *def, bool options)
 {
     static const char *const none[] = { NULL };
@@ -231,7 +235,8 @@ static int by_name(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
-/* options = { note = { "string", help = ... }, ... }; sorted, a table has no order. */
+/* Reads options given by name, such as { note = { "string" } }. They are sorted, because a table
+ * has no order. */
 static void read_named_options(lua_State *L, int table, struct command_def *def)
 {
     size_t first = def->args_count;
@@ -243,7 +248,7 @@ static void read_named_options(lua_State *L, int table, struct command_def *def)
         struct arg_def *arg = new_arg(L, def);
         arg->option = true;
         arg->name = copy_text(L, -2);
-        if (lua_type(L, -1) == LUA_TSTRING) { /* note = "string" */
+        if (lua_type(L, -1) == LUA_TSTRING) { /* The short form: note = "string" */
             lua_createtable(L, 1, 0);
             lua_insert(L, -2);
             lua_rawseti(L, -2, 1);
@@ -259,7 +264,7 @@ static void read_named_options(lua_State *L, int table, struct command_def *def)
 
 /* ---- The definition ------------------------------------------------------------------------- */
 
-/* The text member of the table at 1, or this text: never NULL, for those who compare it. */
+/* Returns a copy of the definition's field `name`, or of `otherwise`. Never returns NULL. */
 static char *text_or(lua_State *L, const char *name, const char *otherwise)
 {
     char *text = text_member(L, 1, name);
@@ -368,7 +373,7 @@ static void shrink_args(struct command_def *def)
     }
 }
 
-/* [table, (struct reading *)] */
+/* Reads a whole definition. Runs in a pcall, with the table and a struct reading * as arguments. */
 static int read_protected(lua_State *L)
 {
     const struct reading *r = lua_touserdata(L, 2);

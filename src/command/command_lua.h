@@ -1,4 +1,4 @@
-/* `command{...}` in Lua -> struct command_def (docs/lua.md, Commands), for both VMs. */
+/* Converts a Lua `command{...}` table to a struct command_def, for both policies and scripts. */
 #ifndef USHER_COMMAND_COMMAND_LUA_H
 #define USHER_COMMAND_COMMAND_LUA_H
 
@@ -6,9 +6,9 @@
 
 #include "command/command.h"
 
-/* Reads the table at `index`. kind: enum command_kind, which the table's `kind` must not
- * contradict. 0: *def is new and the caller's (command_def_free). ERR_BADARG: e names the
- * command and the member. Never raises; leaves the stack as it was. */
+/* Reads the table at `index`, which must define a command of this `kind` (enum command_kind). On
+ * success the caller frees *def with command_def_free(). Otherwise returns ERR_BADARG, with a
+ * message that names the command and the field. Never raises, and leaves the stack unchanged. */
 int command_def_from_lua(lua_State *L, int index, int kind, struct command_def **def,
                          struct error *e);
 

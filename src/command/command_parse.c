@@ -1,23 +1,23 @@
-/* The argument grammar: words of a request -> checked values in definition order.
+/* Parses the arguments of a request into validated values, in the order of the definition.
  *
- * Hot path: `HOLD 1 ann A1 A2` takes two allocations and well under a microsecond. The
- * words are copied once, into `argv` (the form in which a request is forwarded and
- * logged), and values point into that copy.
+ * This is on the hot path: `HOLD 1 ann A1 A2` takes at most two allocations and well under a
+ * microsecond. The arguments are copied once, and the values point into that copy. A call has two
+ * buffers:
  *
- *   argv      varint count, then length and bytes of each word; reserved for the longest
- *             case before the first word is put, so that spans into it never move
- *   arena     one array of struct call_value: first the result, behind it the options as
- *             they came (they are sorted into definition order at the end)
+ * - `argv` holds the encoded arguments, as they are forwarded and logged. Its largest possible size
+ *   is reserved first, so that spans into it never move.
+ * - `arena` is an array of struct call_value. The result comes first, followed by the options in
+ *   the order of arrival. The options are sorted into the result at the end.
  *
- * How it fails: the first wrong word ends the parse with a sentence that names the
- * argument, and with the usage as the hint. Nothing is kept then.
+ * The first invalid argument ends the parse. The error names the argument, and its hint is the
+ * usage.
  *
  * Invariants:
- *   1. values_count <= cap, the number the arena was made for.
- *   2. argv and arena are never reallocated once a value points into them.
- *   3. call_digest() depends on names and texts given, never on the order of options, on
- *      spelling of the command, on defaults or on the position of an argument in its
- *      definition: a retry after an upgrade has the same digest. */
+ * 1. values_count <= values_cap, the number of values that the arena was sized for.
+ * 2. argv and arena are never reallocated once a value points into them.
+ * 3. call_digest() depends only on the names and values that were given. It does not depend on the
+ *    order of options, the spelling of the command, defaults, or an argument's position in the
+ *    definition, so a retry after an upgrade has the same digest. */
 #include <string.h>
 
 #include "base/assert.h"
@@ -33,16 +33,16 @@ struct parse {
     const struct command_def *def;
     const struct span *argv;
     size_t argc, at;
-    struct call_value *options; /* as they came */
+    struct call_value *options; /* In the order of arrival. */
     size_t options_count, values_cap;
-    const struct arg_def *positional; /* next one, or the one that repeats */
-    const struct arg_def *end;        /* behind the last definition */
-    size_t words;                     /* words put into argv */
+    const struct arg_def *positional; /* The next positional argument, or the repeating one. */
+    const struct arg_def *end;        /* Just past the last argument definition. */
+    size_t words;                     /* The number of arguments copied to call->argv. */
     bool seen_request, seen_min_index;
     struct error *e;
 };
 
-/* Every wrong request ends here: the usage is what the caller needs next. */
+/* Adds the usage as the error's hint unless it already has one. Returns `code`. */
 static int add_usage(struct parse *p, int code)
 {
     if (p->e != NULL && p->e->hint[0] == 0) {
@@ -71,8 +71,8 @@ static struct span put_word(struct parse *p, struct span word)
     return span_make(at, word.len);
 }
 
-/* The count stands before the words and is known only after them (--request is left out):
- * two bytes are kept for it, a varint padded with a continuation bit. */
+/* Writes the argument count at the start of argv. The count is known only at the end, because
+ * --request is left out, so two bytes are reserved for a padded varint. */
 static void put_count(struct parse *p)
 {
     uint8_t *at = p->call->argv.data;
@@ -195,7 +195,7 @@ static int request_option(struct parse *p, struct span inlined)
         return add_usage(p, ERR_BADARG);
     }
     p->seen_request = true;
-    p->call->request = value; /* copied behind the words at the end */
+    p->call->request = value; /* call_parse() copies it at the end. */
     return 0;
 }
 
@@ -223,7 +223,7 @@ static int min_index_option(struct parse *p, struct span inlined)
     return 0;
 }
 
-/* Options of every command. *known is false for any other. */
+/* Parses one of the options that every command has. Sets *known to false for any other option. */
 static int common_option(struct parse *p, struct span name, struct span inlined, bool *known)
 {
     const struct command_def *def = p->def;
@@ -297,7 +297,7 @@ static int own_option(struct parse *p, const struct arg_def *def, struct span in
     return put_value(p, &p->options[p->options_count++], def, text);
 }
 
-/* p->argv[p->at] is "--name" or "--name=value". */
+/* Parses the option at p->argv[p->at], which is "--name" or "--name=value". */
 static int take_option(struct parse *p)
 {
     struct span word = p->argv[p->at];
@@ -344,10 +344,11 @@ static void put_default(struct parse *p, const struct arg_def *def)
     ASSERT(p->call->values_count < p->values_cap);
     struct call_value *v = &p->call->values[p->call->values_count++];
     *v = (struct call_value){ .def = def, .text = span_of(def->dflt) };
-    (void)arg_check(def, v, NULL); /* checked when the definition was added */
+    (void)arg_check(def, v, NULL); /* The default was validated with the definition. */
 }
 
-/* Optional positionals that were not given, then options, in definition order. */
+/* Appends the defaults of the omitted positional arguments and then the options, in definition
+ * order. Fails if a required argument is missing. */
 static int finish_values(struct parse *p)
 {
     struct call *c = p->call;
@@ -439,7 +440,8 @@ static int unknown_command(const struct registry *r, struct span name, struct er
     return ERR_NOTFOUND;
 }
 
-/* Memory for everything, and the command's own name as the first word. */
+/* Reserves all memory for the call, and writes the command's canonical name as the first
+ * argument. */
 static int reserve_memory(struct parse *p, size_t bytes)
 {
     struct call *c = p->call;
@@ -459,7 +461,7 @@ static int reserve_memory(struct parse *p, size_t bytes)
     return 0;
 }
 
-/* Empty, but with its memory. */
+/* Empties a call but keeps its buffers for reuse. */
 static void call_clear(struct call *c)
 {
     struct buf arena = c->arena, argv = c->argv;
@@ -493,12 +495,12 @@ int call_parse(const struct registry *r, size_t argc, const struct span *argv, s
         rc = parse_words(&p);
     }
     if (rc != 0) {
-        out->def = NULL; /* not held yet */
+        out->def = NULL; /* No reference has been taken yet. */
         call_clear(out);
         return rc;
     }
     put_count(&p);
-    if (p.seen_request) { /* behind the last word, outside argv.len */
+    if (p.seen_request) { /* Store the request ID after the last argument, outside argv.len. */
         char *at = (char *)out->argv.data + out->argv.len;
         ASSERT(out->argv.cap - out->argv.len >= out->request.len);
         memcpy(at, out->request.data, out->request.len);

@@ -1,16 +1,15 @@
-/* The registry of commands: one look-up per request, lists for help.
+/* The registry of commands. It has an array of definitions sorted by name, and a small
+ * open-addressing hash table from each name and alias to its definition. Definitions only change
+ * when a node starts, a policy is deployed or scripts are reloaded, so every change rebuilds the
+ * table.
  *
- * Two arrays: definitions sorted by name, and a small open-addressing table from every
- * lower-cased name and alias to its definition. Definitions change when a node starts
- * and when a policy is deployed, so the table is simply rebuilt then.
- *
- * A command that came after the first release gives way to a user's own of that name. It is kept
- * behind the others, unseen, and is back when the name is free.
+ * A built-in command that was added after the first release yields to a user's command with the
+ * same name. It stays hidden at the end of the array, and reappears when the name is free again.
  *
  * Invariants:
- *   1. every name and alias leads to exactly one definition.
- *   2. the table is at most half full, so a look-up ends at an empty slot.
- *   3. a definition lives as long as the registry or one call holds it. */
+ * 1. Every name and alias maps to exactly one definition.
+ * 2. The hash table is at most half full, so a lookup always reaches an empty slot.
+ * 3. A definition lives as long as the registry or a call holds a reference to it. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,7 +19,7 @@
 
 struct registry_slot {
     struct span name;
-    const struct command_def *def; /* NULL: empty */
+    const struct command_def *def; /* NULL if the slot is empty. */
 };
 
 struct registered {
@@ -31,9 +30,9 @@ struct registered {
 struct registry {
     struct registered *defs;
     size_t count, cap;
-    size_t shown; /* the first so many are not hidden */
+    size_t shown; /* The number of visible definitions, which come first. */
     struct registry_slot *slots;
-    size_t slots_count; /* a power of two, or 0 */
+    size_t slots_count; /* A power of two, or 0. */
     uint64_t changes;
 };
 
@@ -56,7 +55,7 @@ void registry_free(struct registry *r)
     mem_free(r);
 }
 
-/* FNV-1a over lower-cased bytes: names are short. */
+/* Hashes a name with FNV-1a, ignoring case. */
 static size_t name_hash(struct span name)
 {
     uint32_t h = 2166136261u;
@@ -116,7 +115,7 @@ static size_t names_of(const struct command_def *def)
     return n;
 }
 
-/* Memory for `names` names, taken before anything changes. */
+/* Allocates an empty hash table for `names` names, and sets *count to its size. */
 static struct registry_slot *slots_new(size_t names, size_t *count)
 {
     size_t n = 16;
@@ -290,7 +289,8 @@ void registry_remove_kind(struct registry *r, int kind)
     }
 }
 
-/* A better name is offered, in order of distance; of two equally near ones the first. */
+/* Returns the name with the smallest edit distance, if it is close enough. Ties are broken
+ * alphabetically. */
 const char *registry_nearest(const struct registry *r, struct span name)
 {
     const char *best = NULL;

@@ -1,4 +1,4 @@
-/* Which words of a request are nobody's business: what `monitor` and `log` show as ***. */
+/* Identifies the secret values in a request, which `monitor` and `log` show as ***. */
 #include <string.h>
 
 #include "command/command.h"

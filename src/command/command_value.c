@@ -1,8 +1,6 @@
-/* One value of a request: what a type looks like as text.
- *
- * Only the form is checked here; whether an event or a seat of that name exists is asked
- * where the store is (the policy VM). Error texts say what was given and what is wanted;
- * the caller puts the argument's name before them. */
+/* Validates the syntax of a single argument value. Whether an event or a seat exists is checked
+ * later, by the policy VM. Error messages say what was given and what is expected, and the caller
+ * prefixes them with the argument's name. */
 #include <string.h>
 
 #include "base/json_read.h"
@@ -13,7 +11,7 @@
 #include "base/time_zone.h"
 #include "command/command.h"
 
-/* What is shown of a wrong value: short, and never longer than a line. */
+/* Expands to the printf arguments for "%.*s" that show at most 60 bytes of an invalid value. */
 #define SHOWN(s) (int)((s).len < 60 ? (s).len : 60), (s).data != NULL ? (s).data : ""
 
 static int refuse_value(struct error *e, struct span text, const char *wanted)
@@ -45,7 +43,8 @@ static struct span tail_from(struct span s, size_t at)
     return span_make(s.data + at, s.len - at);
 }
 
-/* "A1..A8": two labels. Leaves `label` as it is when there are no two dots inside. */
+/* Splits a range such as "A1..A8" into `label` and `to`. Does nothing if the label is not a
+ * range. */
 static void split_range(struct seat_word *out)
 {
     struct span s = out->label;
@@ -120,7 +119,8 @@ static int parse_plain_word(struct span text, struct seat_word *out, struct erro
 
 /* ---- Seats as JSON ------------------------------------------------------- */
 
-/* A string member. Escaped strings move when scratch grows, so it was reserved whole. */
+/* Reads a string field of a seat object. An escaped string is copied to `scratch`, which the caller
+ * has reserved in full so that earlier spans do not move. */
 static int json_member(struct json_scan *s, enum json_token token, struct buf *scratch,
                        struct span *out, struct error *e)
 {
@@ -216,7 +216,7 @@ int seat_word_parse(struct span text, struct buf *scratch, struct seat_word *out
 
 static int check_seat(struct call_value *v, struct error *e)
 {
-    /* Hot path: nearly every seat is nothing but a label. */
+    /* Fast path: nearly every seat is a bare label. */
     if (text_is_label(v->text)) {
         struct span s = v->text;
         size_t at;
@@ -235,8 +235,8 @@ static int check_seat(struct call_value *v, struct error *e)
 
 /* ---- Times --------------------------------------------------------------- */
 
-/* A moment, or how long ago: then the number is negative, since only who carries the command out
- * knows what time it is. */
+/* Parses a point in time, or a duration that counts back from now. A duration is stored as a
+ * negative number, because only the node that runs the command knows the current time. */
 static int check_time(struct call_value *v, struct error *e)
 {
     uint64_t ago;
@@ -294,7 +294,7 @@ static int check_choice(const struct arg_def *def, struct call_value *v, struct 
 
 static bool is_one_of(char c, const char *set) { return c != 0 && strchr(set, c) != NULL; }
 
-/* Text that is no JSON and is not meant to be: it begins like none. */
+/* Returns whether `text` is valid UTF-8 that does not start like JSON or like a file reference. */
 static bool is_plain(struct span text)
 {
     size_t i = 0;
@@ -319,7 +319,8 @@ static int check_json(const struct arg_def *def, struct call_value *v, struct er
     return rc;
 }
 
-/* A name that people gave: any printable line, blanks allowed. */
+/* Returns whether `s` is a valid free-form name: one line of printable UTF-8, which may contain
+ * spaces. */
 static bool is_title(struct span s)
 {
     for (size_t i = 0; i < s.len; i++) {
@@ -330,7 +331,7 @@ static bool is_title(struct span s)
     return s.len > 0 && s.len <= ID_BYTES_MAX && text_is_utf8(s);
 }
 
-/* "10", and "10.0" as spreadsheets and JavaScript write it. */
+/* Parses an integer. It also accepts "10.0", which spreadsheets and JavaScript may write. */
 static bool read_integer(struct span s, int64_t *n)
 {
     size_t end = s.len;
@@ -344,7 +345,7 @@ static bool read_integer(struct span s, int64_t *n)
 int arg_check(const struct arg_def *def, struct call_value *v, struct error *e)
 {
     uint64_t ms;
-    if (def->type != ARG_STRING) { /* copied out of a file: no name begins with a mark */
+    if (def->type != ARG_STRING) { /* Drop a byte order mark that was copied from a file. */
         v->text = text_without_mark(v->text);
     }
     switch (def->type) {

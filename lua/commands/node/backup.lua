@@ -1,6 +1,5 @@
---- Backups and snapshots (docs/operate.md). `usher backup FILE` and `backup FILE` in a console
---- write FILE where the operator is and never come here; over RESP and from scripts the file is
---- this node's.
+--- The commands `backup` and `snapshot` (docs/guides/backup.md). This `backup` writes a file on the node. The console
+--- and `usher backup` do not use it, because they stream the backup to the operator's machine.
 local node = ...
 
 return {

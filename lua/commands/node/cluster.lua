@@ -1,7 +1,7 @@
---- Commands about the node that is asked and its cluster.
+--- The commands that report the status of this node and of its cluster.
 local node = ...
 
---- The public part of node.status(), with the policy in force.
+--- Returns the public fields of node.status(), plus the active policy.
 local function status()
     local s = node.status()
     for _, own in ipairs { "members", "in_flight", "profile", "time_ms", "backup_ms", "resent", "resent_ms" } do
@@ -18,7 +18,7 @@ local function version_text(number)
     return ("%d.%d.%d"):format(number // 1000000, number // 1000 % 1000, number % 1000)
 end
 
---- One row for each member, from what it has last told this node.
+--- Returns one row for each member, with the status that it last reported to this node.
 local function overview()
     local rows, newest = json.list(), 0
     local members = node.members()
@@ -39,7 +39,7 @@ local function overview()
         "uptime_s", "age_ms" } }
 end
 
---- Commits an empty entry; -> microseconds, or nil, message, code, hint.
+--- Commits an empty log entry. Returns how many microseconds that took, or nil, message, code and hint.
 local function probe(timeout_ms)
     local id = node.change_id()
     while true do

@@ -1,16 +1,15 @@
---- `complete LINE`: candidates for the end of a console line that is a command. They are read from the cluster
---- with the rights of the user who asks: no orders for those who may not list them, and no arguments of a command
---- for those who may not run it.
+--- The command `complete`, which lists the candidates for the last word of a command line. Candidates are read with the
+--- user's own access level, so completion reveals nothing that the user could not otherwise see.
 local node = ...
 
-local MANY = 2000 -- candidates at most: more help nobody
+local MANY = 2000 -- More candidates than this are of no use.
 
--- Which seats a command wants, by the status they have now.
+-- For each command, the statuses of the seats that are worth offering.
 local WANTED = {
     hold = { free = true }, book = { free = true }, block = { free = true }, wait = {},
     unblock = { blocked = true }, ["cancel-seat"] = { held = true, booked = true },
 }
--- Which orders.
+-- For each command, the statuses of the orders that are worth offering.
 local ORDERS = {
     confirm = { held = true }, extend = { held = true }, release = { held = true },
     cancel = { held = true, booked = true }, move = { held = true, booked = true },
@@ -19,7 +18,7 @@ local ORDERS = {
 
 local function starts(text, prefix) return text:sub(1, #prefix) == prefix end
 
---- Words of a line and the byte at which the last one, which is being typed, begins.
+--- Splits a line into words, each with its byte offset. The last word is the one being typed, and may be empty.
 local function split(line)
     local words, at = {}, 1
     while true do
@@ -98,7 +97,7 @@ end
 function by_type.node(items, line)
     local members = {}
     for _, member in ipairs(usher.nodes() or {}) do members[member.address] = member end
-    if line.command.name == "add-node" then -- who is in the profile and not yet in the cluster
+    if line.command.name == "add-node" then -- Offer the profile's nodes that are not members yet.
         for _, address in ipairs((usher.config() or {}).nodes or {}) do
             if not members[address] then items:add(address, "in the profile, no member") end
         end
@@ -113,7 +112,7 @@ function by_type.bool(items)
     items:add("false")
 end
 
---- The event of the line: its first word that is one.
+--- Returns the ID of the event that the line names, or nil.
 local function event_of(line)
     for i, argument in ipairs(line.positionals) do
         if argument.type == "event" and line.given[i] then return (line.given[i]:match("^[^,]+")) end
@@ -173,7 +172,7 @@ end
 
 -- ---- A line -----------------------------------------------------------------------------------
 
---- Keys of the policy's own data that begin so.
+--- Adds the matching keys of the policy's key-value store.
 local function keys(items)
     for _, key in ipairs(usher.call("keys", items.prefix) or {}) do
         if type(key) == "string" then items:add(key) end
@@ -184,14 +183,14 @@ local function tasks(items)
     for _, task in ipairs(usher.ps() or {}) do items:add(task.id, ("%s %s"):format(task.name, task.state)) end
 end
 
--- "command argument" -> its candidates, where the type does not tell them.
+-- Maps "command argument" to a source of candidates, for arguments whose type does not determine one.
 local BY_PLACE = {
-    ["add-event chart"] = by_type.chart, ["add-showtime theater"] = by_type.chart, -- or a whole plan
+    ["add-event chart"] = by_type.chart, ["add-showtime theater"] = by_type.chart,
     ["get key"] = keys, ["set key"] = keys, ["keys prefix"] = keys, ["kill id"] = tasks,
 }
 
---- What the argument's own `complete` gives: a node command's runs here, a policy's in a read on this
---- node. nil when it has none, or fails.
+--- Calls the argument's own `complete` function. Returns nil if it has none or the call fails. For a policy's command,
+--- the function runs as a read on this node.
 local function own_words(command, argument, prefix)
     if not argument.complete then return nil end
     if command.kind == "node" then return node.complete(command.name, argument.name, prefix) end
@@ -215,7 +214,8 @@ local function describe(argument)
     return ("%s: %s%s"):format(name, argument.type, argument.help and ", " .. argument.help or "")
 end
 
---- Sorts the finished words into positionals and options.
+--- Parses the completed words of a line into positional arguments and options. `waiting` in the result is the option
+--- whose value is being typed, if any.
 local function read_line(command, words)
     local line = { command = command, positionals = {}, given = {}, options = {}, waiting = nil }
     for _, argument in ipairs(command.args) do

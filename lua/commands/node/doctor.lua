@@ -1,5 +1,5 @@
---- `doctor`: looks the whole cluster over from the node that is asked, and gives advice.
---- Scripts add checks of their own with check(name, fn) (docs/lua.md).
+--- The command `doctor`, which checks the whole cluster from this node and gives advice. Scripts can add their own
+--- checks with check(name, fn); see docs/guides/scripts.md.
 local node = ...
 
 local WORSE = { ok = 0, warn = 1, error = 2 }
@@ -14,7 +14,7 @@ local function names_of(list)
     return table.concat(names, ", ")
 end
 
---- Members whose last word is not older than some seconds.
+--- Returns the members that have reported their status within the last 5 seconds.
 local function fresh(members)
     local list = {}
     for _, member in ipairs(members) do
@@ -138,7 +138,7 @@ local function check_digest(members)
     return row("digest", "ok", ("%d of %d compared at an equal index: the same"):format(equal, #members))
 end
 
---- The nodes should agree on `key`; those that have told nothing yet do not count.
+--- Checks that all members report the same value for `key`. Members without a recent report are ignored.
 local function check_same(members, name, key, what, advice)
     local first, other
     for _, member in ipairs(fresh(members)) do
@@ -175,7 +175,7 @@ local function check_tzdata(members)
     return row("tzdata", "ok", ("version %s on %d of %d nodes"):format(first or "unknown", #versions, #members))
 end
 
---- Those of `members` that say `key` of their policy, and where the error of the first one is.
+--- Returns the members that report the flag `key`, and the first one's error location and policy version.
 local function that_say(members, key)
     local list = {}
     for _, member in ipairs(members) do
@@ -189,7 +189,7 @@ local function show(version, place)
     return file and ("`policy show %d --only %s`"):format(version, file) or ("`policy show %d`"):format(version)
 end
 
---- The row of a policy that a member could not load, or that fails; nil when there is no such member.
+--- Returns an error row if a member could not load the policy or has seen it fail. Otherwise returns nil.
 local function policy_trouble(told)
     local refused, place, version = that_say(told, "policy_refused")
     if #refused > 0 then
@@ -221,7 +221,7 @@ local function check_policy(members)
                 "a node that lags follows by itself; `policy list` shows what is active")
         end
     end
-    local active, loaded = node.policy(), #that_say(told, "policy_told") -- an older program does not tell
+    local active, loaded = node.policy(), #that_say(told, "policy_told") -- Older versions do not report this.
     return row("policy", "ok", ("%s, version %d, loaded on %s%d"):format(
         active.name ~= "" and active.name or "a policy without a name", active.version,
         loaded == #members and "all " or loaded .. " of ", #members))
@@ -267,7 +267,7 @@ local function check_files(members)
     return row("files", "ok", text)
 end
 
---- Scripts and handlers of the node that is asked.
+--- Checks whether a script on this node has failed to load or has raised errors.
 local function check_scripts()
     local failed, erring
     for _, script in ipairs(node.scripts()) do
@@ -284,7 +284,7 @@ local function check_scripts()
     return row("scripts", "ok", "none has failed here")
 end
 
---- As the node that sends knows them, or the log.
+--- Adds a warning for each webhook that is failing or has stopped.
 local function check_webhooks(rows)
     for _, webhook in ipairs(node.webhooks()) do
         local known = webhook.here or webhook.noted or {}
@@ -300,7 +300,7 @@ end
 
 local BACKUP_DAYS, DAY_MS = 7, 86400000
 
---- A node knows of the backups that were taken from it since its start.
+--- Checks the age of the last backup. A node only knows about the backups taken from it since it started.
 local function check_backup(status)
     local since = status.backup_ms > 0 and now() - status.backup_ms or status.uptime_ms
     if since < BACKUP_DAYS * DAY_MS then
@@ -311,7 +311,7 @@ local function check_backup(status)
         "`backup FILE`, or every night by a script; another node may have given one")
 end
 
---- Client libraries that send writes again by themselves, as far as this node has seen it since its start.
+--- Checks whether this node has seen a client resend a write without a request ID.
 local function check_clients(status)
     if status.resent == 0 then return row("clients", "ok", "none has sent a write twice here without a request id") end
     local hours = (now() - status.resent_ms) / 3600000

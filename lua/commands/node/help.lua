@@ -1,4 +1,4 @@
---- help: what commands there are and how each is used.
+--- The command `help`, which lists the commands and explains how to use each.
 local node = ...
 
 local function argument_lines(definition)
@@ -59,7 +59,7 @@ local function help_group(group)
     return #lines > 0 and table.concat(lines, "\n") or nil
 end
 
--- The order of the groups. Those of other scripts stand before `classic`.
+-- The order in which groups are listed. Any other groups come before `classic`.
 local GROUPS = { "events", "orders", "values", "policy", "cluster", "scripts", "session" }
 local PLACE = { classic = #GROUPS + 2 }
 for i, name in ipairs(GROUPS) do PLACE[name] = i end
@@ -88,7 +88,7 @@ local function help_all()
     return table.concat(lines, "\n")
 end
 
--- What is no command and yet looked for.
+-- Help topics that are not commands.
 local TOPICS = {
     console = [[
 Tab                  complete the current word
@@ -119,7 +119,7 @@ on, every, check, append, log.info, command
                      for node scripts: hooks, timers, checks, files, logging and new commands]],
 }
 
---- How many letters two words differ in; words far apart count as 99.
+--- Returns the edit distance between two words, or 99 if their lengths differ by more than 3.
 local function distance(a, b)
     if math.abs(#a - #b) > 3 then return 99 end
     local before, row = nil, {}

@@ -1,4 +1,4 @@
---- Commands that the console carries out itself. They are defined here for help and completion.
+--- Commands that the console runs itself. They are defined here only so that help and completion know them.
 
 local function own(name, text)
     return function() return nil, ("`%s` is the console's own: %s"):format(name, text), "BADARG" end

@@ -1,11 +1,11 @@
---- log: what the entries of the replicated log say.
+--- The command `log`, which decodes entries of the replicated log.
 local node = ...
 
 local COLUMNS = { "index", "term", "time", "user", "what" }
 
-local LIST_MAX = 1000 -- rows of an answer, as far as entries can be kept whole
+local LIST_MAX = 1000 -- A response ends after the entry that reaches this many rows.
 
---- A word that is too long for a line ends behind one of its characters.
+--- Truncates a long argument to 80 bytes without splitting a UTF-8 character.
 local function shorten(word)
     if #word <= 80 then return word end
     local to = 77
@@ -25,7 +25,7 @@ local function text_of(transaction)
     return table.concat(words, " ")
 end
 
---- Rows of one entry: one per transaction.
+--- Appends the rows for one log entry to `into`, one for each transaction.
 local function rows_of(entry, into)
     local function add(user, what, transaction)
         into[#into + 1] = {
@@ -42,14 +42,14 @@ local function rows_of(entry, into)
     end
     for _, transaction in ipairs(entry.transactions) do
         local what = text_of(transaction)
-        if transaction.command == "" then -- the node's own: expiry, dropping, records
+        if transaction.command == "" then -- The node created it, for example to expire a hold.
             what = #transaction.effects > 0 and table.concat(transaction.effects, ", ") or "(nothing)"
         end
         add(transaction.user, what, transaction)
     end
 end
 
---- Rows of these entries, as many as one answer has, and the last entry that is among them.
+--- Returns the rows for a range of entries, up to LIST_MAX, and the index of the last entry that is included.
 local function read(first, last)
     local rows = json.list()
     for index = first, last do
@@ -60,7 +60,7 @@ local function read(first, last)
     return rows, last
 end
 
---- "7", "7..12", "7..", "..12" -> first, last
+--- Parses a range such as "7", "7..12", "7.." or "..12". Returns its first and last index, or nil if it is invalid.
 local function range_of(text, oldest, newest, limit)
     if not text then return math.max(oldest, newest - limit + 1), newest end
     local single = text:match("^%d+$")

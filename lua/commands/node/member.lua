@@ -1,11 +1,11 @@
---- Commands that add, remove and replace members. The leader does the work (src/cluster/members); these commands
---- ask for it until it is done, tell its progress, and say how it ended.
+--- The commands that add, remove and replace members. The leader does the work (src/cluster/members). These commands
+--- poll it, print the progress and return the result.
 local node = ...
 
 local POLL = 0.1
 local COLUMNS = { columns = { "address", "old", "new", "change", "voters", "quorum", "message" } }
 
---- "host:port" or "[v6]:port", or nil and what is wrong.
+--- Returns true if `text` has the form "host:port" or "[IPv6]:port". Otherwise returns nil and a message.
 local function check_address(text)
     local host, port = text:match("^%[([%x:.]+)%]:([1-9]%d*)$")
     if not host then host, port = text:match("^([%w._-]+):([1-9]%d*)$") end
@@ -21,7 +21,7 @@ local function may_fail(voters) return voters - quorum_of(voters) end
 
 local function plural(n, one, many) return n == 1 and "1 " .. one or n .. " " .. many end
 
---- "4 voters, quorum 3, 1 may fail"
+--- Describes a cluster with this many voters, as in "4 voters, quorum 3, 1 may fail".
 local function strength(voters)
     return ("%s, quorum %d, %d may fail"):format(plural(voters, "voter", "voters"), quorum_of(voters),
         may_fail(voters))
@@ -39,7 +39,7 @@ local function percent(part, whole) return whole > 0 and math.min(100, part * 10
 
 local function megabytes(bytes) return ("%.1f MB"):format(bytes / 1000000) end
 
---- One line of progress.
+--- Returns a line that describes the current stage of a change, or nil.
 local function describe(state, address)
     local stage = state.stage
     if stage == "reaching" then
@@ -63,7 +63,8 @@ local function describe(state, address)
     return nil
 end
 
---- Asks until the change is done. Tells each step, and every few seconds what it still waits for.
+--- Starts a membership change and polls until it is done. Prints each new stage, and repeats it every few seconds.
+--- Returns the final state, or nil, message, code and hint.
 local function carry_out(ctx, kind, address, other, timeout_ms, force)
     local id, said, quiet, began = node.change_id(), nil, 0, now()
     while true do
@@ -83,7 +84,7 @@ local function carry_out(ctx, kind, address, other, timeout_ms, force)
     end
 end
 
---- Waits until this node has heard of the change, a moment after the leader.
+--- Waits up to 3 seconds for `check` to return true. This node learns of a change slightly later than the leader.
 local function settled(check)
     for _ = 1, 30 do
         if check() then return end
@@ -108,8 +109,8 @@ local function case(when, voters, reachable)
     }
 end
 
---- Voters and quorum before, after, and after one more failure. `plus` and `minus` are the
---- changes in voters, `lost` of the removed ones were reachable.
+--- Returns the voters and the quorum before a change, after it, and after one more failure. The change adds `plus`
+--- voters and removes `minus`, of which `lost` are reachable.
 local function rehearse(plus, minus, lost)
     local voters, reachable = 0, 0
     for _, member in ipairs(node.members()) do
@@ -130,7 +131,7 @@ local function rehearse(plus, minus, lost)
     }, { columns = { "case", "voters", "reachable", "quorum", "may_fail", "serves" } }
 end
 
---- Says the same in one line, which stays, before a change begins.
+--- Prints the effect on the quorum before a change starts.
 local function foretell(ctx, plus, minus, lost)
     local cases = rehearse(plus, minus, lost)
     if not cases then return end

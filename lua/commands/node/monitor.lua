@@ -1,4 +1,4 @@
---- monitor: requests as they arrive at the node that is asked.
+--- The command `monitor`, which prints requests as they arrive at this node.
 local node = ...
 
 local COLUMNS = { "time", "client", "user", "what" }

@@ -1,7 +1,6 @@
---- `policy VERB ...`: the life of the cluster's policy. Versions live in the replicated state
---- (lua/commands/policies.lua); this file looks, compares and rehearses. The programs of a
---- client read a policy's files, run its specs and hand them over as JSON
---- (src/console/programs); over RESP and in scripts the source is that JSON itself.
+--- The command `policy VERB`, which shows, compares, rehearses and deploys policies. The versions are stored in the
+--- replicated state by lua/commands/policies.lua. A bundle arrives here as JSON: the `usher` binary reads the files and
+--- runs their specs first (src/console/programs), while other clients send the JSON themselves.
 local node = ...
 
 -- ---- Differences ---------------------------------------------------------------------
@@ -12,10 +11,10 @@ local function lines_of(text)
     return out
 end
 
-local CELLS_MAX = 1000000 -- of the table below; larger files are shown as replaced
+local CELLS_MAX = 1000000 -- Limits the table in compare(). A larger change is shown as a replacement.
 local CONTEXT = 2
 
--- The difference of two files by their longest common subsequence: a list of { sign, line }.
+-- Compares two lists of lines by their longest common subsequence. Returns a list of { "+", "-" or " ", line }.
 local function compare(a, b)
     local out, first = {}, 1
     while first <= #a and first <= #b and a[first] == b[first] do
@@ -58,7 +57,7 @@ local function compare(a, b)
     return out
 end
 
--- The changes with a few lines around them; nil when there is none.
+-- Formats the changed lines with some context. Returns nil if nothing has changed.
 local function shown(changes)
     local keep, any = {}, false
     for i, change in ipairs(changes) do
@@ -106,7 +105,7 @@ end
 
 local verbs = {}
 
--- The third result of a failed call is its code: passed on as it came.
+-- Returns the results of a failed command. The code defaults to BADARG.
 local function refuse(message, code) return nil, message, code or "BADARG" end
 
 local function no_more(req, most, usage)
@@ -119,7 +118,8 @@ local function version_of(word)
     return n and n >= 0 and n or nil
 end
 
--- The files of a version; of the newest when no number is given.
+-- Returns the files, the number and the record of a version, which defaults to the newest. On failure, returns nil,
+-- message, code and hint.
 local function stored(version)
     if not version then
         local list, message, code, hint = usher.policies {}
@@ -131,7 +131,7 @@ local function stored(version)
     return record.files, version, record
 end
 
--- The files to compare or rehearse. Of version 0 that is the policy alone, without the default commands.
+-- Returns a version's files for a comparison or a rehearsal. For version 0 it omits the built-in commands.
 local function policy_of(version)
     local files, found, code, hint = stored(version)
     if found == 0 then files = { ["policy.lua"] = files["policy.lua"] } end
@@ -219,7 +219,7 @@ function verbs.deploy(req)
         return refuse("policy deploy takes one bundle; `usher policy deploy PATH` reads it from files")
     end
     local expect = req.expect
-    if not expect then -- the version seen when it was asked for
+    if not expect then -- Fail if another deployment gets in between.
         local files, version, code, hint = stored()
         if not files then return nil, version, code, hint end
         expect = version
@@ -235,7 +235,7 @@ function verbs.rollback(req)
     return done(usher.rollback_policy { version, expect = req.expect, author = req.author, request = req.request })
 end
 
--- Who may do what, as this node's profile says today: the log keeps only names.
+-- Returns the access level and the roles of each user in this node's profile. The log stores only user names.
 local function users()
     local out = {}
     for name, user in pairs(node.config().users or {}) do

@@ -1,7 +1,7 @@
---- Commands about what runs on the node: its scripts, and the scripts and statements of clients.
+--- The commands that manage this node's scripts and running tasks.
 local node = ...
 
---- Reads and runs all node scripts anew, then swaps them in: all, or none when one is broken.
+--- Loads all node scripts again and then activates them together. If any of them fails, none is replaced.
 local function reload(ctx)
     local done, message, code = node.reload("read")
     if not done then return nil, message .. "; the scripts go on as they were", code end

@@ -1,4 +1,4 @@
---- Commands about the connection: its user, the profile, the definitions of all commands.
+--- The commands that describe the session: its user, the node's profile and the available commands.
 local node = ...
 
 return {

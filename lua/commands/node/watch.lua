@@ -1,5 +1,5 @@
---- watch: a seat map that follows what commits, or every change as a line. Seats and their
---- states only: nobody's customer, order or code.
+--- The command `watch`, which shows a live seat map or prints each change as a line. It is public, so it shows only
+--- seats and their status, never a customer, an order or a code.
 local node = ...
 
 --- Waits for the next change. Fails with NOTREADY if the feed is silent because this node is cut off, so that the
@@ -12,7 +12,7 @@ local function next_change(feed)
     return nil, message, stale
 end
 
---- Until the feed breaks off, or the event is removed: that was its last change.
+--- Sends one event's changes after the log index `from`, until the event is removed or the feed fails.
 local function follow(ctx, feed, from, event)
     while true do
         ctx:resume("watch", event)
@@ -26,8 +26,8 @@ local function follow(ctx, feed, from, event)
     end
 end
 
---- Until the feed breaks off. A client whose node goes away asks the next one for what is behind the last entry that
---- it has been told whole; one entry may change several events.
+--- Sends the changes of all events until the feed fails. One entry can change several events, so a client that switches
+--- to another node resumes after the last entry that it has received completely.
 local function follow_all(ctx, feed, from)
     local last = from
     while true do
@@ -47,7 +47,7 @@ local function follow_all(ctx, feed, from)
     end
 end
 
---- The changes of all events, those behind a log index first if one is given.
+--- Follows the changes of all events, starting after the log index `after` if it is given.
 local function watch_all(ctx, after)
     if after then
         local feed <close> = node.feed("changes", "", after)
@@ -61,7 +61,7 @@ end
 
 local function watch_one(ctx, event)
     while true do
-        -- First the feed, then the seats: what commits between them is in both, and told apart by its index.
+        -- Subscribe before reading the seats, so that no change is missed. The index filters out duplicates.
         local feed <close> = node.feed("changes", event)
         local seats, message, code = usher.seats { event, full = true }
         if not seats then return nil, message, code end

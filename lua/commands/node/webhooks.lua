@@ -1,7 +1,7 @@
---- `webhooks`: what the receivers of the profile's `webhooks` have not taken yet, and why.
+--- The command `webhooks`, which shows the delivery status of the profile's webhooks, and retries or tests one.
 local node = ...
 
---- One row, as the node that sends knows it, or else as the log does.
+--- Returns a webhook's status. The sending node knows it directly, and other nodes read it from the replicated state.
 local function row_of(webhook)
     local known = webhook.here or webhook.noted
     if not known then return { webhook = webhook.webhook, url = webhook.url, state = "new", waiting = 0 } end
@@ -20,14 +20,14 @@ local function find(list, name)
         #names > 0 and "the profile has " .. table.concat(names, ", ") or "the profile has no `webhooks`"
 end
 
---- Any node may be asked: the one that sends sees the key within a second.
+--- Requests a retry by writing a key. This works from any node, because the sender checks the key every second.
 local function retry(webhook)
     local done, message, code, hint = usher.set("webhooks/" .. webhook.webhook .. "/retry", now())
     if not done then return nil, message, code, hint end
     return row_of(webhook)
 end
 
---- From the node that is asked: each may lead one day, and must get through.
+--- Sends a test message from this node. Any node can become the leader, so each must be able to reach the receiver.
 local function test(webhook)
     local at, name = now(), webhook.webhook
     local day = date(at)

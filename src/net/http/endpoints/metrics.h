@@ -1,5 +1,5 @@
-/* What requests were answered with and how long they took, counted for Prometheus. It listens to
- * the service, so requests of every surface count: RESP, HTTP, the console and scripts. */
+/* Counts the outcomes and durations of requests for Prometheus. It listens to the service, so it
+ * covers every interface: RESP, HTTP, the console and scripts. */
 #ifndef USHER_NET_HTTP_METRICS_H
 #define USHER_NET_HTTP_METRICS_H
 
@@ -7,12 +7,12 @@
 
 struct metrics;
 
-struct metrics *metrics_new(void);    /* NULL: out of memory */
-void metrics_free(struct metrics *m); /* behind the service */
+struct metrics *metrics_new(void);    /* Returns NULL if there is no memory. */
+void metrics_free(struct metrics *m); /* Call this after the service has closed. */
 void metrics_listen(struct metrics *m, struct service *s);
-/* Another part of the node appends its own as well; its families' names are nobody else's. */
+/* Registers the one callback that appends further metrics. Their names must be unique. */
 void metrics_add(struct metrics *m, void (*write)(void *arg, struct buf *out), void *arg);
-/* Appends them in Prometheus' text format. */
+/* Appends all metrics in the Prometheus text format. */
 void metrics_write(const struct metrics *m, struct buf *out);
 
 #endif
