@@ -1,6 +1,6 @@
-/* See metrics.h. A table of commands by name, filled as they are used; its size ends, since a
- * policy may define any number of commands, and each costs a monitoring system some twenty series.
- */
+/* Counts requests and their durations for each command. The table of commands is filled on first
+ * use. Its size is limited, because a policy can define any number of commands and each adds about
+ * twenty time series. */
 #include "net/http/endpoints/metrics.h"
 
 #include <stdio.h>
@@ -10,7 +10,8 @@
 #include "base/limits.h"
 #include "base/mem.h"
 
-/* Upper bounds of the buckets; a booking takes a few milliseconds, a map less than one. */
+/* The upper bounds of the histogram buckets. A booking takes a few milliseconds, and a seat map
+ * less than one. */
 static const struct {
     uint64_t ns;
     const char *le;
@@ -27,25 +28,26 @@ struct histogram_ns {
 };
 
 struct command_metric {
-    char name[METRICS_NAME_BYTES]; /* "": free */
-    uint64_t outcomes[ERR_COUNT_]; /* by error code */
+    char name[METRICS_NAME_BYTES]; /* Empty if the slot is free. */
+    uint64_t outcomes[ERR_COUNT_]; /* Indexed by error code. */
     struct histogram_ns took;
 };
 
 struct metrics {
-    void (*more)(void *arg, struct buf *out); /* NULL: nobody */
+    void (*more)(void *arg, struct buf *out); /* Writes further metrics. May be NULL. */
     void *more_arg;
     uint64_t term, term_changes;
     struct histogram_ns commits;
     size_t count;
-    struct command_metric *last; /* that was counted: the next is mostly the same */
-    struct command_metric commands[METRICS_COMMANDS_MAX * 2]; /* half full at most */
+    struct command_metric *last; /* Caches the most recently counted command. */
+    struct command_metric commands[METRICS_COMMANDS_MAX * 2]; /* At most half full. */
 };
 
 struct metrics *metrics_new(void) { return mem_zalloc(sizeof(struct metrics)); }
 void metrics_free(struct metrics *m) { mem_free(m); }
 
-/* A full table counts further commands as "other", as it does those that are none. */
+/* Returns the entry for a command, and adds it if needed. Unknown commands, and new ones when the
+ * table is full, are counted as "other". */
 static struct command_metric *find(struct metrics *m, const char *name)
 {
     size_t mask = METRICS_COMMANDS_MAX * 2 - 1, len = strlen(name);
@@ -109,7 +111,7 @@ static const struct service_events events = { .role = on_role,
 
 void metrics_listen(struct metrics *m, struct service *s) { service_listen(s, &events, m); }
 
-/* Several codes share a wire name. */
+/* Writes the request counters of one command. Error codes that share a public name are added up. */
 static void write_outcomes(const struct command_metric *c, struct buf *out)
 {
     for (int code = 0; code < ERR_COUNT_; code++) {
@@ -128,7 +130,7 @@ static void write_outcomes(const struct command_metric *c, struct buf *out)
     }
 }
 
-/* label: `command="hold"`, or "". */
+/* Writes one histogram. `label` is a label such as `command="hold"`, or empty. */
 static void write_histogram(const struct histogram_ns *h, const char *name, const char *label,
                             struct buf *out)
 {
@@ -158,14 +160,15 @@ void metrics_write(const struct metrics *m, struct buf *out)
     if (m->more != NULL) {
         m->more(m->more_arg, out);
     }
-    buf_put_str(out, "# HELP usher_requests_total Requests answered, by command and outcome.\n"
+    buf_put_str(out, "# HELP usher_requests_total Completed requests, by command and outcome.\n"
                      "# TYPE usher_requests_total counter\n");
     for (size_t i = 0; i < METRICS_COMMANDS_MAX * 2; i++) {
         write_outcomes(&m->commands[i], out);
     }
-    buf_put_str(out,
-                "# HELP usher_request_duration_seconds From a request's arrival to its answer.\n"
-                "# TYPE usher_request_duration_seconds histogram\n");
+    buf_put_str(
+        out,
+        "# HELP usher_request_duration_seconds Time from a request's arrival to its response.\n"
+        "# TYPE usher_request_duration_seconds histogram\n");
     for (size_t i = 0; i < METRICS_COMMANDS_MAX * 2; i++) {
         char label[METRICS_NAME_BYTES + 16];
         (void)snprintf(label, sizeof label, "command=\"%s\"", m->commands[i].name);
@@ -174,12 +177,12 @@ void metrics_write(const struct metrics *m, struct buf *out)
         }
     }
     buf_put_str(out,
-                "# HELP usher_commit_duration_seconds From the leader's proposal of an entry to "
-                "its commit by a majority.\n"
+                "# HELP usher_commit_duration_seconds Time from the leader's proposal of a log "
+                "entry to its commit by a majority.\n"
                 "# TYPE usher_commit_duration_seconds histogram\n");
     write_histogram(&m->commits, "usher_commit_duration_seconds", "", out);
     buf_printf(out,
-               "# HELP usher_term_changes_total Changes of the cluster's term since the start.\n"
+               "# HELP usher_term_changes_total Raft term changes since the node started.\n"
                "# TYPE usher_term_changes_total counter\nusher_term_changes_total %llu\n",
                (unsigned long long)m->term_changes);
 }
