@@ -125,7 +125,7 @@ local function put_rules()
     put("\n## Rules (`usher.rules`)\n")
     put_text { "Every rule but `overbook` also takes `exempt`, a list of roles that it does not concern.",
         "Times are text (UTC, or with an offset or a zone's name), ms, or a duration with a sign (`-48h`) "
-            .. "counted from the event's attribute `start`.",
+            .. "counted from the event's attribute `start`. Days (`-30d`) are calendar days in the event's time zone.",
         "", "Rules judge what is taken and moved; those about what a party is made of (`party`, `adjacent`,",
         "`accessible`, `whole_tables`) also what is confirmed, by the roles of whoever confirms. Nothing judges",
         "giving back: a `release` or `split` of a hold is judged at its `confirm`, but a `cancel`, `cancel-seat`",

@@ -63,7 +63,7 @@ local function check_time(attributes, stored)
     if not is_new "start" and not is_new "zone" then return false end
     if zone ~= nil and is_new "zone" then check_zone("zone", zone) end
     if type(start) == "string" then
-        if is_new "start" or zone ~= nil and zones().resolve(start) then resolve_start(attributes) end
+        if is_new "start" or zones().resolve(start) then resolve_start(attributes) end
     elseif start ~= nil and is_new "start" then
         if type(start) == "number" then check_numeric_start(start) else deny_start(start) end
     end
@@ -271,7 +271,9 @@ return {
         description = [[Creates an event with all seats free. If a seating plan is given instead of a chart's ID, the
             plan is stored as a new chart that is named after the event.
 
-            Rules and pages read the event's start time from the attribute `start`, so it must be a valid time.]],
+            Rules and pages read the event's start time from the attribute `start`, so it must be a valid time. A local
+            time is in the time zone that the attribute `zone` names, or else in the profile's `web.shop.time_zone`, or
+            else in UTC. An unknown zone is rejected.]],
         args = {
             { "id", "string", help = "the new event's ID" },
             { "chart", "string", meta = "CHART|PLAN|@FILE",

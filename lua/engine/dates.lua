@@ -40,8 +40,8 @@ function M.new(options)
     -- Returns the zone if it exists, and nil for UTC. Otherwise it raises an error at `level`.
     local function zone_named(name, level)
         if name == nil or name == "UTC" then return nil end
-        local known, message, _, hint = time_zone.check(tostring(name))
-        if not known then error(message .. (hint and "; " .. hint or ""), level + 1) end
+        local known, message = time_zone.check(tostring(name))
+        if not known then error(message, level + 1) end
         return name
     end
 

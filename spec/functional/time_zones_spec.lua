@@ -92,6 +92,8 @@ describe("a node", function()
             assert.same({ 1807344000000, "Europe/Berlin", 7200000 },
                 { event.starts_at, event.time_zone, event.utc_offset_ms })
             assert.equal(1807344000000 - 719 * 3600000, c:must(1, "month-before", id).ms)
+            local again = c:must(1, "set-event", id, "--attributes", json.encode { start = text })
+            assert.equal(event.starts_at, again.starts_at)
         end
     end)
 

@@ -13,7 +13,7 @@ local POLICY = [[
         },
     }]]
 
-local function utc(text) return require("engine.calendar").parse(text) * 1000 end
+local utc = require("usher.time").ms
 
 local function venue(from, attributes)
     return test.house { policy = POLICY:format(from), rows = { "A: ...." }, now = "2026-01-01",

@@ -129,6 +129,7 @@ describe("time zones", function()
             assert.equal("NOTFOUND", select(3, zone.check(name)), name)
         end
         assert.equal("did you mean America/New_York?", select(4, zone.check "America/New_Yrok"))
+        assert.not_matches("did you mean", select(4, zone.check "Europe/Nowhere"))
     end)
 
     it("are still listed by engine.zone_rules", function()

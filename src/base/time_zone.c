@@ -26,6 +26,7 @@
 
 #define FILE_BYTES_MAX (1 << 20) /* tzdata.zi has about 110 KB, and a zone has at most 4 KB. */
 #define RECHECK_MS     1000
+#define TYPOS_MAX      2 /* Names share long prefixes, so a more distant one is a different city. */
 
 struct cached_file {
     char *bytes; /* NUL-terminated; NULL if the file has not been loaded */
@@ -300,7 +301,7 @@ int time_zone_check(struct span name, struct error *e)
     if (rc == ERR_NOTFOUND && e != NULL) {
         refresh_index();
         const char *nearest = cache.names != NULL ? text_nearest(name, cache.names) : NULL;
-        if (nearest != NULL) {
+        if (nearest != NULL && text_distance(name, span_of(nearest), TYPOS_MAX + 1) <= TYPOS_MAX) {
             error_hint(e, "did you mean %s?", nearest);
         } else {
             error_hint(e, "use an IANA name such as Europe/Berlin or America/New_York");

@@ -334,8 +334,8 @@ return {
         summary = "Check the cluster for problems and suggest fixes",
         example = "doctor",
         description = [[Checks the quorum, the leader, replication lag, disks, clocks, state digests, versions,
-            profiles, the policy, scripts, webhooks and the age of the last backup. Scripts can add their own checks
-            with `check(name, fn)`.
+            profiles, tzdata, the policy, scripts, webhooks and the age of the last backup. Scripts can add their own
+            checks with `check(name, fn)`.
 
             `usher doctor` exits with status 1 if a check reports an error, and with 0 if there are only warnings.]],
         run = function()
