@@ -32,6 +32,8 @@ describe("a cluster", function()
         local _, _, err = process.run { "sh", "-c", 'trap "" XFSZ; ulimit -f 1; exec "$@"', "sh", cluster.usher,
             "backup", c.dir .. "/large", "--at", c:addresses() }
         assert.equal("NOSPACE", err:match("^%u+"), err)
+        _, _, err = c:run("restore", c.dir, "--id", "0", "--file", c.config, "--data", c.dir .. "/restored")
+        assert.equal("BADARG", err:match("^%u+"), err)
     end)
 
     --- Runs each command on node 1, alone and in a console, and expects it to move to node 2 after `disturb`.

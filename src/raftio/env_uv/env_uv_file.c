@@ -45,6 +45,9 @@ int env_uv_sys_error(struct error *e, const char *what, const char *path, int er
     case ENOENT:
     case ENOTDIR: code = ERR_NOTFOUND; break;
     case EEXIST: code = ERR_CONFLICT; break;
+    case EISDIR:
+    case ELOOP:
+    case ENAMETOOLONG: code = ERR_BADARG; break;
     case ENOMEM: code = ERR_NOMEM; break;
     default: break;
     }
