@@ -20,6 +20,7 @@
 #include "service/requests/pending.h"
 #include "service/requests/read_window.h"
 #include "service/requests/service_turn.h"
+#include "service/requests/transaction.h"
 #include "service/upkeep/active_policy.h"
 #include "service/upkeep/housekeeping.h"
 #include "service/upkeep/refusal_recorder.h"
@@ -50,6 +51,18 @@ static void answer_surface(struct pending *p, const struct answer *a)
 
 static const struct pending_origin from_surface = { .answer = answer_surface };
 
+/* An old leader that rejects a transaction does not know whether the previous leader ran it. */
+static void answer_transaction(struct pending *p, const struct answer *a)
+{
+    static const struct error unknown = { .code = ERR_UNKNOWN,
+                                          .message = "the leader changed: the outcome is not known",
+                                          .hint = "check with `orders` before you try again" };
+    bool open = p->maybe && transaction_is_unsupported(a->code);
+    answer_surface(p, open ? &(struct answer){ .code = unknown.code, .error = &unknown } : a);
+}
+
+static const struct pending_origin from_exec = { .answer = answer_transaction };
+
 static void error_closing(struct error *e)
 {
     (void)error_set(e, ERR_NOTREADY, "this node is stopping; nothing was done");
@@ -73,9 +86,9 @@ static void refuse_at_once(struct service *s, struct request *r)
 }
 
 /* Whether a transaction can wait here, or go on from here to the leader. */
-static int check_role(struct service *s, const struct command_def *def, struct error *e)
+static int check_role(struct service *s, bool local_read, struct error *e)
 {
-    if (is_outside_cluster(s) && def->read != READ_LOCAL) {
+    if (is_outside_cluster(s) && !local_read) {
         error_no_leader(s, e);
         return e->code;
     }
@@ -97,7 +110,7 @@ static int accept_request(struct pending *p, struct error *e)
     if (def->kind == COMMAND_NODE) {
         return node_command_run(p, e);
     }
-    int rc = check_role(p->service, def, e);
+    int rc = check_role(p->service, def->read == READ_LOCAL, e);
     if (rc == 0) {
         p->is_read = def->read != READ_NONE;
         p->is_admin = def->access == ACCESS_ADMIN;
@@ -106,14 +119,23 @@ static int accept_request(struct pending *p, struct error *e)
     return rc;
 }
 
-void service_submit(struct service *s, struct request *r)
+static int accept_transaction(struct pending *p, struct error *e)
+{
+    int rc = check_role(p->service, false, e);
+    if (rc == 0) {
+        pending_make_id(p);
+        pending_route(p);
+    }
+    return rc;
+}
+
+static void submit(struct service *s, struct request *r, bool transaction)
 {
     struct error e;
     struct pending *p = NULL;
     s->counters.requests++;
-    request_feed_tell(s, r);
     if (!s->closing && pending_count(s) < QUEUE_REQUESTS_MAX) {
-        p = pending_new(s, &from_surface);
+        p = pending_new(s, transaction ? &from_exec : &from_surface);
     }
     if (p == NULL) {
         refuse_at_once(s, r);
@@ -128,11 +150,19 @@ void service_submit(struct service *s, struct request *r)
         r->deadline_ms != 0 ? r->deadline_ms : p->begun_ns / 1000000 + REQUEST_DEADLINE_MS;
     r->impl = p;
     error_clear(&e);
-    if (accept_request(p, &e) != 0) {
+    if ((transaction ? accept_transaction(p, &e) : accept_request(p, &e)) != 0) {
         pending_refuse(p, &e);
         pending_free(p);
     }
 }
+
+void service_submit(struct service *s, struct request *r)
+{
+    request_feed_tell(s, r);
+    submit(s, r, false);
+}
+
+void service_submit_transaction(struct service *s, struct request *r) { submit(s, r, true); }
 
 void service_cancel(struct service *s, struct request *r)
 {

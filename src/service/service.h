@@ -72,6 +72,8 @@ void service_listen(struct service *s, const struct service_events *on, void *ar
 void service_sink(struct service *s, struct request_sink *out);
 
 void service_submit(struct service *s, struct request *r);
+/* The same for a request whose words are a transaction (requests/transaction.h). */
+void service_submit_transaction(struct service *s, struct request *r);
 /* The client went away: cb is not called any more; a proposal already in the log stays. */
 void service_cancel(struct service *s, struct request *r);
 /* Answer of a node command. */

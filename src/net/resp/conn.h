@@ -19,6 +19,7 @@
 #include "base/limits.h"
 #include "cluster/recovery/backup_stream.h"
 #include "net/resp/resp.h"
+#include "service/requests/transaction.h"
 
 enum request_state {
     REQUEST_DONE,    /* its answer is complete */
@@ -39,9 +40,10 @@ struct resp_request {
     struct buf answer; /* while others are in front of it */
     size_t counted;    /* what conn->owed_bytes has of it */
     enum request_state state;
-    bool part;  /* its answer is an element of an array that has begun in front of it */
-    bool write; /* its answer settles what was sent before it (repeats.c) */
-    bool push;  /* it is none: an answer that nobody asked for */
+    bool part;      /* its answer is an element of an array that has begun in front of it */
+    bool write;     /* its answer settles what was sent before it (repeats.c) */
+    bool at_leader; /* a part of an EXEC after WATCH that is in the transaction */
+    bool push;      /* it is none: an answer that nobody asked for */
 };
 
 /* What is known of the request that is being read (parse.c). */
@@ -66,9 +68,10 @@ struct subscription {
 /* An event that an EXEC depends on. */
 struct guard {
     struct guard *next;
-    struct watch *watch;
-    struct resp_conn *conn;
-    uint64_t known; /* log index: changes up to it were there */
+    struct event_guard known;
+    bool fresh; /* its WATCH waits for the leader */
+    size_t event_len;
+    char event[];
 };
 
 /* Between MULTI and EXEC. */
@@ -76,7 +79,7 @@ struct multi {
     struct resp_request *first, **end; /* queued */
     size_t count, bytes;
     bool open, failed; /* one could not be queued */
-    bool changed;      /* an event of `guards` did */
+    bool waiting;      /* WATCH or EXEC waits for the leader; nothing is parsed meanwhile */
     struct guard *guards;
 };
 

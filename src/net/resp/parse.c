@@ -33,7 +33,7 @@ enum parsed {
 
 bool resp_conn_has_room(const struct resp_conn *c)
 {
-    return !c->closing && !c->ending && c->auth == NULL && c->held == NULL &&
+    return !c->closing && !c->ending && c->auth == NULL && c->held == NULL && !c->multi.waiting &&
            c->owed < PIPELINE_REQUESTS_MAX && c->owed_bytes < PIPELINE_BYTES_MAX &&
            resp_conn_unsent(c) < OUT_BYTES_SOFT;
 }

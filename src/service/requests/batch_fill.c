@@ -7,6 +7,7 @@
 
 #include "raftio/stages.h"
 #include "service/requests/resend.h"
+#include "service/requests/transaction.h"
 #include "service/upkeep/active_policy.h"
 #include "service/upkeep/refusal_recorder.h"
 
@@ -150,7 +151,8 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
 /* A refusal that leaves no result in the log: kept apart, for rehearsals. */
 static void record_refusal(struct service *s, const struct batch *b, const struct pending *p)
 {
-    if (s->recorder != NULL && !p->call.dry_run && is_result(b->answer->code)) {
+    if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&
+        is_result(b->answer->code)) {
         struct refusal r = {
             .index = b->index,
             .position = b->transactions,
@@ -170,12 +172,16 @@ static bool decide_request(struct service *s, struct batch *b, struct pending *p
     struct store *store = cluster_store(s->cluster);
     struct error e;
     error_clear(&e);
+    if (pending_is_transaction(p)) {
+        transaction_decide(s, b, p);
+        return true;
+    }
     if (pending_parse(p, &e) != 0) {
         answer_group_refuse(b->malformed, p, &e);
         return true;
     }
     struct span id = p->call.request.len > 0 ? p->call.request : p->id;
-    if (p->call.dry_run) {
+    if (p->call.dry_run || p->call.def->read != READ_NONE) { /* a transaction may contain reads */
         id = (struct span){ "", 0 }; /* decides nothing: remembers nothing */
     }
     if (!answer_known(s, b, p, id) && !answer_resent(s, b, p, id)) {

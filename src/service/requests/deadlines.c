@@ -9,6 +9,7 @@
 #include "service/requests/forwarding/no_leader.h"
 #include "service/requests/pending.h"
 #include "service/requests/read_window.h"
+#include "service/requests/transaction.h"
 
 static void refuse_expired(struct pending *p)
 {
@@ -52,7 +53,7 @@ static void refuse_no_leader(struct pending *p)
 {
     struct error e;
     error_clear(&e);
-    if (pending_parse(p, &e) == 0) {
+    if (pending_is_transaction(p) || pending_parse(p, &e) == 0) {
         error_no_leader(p->service, &e);
     }
     pending_refuse(p, &e);

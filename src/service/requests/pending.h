@@ -63,11 +63,12 @@ struct pending {
     uint64_t begun_ns; /* of a surface: when it came */
     struct span id;    /* request id made here or by the node that forwards it; may be empty */
 
-    uint64_t number;      /* FORWARDED: ours; of another node: its own */
-    uint64_t resend_ms;   /* FORWARDED: when it is sent again */
-    uint64_t frame;       /* FORWARDED: number of the frame that carried it */
-    uint64_t min_index;   /* INDEX */
-    struct node_run *run; /* NODE */
+    uint64_t number;                 /* FORWARDED: ours; of another node: its own */
+    uint64_t resend_ms;              /* FORWARDED: when it is sent again */
+    uint64_t frame;                  /* FORWARDED: number of the frame that carried it */
+    uint64_t min_index;              /* INDEX */
+    struct node_run *run;            /* NODE */
+    struct transaction *transaction; /* that it is a part of; `number` is its position there */
 
     /* FLIGHT: the answer, in the text of its group. */
     int code, reason;

@@ -112,8 +112,10 @@ static void test_multi(void **state)
            "-BADARG DISCARD without MULTI; MULTI begins one\r\n+OK\r\n"
            "-BADARG MULTI calls can not be nested; EXEC or DISCARD first\r\n"
            "-BADARG WATCH inside MULTI is not allowed; send it before MULTI\r\n");
+    /* This node has no cluster. A WATCH that fails does not leave the EXEC unguarded. */
+#define STARTING "-NOTREADY this node is starting; try again in a moment\r\n"
     expect(w, SIZED("WATCH event:1\r\nMULTI\r\ntell a\r\nEXEC\r\nUNWATCH\r\n"),
-           "+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n$5\r\n[\"a\"]\r\n+OK\r\n");
+           STARTING "+OK\r\n+QUEUED\r\n" STARTING "+OK\r\n");
 }
 
 /* What cannot be queued says so at once, and then EXEC does nothing; the next MULTI is new. */

@@ -2,9 +2,14 @@
  *
  *   MULTI -> +OK; each request -> +QUEUED, or its error; EXEC -> an array of their answers
  *
- * EXEC runs the requests in order; each is judged and answered by itself, and what others do may
- * come between them. When one could not be queued none is run (EXECABORT). WATCH names events;
- * when this node has seen a change of one since, EXEC answers null and runs nothing.
+ * EXEC runs the requests in order, and each has its own result. Without WATCH, other clients'
+ * requests may come between them. When one could not be queued none is run (EXECABORT).
+ *
+ * WATCH asks the leader for its log index. EXEC then sends the cluster commands to the leader as
+ * one transaction (service/requests/transaction.h), and returns null if an event has changed since
+ * that index. Verbs and node commands run afterwards, on this node. The connection parses nothing
+ * while WATCH or EXEC waits for the leader. If the leader is too old for transactions, this node
+ * checks the events against its own state.
  *
  * How it fails: more than MULTI_REQUESTS_MAX or REQUEST_BYTES_MAX is refused as any request that
  * cannot be queued is. */
@@ -12,16 +17,17 @@
 
 #include "base/mem.h"
 #include "net/resp/verbs.h"
+#include "service/watching/request_feed.h"
+
+static void exec_watched(struct resp_conn *c, struct resp_request *x);
 
 static void unwatch(struct resp_conn *c)
 {
     while (c->multi.guards != NULL) {
         struct guard *g = c->multi.guards;
         c->multi.guards = g->next;
-        service_unwatch(g->watch);
         mem_free(g);
     }
-    c->multi.changed = false;
 }
 
 /* Ends the MULTI and gives what was queued, to be freed or run. */
@@ -64,10 +70,8 @@ void multi_exec(struct resp_conn *c, struct resp_request *x)
         buf_put_str(answer_out(x), "-EXECABORT Transaction discarded because of previous errors; "
                                    "nothing was done\r\n");
         answer_done(x);
-    } else if (c->multi.changed) {
-        multi_free(c);
-        buf_put_str(answer_out(x), c->resp3 ? "_\r\n" : "*-1\r\n");
-        answer_done(x);
+    } else if (c->multi.guards != NULL) {
+        exec_watched(c, x);
     } else {
         size_t count = c->multi.count;
         parts_begin(c, x, take_queue(c), count);
@@ -139,36 +143,76 @@ void multi_queue(struct resp_conn *c, struct resp_request *x, const struct resp_
 
 /* ---- WATCH --------------------------------------------------------------------------- */
 
-static void on_change(void *arg, struct span event, uint64_t index, struct span json)
+static struct span event_of(const struct guard *g) { return span_make(g->event, g->event_len); }
+
+static const struct store *local_store(const struct resp_conn *c)
 {
-    struct guard *g = arg;
-    (void)event;
-    (void)json;
-    if (index == 0 || index > g->known) {
-        g->conn->multi.changed = true;
+    return cluster_store(service_cluster(c->server->o.service));
+}
+
+/* Replaces the words of x with the transaction and submits it. Frees `encoded`. */
+static void submit(struct resp_conn *c, struct resp_request *x, struct buf *encoded, request_cb cb)
+{
+    x->argc = 0;
+    buf_clear(&x->words);
+    bool made = !encoded->failed && request_add_word(x, span_of(TRANSACTION_COMMAND)) &&
+                request_add_word(x, buf_span(encoded));
+    buf_free(encoded);
+    if (!made) {
+        resp_conn_kill(c);
+        return;
+    }
+    request_words(x);
+    verb_prepare(c, x, 0);
+    x->request.cb = cb;
+    c->multi.waiting = true;
+    service_submit_transaction(c->server->o.service, &x->request);
+}
+
+/* The guards of this WATCH are the first in the list. After an error they stay broken, so that a
+ * client that ignores it does not run its transaction unguarded. */
+static void on_watched(struct request *r, const struct answer *a)
+{
+    struct resp_request *x = r->arg;
+    struct resp_conn *c = x->conn;
+    bool old_leader = transaction_is_unsupported(a->code);
+    size_t at = 1;
+    for (struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next, at++) {
+        g->fresh = false;
+        if (old_leader) {
+            uint64_t index = store_index(local_store(c));
+            g->known.index = index > c->seen_index ? index : c->seen_index;
+            g->known.exists = store_event(local_store(c), event_of(g)) != NULL;
+        } else if (a->code == 0 && at < a->json.len) {
+            g->known = (struct event_guard){ a->index, a->json.data[at] != 0 };
+        }
+    }
+    c->multi.waiting = false;
+    if (a->code == 0 || old_leader) {
+        verb_ok(x);
+    } else {
+        verb_error(x, a->error);
     }
 }
 
-static bool watch_one(struct resp_conn *c, struct span event)
+static bool add_guard(struct resp_conn *c, struct span event)
 {
-    struct guard *g = mem_zalloc(sizeof *g);
+    struct guard *g = mem_alloc(sizeof *g + event.len);
     if (g == NULL) {
         return false;
     }
-    g->conn = c;
-    g->known = c->seen_index; /* a follower passes answers on before it learns of the commit */
-    g->watch = service_watch(c->server->o.service, event, on_change, g);
-    if (g->watch == NULL) {
-        mem_free(g);
-        return false;
-    }
-    g->next = c->multi.guards;
+    *g = (struct guard){ .next = c->multi.guards,
+                         .known = { .index = 0, .exists = true },
+                         .fresh = true,
+                         .event_len = event.len };
+    memcpy(g->event, event.data, event.len);
     c->multi.guards = g;
     return true;
 }
 
 void multi_watch(struct resp_conn *c, struct resp_request *x)
 {
+    struct buf encoded = BUF_INIT;
     struct span event;
     size_t count = 0;
     if (c->multi.open) {
@@ -192,16 +236,113 @@ void multi_watch(struct resp_conn *c, struct resp_request *x)
     }
     for (size_t i = 1; i < x->argc; i++) {
         (void)push_event(x->argv[i], &event);
-        if (!watch_one(c, event)) {
-            verb_fail(x, ERR_NOMEM, "try again", "out of memory");
-            return;
-        }
+        encoded.failed = encoded.failed || !add_guard(c, event);
     }
-    verb_ok(x);
+    for (const struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next) {
+        transaction_put_guard(&encoded, event_of(g), EVENT_GUARD_NONE);
+    }
+    submit(c, x, &encoded, on_watched);
 }
 
 void multi_unwatch(struct resp_conn *c, struct resp_request *x)
 {
     unwatch(c);
     verb_ok(x);
+}
+
+/* ---- EXEC after WATCH ---------------------------------------------------------------- */
+
+static bool guards_hold_here(const struct resp_conn *c)
+{
+    const struct guard *g = c->multi.guards;
+    while (g != NULL && event_guard_holds(g->known, local_store(c), event_of(g))) {
+        g = g->next;
+    }
+    return g == NULL;
+}
+
+/* Gives each part that the leader ran its result. */
+static void take_results(struct resp_request *x, struct span results)
+{
+    struct reader r;
+    reader_init(&r, results.data + 1, results.len - 1);
+    for (struct resp_request *part = x->next; part != NULL; part = part->next) {
+        if (!part->part || !part->at_leader) {
+            continue;
+        }
+        bool ok = reader_u8(&r) != 0;
+        struct span text = reader_bytes(&r);
+        if (ok) {
+            put_bulk(&part->answer, text);
+        } else {
+            buf_printf(&part->answer, "-%.*s\r\n", SPAN_ARG(text));
+        }
+        part->state = REQUEST_DONE;
+        x->conn->repeats.settled = x->conn->repeats.settled || part->write;
+    }
+}
+
+/* All parts after x are its own, because nothing was parsed while it waited. */
+static void on_executed(struct request *r, const struct answer *a)
+{
+    struct resp_request *x = r->arg;
+    struct resp_conn *c = x->conn;
+    bool old_leader = transaction_is_unsupported(a->code);
+    int outcome = a->code == 0 && a->json.len > 0 ? a->json.data[0] : TRANSACTION_BROKEN;
+    bool runs = old_leader ? guards_hold_here(c) : outcome != TRANSACTION_BROKEN;
+    size_t count = 0;
+    multi_free(c);
+    if (outcome == TRANSACTION_RAN) {
+        take_results(x, a->json);
+    }
+    for (struct resp_request *part = x->next; part != NULL; part = part->next) {
+        count += part->part;
+        if (part->part && !runs) {
+            part->state = REQUEST_DONE; /* without any output */
+        } else if (part->state == REQUEST_HELD && c->held == NULL) {
+            c->held = part;
+        }
+    }
+    if (runs) {
+        put_array(answer_out(x), count);
+    } else if (a->code == 0 || old_leader) {
+        buf_put_str(answer_out(x), c->resp3 ? "_\r\n" : "*-1\r\n");
+    } else {
+        put_error(answer_out(x), a->error);
+    }
+    answer_done(x);
+}
+
+/* Adds a part to the transaction if it is a command that the leader can run. */
+static void encode_part(struct resp_conn *c, struct resp_request *part, struct buf *encoded)
+{
+    const struct resp_verb *v = verb_find(c, part);
+    size_t skip = v != NULL && v->run == console_call ? 1 : 0;
+    const struct command_def *def =
+        v == NULL || skip > 0
+            ? registry_find(service_registry(c->server->o.service), part->argv[skip])
+            : NULL;
+    part->at_leader = def != NULL && def->kind == COMMAND_TRANSACTION;
+    if (part->at_leader) {
+        verb_prepare(c, part, skip);
+        request_feed_tell(c->server->o.service, &part->request);
+        transaction_put_command(encoded, part->request.argv, part->request.argc);
+    }
+}
+
+static void exec_watched(struct resp_conn *c, struct resp_request *x)
+{
+    struct buf encoded = BUF_INIT;
+    for (const struct guard *g = c->multi.guards; g != NULL; g = g->next) {
+        transaction_put_guard(&encoded, event_of(g), g->known);
+    }
+    while (c->multi.first != NULL) {
+        struct resp_request *part = c->multi.first;
+        c->multi.first = part->next;
+        request_append(c, part);
+        encode_part(c, part, &encoded);
+        part->part = true;
+        part->state = REQUEST_HELD;
+    }
+    submit(c, x, &encoded, on_executed);
 }

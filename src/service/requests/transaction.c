@@ -1,0 +1,271 @@
+/* See transaction.h. At the leader, each command becomes a request of its own (a part) with an ID
+ * that derives from the transaction's. The parts are adjacent in the queue, so nothing but the
+ * expiry of holds comes between them, even if they fill more than one entry.
+ *
+ * If leadership is lost, the whole transaction goes to the next leader. Its own writes may have
+ * broken its guards by then, so a remembered result of a part counts as proof that they held. */
+#include "service/requests/transaction.h"
+
+#include <stdio.h>
+
+#include "base/mem.h"
+#include "service/requests/answer_group.h"
+#include "service/requests/batch_fill.h"
+
+enum { RECORD_GUARD, RECORD_COMMAND };
+
+struct part_result {
+    size_t at, len; /* in `texts` */
+    bool ok;
+};
+
+/* A transaction whose parts are under way. It owns its request until the last part is done. */
+struct transaction {
+    struct pending *request;
+    size_t count, open;
+    bool lost;      /* a part was undecided when leadership was lost */
+    uint64_t index; /* the newest in the responses of its parts */
+    struct buf texts;
+    struct part_result results[];
+};
+
+bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event)
+{
+    const struct event *ev = store_event(store, event);
+    return ev != NULL ? ev->index <= guard.index : !guard.exists;
+}
+
+void transaction_put_guard(struct buf *b, struct span event, struct event_guard guard)
+{
+    buf_put_u8(b, RECORD_GUARD);
+    buf_put_span(b, event);
+    buf_put_varint(b, guard.index);
+    buf_put_u8(b, guard.exists);
+}
+
+void transaction_put_command(struct buf *b, const struct span *argv, size_t argc)
+{
+    buf_put_u8(b, RECORD_COMMAND);
+    buf_put_varint(b, argc);
+    for (size_t i = 0; i < argc; i++) {
+        buf_put_span(b, argv[i]);
+    }
+}
+
+bool pending_is_transaction(const struct pending *p)
+{
+    return p->argc == 2 && p->transaction == NULL && span_is(p->argv[0], TRANSACTION_COMMAND);
+}
+
+/* ---- Collecting the responses ---------------------------------------------------------------- */
+
+static void respond(struct transaction *t, struct answer_group *g)
+{
+    struct policy_answer a = { .index = t->index };
+    buf_put_u8(&a.json, TRANSACTION_RAN);
+    for (size_t i = 0; i < t->count && !t->texts.failed; i++) {
+        buf_put_u8(&a.json, t->results[i].ok);
+        buf_put_bytes(&a.json, t->texts.data + t->results[i].at, t->results[i].len);
+    }
+    if (t->lost || t->texts.failed || a.json.failed) {
+        a.code = error_set(&a.error, ERR_UNKNOWN, "%s: the outcome is not known",
+                           t->lost ? "leadership was lost" : "out of memory for the response");
+    }
+    answer_group_add(g, t->request, &a);
+    policy_answer_free(&a);
+}
+
+/* The request is freed with its answer group, never here: callers may be iterating over requests.
+ */
+static void finish_part(struct transaction *t)
+{
+    struct pending *p = t->request;
+    struct service *s = p->service;
+    if (--t->open > 0) {
+        return;
+    }
+    if (t->lost && p->asker == NULL && !p->answered) {
+        p->maybe = true;
+        p->wrote = false;
+        pending_route(p);
+    } else {
+        struct answer_group *g = answer_group_new(s, GROUP_ROUND);
+        respond(t, g); /* a follower sends it again after UNKNOWN */
+        answer_groups_push(&s->ready, g);
+        service_wake(s);
+    }
+    buf_free(&t->texts);
+    mem_free(t);
+}
+
+static void on_part_answered(struct pending *part, const struct answer *a)
+{
+    struct transaction *t = part->transaction;
+    char line[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 64];
+    struct span text =
+        a->code == 0 ? a->json : span_make(line, error_format(a->error, line, sizeof line));
+    t->results[part->number] = (struct part_result){ t->texts.len, text.len, a->code == 0 };
+    buf_put(&t->texts, text.data, text.len);
+    t->index = a->index > t->index ? a->index : t->index;
+    finish_part(t);
+}
+
+static void on_part_lost(struct pending *part)
+{
+    part->transaction->lost = true;
+    finish_part(part->transaction);
+}
+
+static const struct pending_origin from_transaction = { on_part_answered, on_part_lost };
+
+/* ---- Deciding -------------------------------------------------------------------------------- */
+
+/* What one pass over the encoded transaction finds. */
+struct survey {
+    bool holds;
+    uint64_t oldest; /* the lowest index of a guard */
+    size_t first_at; /* the offset of the first command */
+    size_t commands, words;
+};
+
+/* Returns false if the encoding is malformed. Appends to `exists` a byte for each guard. */
+static bool survey(struct span encoded, const struct store *store, struct survey *out,
+                   struct buf *exists)
+{
+    struct reader r;
+    *out = (struct survey){ .holds = true, .oldest = UINT64_MAX };
+    reader_init(&r, encoded.data, encoded.len);
+    while (reader_left(&r) > 0 && !r.failed) {
+        uint8_t kind = reader_u8(&r);
+        if (kind == RECORD_GUARD && out->commands == 0) {
+            struct span event = reader_bytes(&r);
+            struct event_guard guard = { .index = reader_varint(&r) };
+            guard.exists = reader_u8(&r) != 0;
+            out->holds = out->holds && event_guard_holds(guard, store, event);
+            out->oldest = guard.index < out->oldest ? guard.index : out->oldest;
+            out->first_at = encoded.len - reader_left(&r);
+            buf_put_u8(exists, store_event(store, event) != NULL);
+            continue;
+        }
+        uint64_t argc = reader_varint(&r);
+        if (kind != RECORD_COMMAND || argc == 0 || argc > REQUEST_ARGS_MAX) {
+            return false;
+        }
+        out->commands++;
+        out->words += argc;
+        while (argc-- > 0) {
+            (void)reader_bytes(&r);
+        }
+    }
+    return !r.failed;
+}
+
+static void free_parts(struct pending_list *parts)
+{
+    for (struct pending *part; (part = pending_pop(parts)) != NULL;) {
+        pending_free(part);
+    }
+}
+
+/* Makes the parts, with their own copy of the words: the client may leave while they run. Returns
+ * false if memory runs out. */
+static bool make_parts(struct transaction *t, const struct survey *found, struct pending_list *out)
+{
+    const struct pending *p = t->request;
+    struct kept_words *words = kept_words_new((const uint8_t *)p->argv[1].data + found->first_at,
+                                              p->argv[1].len - found->first_at, found->words, 1);
+    if (words == NULL) {
+        return false;
+    }
+    struct span *argv = words->spans;
+    struct reader r;
+    size_t made = 0;
+    reader_init(&r, words->bytes.data, words->bytes.len);
+    for (struct pending *part;
+         made < t->count && (part = pending_new(p->service, &from_transaction)) != NULL; made++) {
+        (void)reader_u8(&r);
+        part->argc = (size_t)reader_varint(&r);
+        part->argv = argv;
+        for (size_t i = 0; i < part->argc; i++) {
+            *argv++ = reader_bytes(&r);
+        }
+        part->words = words;
+        words->refs++;
+        part->transaction = t;
+        part->number = made;
+        part->user = p->user;
+        part->deadline_ms = p->deadline_ms;
+        (void)snprintf(part->id_text, sizeof part->id_text, "%.*s/%zx", SPAN_ARG(p->id), made);
+        part->id = span_of(part->id_text);
+        pending_move(part, PENDING_QUEUED);
+        pending_push(out, part);
+    }
+    kept_words_unref(words);
+    return made == t->count;
+}
+
+/* Returns whether an earlier attempt ran one of the parts after the guards were set. */
+static bool has_begun(const struct pending_list *parts, const struct store *store, uint64_t after)
+{
+    for (struct pending *part = parts->head; part != NULL; part = part->next) {
+        struct result known;
+        struct error e;
+        if (pending_parse(part, &e) == 0 && part->call.def->read == READ_NONE &&
+            !part->call.dry_run) { /* the first write decides */
+            struct span id = part->call.request.len > 0 ? part->call.request : part->id;
+            return store_result(store, part->user.name, id, &known) && known.index > after &&
+                   known.args_digest == call_digest(&part->call);
+        }
+    }
+    return false;
+}
+
+/* Returns 0 with *started set if the parts are in the queue, or ERR_BUSY or ERR_NOMEM. */
+static int start_parts(struct service *s, struct pending *p, const struct survey *found,
+                       bool *started, struct error *e)
+{
+    struct pending_list parts = { 0 };
+    if (pending_count(s) + found->commands > QUEUE_REQUESTS_MAX) {
+        return error_set(e, ERR_BUSY, "too many requests wait on the leader; nothing was done");
+    }
+    struct transaction *t = mem_zalloc(sizeof *t + found->commands * sizeof *t->results);
+    if (t != NULL) {
+        t->request = p;
+        t->count = t->open = found->commands;
+    }
+    bool made = t != NULL && make_parts(t, found, &parts);
+    *started =
+        made && (found->holds || has_begun(&parts, cluster_store(s->cluster), found->oldest));
+    if (!*started) {
+        free_parts(&parts);
+        mem_free(t);
+        return made ? 0 : error_set(e, ERR_NOMEM, "out of memory; nothing was done");
+    }
+    p->wrote = true;
+    parts.tail->next = s->queue.head;
+    s->queue.tail = s->queue.head != NULL ? s->queue.tail : parts.tail;
+    s->queue.head = parts.head;
+    return 0;
+}
+
+void transaction_decide(struct service *s, struct batch *b, struct pending *p)
+{
+    const struct store *store = cluster_store(s->cluster);
+    struct policy_answer a = { .index = store_index_shown(store, false) };
+    struct survey found;
+    bool started = false;
+    buf_put_u8(&a.json, TRANSACTION_BROKEN);
+    if (!survey(p->argv[1], store, &found, &a.json)) {
+        a.code = error_set(&a.error, ERR_INTERNAL, "the transaction is malformed");
+    } else if (a.json.failed) {
+        a.code = error_set(&a.error, ERR_NOMEM, "out of memory; nothing was done");
+    } else if (found.commands > 0) {
+        a.code = start_parts(s, p, &found, &started, &a.error);
+    } else if (found.holds) {
+        a.json.data[0] = TRANSACTION_HELD;
+    }
+    if (!started) {
+        answer_group_add(b->decided, p, &a);
+    }
+    policy_answer_free(&a);
+}

@@ -1,0 +1,49 @@
+/* A transaction is a list of commands that the leader runs without other requests between them, and
+ * only if none of its guarded events has changed. It implements WATCH and EXEC.
+ *
+ * It travels as one request with two words: TRANSACTION_COMMAND and the encoded guards and
+ * commands. A leader of an older version rejects it as an unknown command and runs nothing. */
+#ifndef USHER_SERVICE_TRANSACTION_H
+#define USHER_SERVICE_TRANSACTION_H
+
+#include "service/service.h"
+
+#define TRANSACTION_COMMAND "USHER.TRANSACTION"
+
+/* What a client knows of an event. */
+struct event_guard {
+    uint64_t index; /* a change after this log index breaks the guard */
+    bool exists;    /* if so, the event's removal breaks it too */
+};
+/* A guard that nothing breaks. It serves to learn whether the event exists. */
+#define EVENT_GUARD_NONE ((struct event_guard){ UINT64_MAX, false })
+
+bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event);
+
+/* Encode the second word: first the guards, then the commands. */
+void transaction_put_guard(struct buf *b, struct span event, struct event_guard guard);
+void transaction_put_command(struct buf *b, const struct span *argv, size_t argc);
+
+/* The `json` of a successful response is binary:
+ *
+ *   no commands ran   TRANSACTION_BROKEN or TRANSACTION_HELD, then a byte for each guard that is 1
+ *                     if its event exists
+ *   commands ran      TRANSACTION_RAN, then for each command a byte that is 1 for success, and a
+ *                     byte string: the command's JSON, or its error as error_format() writes it */
+enum { TRANSACTION_BROKEN, TRANSACTION_HELD, TRANSACTION_RAN };
+
+/* Returns whether this error of a transaction means that the leader does not support them. */
+static inline bool transaction_is_unsupported(int code)
+{
+    return code == ERR_BADARG || code == ERR_NOTFOUND;
+}
+
+/* For the service only. */
+struct pending;
+struct batch;
+bool pending_is_transaction(const struct pending *p);
+/* Checks the guards inside the open batch. If they hold, it puts the commands at the front of the
+ * queue, and responds once all of them have their responses. */
+void transaction_decide(struct service *s, struct batch *b, struct pending *p);
+
+#endif
