@@ -10,9 +10,12 @@ local function sorted_keys(t)
     return keys
 end
 
-local function is_time(key)
+-- Time fields whose names could mean something else in another command.
+local TIME_FIELDS = { webhooks = "next", key = "created", scripts = "loaded" }
+
+local function is_time(context, key)
     return key == "time" or key == "at" or key == "since" or key:match("_at$") ~= nil
-        or key:match("_time$") ~= nil
+        or key:match("_time$") ~= nil or key == TIME_FIELDS[(context.command or ""):lower()]
 end
 
 local COUNTS = { "free", "held", "booked", "blocked" }
@@ -37,7 +40,7 @@ end
 --- One value as one cell.
 local function cell(context, key, value)
     if value == nil then return "" end
-    if type(value) == "number" and is_time(key) and value > 1e11 then
+    if type(value) == "number" and is_time(context, key) and value > 1e11 then
         local whole = value // 1000
         if context.piped then return os.date("!%Y-%m-%dT%H:%M:%SZ", whole) end
         local offset = os.date("%z", whole):gsub("(%d%d)$", ":%1") -- as a command reads it back
@@ -77,27 +80,21 @@ end
 ---@return string[]
 local function columns_of(rows, wanted, always)
     if wanted and #wanted > 0 then return wanted end
-    local seen, names = {}, {}
-    local function add(key)
-        if not seen[key] then
-            seen[key] = true
-            names[#names + 1] = tostring(key)
+    local out, listed, present, others = {}, {}, {}, {}
+    local function add(name)
+        if not listed[name] then out[#out + 1], listed[name] = name, true end
+    end
+    for _, row in ipairs(rows) do
+        for key in pairs(row) do
+            if not present[key] then others[#others + 1], present[key] = tostring(key), true end
         end
     end
+    table.sort(others)
     for _, name in ipairs(always or {}) do add(name) end
-    for _, row in ipairs(rows) do
-        for key in pairs(row) do add(key) end
-    end
-    table.sort(names)
-    local out = {}
     for _, name in ipairs(FIRST) do
-        if seen[name] then out[#out + 1] = name end
+        if present[name] then add(name) end
     end
-    local first = {}
-    for _, name in ipairs(out) do first[name] = true end
-    for _, name in ipairs(names) do
-        if not first[name] then out[#out + 1] = name end
-    end
+    for _, name in ipairs(others) do add(name) end
     return out
 end
 

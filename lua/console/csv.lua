@@ -1,5 +1,6 @@
 --- Answers as CSV: a row a thing, the same columns whatever the answer is. Pure.
 local answer_rows = require "console.answer_rows"
+local csv_columns = require "console.csv_columns"
 
 local is_list, sorted_keys, cell, COUNTS = answer_rows.is_list, answer_rows.sorted_keys, answer_rows.cell,
     answer_rows.COUNTS
@@ -96,21 +97,6 @@ local function price_rows(value)
         { "event", "category", "type", "charge", "price", "currency", "percent", "per", "included", "refundable" }
 end
 
--- Columns that are there whether some row has a value for them or not.
-local ORDER = { "order", "event", "status", "customer", "seats", "expires_at", "price", "currency", "lines",
-    "metadata" }
-local EVENT = { "event", "status", "chart", "area_counts", "attributes", "counts", "currency", "ruleset" }
-local BY_COMMAND = {
-    orders = ORDER, events = EVENT,
-    charts = { "chart", "seats", "areas", "categories", "rows" },
-    waits = { "event", "customer", "count", "place", "since" },
-}
-
-local function always_there(context, row)
-    if type(row) ~= "table" then return BY_COMMAND[context.command] end
-    return row.order and row.seats and ORDER or row.event and row.chart and row.counts and EVENT or nil
-end
-
 --- Without `header` only the rows. A list that was cut says so in the note, not in a row.
 ---@return string text, string? note
 local function as_csv(context, value, columns, header)
@@ -122,7 +108,7 @@ local function as_csv(context, value, columns, header)
         value = order_rows(value)
     end
     local rows, rest = answer_rows.rest_of(is_list(value) and value or { value })
-    local always = always_there(context, rows[1])
+    local always = csv_columns.of(context.command, rows[1])
     local note = rest and "more: " .. rest
     if type(rows[1]) ~= "table" and not (always or columns and #columns > 0) then
         local lines = {}

@@ -162,8 +162,8 @@ describe("tables", function()
             { order = "8J3L", seats = { { event = "1", seat = "A3" }, { event = "2", seat = "FLOOR", count = 2 } } } }
         assert.equal("order  event  seats\n7H2K   1      A1 A2\n8J3L          1:A3 2:FLOOR*2",
             draw(orders, { piped = true }))
-        assert.equal("order,event,status,customer,seats,expires_at,price,currency,lines,metadata\n"
-            .. "7H2K,1,,,A1 A2,,,,,\n8J3L,,,,1:A3 2:FLOOR*2,,,,,", draw(orders, { format = "csv", piped = true }))
+        assert.equal("order,event,status,customer,seats,expires_at,price,currency,lines,metadata,booked_at,refunds\n"
+            .. "7H2K,1,,,A1 A2,,,,,,,\n8J3L,,,,1:A3 2:FLOOR*2,,,,,,,", draw(orders, { format = "csv", piped = true }))
         assert.equal("order  event  seats\n7H2K   1      A1\nmore: orders --after 7H2K", draw({ { order = "7H2K",
             seats = { { event = "1", seat = "A1" } } }, { more = true, next = "orders --after 7H2K" } },
             { piped = true }))
@@ -199,11 +199,12 @@ describe("tables", function()
     end)
 
     it("have the same columns in CSV whatever is in them, and no row that is no thing", function()
-        local columns = "order,event,status,customer,seats,expires_at,price,currency,lines,metadata"
+        local columns = "order,event,status,customer,seats,expires_at,price,currency,lines,metadata,booked_at,refunds"
         local order = { order = "7H2K", status = "held", seats = { { event = "1", seat = "A1" } }, expires_at = 1.5e12 }
         local of_orders = { format = "csv", piped = true, command = "orders" }
         assert.equal(columns, draw({}, of_orders))
-        assert.equal(columns .. "\n7H2K,1,held,,A1,2017-07-14T02:40:00Z,,,,", draw({ order }, of_orders))
+        assert.equal(columns .. "\n7H2K,1,held,,A1,2017-07-14T02:40:00Z,,,,,,", draw({ order }, of_orders))
+        assert.equal("colour\nred", draw({ { colour = "red" } }, of_orders)) -- a user's command of the same name
         assert.equal("", draw({}, { format = "csv", command = "keys" })) -- texts
         local text, note = draw({ { event = "1" }, { more = true, next = "events --after 1" } }, { format = "csv" },
             { "event" })

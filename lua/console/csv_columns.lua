@@ -1,0 +1,80 @@
+--- The CSV columns of the built-in commands, so that they do not depend on the rows. Commands that send their own
+--- columns, or whose responses have no optional fields, need no entry. Programs read columns by position, so new ones
+--- are added at the end.
+local M = {}
+
+--- Makes a list of columns. It applies to responses that have the field `key`, which defaults to the first column.
+local function layout(names, key)
+    local columns = {}
+    for name in names:gmatch "%S+" do columns[#columns + 1] = name end
+    return { columns = columns, key = key or columns[1] }
+end
+
+local ORDER_NAMES = "order event status customer seats expires_at price currency lines metadata booked_at refunds"
+local EVENT_NAMES = "event status chart area_counts attributes counts currency ruleset"
+local CHART_NAMES = "chart seats areas categories rows"
+local WAIT_NAMES = "event customer count place since category tickets"
+local ADMISSION_NAMES = "order event customer seats admitted places"
+
+local ORDERS, EVENTS = layout(ORDER_NAMES), layout(EVENT_NAMES, "counts")
+local ORDER = layout(ORDER_NAMES .. " index already")
+local EVENT = layout(EVENT_NAMES .. " index", "counts")
+local POLICY_VERSION = layout("version already author before index restored sha256 time", "index")
+local LOG = layout "index term time user what kind request effects"
+
+--- The layouts of each command. The first one that matches applies, and the first of all applies to an empty list.
+local LAYOUTS = {
+    orders = { ORDERS }, ["my-orders"] = { ORDERS }, swap = { ORDERS }, split = { ORDERS },
+    events = { EVENTS },
+    event = { layout(EVENT_NAMES .. " index seats categories areas", "counts") },
+    ["remove-event"] = { layout("event index removed cancelled next", "removed") },
+    charts = { layout(CHART_NAMES) },
+    ["add-chart"] = { layout(CHART_NAMES .. " index notes plan") },
+    waits = { layout(WAIT_NAMES) },
+    wait = { layout(WAIT_NAMES .. " waiting already index order status seats expires_at price currency lines metadata"
+        .. " booked_at refunds", "customer") },
+    unwait = { layout(WAIT_NAMES .. " waiting already index") },
+    admissions = { layout(ADMISSION_NAMES) },
+    admit = { layout(ADMISSION_NAMES .. " index") },
+    explain = { layout("order status price currency changed_at changed_index changed_policy current_policy"
+        .. " current_rules first_held_at index judged policy") },
+    key = { layout("name access created", "created"), layout("name access index key", "access") },
+    policies = { layout "version name active author bytes files restored sha256 time index" },
+    policy = { POLICY_VERSION, layout "right already" },
+    status = { layout("id address role leader applied cluster commit digest feature_level last log_bytes policy ready"
+        .. " snapshot term uptime_ms version waiting draining") },
+    ["transfer-leader"] = { layout("leader from message transferred", "transferred") },
+    drain = { layout("leader draining message", "draining") },
+    webhooks = { layout("webhook url state waiting since last last_at next", "state") },
+    whoami = { layout "name access roles" },
+    commands = { layout("name access aliases args example group kind read summary usage description response errors"
+        .. " since console_only") },
+    ["get-showtimes"] = { layout "id free movie reserved theater time" },
+    ["get-state"] = { layout("free reservedSeats showtime index", "showtime") },
+    ["get-raw-logs"] = { LOG },
+}
+for names, shared in pairs {
+    ["order hold book best extend confirm release cancel cancel-seat move set-seats give set-order"] = ORDER,
+    ["add-event set-event open-event close-event"] = EVENT,
+    ["block unblock"] = layout "event status seats index reason",
+    ["get set"] = layout("index key value", "key"),
+    ["deploy-policy rollback-policy"] = POLICY_VERSION,
+} do
+    for name in names:gmatch "%S+" do LAYOUTS[name] = { shared } end
+end
+
+--- Returns the fixed columns of a response, or nil if it has none. A user's command may have the name of a built-in
+--- one, so the first row must match too. Orders and events from any other source are recognized by their fields.
+---@param command string? The first word of the command line.
+---@param row any The first row, or nil if there is none.
+---@return string[]?
+function M.of(command, row)
+    for _, one in ipairs(LAYOUTS[(command or ""):lower()] or {}) do
+        if row == nil or type(row) == "table" and row[one.key] ~= nil then return one.columns end
+    end
+    if type(row) ~= "table" then return nil end
+    if row.order and row.seats then return ORDERS.columns end
+    return row.event and row.chart and row.counts and EVENTS.columns or nil
+end
+
+return M
