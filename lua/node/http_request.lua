@@ -1,4 +1,4 @@
---- http{...} of scripts (docs/scripts.md) on top of host.http(method, url, timeout, body, header, ...).
+--- Implements http{...} for scripts (docs/scripts.md) on top of host.http.
 
 local function headers_of(request, json_body)
     local list, typed = {}, false
@@ -12,7 +12,7 @@ local function headers_of(request, json_body)
     return list
 end
 
---- "name: value\n" each -> by name; what came more than once is joined as HTTP says.
+--- Parses "name: value\n" lines into a table. The values of a repeated header are joined with commas.
 local function read_head(text)
     local headers = {}
     for name, value in text:gmatch "([^:\n]+): ([^\n]*)\n" do
@@ -46,9 +46,9 @@ end
 ---@param host table
 ---@param milliseconds fun(duration: number|string, what: string, level: integer): integer
 return function(host, milliseconds)
-    --- Asks another host, which the profile names in `outgoing`, and waits for its answer.
+    --- Sends a request to an address that the profile lists in `outgoing`, and waits for the response.
     ---@param request { url: string, method?: string, body?: string|table, headers?: table, timeout?: number|string }
-    ---@return { status: integer, headers: table<string, string>, body: string }|nil answer whatever its status
+    ---@return { status: integer, headers: table<string, string>, body: string }|nil response Any status counts.
     ---@return string? message
     ---@return string? code
     ---@return string? hint
@@ -59,7 +59,7 @@ return function(host, milliseconds)
         if is_json then body = json.encode(body) end
         if body ~= nil then body = tostring(body) end
         local timeout = request.timeout and milliseconds(request.timeout, "http: timeout", 2)
-        timeout = timeout and math.min(math.max(timeout, 1), 1 << 31) or 0 -- 0: the node's own
+        timeout = timeout and math.min(math.max(timeout, 1), 1 << 31) or 0 -- 0 selects the default
         return to_response(host.http(request.method or (body and "POST" or "GET"), request.url, timeout, body,
             table.unpack(headers_of(request, is_json))))
     end

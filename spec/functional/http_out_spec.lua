@@ -1,4 +1,4 @@
---- http{...} of scripts: requests to other hosts, here to receivers of the spec's own.
+--- http{...} in scripts, against local servers that the spec starts.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local receiver = require "spec.support.receiver"
@@ -6,7 +6,7 @@ local shim = require "spec.support.shim"
 local json = require "cjson"
 
 describe("http in scripts", function()
-    local dir, shop, other, c -- the profile names the shop, and one path of the other
+    local dir, shop, other, c -- the profile allows all of `shop`, and one path of `other`
     setup(function()
         other = receiver.start(function() return 200 end)
         shop = receiver.start(function(request)
@@ -33,14 +33,14 @@ describe("http in scripts", function()
         os.execute("rm -rf '" .. dir .. "'")
     end)
 
-    --- Runs Lua text on the node: status, what it printed, errors.
+    --- Runs Lua code on the node. Returns the exit status, stdout and stderr.
     local function run(text)
         local path = c.dir .. "/script.lua"
         cluster.write(path, "local shop = " .. ("%q"):format(shop.url) .. "\n" .. text)
         return c:run("run", path)
     end
 
-    it("gives the answer with its status, headers and body", function()
+    it("returns the status, headers and body of the response", function()
         local status, out, err = run [[
             local got = assert(http{ url = shop .. "/orders?day=1" })
             print(got.status, got.headers["x-shop"], json.decode(got.body).method)
@@ -61,7 +61,7 @@ describe("http in scripts", function()
         assert.equal("k", last.headers["x-key"])
     end)
 
-    it("asks only what the profile names", function()
+    it("connects only to addresses that the profile allows", function()
         local count, address = #shop.requests, "localhost:" .. shop.port
         for _, url in ipairs { "http://127.0.0.1:" .. shop.port, "https://" .. address, other.url .. "/",
             other.url .. "/only/more", other.url .. "/only/../more", other.url .. "/ONLY" } do
@@ -91,7 +91,7 @@ describe("http in scripts", function()
         assert.equal(count + 1, #shop.requests)
     end)
 
-    it("refuses headers that would change where a request ends or goes", function()
+    it("rejects headers that affect framing or routing", function()
         for _, header in ipairs { '["Host"] = "other"', '["Content-Length"] = 1', '["X-A"] = "b\\r\\nX-C: d"',
             '["X A"] = 1', '["transfer-encoding"] = "chunked"' } do
             local status, _, err = run(("return http{ url = shop, headers = { %s } }"):format(header))
@@ -103,14 +103,14 @@ describe("http in scripts", function()
         assert.truthy(err:find("http takes no `metod`", 1, true), err)
     end)
 
-    it("ends answers that are too large, and waits no longer than it was told", function()
+    it("enforces the response size limit and the timeout", function()
         local _, _, err = run [[return http{ url = shop .. "/large" }]]
         assert.truthy(err:find("TOOBIG", 1, true), err)
         _, _, err = run [[return http{ url = shop .. "/silent", timeout = "200ms" }]]
         assert.truthy(err:find("UNKNOWN", 1, true), err)
     end)
 
-    it("lets the node serve while scripts wait, and so many at once", function()
+    it("keeps serving while scripts wait, and limits their concurrent requests", function()
         cluster.write(c.dir .. "/wait.lua", ([[print((select(3, http{ url = %q, timeout = 30 })))]]):format(
             shop.url .. "/silent"))
         local count, waiting = #shop.requests, {}
@@ -125,7 +125,7 @@ describe("http in scripts", function()
         for _, one in ipairs(waiting) do one:kill() end
     end)
 
-    it("takes what happens out of the node, from a hook", function()
+    it("can be called from a commit hook", function()
         c:must(1, "hold", "1", "bob", "A2")
         local told = process.wait_for("the hook has told it", 10, function()
             for _, request in ipairs(shop.requests) do
@@ -137,10 +137,10 @@ describe("http in scripts", function()
     end)
 end)
 
-describe("a name server that does not answer", function()
-    it("keeps the request waiting that asked for it, and nobody else", function()
+describe("an unresponsive name server", function()
+    it("delays only the request that needs it", function()
         local c = shim.new { n = 1, profile = 'outgoing = { "http://shop.invalid" }', start = false }
-        c:faults(1, "resolve SILENT shop.invalid\n") -- asked of the library in the node: nothing leaves it
+        c:faults(1, "resolve SILENT shop.invalid\n") -- the preloaded shim handles the lookup locally
         finally(function()
             c:faults(1, "resolve NONE shop.invalid\n")
             shim.close(c)
@@ -157,8 +157,8 @@ describe("a name server that does not answer", function()
     end)
 end)
 
-describe("shipped hooks that ask other hosts", function()
-    it("tell a chat what was sold, and send the report", function()
+describe("the shipped hooks that send requests", function()
+    it("post sales to a chat and send the report", function()
         local shop = receiver.start(function() return 200 end)
         local c = cluster.new { n = 1, profile = ([[outgoing = { %q },
             scripts = { "lua/hooks/sales-chat.lua", "lua/hooks/nightly-report.lua" }]]):format(shop.url) }
@@ -185,7 +185,7 @@ describe("shipped hooks that ask other hosts", function()
 end)
 
 describe("http over TLS", function()
-    it("trusts the CA of the profile, and no certificate that nobody vouches for", function()
+    it("trusts the profile's CA and rejects an unknown certificate", function()
         local dir, port = cluster.directory(), cluster.free_port()
         local made = process.run { "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
             "-nodes", "-keyout", dir .. "/key.pem", "-out", dir .. "/ca.pem", "-days", "2", "-subj", "/CN=localhost",

@@ -1,5 +1,5 @@
-/* See outgoing.h. A profile that names no other host costs nothing here: libcurl is not begun, and
- * nobody listens to commits. */
+/* Connects scripts and webhooks to the HTTP client. If the profile lists no outgoing address,
+ * libcurl is not initialized and no commit listener is registered. */
 #include "net/outgoing.h"
 
 #include <string.h>
@@ -13,8 +13,8 @@
 struct outgoing {
     struct outgoing_options o;
     struct allowed_addresses *allowed;
-    struct http_client *client; /* NULL: the profile names no host */
-    struct webhooks *webhooks;  /* NULL: none */
+    struct http_client *client; /* NULL if the profile lists no address */
+    struct webhooks *webhooks;  /* NULL if the profile has no webhooks */
 };
 
 static int add_address(struct allowed_addresses *a, const char *url, const char *ca,
@@ -67,7 +67,7 @@ static int call_host(void *arg, const struct http_call *call, uint64_t *id, stru
     CURLU *url = NULL;
     const char *ca;
     return o->client != NULL ? http_client_call(o->client, call, id, e)
-                             : allowed_find(o->allowed, call->url, &url, &ca, e); /* never 0 */
+                             : allowed_find(o->allowed, call->url, &url, &ca, e); /* always fails */
 }
 
 static void cancel_call(void *arg, uint64_t id)
@@ -156,7 +156,7 @@ void outgoing_metrics(void *arg, struct buf *out)
     }
 }
 
-/* ---- Life ------------------------------------------------------------------------------------ */
+/* ---- Lifecycle ------------------------------------------------------------------------------- */
 
 int outgoing_new(const struct outgoing_options *options, struct outgoing **out, struct error *e)
 {

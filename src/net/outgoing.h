@@ -1,4 +1,4 @@
-/* The node's way to other hosts: http{...} of scripts, and webhooks. */
+/* Outgoing HTTP of a node: http{...} in scripts, and webhooks. */
 #ifndef USHER_NET_OUTGOING_H
 #define USHER_NET_OUTGOING_H
 
@@ -11,10 +11,11 @@
 
 struct outgoing;
 
-/* Whether the addresses, secrets and CA files of a profile can be used; ERR_BADARG says which not.
- */
+/* Validates the addresses, secrets and CA files of a profile. Returns 0, or ERR_BADARG with the key
+ * that is wrong. */
 int outgoing_check(const struct config_outgoing *config, struct error *e);
-/* The options outlive it. Scripts can ask other hosts from now on. */
+/* Everything that the options point to must outlive the struct outgoing. Scripts can send requests
+ * as soon as outgoing_new() returns. */
 struct outgoing_options {
     uv_loop_t *loop;
     struct env *env;
@@ -25,13 +26,13 @@ struct outgoing_options {
     const char *venue_zone; /* as in policy_options */
 };
 int outgoing_new(const struct outgoing_options *o, struct outgoing **out, struct error *e);
-/* Webhooks begin. Before the loop runs; blocking. */
+/* Starts the webhooks. It blocks, so call it before the event loop runs. */
 int outgoing_attach(struct outgoing *o, struct cluster *cluster, struct error *e);
-/* Webhooks end; before the cluster does. */
+/* Stops the webhooks. Call it before the cluster is closed. */
 void outgoing_stop(struct outgoing *o);
-/* Before the scripts are freed, for they get their last answers; may be NULL. The loop must run
- * once more for its handles. */
+/* Cancels open requests and frees `o`, which may be NULL. Call it before the scripts are freed,
+ * because their callbacks run. The event loop must then run once more to close the handles. */
 void outgoing_free(struct outgoing *o);
-void outgoing_metrics(void *arg, struct buf *out); /* arg: the struct outgoing */
+void outgoing_metrics(void *arg, struct buf *out); /* `arg` is the struct outgoing */
 
 #endif

@@ -1,4 +1,4 @@
-/* See allowed_addresses.h. */
+/* Implements the allowlist in allowed_addresses.h with libcurl's URL parser. */
 #include "net/outgoing/allowed_addresses.h"
 
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "base/text.h"
 
 struct url_parts {
-    char *scheme, *host, *port, *path; /* libcurl's; NULL: none */
+    char *scheme, *host, *port, *path; /* allocated by libcurl; NULL if absent */
 };
 
 struct allowed_address {
@@ -50,7 +50,8 @@ static bool has_part(CURLU *u, CURLUPart what)
     return there;
 }
 
-/* Names and passwords in a URL end up in logs, and a zone is another interface of this machine. */
+/* Parses an http or https URL. Credentials are rejected because URLs appear in logs. IPv6 zone IDs
+ * are rejected because they select a different network interface. */
 static int read_url(const char *url, CURLU **out, struct url_parts *p, struct error *e)
 {
     CURLU *u = curl_url();

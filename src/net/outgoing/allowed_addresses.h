@@ -1,8 +1,8 @@
-/* The addresses that a node may send to: those of the profile's `outgoing` and its webhooks.
+/* The allowlist of addresses that a node may send to: the profile's `outgoing` and its webhooks.
  *
- * An address without a path stands for everything there; one with a path for that path alone, with
- * any query. What is compared is what libcurl has read out of a URL and will connect to, so there
- * is no second reader that could understand it in another way. */
+ * An address without a path allows every path on that host. An address with a path allows only that
+ * path, with any query. The comparison uses the URL as libcurl has parsed it, so no second parser
+ * can disagree about where the request goes. */
 #ifndef USHER_NET_ALLOWED_ADDRESSES_H
 #define USHER_NET_ALLOWED_ADDRESSES_H
 
@@ -12,13 +12,14 @@
 
 struct allowed_addresses;
 
-struct allowed_addresses *allowed_new(void); /* NULL: out of memory */
+struct allowed_addresses *allowed_new(void); /* returns NULL if out of memory */
 void allowed_free(struct allowed_addresses *a);
-/* ca: file with the only CA that is trusted there, or NULL for those of the machine. ERR_BADARG:
- * this is no address. */
+/* Adds an address. `ca` is a file with the only CA to trust for it, or NULL for the system's CAs.
+ * Returns ERR_BADARG if the URL is invalid. */
 int allowed_add(struct allowed_addresses *a, const char *url, const char *ca, struct error *e);
-/* 0 with what libcurl needs, to be freed with curl_url_cleanup(), and the CA file or NULL; else
- * ERR_BADARG, or ERR_NOPERM: the profile does not name it. */
+/* Looks up a URL. On success, *out is the parsed URL, which the caller frees with
+ * curl_url_cleanup(), and *ca is the CA file or NULL. Returns ERR_BADARG if the URL is invalid, and
+ * ERR_NOPERM if it is not allowed. */
 int allowed_find(const struct allowed_addresses *a, const char *url, CURLU **out, const char **ca,
                  struct error *e);
 

@@ -1,8 +1,8 @@
-/* libcurl says which sockets it waits for and when it wants to be called again; the loop calls it
- * then, and looks for requests that have ended.
+/* Drives libcurl from the event loop. libcurl reports which sockets and timeout it waits for. When
+ * one of them fires, the loop calls libcurl and then collects the finished requests.
  *
- * How it fails: a host that does not answer costs its request's time, nothing else; an answer
- * beyond its limit ends the request. Names are looked up on threads of libcurl's. */
+ * Failures affect only their own request: a silent host causes a timeout, and an oversized response
+ * aborts the transfer. libcurl resolves host names on its own threads. */
 #include "net/outgoing/http_client.h"
 
 #include <stdio.h>
@@ -19,7 +19,7 @@ struct http_client {
     CURLM *multi;
     struct env_timer *timer;
     struct http_transfer *transfers;
-    unsigned scripts; /* requests of scripts under way */
+    unsigned scripts; /* number of open requests from scripts */
     uint64_t next_id;
 };
 
@@ -30,7 +30,7 @@ struct watched_socket {
     int events; /* the UV_READABLE and UV_WRITABLE bits that libcurl waits for */
 };
 
-/* ---- A request and its end ------------------------------------------------------------------- */
+/* ---- Finishing requests ---------------------------------------------------------------------- */
 
 static void free_transfer(struct http_transfer *t)
 {
@@ -63,7 +63,7 @@ static void end_finished(struct http_client *c)
     int left;
     for (CURLMsg *m; (m = curl_multi_info_read(c->multi, &left)) != NULL;) {
         struct http_transfer *t = NULL;
-        CURLcode rc = m->data.result; /* m is gone with its handle */
+        CURLcode rc = m->data.result; /* `m` is freed together with its handle */
         if (m->msg == CURLMSG_DONE &&
             curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, (char **)&t) == CURLE_OK) {
             end_transfer(t, rc);
@@ -71,7 +71,7 @@ static void end_finished(struct http_client *c)
     }
 }
 
-/* ---- Sockets and time ------------------------------------------------------------------------ */
+/* ---- Sockets and the timer ------------------------------------------------------------------- */
 
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
@@ -142,14 +142,14 @@ static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *
     }
     w = w != NULL ? w : watch_new(c, s);
     if (w == NULL) {
-        return -1; /* its requests fail */
+        return -1; /* libcurl fails the requests */
     }
     w->events =
         (what != CURL_POLL_OUT ? UV_READABLE : 0) | (what != CURL_POLL_IN ? UV_WRITABLE : 0);
     return uv_poll_start(&w->poll, w->events, on_poll) == 0 ? 0 : -1;
 }
 
-/* ---- Beginning ------------------------------------------------------------------------------- */
+/* ---- Starting requests ----------------------------------------------------------------------- */
 
 static int check_call(const struct http_client *c, const struct http_call *call, struct error *e)
 {
@@ -161,7 +161,7 @@ static int check_call(const struct http_client *c, const struct http_call *call,
     return 0;
 }
 
-/* Takes `url`, whatever comes of it. */
+/* Starts a transfer. Takes ownership of `url`, even on failure. */
 static int begin_transfer(struct http_client *c, const struct http_call *call, CURLU *url,
                           const char *ca, struct http_transfer **out, struct error *e)
 {

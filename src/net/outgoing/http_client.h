@@ -1,7 +1,7 @@
-/* HTTP requests to other hosts: libcurl's multi interface, whose sockets and timer are the loop's.
+/* An HTTP client that runs libcurl's multi interface on the event loop.
  *
- * Only to the addresses that the profile names; certificates are checked; no redirect is followed,
- * no proxy asked, no cookie kept. */
+ * It connects only to addresses that the profile allows, and it verifies certificates. It does not
+ * follow redirects, use proxies or store cookies. */
 #ifndef USHER_NET_HTTP_CLIENT_H
 #define USHER_NET_HTTP_CLIENT_H
 
@@ -13,14 +13,15 @@
 
 struct http_client;
 
-/* `allowed` must outlive it. */
+/* Creates a client. `allowed` must outlive it. */
 int http_client_new(uv_loop_t *loop, struct env *env, const struct allowed_addresses *allowed,
                     struct http_client **out, struct error *e);
-/* What is under way ends with ERR_CANCELED. The loop must run once more for its handles. */
+/* Fails all open requests with ERR_CANCELED and frees the client. The event loop must then run once
+ * more to close the handles. */
 void http_client_free(struct http_client *c);
-/* As outgoing_sink.call and cancel. */
+/* Starts a request. See outgoing_sink.call for the errors. */
 int http_client_call(struct http_client *c, const struct http_call *call, uint64_t *id,
                      struct error *e);
-void http_client_cancel(struct http_client *c, uint64_t id); /* without a callback */
+void http_client_cancel(struct http_client *c, uint64_t id); /* the callback does not run */
 
 #endif

@@ -1,4 +1,4 @@
-/* See http_transfer.h. */
+/* Translates a struct http_call to libcurl options, and libcurl's result to a struct http_reply. */
 #include "net/outgoing/http_transfer.h"
 
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-/* ---- The answer ------------------------------------------------------------------------------ */
+/* ---- The response ---------------------------------------------------------------------------- */
 
 static size_t take_body(char *data, size_t size, size_t count, void *arg)
 {
@@ -23,8 +23,8 @@ static size_t take_body(char *data, size_t size, size_t count, void *arg)
     return t->too_big || t->body.failed ? 0 : len;
 }
 
-/* "Name: value\r\n" -> "name: value\n". A status line begins the head anew: what came before was
- * for the way only (1xx). */
+/* Stores "Name: value\r\n" as "name: value\n". A status line clears the stored headers, because
+ * those belonged to an interim (1xx) response. */
 static size_t take_header(char *data, size_t size, size_t count, void *arg)
 {
     struct http_transfer *t = arg;
@@ -72,7 +72,7 @@ static bool is_token(struct span s)
     return s.len > 0;
 }
 
-/* Headers that say where a request ends or whom it is for are libcurl's to write. */
+/* Validates a header. Only libcurl may set the headers that control framing and routing. */
 static int check_header(const char *text, struct error *e)
 {
     static const char *const ours[] = { "host",       "content-length", "transfer-encoding",
@@ -101,7 +101,8 @@ static int add_header(struct http_transfer *t, const char *text, struct error *e
     return 0;
 }
 
-/* An empty value needs a semicolon for libcurl, which leaves a header with a colon out. */
+/* Adds a header from the caller. libcurl omits "Name:" without a value, and needs "Name;" to send
+ * an empty one. */
 static int add_given_header(struct http_transfer *t, const char *text, struct error *e)
 {
     size_t name = strcspn(text, ":");
@@ -121,17 +122,17 @@ static int add_given_header(struct http_transfer *t, const char *text, struct er
 
 static int add_headers(struct http_transfer *t, const struct http_call *call, struct error *e)
 {
-    int code = add_header(t, "Expect:", e); /* no round trip before the body */
+    int code = add_header(t, "Expect:", e); /* saves the round trip for 100 Continue */
     bool typed = false;
     for (const char *const *h = call->headers; code == 0 && h != NULL && *h != NULL; h++) {
         typed = typed || text_ieq(span_make(*h, strcspn(*h, ":")), span_of("content-type"));
         code = add_given_header(t, *h, e);
     }
-    return code != 0 || typed ? code : add_header(t, "Content-Type:", e); /* none of libcurl's */
+    return code != 0 || typed ? code : add_header(t, "Content-Type:", e); /* no default */
 }
 
-/* The machine's CAs are read from their folder, one by one as they are needed: the file that has
- * all of them takes the loop some ten milliseconds at each connection. */
+/* Sets the trusted CAs. The system's CAs are loaded on demand from their directory, because parsing
+ * the bundle file blocks the event loop for about 10 ms per connection. */
 static void set_trust(CURL *easy, const char *ca)
 {
     (void)curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
@@ -198,10 +199,11 @@ static void set_options(struct http_transfer *t, const struct http_call *call, c
     (void)curl_easy_setopt(easy, CURLOPT_CURLU, t->url);
     (void)curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
     (void)curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
-    (void)curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* nor one of the environment */
+    (void)curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also ignores the environment */
     (void)curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    /* Else a request that ends while its name is looked up holds up the loop until that is done. */
+    /* Without this, a request that ends during name resolution blocks the event loop until the
+     * resolver returns. */
     (void)curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
     (void)curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)ms);
     (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)OUTGOING_CONNECT_MS);

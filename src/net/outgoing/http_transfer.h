@@ -1,4 +1,4 @@
-/* One request to another host, as libcurl is told of it, and its answer as it comes. */
+/* One outgoing HTTP request: its libcurl handle, and the response received so far. */
 #ifndef USHER_NET_HTTP_TRANSFER_H
 #define USHER_NET_HTTP_TRANSFER_H
 
@@ -22,12 +22,12 @@ struct http_transfer {
     struct buf head, body;
     void (*cb)(void *arg, const struct http_reply *r);
     void *arg;
-    char name[160]; /* for errors: method and URL */
+    char name[160]; /* the method and URL, for error messages */
     char why[CURL_ERROR_SIZE];
 };
 
-/* Checks the call and sets the options of t->easy, to which t->url belongs. BADARG, TOOBIG, NOMEM.
- */
+/* Validates the call and sets the options of t->easy, including t->url. Returns 0, ERR_BADARG,
+ * ERR_TOOBIG or ERR_NOMEM. */
 int transfer_prepare(struct http_transfer *t, const struct http_call *call, const char *ca,
                      struct error *e);
 /* Describes a transfer that libcurl finished with `rc`. On failure, out->code is ERR_UNREACHABLE if

@@ -1,5 +1,5 @@
-/* host.http(): a request to another host; lua/node/http_request.lua makes http{...} of it. The task
- * waits, the loop does not. */
+/* host.http() sends a request and suspends the task, without blocking the event loop.
+ * lua/node/http_request.lua builds http{...} on it. */
 #include <string.h>
 
 #include "base/limits.h"
@@ -8,7 +8,7 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-/* In await->json: the status, the length of the head, the head, the body. */
+/* Stores the response in await->json: the status, the length-prefixed headers, and the body. */
 static void on_reply(void *arg, const struct http_reply *r)
 {
     struct await *a = arg;
@@ -29,7 +29,7 @@ static void cancel_call(struct scripts *s, struct await *a)
     s->outgoing.cancel(s->outgoing.arg, a->number);
 }
 
-/* -> status, head, body | nil, message, code, hint[, status] */
+/* Resumes the task. Returns status, headers and body, or nil, message, code, hint[, status]. */
 static int http_done(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -49,7 +49,7 @@ static int http_done(lua_State *L, int status, lua_KContext context)
     }
     lua_pushinteger(L, http_status);
     struct span head = reader_bytes(&r);
-    lua_pushlstring(L, head.data, head.len); /* until both stand here the task owns the wait */
+    lua_pushlstring(L, head.data, head.len); /* may raise, so the task still owns `a` */
     lua_pushlstring(L, (const char *)r.p, reader_left(&r));
     t->await = NULL;
     await_free(a);
@@ -94,7 +94,7 @@ int host_http(lua_State *L)
 
 void scripts_outgoing(struct scripts *s, const struct outgoing_sink *sink) { s->outgoing = *sink; }
 
-/* node.webhooks(): the list that `webhooks` shows */
+/* node.webhooks() returns the list that the `webhooks` command shows. */
 int node_webhooks(lua_State *L)
 {
     struct vm *vm = script_vm(L);
