@@ -1,5 +1,5 @@
---- Webhooks while a receiver is away, leaders die and the cluster restarts. Nothing may be lost; what comes twice
---- has the same id.
+--- Webhooks during receiver outages, leader failures and restarts. No message may be lost, and a duplicate must have
+--- the same ID.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local shops = require "spec.support.shop"
@@ -8,7 +8,7 @@ local SECRET, OTHER, profile, taken, start_shop, sell, booked, wait_for_orders, 
     shops.SECRET, shops.OTHER, shops.profile, shops.taken, shops.start, shops.sell,
     shops.booked, shops.wait_for_orders, shops.advice, shops.row
 
-describe("webhooks of a cluster", function()
+describe("webhooks in a cluster", function()
     local shop, c
     after_each(function()
         if c then c:close() end
@@ -16,7 +16,7 @@ describe("webhooks of a cluster", function()
         c, shop = nil, nil
     end)
 
-    it("give a receiver that was down everything once more, in order", function()
+    it("deliver everything in order after the receiver was down", function()
         shop = start_shop()
         c = cluster.new { n = 3, profile = profile(shop.port, 'events = { "booked" }') }
         c:must(1, "add-event", "1", '[{"row":"A","seats":60}]')
@@ -46,9 +46,9 @@ describe("webhooks of a cluster", function()
         process.wait_for("nothing waits", 10, function() return row(c, c:leader()).waiting == 0 end)
     end)
 
-    it("let their leader stop cleanly while its note waits for a hand-over", function()
+    it("stop cleanly when a checkpoint is pending during a leadership transfer", function()
         shop = start_shop()
-        shop.status = 410 -- is noted within a second
+        shop.status = 410 -- triggers a checkpoint within a second
         c = cluster.new { profile = profile(shop.port) }
         local leader = c:leader()
         c:must(leader, "add-event", "1", '[{"row":"A","seats":1}]')
@@ -57,13 +57,13 @@ describe("webhooks of a cluster", function()
         process.wait_for("the first note is kept", 20, function()
             return c:must(leader, "keys", "webhooks/", "--linearizable")[1]
         end)
-        process.poll(0.6, function() end) -- chooses the moment: the next note falls into the hand-over
+        process.poll(0.6, function() end) -- so that the next checkpoint falls into the transfer
         c:pause(leader % 3 + 1)
         c:pause((leader + 1) % 3 + 1)
         assert.equal(0, c:stop(leader), c:logs())
     end)
 
-    it("go on when the leader is killed, and after a restart of all", function()
+    it("resume after the leader is killed and after all nodes restart", function()
         shop = start_shop()
         c = cluster.new { n = 3, profile = profile(shop.port, 'events = { "booked" }') .. ", snapshot_bytes = 65536" }
         c:must(1, "add-event", "1", '[{"row":"A","seats":900}]')
@@ -78,7 +78,7 @@ describe("webhooks of a cluster", function()
         c:start(leader)
         c:ready()
         shop.status = 500
-        for _, order in ipairs(sell(c, 31, 120)) do orders[#orders + 1] = order end -- snapshots cut the log
+        for _, order in ipairs(sell(c, 31, 120)) do orders[#orders + 1] = order end -- snapshots truncate the log
         for i = 1, 3 do c:must(i, "snapshot") end
         for i = 1, 3 do c:kill(i) end
         for i = 1, 3 do c:start(i) end
@@ -89,7 +89,7 @@ describe("webhooks of a cluster", function()
         for _, message in ipairs(taken(shop)) do assert.not_equal("missed", message.type) end
     end)
 
-    it("say what a new leader cannot know, because it got the state as a snapshot", function()
+    it("send `missed` if the new leader caught up from a snapshot", function()
         shop = start_shop()
         shop.status = 503
         c = cluster.new { profile = profile(shop.port, 'events = { "booked" }') .. ", snapshot_bytes = 65536" }
@@ -121,7 +121,7 @@ describe("webhooks of a cluster", function()
         assert.same(later, { table.unpack(booked(shop), #booked(shop) - 2) })
     end)
 
-    it("are signed alike by all nodes, or `doctor` says so", function()
+    it("make `doctor` warn if the nodes have different secrets", function()
         shop = start_shop()
         c = cluster.new { profile = ('webhooks = { shop = { url = %q, secret = env "USHER_OTHER" } }'):format(shop.url),
             env = function(i) return { USHER_OTHER = i == 2 and OTHER or SECRET } end }

@@ -1,5 +1,4 @@
---- The receivers that docs/webhooks.md shows, run as they stand there: each takes what a node sends, and nothing
---- that somebody else made or changed.
+--- Runs the example receivers in docs/webhooks.md. Each must accept a node's messages and reject forged ones.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local process = require "spec.support.process"
@@ -11,13 +10,13 @@ local PROGRAMS = {
     { language = "php", file = "webhook.php", "php", "-S", "localhost:PORT" },
 }
 
---- The program of this language in the manual, with a port of the spec's own.
+--- Returns the manual's example for a language, changed to use the given port.
 local function program(language, port)
     local text = files.read("docs/webhooks.md"):match("\n```" .. language .. "\n(.-\n)```\n")
     return (assert(text, "the manual has no " .. language):gsub("8080", tostring(port)))
 end
 
-describe("the manual of webhooks", function()
+describe("the example receiver in the manual", function()
     for _, one in ipairs(PROGRAMS) do
         it("checks signatures in " .. one.language, function()
             local dir, port = cluster.directory(), cluster.free_port()

@@ -1,4 +1,4 @@
---- Webhooks of a profile: what they tell, and receivers that are slow, redirect or are gone for good.
+--- The messages that webhooks send, and how they handle slow, redirecting and retired receivers.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local shops = require "spec.support.shop"
@@ -16,7 +16,7 @@ describe("webhooks", function()
         c, shop = nil, nil
     end)
 
-    it("tell what happens to orders and events, signed", function()
+    it("send signed messages for changes to orders and events", function()
         shop = start_shop()
         c = cluster.new { n = 1, profile = profile(shop.port) }
         c:must(1, "add-event", "1", '[{"row":"A","seats":4}]')
@@ -25,7 +25,7 @@ describe("webhooks", function()
         c:must(1, "set-order", ann, "--metadata", '{"name":"Anne"}')
         -- This metadata looks like the waiting list's, but the order is an ordinary hold.
         local gil = c:must(1, "hold", "1", "gil", "A3", "--metadata", '{"waited_since":1}').order
-        c:must(1, "extend", gil, "--ttl", "15m") -- is not told
+        c:must(1, "extend", gil, "--ttl", "15m") -- sends no message
         c:must(1, "give", gil, "hal")
         c:must(1, "release", gil)
         c:must(1, "move", ann, "A1", "A3", "A2", "A4")
@@ -63,7 +63,7 @@ describe("webhooks", function()
         end
     end)
 
-    it("tell each order once when seats change hands", function()
+    it("send one message per order for a swap or a split", function()
         shop = start_shop()
         c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "moved", "event" }') }
         c:must(1, "add-event", "1", '[{"row":"A","seats":6}]')
@@ -84,11 +84,11 @@ describe("webhooks", function()
         assert.same({ { "1", "" }, { bob, "A1" }, { ann, "A2 A3" }, { ann, "A3" }, { new, "A2" }, { "1", "" } }, told)
     end)
 
-    it("can be tried", function()
+    it("can be tested with --test", function()
         shop = start_shop()
         local port = cluster.free_port()
         c = cluster.new { n = 1, profile = profile(shop.port) .. (', web = { listen = "localhost:%d" }'):format(port) }
-        local status, out, err = c:run("webhooks", "--test", "shop", "-w", "json") -- the receiver answers meanwhile
+        local status, out, err = c:run("webhooks", "--test", "shop", "-w", "json") -- c:run keeps the receiver running
         assert.equal(0, status, err)
         assert.equal(204, json.decode(out).status)
         local request = shop.requests[1]
@@ -106,7 +106,7 @@ describe("webhooks", function()
         end)
     end)
 
-    it("sign with both secrets while one is changed", function()
+    it("sign with both secrets during a rotation", function()
         shop = start_shop()
         c = cluster.new { n = 1, profile = ('webhooks = { shop = { url = %q, secret = { %q, env "USHER_OTHER" } } }')
             :format(shop.url, SECRET), env = function() return { USHER_OTHER = OTHER } end }
@@ -117,7 +117,7 @@ describe("webhooks", function()
             request.headers["webhook-signature"])
     end)
 
-    it("end with 410, until somebody asks for a retry", function()
+    it("stop after a 410 until a retry is requested", function()
         shop = start_shop()
         shop.status = 410
         c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "booked" }') }
@@ -141,7 +141,7 @@ describe("webhooks", function()
         wait_for_orders(c, shop, orders)
     end)
 
-    it("follow no redirect, and heed what a receiver says of its pause", function()
+    it("do not follow redirects, and honour Retry-After", function()
         shop = start_shop()
         shop.status, shop.headers = 302, { Location = shop.url .. "/elsewhere" }
         c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "event" }') }
@@ -155,7 +155,7 @@ describe("webhooks", function()
         end)
     end)
 
-    it("hold nobody up: neither bookings nor another webhook", function()
+    it("delay neither bookings nor other webhooks when a receiver is slow", function()
         shop = start_shop()
         shop.silent = true
         local quick = start_shop()
@@ -171,7 +171,7 @@ describe("webhooks", function()
         assert.equal(51, rows[2].waiting)
     end)
 
-    it("are refused by `config check` where they cannot work", function()
+    it("are rejected by `config check` if their settings are invalid", function()
         shop = start_shop()
         local dir, url = cluster.directory(), shop.url
         finally(function() os.execute("rm -rf '" .. dir .. "'") end)

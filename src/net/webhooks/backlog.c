@@ -1,11 +1,12 @@
-/* Writing: what is put gathers in `tail`; one job after the other takes it to the newest file.
+/* Writes the backlog. New records collect in `tail`, and worker jobs, one at a time, append them to
+ * the newest file.
  *
- * How it fails: when the disk takes nothing, what was to be written is lost, and the next record
- * that is written says so. The same where the disk is so slow that the tail grows beyond its limit:
- * bookings never wait for it.
+ * If a write fails, its messages are lost, and the next successful write records the gap. The same
+ * happens if the disk is so slow that the tail exceeds its limit. Bookings never wait for the
+ * backlog.
  *
- *   B1 entries up to `kept` are in files, or said to be unknown there
- *   B2 the tail has the messages of the entries from tail_from + 1 to `reached`, all or none */
+ *   B1 Every entry up to `kept` is in the files, or is recorded there as a gap.
+ *   B2 The tail holds either all or none of the messages from tail_from + 1 to `reached`. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/backlog.h"
 
@@ -24,30 +25,30 @@
 
 struct backlog_writer {
     struct env_job job;
-    bool busy, sync;  /* a job is out; it syncs */
-    bool unsynced;    /* something was written since the last one that did */
-    bool lost;        /* what lies between `kept` and the tail's first entry */
-    bool overflowing; /* the tail is over its limit: it goes at the end of this entry */
-    bool unreached;   /* messages were put whose entry is not at its end */
-    bool failing;     /* told in the log */
+    bool busy, sync;  /* a job is running; that job syncs the file */
+    bool unsynced;    /* data was written after the last sync */
+    bool lost;        /* the entries between `kept` and the tail were lost */
+    bool overflowing; /* the tail is too large and is discarded when this entry ends */
+    bool unreached;   /* the current entry has messages and is not finished */
+    bool failing;     /* a write error was logged */
     struct buf tail, batch;
-    uint8_t head[RECORD_START_BYTES]; /* goes before the batch */
+    uint8_t head[RECORD_START_BYTES]; /* a HEAD record to write before the batch */
     size_t head_len;
     uint64_t tail_from, kept, batch_reached;
-    uint64_t tail_totals[MESSAGE_KINDS]; /* before the tail */
-    uint64_t noted;                      /* the newest REACH */
-    uint64_t oldest, next_id; /* the lowest id of a file that may be on disk; a new one's */
-    struct backlog_file file; /* that the batch goes to, as it was before */
-    uint64_t full_id;         /* the file before it, where that has unsynced bytes; 0: none */
-    bool named;               /* a file was made: the folder is to be synced as well */
-    uint64_t remove_end;      /* files below this id go */
+    uint64_t tail_totals[MESSAGE_KINDS]; /* message counts before the tail */
+    uint64_t noted;                      /* the index in the newest REACH record */
+    uint64_t oldest, next_id;            /* the lowest file ID that may exist; the next file's ID */
+    struct backlog_file file;            /* the batch's target file, before the write */
+    uint64_t full_id;                    /* the previous file if it needs a sync, otherwise 0 */
+    bool named;                          /* a file was created, so the directory needs a sync */
+    uint64_t remove_end;                 /* the job removes the files below this ID */
     int code;
     struct error error;
 };
 
 static void next_job(struct backlog *b, bool sync);
 
-/* ---- On the worker --------------------------------------------------------------------------- */
+/* ---- On a worker thread ---------------------------------------------------------------------- */
 
 static int open_file(struct backlog *b, uint64_t id, struct env_file **out)
 {
@@ -107,7 +108,7 @@ static void job_run(struct env_job *job)
     }
 }
 
-/* ---- On the loop ----------------------------------------------------------------------------- */
+/* ---- On the event loop ----------------------------------------------------------------------- */
 
 static struct backlog_file *newest(struct backlog *b) { return &b->files[b->count - 1]; }
 
@@ -131,7 +132,7 @@ static void job_done(struct env_job *job)
     w->oldest = w->remove_end;
     tell_failure(w);
     if (w->code == 0) {
-        if (wrote) { /* its file may have been dropped meanwhile, never the newest */
+        if (wrote) { /* older files may have been dropped meanwhile, but never the newest */
             newest(b)->bytes = w->file.bytes + w->head_len + w->batch.len;
             w->kept = w->batch_reached;
         }
@@ -156,7 +157,8 @@ static void drop_oldest(struct backlog *b)
     memmove(b->files, b->files + 1, b->count * sizeof *b->files);
 }
 
-/* The batch begins a file where there is none or the newest is full. */
+/* Chooses the file for the next batch. Starts a new one if the newest is missing, full or
+ * damaged. */
 static void choose_file(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
@@ -196,7 +198,7 @@ static void next_job(struct backlog *b, bool sync)
         choose_file(b);
         w->batch = w->tail;
         w->tail = empty;
-        w->lost = false; /* it is again when this fails */
+        w->lost = false; /* set again if this write fails */
         w->batch_reached = b->reached;
         w->tail_from = b->reached;
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
@@ -287,7 +289,7 @@ void backlog_tick(struct backlog *b)
     next_job(b, w->unsynced);
 }
 
-/* ---- Beginning ------------------------------------------------------------------------------- */
+/* ---- Opening --------------------------------------------------------------------------------- */
 
 struct found_ids {
     struct buf ids;
@@ -310,7 +312,7 @@ static int by_id(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* Files that are damaged at their beginning are left out: what was in them is a gap. */
+/* Loads the list of files. A file with a damaged HEAD is skipped, and its messages become a gap. */
 static int read_files(struct backlog *b, struct buf *ids, struct error *e)
 {
     struct backlog_writer *w = b->writer;
@@ -356,7 +358,7 @@ static int open_files(struct backlog *b, uint64_t applied, struct error *e)
     bool none = b->count == 0;
     b->reached = none ? applied : b->reached;
     w->kept = w->noted = w->tail_from = b->reached;
-    w->unsynced = w->named = !none; /* the last process may have been killed before it did */
+    w->unsynced = w->named = !none; /* the previous process may have been killed before it synced */
     memcpy(w->tail_totals, b->totals, sizeof b->totals);
     backlog_skip(b, applied);
     return 0;

@@ -1,12 +1,13 @@
-/* Messages that webhooks have not taken yet: files in the node's data directory.
+/* The backlog: undelivered webhook messages, stored in files in the node's data directory.
  *
- * Every node writes the messages of each entry that it applies, so any of them can go on sending
- * where the last leader stopped, however long a receiver was away. What all have taken is removed.
- * Beyond BACKLOG_BYTES_MAX the oldest go, and whoever lacked them is told so.
+ * Every node writes the messages of each entry that it applies. Any node can therefore continue
+ * where the last leader stopped, however long a receiver was down. Messages are removed once all
+ * receivers have accepted them. Beyond BACKLOG_BYTES_MAX the oldest are dropped, and receivers that
+ * lacked them get a `missed` message.
  *
- * The loop never waits for the disk: texts are written by one job after the other, and read by jobs
- * of their own (backlog_read.h). After a crash the log is applied again, and what the files lack
- * comes again; what a snapshot covers and the files do not is a gap. */
+ * The event loop never waits for the disk: worker jobs do the writing and the reading
+ * (backlog_read.h). After a crash, replaying the log restores the messages that the files lack.
+ * Entries that are covered by a snapshot but missing from the files become a gap. */
 #ifndef USHER_NET_BACKLOG_H
 #define USHER_NET_BACKLOG_H
 
@@ -15,22 +16,22 @@
 
 struct backlog;
 
-/* Blocking: reads what there is below `dir`, which is made. `grown` runs when there is more to
- * read. applied: the newest entry in the node's state, whose successor is told next. */
+/* Opens or creates the backlog under `dir`. It blocks. `applied` is the newest entry in the node's
+ * state. `grown` is called whenever there is more to read. */
 int backlog_open(struct env *env, const char *dir, uint64_t applied, void (*grown)(void *arg),
                  void *arg, struct backlog **out, struct error *e);
-void backlog_free(struct backlog *b); /* no job of its env is out */
+void backlog_free(struct backlog *b); /* none of its jobs may be running */
 
-/* Messages of one entry after the other, then that they are all. Entries that the files have are
- * passed over. */
+/* To add an entry, call backlog_put() for each of its messages and then backlog_reach(). Skip the
+ * entry if backlog_lacks() returns false, because the files already have it. */
 bool backlog_lacks(const struct backlog *b, uint64_t index);
 void backlog_put(struct backlog *b, const struct change_message *m);
 void backlog_reach(struct backlog *b, uint64_t index);
-/* Messages up to this entry are not known, apart from those that were put. */
+/* Records a gap: messages up to this entry are unknown, except for those already added. */
 void backlog_skip(struct backlog *b, uint64_t index);
-/* Everybody has taken what is up to this entry. */
+/* Removes the files that hold only entries up to `index`, which all receivers have accepted. */
 void backlog_drop(struct backlog *b, uint64_t index);
-/* Once a second: what was reached is noted, and what was written is synced. */
+/* Records the newest entry reached and syncs the file. Call it once a second. */
 void backlog_tick(struct backlog *b);
 uint64_t backlog_reached(const struct backlog *b);
 

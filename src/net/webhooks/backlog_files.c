@@ -1,4 +1,4 @@
-/* See backlog_files.h. */
+/* Encodes and decodes backlog records, and reads files at startup. See backlog_files.h. */
 #include "net/webhooks/backlog_files.h"
 
 #include <inttypes.h>
@@ -68,7 +68,7 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
     if (out->record == RECORD_HEAD) {
         out->from = reader_varint(r);
         out->unknown = reader_varint(r);
-        for (int i = 0; i < MESSAGE_KINDS; i++) { /* an older program knew fewer kinds */
+        for (int i = 0; i < MESSAGE_KINDS; i++) { /* older versions wrote fewer kinds */
             out->totals[i] = reader_left(r) > 0 ? reader_varint(r) : 0;
         }
         return !r->failed;
@@ -172,7 +172,8 @@ int backlog_file_read(struct env *env, const char *dir, struct backlog_file *f, 
     code = code != 0 ? code : read_head(span_make(bytes, got), f, path, &head, e);
     if (code == 0 && whole) {
         read_rest(span_make(bytes, got), head, f, reached, totals);
-        code = f->bytes < got ? backlog_file_cut(env, file, f->bytes, e) : 0; /* a torn write */
+        /* remove a torn write */
+        code = f->bytes < got ? backlog_file_cut(env, file, f->bytes, e) : 0;
     }
     mem_free(bytes);
     ops->file_close(file);

@@ -1,8 +1,8 @@
-/* A job reads a piece of one file, the loop takes it apart.
+/* Reads the backlog. A worker job reads a chunk of one file, and the event loop decodes it.
  *
- * After a crash an entry's messages may stand there twice: what was read already is passed over. A
- * file that is gone or damaged is left for the next one, whose HEAD tells from where on it knows.
- */
+ * After a crash, the messages of an entry may be stored twice, so the reader skips those before its
+ * cursor. If a file is missing or damaged, the reader continues with the next one, whose HEAD gives
+ * the end of the gap. */
 #include "net/webhooks/backlog_read.h"
 
 #include <string.h>
@@ -13,7 +13,7 @@
 struct backlog_reading {
     struct env_job job;
     struct backlog *backlog;
-    struct backlog_place *place; /* NULL: forgotten */
+    struct backlog_place *place; /* NULL after backlog_forget() */
     const struct backlog_found *on;
     void *arg;
     uint64_t file, at;
@@ -32,7 +32,8 @@ uint64_t backlog_place_taken(const struct backlog_place *p)
     return p->number == UINT32_MAX ? p->index : p->index - 1;
 }
 
-/* The newest file that begins at or before the place; without one the oldest of all. */
+/* Returns the newest file that starts at or before the cursor, or the oldest file if there is
+ * none. */
 static size_t find_file(const struct backlog *b, const struct backlog_place *p)
 {
     size_t i = b->count;
@@ -53,7 +54,7 @@ static void begin_file(struct backlog_place *p, const struct backlog_file *f, bo
     memcpy(p->totals, f->totals, sizeof p->totals);
 }
 
-/* The file in which the place has something before it; NULL: none. */
+/* Moves the cursor to the first file with unread data and returns it. Returns NULL at the end. */
 static const struct backlog_file *settle(const struct backlog *b, struct backlog_place *p)
 {
     if (b->count == 0) {
@@ -82,7 +83,7 @@ uint64_t backlog_count(const struct backlog *b, const struct backlog_place *p, u
     return count;
 }
 
-/* ---- What was read --------------------------------------------------------------------------- */
+/* ---- Decoding a chunk ------------------------------------------------------------------------ */
 
 static void take_head(struct backlog_reading *r, const struct backlog_entry *entry)
 {
@@ -128,7 +129,7 @@ static void take_record(struct backlog_reading *r, const struct backlog_entry *e
     }
 }
 
-/* What cannot be read is passed over with its file. */
+/* Skips the rest of a file that cannot be read. */
 static void give_up_file(struct backlog *b, struct backlog_place *p)
 {
     b->damaged = b->damaged || (b->count > 0 && b->files[b->count - 1].id == p->file);
@@ -147,7 +148,7 @@ static void take_bytes(struct backlog_reading *r)
         take_record(r, &entry);
     }
     p->wanted = at == 0 ? entry.wanted : 0;
-    bool is_shorter = at == 0 && r->got < r->len; /* than it was */
+    bool is_shorter = at == 0 && r->got < r->len; /* the file has shrunk */
     if (is_shorter || (at < r->got && entry.wanted == 0)) {
         give_up_file(r->backlog, p);
     }

@@ -1,37 +1,38 @@
-/* Reading a backlog from a place on. */
+/* Reads a backlog through a cursor. */
 #ifndef USHER_NET_BACKLOG_READ_H
 #define USHER_NET_BACKLOG_READ_H
 
 #include "net/webhooks/backlog.h"
 
 struct backlog_place {
-    uint64_t index;  /* all before this entry was read, */
-    uint32_t number; /* and of its own messages those before this one */
+    uint64_t index;  /* all entries before this one have been read */
+    uint32_t number; /* the next message of that entry; UINT32_MAX if all have been read */
     uint64_t file, at;
     uint64_t time_ms; /* of the messages that follow, from the last REACH record */
-    size_t wanted;    /* the next record is so long */
+    size_t wanted;    /* the size of the next record if it exceeds one read, otherwise 0 */
     bool begun, jumped;
-    uint64_t totals[MESSAGE_KINDS]; /* messages of each kind before it */
+    uint64_t totals[MESSAGE_KINDS]; /* the number of messages before the cursor, by kind */
 };
-/* Everything up to this entry was taken. */
+/* Positions the cursor after the entry `index`. */
 void backlog_place_init(struct backlog_place *p, uint64_t index);
-/* The newest entry of which everything was read. */
+/* Returns the newest entry that has been read completely. */
 uint64_t backlog_place_taken(const struct backlog_place *p);
-/* How many messages of `kinds` (bits) are behind it. */
+/* Returns the number of messages after the cursor whose kind is in the bit mask `kinds`. */
 uint64_t backlog_count(const struct backlog *b, const struct backlog_place *p, unsigned kinds);
 
 struct backlog_found {
-    /* In order. `missed`: messages between the place, which has not moved on yet, and the entry
-     * m->index are in no file; m has nothing else. */
+    /* Called for each message, in order. If `missed` is true, the messages between the cursor,
+     * which has not advanced yet, and the entry m->index are in no file. Only m->index is set in
+     * that case. */
     void (*message)(void *arg, const struct change_message *m, bool missed);
-    void (*done)(void *arg); /* last, once: the place has moved on, there may be more */
+    void (*done)(void *arg); /* called once, after the cursor has advanced */
 };
 
-/* Reads some BACKLOG_READ_BYTES on a worker; the caller keeps `place` until done. NULL: there is
- * nothing now. */
+/* Reads about BACKLOG_READ_BYTES on a worker. The cursor must stay valid until `done` is called.
+ * Returns NULL if there is nothing to read now. */
 struct backlog_reading *backlog_read(struct backlog *b, struct backlog_place *place,
                                      const struct backlog_found *on, void *arg);
-/* Nothing is called back any more, and the place may go. */
+/* Cancels the callbacks of a read, so that its cursor can be freed. `r` may be NULL. */
 void backlog_forget(struct backlog_reading *r);
 
 #endif

@@ -1,8 +1,9 @@
-/* An order's change is told by the places that its two versions differ in: store_order_changes()
- * names them one after the other, with the version that the entry made.
+/* Builds webhook messages from a committed entry. store_order_changes() reports each seat in which
+ * two versions of an order differ, together with the new version. Consecutive reports for one
+ * version become one message.
  *
- * A leader's store may be some entries ahead of the one that commits. Orders come as they were
- * then; the names of their event and seats are those of now, as in all live changes. */
+ * A leader's store may be a few entries ahead of the committed one. Orders appear as they were at
+ * that entry, but event IDs and seat labels are the current ones, as in all live updates. */
 #include "net/webhooks/change_messages.h"
 
 #include <string.h>
@@ -46,12 +47,12 @@ static void put_head(struct buf *b, const char *type, uint64_t time_ms)
         (unsigned)(time_ms % 1000));
 }
 
-/* The places of one order that an effect changed. */
+/* The seats of one order that one effect changed. */
 struct order_change {
-    const struct order *order; /* NULL: none yet */
-    uint32_t event;            /* 0: several */
-    bool seated;               /* it has the seats that it had */
-    struct buf freed;          /* {"event","seat"[,"count"]}, ... */
+    const struct order *order; /* NULL before the first change */
+    uint32_t event;            /* the event's number, or 0 for several events */
+    bool seated;               /* the order's seats did not change */
+    struct buf freed;          /* comma-separated JSON objects with event, seat and count */
 };
 
 struct change_teller {
@@ -60,7 +61,7 @@ struct change_teller {
     unsigned kinds;
     const char *venue_zone;
     uint32_t number;
-    struct buf removed; /* ids of events, each with its length before it: theirs is the last word */
+    struct buf removed; /* length-prefixed IDs of removed events, whose messages come last */
     struct buf offers;  /* length-prefixed IDs of the holds that a waiting list offered */
     struct order_acts acts;
     struct order_change change;
@@ -132,7 +133,7 @@ static int kind_of(const struct change_teller *t, int effect, const struct order
         if (o->status == ORDER_EXPIRED) {
             return MESSAGE_EXPIRED;
         }
-        /* HELD and BOOKED: some of its seats were given back. */
+        /* An order that is still held or booked has lost only some of its seats. */
         return o->status == ORDER_HELD || o->status == ORDER_RELEASED ? MESSAGE_RELEASED
                                                                       : MESSAGE_CANCELLED;
     default: return MESSAGE_MOVED;
@@ -176,7 +177,7 @@ static void put_freed(struct buf *b, const struct change *c)
     bool area = (c->number & PLACE_AREA) != 0;
     uint32_t number = c->number & ~PLACE_AREA;
     if (chart == NULL || number >= (area ? chart_areas(chart) : chart_seats(chart))) {
-        return; /* the event was removed, or has another chart by now */
+        return; /* the event was removed, or its chart was replaced */
     }
     if (b->len > 0) {
         buf_put_u8(b, ',');
@@ -198,7 +199,7 @@ static void on_change(void *arg, const struct change *c)
     uint32_t event = c->event != NULL ? c->event->number : 0;
     if (c->order != o->order) {
         end_order(t);
-        o->order = c->order; /* NULL: a seat was blocked or opened */
+        o->order = c->order; /* NULL if a seat was blocked or unblocked */
         o->event = event;
         o->seated = c->count == 0;
         buf_clear(&o->freed);
@@ -211,7 +212,8 @@ static void on_change(void *arg, const struct change *c)
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-/* An event that is gone has no number any more: its last message waits for all before it. */
+/* Emits an event.changed message. A removed event has no number, so its message waits for all
+ * earlier ones. */
 static void tell_event(struct change_teller *t, struct span id)
 {
     const struct event *ev = store_event(t->store, id);
@@ -269,7 +271,7 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     struct entry_tx tx;
     struct error e;
     if (entry_open(&r, entry.data, entry.len, &head, &e) != 0) {
-        return true; /* none of the store's */
+        return true; /* not a store entry */
     }
     t.time_ms = head.time_ms;
     for (uint32_t i = 0; i < head.transactions && entry_next(&r, &tx, &e) == 0; i++) {

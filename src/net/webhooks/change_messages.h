@@ -1,9 +1,9 @@
-/* What a committed entry changed, as messages for webhooks: one for each order or event, the same
- * on every node.
+/* Converts a committed entry to webhook messages, one for each changed order or event. Every node
+ * produces the same messages.
  *
  *   {"type":"order.booked","timestamp":"2026-05-01T10:00:00.250Z","data":{...}}
  *
- * data is the order as the command `order` shows it, or the event as `events` does. */
+ * `data` is the order as the `order` command returns it, or the event as `events` returns it. */
 #ifndef USHER_NET_CHANGE_MESSAGES_H
 #define USHER_NET_CHANGE_MESSAGES_H
 
@@ -16,9 +16,9 @@
     X(MESSAGE_RELEASED, "released", "order.released")                                              \
     X(MESSAGE_EXPIRED, "expired", "order.expired")                                                 \
     X(MESSAGE_CANCELLED, "cancelled", "order.cancelled")                                           \
-    X(MESSAGE_MOVED, "moved", "order.moved") /* other seats, or a part became another order */     \
-    X(MESSAGE_CHANGED, "changed", "order.changed") /* customer, note, price or tickets */          \
-    X(MESSAGE_SERVED, "served", "order.served")    /* a hold for the first of a waiting list */    \
+    X(MESSAGE_MOVED, "moved", "order.moved")       /* moved, swapped or split */                   \
+    X(MESSAGE_CHANGED, "changed", "order.changed") /* customer, metadata, price, tickets */        \
+    X(MESSAGE_SERVED, "served", "order.served")    /* a hold offered by a waiting list */          \
     X(MESSAGE_EVENT, "event", "event.changed")
 
 enum message_kind {
@@ -28,26 +28,26 @@ enum message_kind {
         MESSAGE_KINDS
 };
 
-int message_kind_parse(struct span word); /* -1: none */
+int message_kind_parse(struct span word); /* returns -1 if the word is unknown */
 
 struct change_message {
     uint64_t index;   /* of the entry */
     uint64_t time_ms; /* of the entry; 0 if the backlog file does not record it */
-    uint32_t number;  /* within it, from 0, whether told or not */
-    uint32_t event;   /* its number: messages of one event stay in order; 0: of several */
+    uint32_t number;  /* position in the entry, from 0; filtered messages count too */
+    uint32_t event;   /* the event's number, or 0 for several; orders the delivery */
     uint8_t kind;
     struct span body;
 };
 
-/* Tells those of `kinds` (bits) to cb, in order. From inside a commit, as store_changes(). A
- * message is valid during its call. False: out of memory, some are missing. `venue_zone` is
- * as in policy_options. */
+/* Calls `cb`, in order, for each message whose kind is in the bit mask `kinds`. Like
+ * store_changes(), it must be called during a commit. A message is valid only during its callback.
+ * Returns false if messages are missing for lack of memory. See policy_options for `venue_zone`. */
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
                      const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
                      void *arg);
-/* {"type":"missed",...,"data":{"after":41,"index":90,"events":["1"]}}: messages between these
- * entries are not known; the events that have changed since are to be read anew, all of them when
- * `events` is null. False: none has. */
+/* Appends {"type":"missed",...,"data":{"after":41,"index":90,"events":["1"]}}, which reports that
+ * the messages between two entries are lost. The receiver should reload the listed events, or all
+ * of them if `events` is null. Returns false if no event has changed. */
 bool message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index);
 
 #endif

@@ -1,11 +1,13 @@
-/* A policy writes notes and prices behind the change that they belong to. Such an amendment is a
- * part of that change; one that stands alone is a change of its own. */
+/* A policy amends an order's metadata and price after the effect that created or changed the order.
+ * Such an amendment is merged into that change. An amendment without an earlier effect on the order
+ * is a change of its own. */
 #include "net/webhooks/order_acts.h"
 
 #include <string.h>
 
-/* u32 transaction, u8 effect, the order's id; of an amendment also metadata and a price, each with
- * a flag before it, and whether it belongs to an act before it. */
+/* Encoded as a u32 transaction, a u8 effect and the order's ID. An amendment continues with the
+ * metadata and the price, each preceded by a flag, and a flag for whether it belongs to an earlier
+ * act. */
 struct order_act {
     uint32_t transaction;
     uint8_t effect; /* enum effect_kind, or ACT_STEP */
@@ -78,7 +80,8 @@ void acts_put(struct order_acts *a, const struct effect *f)
         put_act(a, f->kind, f->id2);
         break;
     case EFFECT_RESEAT:
-        if (f->id2.len > 0) { /* the first gives its seats up, and gets the others at the end */
+        /* in a swap, the first order gives up its seats and gets the new ones last */
+        if (f->id2.len > 0) {
             put_act(a, ACT_STEP, f->id);
             put_act(a, f->kind, f->id2);
         }
@@ -101,13 +104,14 @@ static const struct order *copy_order(struct order_acts *a, const struct order *
     if (b->failed) {
         return o;
     }
-    struct order *copy = (struct order *)(void *)b->data; /* malloc's alignment suits it */
+    struct order *copy = (struct order *)(void *)b->data; /* malloc aligns the buffer */
     copy->price = price;
     copy->metadata_len = (uint32_t)metadata.len;
     return copy;
 }
 
-/* r: behind the act that made this version. */
+/* Applies the amendments that follow in the same transaction. `r` is positioned after the act that
+ * produced this version. */
 static const struct order *amend(struct order_acts *a, const struct order *o, struct reader r,
                                  uint32_t transaction)
 {

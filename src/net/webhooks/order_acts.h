@@ -1,5 +1,5 @@
-/* What the transactions of an entry do to orders, in the order of their effects. The store tells
- * how an order changed, these tell why. */
+/* Records the effects of an entry that concern orders ("acts"), in sequence. The store reports how
+ * an order changed, and the acts supply the cause. */
 #ifndef USHER_NET_ORDER_ACTS_H
 #define USHER_NET_ORDER_ACTS_H
 
@@ -8,22 +8,23 @@
 #include "store/store.h"
 
 struct order_acts {
-    struct buf list;    /* order_acts.c */
-    struct buf amended; /* a struct order with what follows it */
+    struct buf list;    /* the encoded acts; see order_acts.c */
+    struct buf amended; /* a copy of a struct order with its trailing data */
     uint32_t transaction;
-    size_t begin; /* of this transaction in the list */
-    size_t taken; /* behind the act that was taken last */
+    size_t begin; /* the offset in `list` of the current transaction */
+    size_t taken; /* the offset after the act that acts_take() last returned */
 };
 
-void acts_begin(struct order_acts *a); /* the next transaction */
+void acts_begin(struct order_acts *a); /* starts the next transaction */
 void acts_put(struct order_acts *a, const struct effect *f);
-/* The effect that made this version of an order; `seated`: one that left its seats as they were. 0:
- * an effect that names no order. ACT_STEP: what happened is told with another version of it.
+/* Returns the effect that produced this version of an order. `seated` means that the seats did not
+ * change. Returns 0 for an effect that names no order, and ACT_STEP for an intermediate version
+ * that needs no message.
  *
- * *o becomes the order with what the same transaction wrote to it behind that effect; it is valid
- * until the next call. */
+ * *o is replaced by the order with the amendments that the same transaction made after that effect.
+ * It is valid until the next call. */
 int acts_take(struct order_acts *a, bool seated, const struct order **o);
 #define ACT_STEP 0xff
-bool acts_free(struct order_acts *a); /* false: there was no memory for some */
+bool acts_free(struct order_acts *a); /* returns false if acts were lost for lack of memory */
 
 #endif

@@ -1,9 +1,9 @@
-/* What was read from the backlog and is not taken yet stands in a window, in order. A message may
- * go when nothing of its event stands before it.
+/* Delivers messages to one receiver. Messages that were read from the backlog wait in an ordered
+ * window until the receiver accepts them. A message can be sent when no earlier message of its
+ * event is in the window.
  *
- * How it fails: an answer that is lost means that the message goes again, under the same id. Behind
- * a message that is refused again and again its event waits, and the others as far as the window
- * reaches. */
+ * If a response is lost, the message is sent again with the same ID. A message that is rejected
+ * repeatedly blocks its event, and blocks the other events once the window is full. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/webhook.h"
 
@@ -17,9 +17,9 @@
 #include "net/webhooks/backlog_read.h"
 #include "net/webhooks/webhook_request.h"
 
-/* So many attempts in a row and the receiver counts as down. */
+/* After this many consecutive failures the receiver is considered down. */
 #define FAILS_MAX 3
-#define MISSED    UINT32_MAX /* number of a message that tells what is not known */
+#define MISSED    UINT32_MAX /* the message number of a `missed` message */
 
 struct webhook_post {
     struct webhook_post *next;
@@ -36,14 +36,14 @@ struct webhook_post {
 struct webhook {
     struct webhook_options o;
     unsigned kinds;
-    uint64_t cluster_id; /* a part of each message's id */
+    uint64_t cluster_id; /* part of every message ID */
     bool sending, ended;
     struct backlog_place place;
     struct backlog_reading *reading;
     struct webhook_post *first, *last;
-    uint64_t lost; /* the entry of a message for which there was no memory; 0: none */
+    uint64_t lost; /* the entry of a message dropped for lack of memory, or 0 */
     size_t count, bytes, under_way;
-    unsigned fails;    /* in a row */
+    unsigned fails;    /* consecutive failures */
     uint64_t pause_ms; /* nothing is sent before this time */
     struct env_timer *timer;
     uint64_t messages, sent, refused, last_ms;
@@ -112,7 +112,7 @@ static void on_read(void *arg)
 {
     struct webhook *w = arg;
     w->reading = NULL;
-    if (w->lost != 0) { /* no memory: all of it once more */
+    if (w->lost != 0) { /* a message was dropped for lack of memory, so read them again */
         webhook_begin(w, w->first != NULL ? w->first->index - 1 : w->lost - 1);
     } else {
         send_on(w);
@@ -130,7 +130,7 @@ static void read_on(struct webhook *w)
 
 /* ---- Attempts -------------------------------------------------------------------------------- */
 
-/* 1 s, 2 s, 4 s ... 10 min, each a quarter more or less, so that many do not come back at once. */
+/* Returns the backoff: 1 s, 2 s, 4 s, up to 10 minutes, with 25 % jitter to spread out retries. */
 static uint64_t pause_after(const struct webhook *w, unsigned tries)
 {
     uint64_t ms = WEBHOOK_PAUSE_MIN_MS;
@@ -237,7 +237,8 @@ static void post(struct webhook *w, struct webhook_post *p)
     }
 }
 
-/* What concerns several events (0) waits for all before it, and all behind it wait for it. */
+/* Returns whether an earlier message must be delivered first. A message for several events (event
+ * 0) waits for all earlier messages, and all later ones wait for it. */
 static bool waits_for_another(const struct webhook *w, const struct webhook_post *p)
 {
     for (const struct webhook_post *q = w->first; q != p; q = q->next) {
@@ -248,7 +249,8 @@ static bool waits_for_another(const struct webhook *w, const struct webhook_post
     return false;
 }
 
-/* The time of the next attempt, UINT64_MAX when only an answer or a message brings one. */
+/* Sends the messages that are due. Returns the time of the next attempt, or UINT64_MAX if only a
+ * response or a new message can trigger one. */
 static uint64_t send_due(struct webhook *w, uint64_t now)
 {
     uint64_t next = UINT64_MAX;
@@ -285,7 +287,7 @@ static void send_on(struct webhook *w)
 
 static void on_time(void *arg) { send_on(arg); }
 
-/* ---- From outside ---------------------------------------------------------------------------- */
+/* ---- Public functions ------------------------------------------------------------------------ */
 
 void webhook_wake(struct webhook *w) { send_on(w); }
 

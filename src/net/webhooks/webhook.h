@@ -1,8 +1,8 @@
-/* One receiver of messages: sends it what the backlog has behind a place, until it has taken all.
+/* Sends the backlog to one receiver, starting at a given entry.
  *
- * Messages of one event go one after the other, those of different events side by side. Only a 2xx
- * status counts; anything else is tried again after growing pauses, 410 ends the webhook. A
- * receiver that is down is asked now and then, by one request. */
+ * Messages of one event are sent one at a time, and those of different events in parallel. A 2xx
+ * status acknowledges a message, and 410 stops the webhook. Anything else is retried with
+ * exponential backoff. While the receiver is failing, only one request is open at a time. */
 #ifndef USHER_NET_WEBHOOK_H
 #define USHER_NET_WEBHOOK_H
 
@@ -21,28 +21,28 @@ struct webhook_options {
     struct cluster *cluster;
 };
 
-struct webhook *webhook_new(const struct webhook_options *o); /* NULL: out of memory */
+struct webhook *webhook_new(const struct webhook_options *o); /* returns NULL if out of memory */
 void webhook_free(struct webhook *w);
-unsigned webhook_kinds(const struct webhook *w); /* enum message_kind, as bits */
+unsigned webhook_kinds(const struct webhook *w); /* a bit mask of enum message_kind */
 
-/* Sends what is behind this entry. */
+/* Starts sending the messages after the entry `index`. */
 void webhook_begin(struct webhook *w, uint64_t index);
-void webhook_end(struct webhook *w);   /* another node does, or nobody */
-void webhook_wake(struct webhook *w);  /* the backlog has grown */
-void webhook_retry(struct webhook *w); /* now, whatever the pauses are */
+void webhook_end(struct webhook *w);   /* stops sending and cancels open requests */
+void webhook_wake(struct webhook *w);  /* call it when the backlog has grown */
+void webhook_retry(struct webhook *w); /* retries immediately, ignoring the backoff */
 
 struct webhook_state {
-    bool sending;      /* begun */
-    bool ended;        /* the receiver wants no more (410) */
-    bool failing;      /* some attempts in a row, or of one message */
-    uint64_t taken;    /* everything up to this entry */
-    uint64_t messages; /* passed so far: changes when `taken` is worth noting */
+    bool sending;      /* this node is sending */
+    bool ended;        /* the receiver responded with 410 */
+    bool failing;      /* the receiver, or one message, failed several times in a row */
+    uint64_t taken;    /* everything up to this entry is delivered */
+    uint64_t messages; /* messages read so far; if it changes, `taken` is worth saving */
     uint64_t waiting;
-    uint64_t since_ms;      /* of the oldest message that waits; 0: none */
-    uint64_t next_ms;       /* of the next attempt; 0: now, or none */
-    uint64_t last_ms;       /* of the last answer or error; 0: none yet */
-    const char *last;       /* "204", "connection refused" */
-    uint64_t sent, refused; /* attempts, since the start */
+    uint64_t since_ms;      /* the time of the oldest undelivered message, or 0 */
+    uint64_t next_ms;       /* the time of the next attempt; 0 for now or never */
+    uint64_t last_ms;       /* the time of the last response or error, or 0 */
+    const char *last;       /* its status or cause, such as "204" */
+    uint64_t sent, refused; /* successful and failed attempts since the node started */
 };
 void webhook_state(const struct webhook *w, struct webhook_state *out);
 

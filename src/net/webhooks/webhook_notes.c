@@ -1,4 +1,5 @@
-/* See webhook_notes.h. A note is behind what was taken, never before it. */
+/* Reads and saves webhook checkpoints. A checkpoint may lag behind the deliveries, but it is never
+ * ahead of them. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/webhook_notes.h"
 
@@ -7,7 +8,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 
-/* An integer member of an object, 0 when there is none. */
+/* Returns a positive integer field of a stored JSON object, or 0 if there is none. */
 static uint64_t read_member(struct span json, const char *name)
 {
     struct json_scan s;
@@ -133,7 +134,8 @@ static void save(struct noted_webhook *x, const struct webhook_state *s)
     service_submit(x->o->service, &x->request);
 }
 
-/* The log learns at once what a new leader must know, and the rest now and then. */
+/* Returns whether to save a checkpoint now. State that a new leader needs is saved immediately, and
+ * progress periodically. */
 static bool is_worth_noting(const struct noted_webhook *x, const struct webhook_state *s,
                             uint64_t age_ms)
 {
@@ -148,7 +150,7 @@ static bool is_worth_noting(const struct noted_webhook *x, const struct webhook_
         return age_ms >= WEBHOOK_SAVE_MS;
     }
     if (s->failing) {
-        /* A note that was taken during an attempt does not say when the next one is. */
+        /* A checkpoint that was saved during an attempt lacks the time of the next one. */
         bool lacks_next = x->saved.next_ms == 0 && s->next_ms != 0;
         return lacks_next || age_ms >= WEBHOOK_TELL_MS;
     }

@@ -1,5 +1,5 @@
-/* How far a webhook is, for the next leader and for people: a note in the replicated state, under
- * the key `webhooks/NAME`, written by the command `set`. */
+/* The checkpoint ("note") of a webhook records its progress for the next leader and for operators.
+ * It is stored in the replicated state under the key `webhooks/NAME`, with the `set` command. */
 #ifndef USHER_NET_WEBHOOK_NOTES_H
 #define USHER_NET_WEBHOOK_NOTES_H
 
@@ -9,7 +9,7 @@
 #define WEBHOOK_KEY_BYTES_MAX 80
 
 struct webhook_note {
-    uint64_t index, ended_ms; /* ended_ms: 0: it has not */
+    uint64_t index, ended_ms; /* ended_ms is 0 unless the webhook was stopped by a 410 */
 };
 
 struct noted_webhook {
@@ -18,11 +18,11 @@ struct noted_webhook {
     const struct config_webhook *config;
     char key[WEBHOOK_KEY_BYTES_MAX], retry_key[WEBHOOK_KEY_BYTES_MAX];
     bool ended;
-    uint64_t ended_ms, retried; /* the newest value of retry_key that was followed */
-    /* The newest note that is in the log, and what it was made of. */
+    uint64_t ended_ms, retried; /* `retried` is the last value of retry_key acted on */
+    /* The newest committed checkpoint, and the state that it recorded. */
     bool noted, noted_failing, noted_ended;
     uint64_t noted_index, noted_entry, noted_progress, noted_ms;
-    /* The one on its way. */
+    /* The checkpoint that is being saved. */
     bool saving, refused;
     struct webhook_state saved;
     uint64_t saved_index;
@@ -31,14 +31,15 @@ struct noted_webhook {
     struct buf text;
 };
 
-bool note_read(const struct noted_webhook *x, struct webhook_note *out); /* false: there is none */
-/* The value of `webhooks/NAME/retry`: when somebody asked last. */
+/* false if there is none */
+bool note_read(const struct noted_webhook *x, struct webhook_note *out);
+/* Returns the time of the last `webhooks --retry`, from the key `webhooks/NAME/retry`, or 0. */
 uint64_t note_read_retry(const struct noted_webhook *x);
-/* This node sends from now on: its next note is made of what comes. */
+/* Resets the progress baseline when this node starts sending. */
 void note_begin(struct noted_webhook *x);
-/* Once a second: writes a note when the newest one is no longer good enough. */
+/* Saves a checkpoint if the last one is out of date. Call it once a second. */
 void note_keep(struct noted_webhook *x, const struct webhook_state *s);
-/* Appends the note as JSON. */
+/* Appends the checkpoint as JSON. */
 void note_put(struct buf *b, const struct noted_webhook *x, const struct webhook_state *s);
 
 #endif

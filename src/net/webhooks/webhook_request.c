@@ -1,4 +1,4 @@
-/* See webhook_request.h. */
+/* Signs a message and passes it to the HTTP client. */
 #include "net/webhooks/webhook_request.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* One message as a request: signed, with the headers of Standard Webhooks. */
+/* Sends one message as a signed request with the Standard Webhooks headers. */
 #ifndef USHER_NET_WEBHOOK_REQUEST_H
 #define USHER_NET_WEBHOOK_REQUEST_H
 
@@ -8,12 +8,12 @@
 struct webhook_request {
     const struct config_webhook *config;
     const char *id;
-    uint64_t seconds; /* now, since 1970 */
+    uint64_t seconds; /* the current Unix time */
     struct span body;
     void (*cb)(void *arg, const struct http_reply *r);
     void *arg;
 };
-/* As http_client_call(). */
+/* Starts the request. The results are those of http_client_call(). */
 int webhook_send(struct http_client *c, const struct webhook_request *r, uint64_t *call,
                  struct error *e);
 

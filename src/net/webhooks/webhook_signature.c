@@ -1,4 +1,4 @@
-/* See webhook_signature.h. */
+/* Computes webhook signatures with OpenSSL. */
 #include "net/webhooks/webhook_signature.h"
 
 #include <openssl/evp.h>

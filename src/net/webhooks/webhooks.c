@@ -1,9 +1,8 @@
-/* Once a second the node looks at each webhook: whether it is to send, whether somebody asked for a
- * retry (the key `webhooks/NAME/retry`, which any node can write), and whether the log should know
- * how far the receiver is.
+/* Once a second, the leader checks each webhook. It starts sending if necessary, acts on a
+ * requested retry (the key `webhooks/NAME/retry`, which any node can set), and saves a checkpoint.
  *
- * How it fails: a leader that is cut off goes on with what it knows to be committed until it steps
- * down, and so does the new one: a receiver sees some ids twice. */
+ * A partitioned leader keeps sending committed messages until it steps down, and the new leader
+ * sends them too. The receiver then sees some IDs twice. */
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/webhooks.h"
 
@@ -18,7 +17,7 @@
 #include "net/webhooks/webhook_notes.h"
 
 #define TICK_MS 1000
-#define SOON_MS 20 /* a new leader is about to be ready */
+#define SOON_MS 20 /* the poll interval while a new leader is not ready yet */
 
 struct webhooks {
     struct webhooks_options o;
@@ -27,7 +26,7 @@ struct webhooks {
     size_t count;
     unsigned kinds;
     int role;
-    uint64_t first; /* a webhook of which the log knows nothing is owed what is behind this entry */
+    uint64_t first; /* a webhook without a checkpoint starts after this entry */
     struct env_timer *timer;
     bool stopped;
 };
@@ -56,7 +55,7 @@ static void begin(struct webhooks *w, struct noted_webhook *x)
     if (x->ended) {
         x->noted = x->noted_ended = true;
     } else {
-        /* What happened while the receiver wanted nothing is not owed to it. */
+        /* Changes that happened while the webhook was stopped are not delivered. */
         uint64_t index = note.ended_ms != 0 ? applied_of(w) : note.index;
         webhook_begin(x->webhook, known ? index : w->first);
     }
@@ -96,8 +95,9 @@ static void look_at(struct webhooks *w, struct noted_webhook *x)
     note_keep(x, &s);
 }
 
-/* What every receiver has taken, as the log knows it: a leader's own store may be ahead of that.
- * While nothing is known of one, all is kept for it. */
+/* Drops the messages that every receiver has accepted according to the committed checkpoints. A
+ * leader's own store may hold uncommitted ones. Nothing is dropped while a webhook has no
+ * checkpoint. */
 static void drop_taken(struct webhooks *w)
 {
     uint64_t least = UINT64_MAX;
@@ -151,7 +151,7 @@ static void on_grown(void *arg)
     }
 }
 
-/* ---- What happens in the cluster ------------------------------------------------------------- */
+/* ---- Cluster events -------------------------------------------------------------------------- */
 
 static void on_message(void *arg, const struct change_message *m) { backlog_put(arg, m); }
 
@@ -174,7 +174,7 @@ void webhooks_restored(struct webhooks *w, const struct store *store)
     backlog_skip(w->backlog, store_index(store));
 }
 
-/* ---- What is told of them -------------------------------------------------------------------- */
+/* ---- Status and metrics ---------------------------------------------------------------------- */
 
 void webhooks_json(const struct webhooks *w, struct buf *out)
 {
@@ -228,7 +228,7 @@ void webhooks_metrics(const struct webhooks *w, struct buf *out)
     }
 }
 
-/* ---- Life ------------------------------------------------------------------------------------ */
+/* ---- Lifecycle ------------------------------------------------------------------------------- */
 
 static int add_webhook(struct webhooks *w, const struct config_webhook *config, struct error *e)
 {
@@ -299,7 +299,7 @@ void webhooks_stop(struct webhooks *w)
 void webhooks_free(struct webhooks *w)
 {
     for (size_t i = 0; i < w->count; i++) {
-        service_cancel(w->o.service, &w->list[i].request); /* a note may still wait */
+        service_cancel(w->o.service, &w->list[i].request); /* a checkpoint may be pending */
         webhook_free(w->list[i].webhook);
         buf_free(&w->list[i].text);
     }

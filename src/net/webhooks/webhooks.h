@@ -1,9 +1,9 @@
-/* The webhooks of a profile: who sends, from where on, and what is known of them.
+/* Manages all webhooks of a profile.
  *
- * The leader sends. How far each receiver is stands in the replicated state, under the policy's key
- * `webhooks/NAME`, written now and then by the command `set`; a new leader goes on from there, so
- * what was sent last may come twice, with the same id. A new webhook is told what happens from the
- * start of its nodes on. */
+ * Only the leader sends. It periodically saves each receiver's progress in the replicated state,
+ * under the key `webhooks/NAME`. A new leader resumes from there, so the latest messages may be
+ * delivered twice with the same ID. A new webhook receives the changes that happen after its nodes
+ * have started. */
 #ifndef USHER_NET_WEBHOOKS_H
 #define USHER_NET_WEBHOOKS_H
 
@@ -15,25 +15,26 @@ struct webhooks;
 
 struct webhooks_options {
     struct env *env;
-    const struct config_outgoing *config; /* outlives it, as the rest */
+    const struct config_outgoing *config; /* must outlive the webhooks, like all options */
     const char *venue_zone;               /* as in policy_options */
     struct http_client *client;
     struct service *service;
     struct cluster *cluster;
     const char *dir; /* the node's data directory */
 };
-/* Before the loop runs; blocking. */
+/* Opens the backlog and starts the webhooks. It blocks, so call it before the event loop runs. */
 int webhooks_new(const struct webhooks_options *o, struct webhooks **out, struct error *e);
-/* Nothing is sent any more; the cluster may go. Jobs on workers may still come back. */
+/* Stops sending, so that the cluster can be closed. Worker jobs may still complete afterwards. */
 void webhooks_stop(struct webhooks *w);
 void webhooks_free(struct webhooks *w);
-/* From service_events. */
+/* The handlers for service_events. */
 void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry);
 void webhooks_role(struct webhooks *w, int role);
 void webhooks_restored(struct webhooks *w, const struct store *store);
-/* [{"webhook","url","events","here":{...} or null,"noted":{...} or null}, ...]: as the one who
- * sends knows it, and as the key has it. */
+/* Appends a JSON list with the fields "webhook", "url", "here" and "noted" for each webhook. "here"
+ * is the live state if this node is sending, and "noted" is the stored checkpoint. Either may be
+ * null. */
 void webhooks_json(const struct webhooks *w, struct buf *out);
-void webhooks_metrics(const struct webhooks *w, struct buf *out); /* Prometheus' text format */
+void webhooks_metrics(const struct webhooks *w, struct buf *out); /* Prometheus text format */
 
 #endif

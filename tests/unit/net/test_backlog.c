@@ -1,8 +1,9 @@
-/* The backlog of webhooks on the simulated disk: many lives of one directory, with kills and power
- * losses at any moment, against a model that makes each entry's messages from its index.
+/* Tests the webhook backlog on the simulated disk. One directory goes through many restarts, with
+ * kills and power losses at random moments. A model derives each entry's messages from its index.
  *
- * Whoever reads from any place on gets every message behind it, each once, in order. What is gone
- * is said to be missed, and nothing is missed that the log would bring again. */
+ * A reader that starts at any entry must get every later message exactly once, in order. Lost
+ * messages must be reported as missed, and nothing may be missed that a replay of the log would
+ * restore. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -26,16 +27,16 @@ struct backlog_world {
     struct env *env;
     struct backlog *b;
     uint64_t applied;   /* the newest entry */
-    uint64_t snapshot;  /* the state from which the next life begins */
-    uint64_t uncovered; /* the newest snapshot that was written before its messages were safe */
-    size_t body_len;    /* 0: some bytes */
-    unsigned missed;    /* seen by readers */
+    uint64_t snapshot;  /* the entry from which the next restart replays */
+    uint64_t uncovered; /* the newest snapshot taken before its messages were synced */
+    size_t body_len;    /* 0 for a short body */
+    unsigned missed;    /* the number of gaps that readers saw */
 };
 
 struct backlog_reader {
     struct backlog_world *w;
     struct backlog_place place;
-    uint64_t index; /* of the message that comes next */
+    uint64_t index; /* of the next expected message */
     uint32_t number;
     bool reading;
 };
@@ -79,20 +80,20 @@ static void start(struct backlog_world *w)
     assert_int_equal(w->env->ops->make_dir(w->env, "/data", &e), 0);
     assert_int_equal(backlog_open(w->env, "/data", w->snapshot, on_grown, w, &w->b, &e), 0);
     for (uint64_t i = w->snapshot + 1; i <= w->applied; i++) {
-        commit_entry(w, i); /* the log comes again */
+        commit_entry(w, i); /* replay the log */
     }
 }
 
 static void stop(struct backlog_world *w, enum sim_crash how)
 {
     sim_crash(w->env, how);
-    sim_run(w->sim, 100); /* its jobs come back */
+    sim_run(w->sim, 100); /* let the open jobs complete */
     backlog_free(w->b);
 }
 
 /* ---- Readers --------------------------------------------------------------------------------- */
 
-/* The next message that there is from (index, number) on. */
+/* Advances to the first message that exists at or after (index, number). */
 static void settle(struct backlog_reader *r)
 {
     while (r->index <= r->w->applied && r->number >= messages_of(r->index)) {
@@ -106,7 +107,8 @@ static void on_message(void *arg, const struct change_message *m, bool missed)
     struct backlog_reader *r = arg;
     char text[32];
     if (missed) {
-        assert_in_range(m->index, r->index - 1, r->w->uncovered); /* - 1: its end was torn off */
+        /* - 1 if the end of the entry was torn off */
+        assert_in_range(m->index, r->index - 1, r->w->uncovered);
         r->w->missed++;
         r->index = m->index + 1;
         r->number = 0;
@@ -145,8 +147,9 @@ static void read_all(struct backlog_world *w, uint64_t after)
 
 /* ---- Tests ----------------------------------------------------------------------------------- */
 
-/* careful: a snapshot is written only when its messages are on disk, as when a second lies between
- * them. Otherwise what it covers may be missed, and nothing else. */
+/* Runs one simulation and returns the number of gaps. With `careful`, snapshots are taken only
+ * after their messages are synced. Otherwise the entries that a snapshot covers may be missed, but
+ * no others. */
 static unsigned live(uint64_t seed, bool careful)
 {
     struct backlog_world w = { .sim = sim_new(seed) };
@@ -191,8 +194,7 @@ static void test_lives(void **state)
     assert_true(missed > 0);
 }
 
-/* What everybody has taken goes, file by file; whoever wants it after all is told that it is gone.
- */
+/* Delivered messages are removed file by file. A reader that requests them later gets a gap. */
 static void test_dropped(void **state)
 {
     (void)state;
@@ -220,7 +222,7 @@ static void test_dropped(void **state)
     sim_free(w.sim);
 }
 
-/* A damaged file costs what is in it behind the damage. */
+/* A damaged file loses only the messages after the damage. */
 static void test_damage(void **state)
 {
     (void)state;

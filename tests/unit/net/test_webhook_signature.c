@@ -1,4 +1,4 @@
-/* Signatures of webhooks against the vectors that the libraries of Standard Webhooks test with. */
+/* Checks webhook signatures against the test vectors of the Standard Webhooks libraries. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -36,7 +36,7 @@ static void test_vectors(void **state)
           "v1,sEcZ042G8Crqgxbybb3y0eDxQR3TcfYsk11I1XULhSI=");
 }
 
-/* While a secret is changed both sign; what is no secret signs nothing. */
+/* During a rotation both secrets sign. An invalid secret fails. */
 static void test_secrets(void **state)
 {
     (void)state;
