@@ -1,14 +1,14 @@
-/* JSON for Lua: see lua_json.h.
+/* JSON for Lua. See lua_json.h.
  *
- * It is no wrapper over lua-cjson, because that loses the difference between `[]` and `{}`,
- * integers over 2^53 and null, and its encoder has no order of keys. The tests compare the two.
+ * It does not wrap lua-cjson, which loses the difference between `[]` and `{}` and integers above
+ * 2^53, and which writes keys in no fixed order. The tests compare the two.
  *
- * A list is a table with the list metatable; decoding marks every list, so an empty one stays
- * one. A null inside a list leaves a hole, which encodes as null again.
+ * A list is a table with the list metatable. Decoding marks every list, so an empty list stays a
+ * list. A null inside a list leaves a hole, which is encoded as null again.
  *
- * How it fails: what cannot be encoded (a function, NaN, text that is not UTF-8, a cycle, mixed
- * keys) raises and names the place, "at .orders[2].note". C memory across calls that may raise
- * is held by userdata (collected) or belongs to the caller. */
+ * A value that cannot be encoded (a function, NaN, invalid UTF-8, a cycle, mixed keys) raises an
+ * error with its path, such as "at .orders[2].note". C memory that is live across a call that may
+ * raise is owned by a userdata or by the caller. */
 #include "sandbox/lua_json.h"
 
 #include <lauxlib.h>
@@ -22,7 +22,7 @@
 #include "base/text.h"
 #include "sandbox/sandbox.h"
 
-static const char list_key; /* its address names the list metatable in the Lua registry */
+static const char list_key; /* its address is the registry key of the list metatable */
 static const char scan_name[] = "usher.json.scan";
 
 /* ---- Lists --------------------------------------------------------------- */
@@ -62,7 +62,7 @@ static bool is_marked(lua_State *L, int index)
 
 /* ---- Encoding ------------------------------------------------------------ */
 
-struct frame { /* where we are, for error texts */
+struct frame { /* the path to the current value, for error messages */
     const struct frame *up;
     const char *key; /* NULL in a list */
     lua_Integer index;
@@ -85,12 +85,12 @@ struct encoder {
     lua_State *L;
     struct buf *out;
     lua_json_other_cb other;
-    bool guarded; /* in a sandbox, which is to be paid */
+    bool guarded; /* running in a sandbox, whose budget is charged */
     size_t values, bytes_paid, values_paid;
 };
 
-/* A table may hold another one twice, and that one another: a few lines of Lua describe more JSON
- * than any machine has memory. So values and bytes cost instructions, and the text has an end. */
+/* Charges the output to the instruction budget and enforces the size limits. Tables can share
+ * subtables, so a few lines of Lua can describe more JSON than fits in memory. */
 static void charge_encoder(struct encoder *c)
 {
     size_t bytes = c->out->len - c->bytes_paid;
@@ -178,7 +178,7 @@ static void put_float(struct encoder *c, double v, const struct frame *at)
 
 struct keys {
     size_t strings, others;
-    lua_Integer max; /* of the integer keys */
+    lua_Integer max; /* the largest positive integer key */
     size_t integers;
 };
 
@@ -237,7 +237,7 @@ static void encode_object(struct encoder *c, int index, size_t count, const stru
     lua_pushnil(L);
     while (lua_next(L, index) && n < count) {
         lua_pop(L, 1);
-        keys[n].data = lua_tolstring(L, -1, &keys[n].len); /* lives in the table */
+        keys[n].data = lua_tolstring(L, -1, &keys[n].len); /* the table keeps it alive */
         n++;
     }
     qsort(keys, n, sizeof *keys, compare_keys);
@@ -419,7 +419,7 @@ static struct json_scan *push_scan(lua_State *L, struct span text)
     return s;
 }
 
-/* [-0, +1] A value that is no table; `nulls`: a null is a light userdata, as lua-cjson has it. */
+/* [-0, +1] Pushes a scalar. With `nulls`, a null becomes a NULL light userdata, as in lua-cjson. */
 static void push_scalar(lua_State *L, const struct json_scan *s, enum json_token token, bool nulls)
 {
     switch (token) {
@@ -438,8 +438,8 @@ static void push_scalar(lua_State *L, const struct json_scan *s, enum json_token
     }
 }
 
-/* [-1, +0] The finished value goes into the table below it (of which `next` counts the
- * elements; 0: an object, whose key lies between). At the top level it stays. */
+/* [-1, +0] Stores the finished value in its parent table. *next is the next list index, or 0 for an
+ * object, whose key is on the stack below the value. A top-level value stays on the stack. */
 static void store_value(lua_State *L, unsigned depth, lua_Integer *next)
 {
     if (depth == 0) {
@@ -452,7 +452,7 @@ static void store_value(lua_State *L, unsigned depth, lua_Integer *next)
     }
 }
 
-/* What was read since *paid costs instructions. */
+/* Charges the input read since *paid to the instruction budget. */
 static void pay_read(lua_State *L, const struct json_scan *s, const char **paid)
 {
     size_t bytes = (size_t)(s->p - *paid);
@@ -464,7 +464,7 @@ static void pay_read(lua_State *L, const struct json_scan *s, const char **paid)
     }
 }
 
-/* [-0, +1], or +0 and false when the scanner failed (rubbish may lie on the stack). */
+/* [-0, +1] Returns false if the text is invalid, and may then leave partial values on the stack. */
 static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
 {
     lua_Integer next[JSON_DEPTH_MAX + 1] = { 0 };
@@ -495,7 +495,7 @@ static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
     }
 }
 
-/* [-0, +1] and true; else false with the message pushed. */
+/* [-0, +1] Pushes the value and returns true, or pushes an error message and returns false. */
 static bool decode_text(lua_State *L, struct span text, bool nulls)
 {
     luaL_checkstack(L, 3 * JSON_DEPTH_MAX + 10, "JSON");
@@ -520,8 +520,7 @@ void lua_json_decode(lua_State *L, struct span text)
 
 /* ---- The library --------------------------------------------------------- */
 
-/* json.decode(text [, nulls]): with `nulls` a null is no nil but a value of its own, which encode
- * writes as null again (require "cjson"). */
+/* json.decode(text [, nulls]). With `nulls`, a null is decoded as cjson.null instead of nil. */
 static int l_decode(lua_State *L)
 {
     struct span text;
