@@ -1,4 +1,4 @@
---- What the package relies on: a node tells the service manager how it is, and marks its log lines.
+--- The package and its systemd unit: service notifications, journal priorities, capabilities and dependencies.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local process = require "spec.support.process"
@@ -25,7 +25,7 @@ describe("a node as a service", function()
         end)
     end
 
-    it("tells that it is ready, leads, reloads and stops, and marks lines for the journal", function()
+    it("reports readiness, its role, reloads and shutdown, and adds journal priorities", function()
         cluster.write(dir .. "/log", "")
         local file = assert(uv.fs_stat(dir .. "/log"))
         local c = cluster.new { n = 1, start = false, env = function()
@@ -81,13 +81,13 @@ describe("a node as a service", function()
         end
     end)
 
-    it("tells nothing to a log that is not the journal's", function()
+    it("adds no priorities if its log does not go to the journal", function()
         local c = cluster.new { n = 1, env = function() return { JOURNAL_STREAM = "1:1" } end }
         finally(function() c:close() end)
         assert.is_nil(c.nodes[1].process:output():find("<6>", 1, true))
     end)
 
-    it("has a unit that systemd understands", function()
+    it("has a unit that passes systemd-analyze", function()
         local status, out, err = process.run { "/bin/sh", "-c", [[
             command -v systemd-analyze >/dev/null || exit 0
             sed 's|/usr/bin/usher|/bin/true|' 'contrib/package/usher@.service' > ']] .. dir .. [[/usher@0.service'

@@ -114,7 +114,8 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
 
 static const struct service_events events = { .role = on_role };
 
-/* The node reads its scripts anew and serves meanwhile. */
+/* Reports a reload. The node keeps serving while it reloads its scripts, so it is ready again
+ * immediately. */
 static void on_hangup(uv_signal_t *handle, int number)
 {
     struct timespec now;
