@@ -1,4 +1,4 @@
---- Answers as rows and columns of texts: what tables and CSV have in common. Pure.
+--- Converts responses to rows, columns and cell texts, for both tables and CSV. It has no side effects.
 local M = {}
 
 local function is_list(value) return type(value) == "table" and (#value > 0 or next(value) == nil) end
@@ -22,7 +22,7 @@ local COUNTS = { "free", "held", "booked", "blocked" }
 
 local function seat_of(item) return type(item) == "table" and (item.seat or item.area) or nil end
 
---- A place as a word of a command; with its event where the list is of several.
+--- Formats a seat as a command argument. With `events`, the event's ID comes first.
 local function word_of(item, events)
     local word = seat_of(item)
     if item.count then word = word .. "*" .. item.count end
@@ -37,13 +37,13 @@ local function several_events(places)
     return false
 end
 
---- One value as one cell.
+--- Formats a value as the text of one cell.
 local function cell(context, key, value)
     if value == nil then return "" end
     if type(value) == "number" and is_time(context, key) and value > 1e11 then
         local whole = value // 1000
         if context.piped then return os.date("!%Y-%m-%dT%H:%M:%SZ", whole) end
-        local offset = os.date("%z", whole):gsub("(%d%d)$", ":%1") -- as a command reads it back
+        local offset = os.date("%z", whole):gsub("(%d%d)$", ":%1") -- the form that commands accept
         return os.date("%Y-%m-%dT%H:%M:%S", whole) .. (offset == "+00:00" and "Z" or offset)
     end
     if type(value) ~= "table" then return (tostring(value):gsub("[%c\127]", "?")) end
@@ -62,18 +62,19 @@ local function cell(context, key, value)
     return table.concat(parts, " ")
 end
 
--- Columns that a reader looks for first.
+-- These columns come first, in this order.
 local FIRST = { "command", "was", "now", "order", "event", "rule", "id", "address", "name", "status", "role",
     "leader", "customer", "chart", "seats", "expires_at", "price", "currency" }
 
---- The rows of a list that was cut, and the command that goes on with it; else the list, and nil.
+--- Removes the `more` marker from a truncated list. Returns the rows, and the command that continues the list or nil.
 local function rest_of(rows)
     local last = rows[#rows]
     local rest = type(last) == "table" and last.more == true and last.next or nil
     return rest and table.move(rows, 1, #rows - 1, 1, {}) or rows, rest
 end
 
---- The columns of rows: those `wanted`, or all that some row has, and those that are `always` there.
+--- Returns `wanted` if it is not empty. Otherwise returns the columns in `always`, followed by all other fields of the
+--- rows.
 ---@param rows table[]
 ---@param wanted? string[]
 ---@param always? string[]
@@ -98,7 +99,7 @@ local function columns_of(rows, wanted, always)
     return out
 end
 
---- The members of an answer beside its orders, such as `dry_run`.
+--- Returns the fields of a response other than `orders` and `index`, such as `dry_run`.
 local function beside_orders(value)
     local rest = {}
     for key, item in pairs(value) do
@@ -107,8 +108,8 @@ local function beside_orders(value)
     return rest
 end
 
---- Gives orders their event in a column of its own. Orders over several events have it in their places, as
---- words that `move` takes.
+--- Adds an `event` column to orders. An order for several events gets none, because each of its seats is shown with its
+--- event.
 local function with_event(rows)
     local out = {}
     for i, row in ipairs(rows) do
@@ -123,7 +124,7 @@ local function with_event(rows)
     return out
 end
 
---- Counts of seats as columns of their own: rows, columns.
+--- Replaces the `counts` column with one column for each seat status. Returns the rows and the columns.
 local function flat(rows, columns)
     local at
     for j, name in ipairs(columns) do at = name == "counts" and j or at end
@@ -147,7 +148,7 @@ end
 M.is_list, M.sorted_keys, M.cell, M.columns_of, M.rest_of = is_list, sorted_keys, cell, columns_of, rest_of
 M.with_event, M.flat, M.beside_orders, M.COUNTS = with_event, flat, beside_orders, COUNTS
 
---- Whether it is an answer of `prices`.
+--- Returns whether the value is a response of `prices`.
 function M.is_price_list(value)
     return type(value) == "table" and value.event ~= nil and type(value.charges) == "table"
         and type(value.prices) == "table" and (next(value.prices) == nil or type(value.prices[1]) == "table")

@@ -1,4 +1,4 @@
---- Answers as CSV: a row a thing, the same columns whatever the answer is. Pure.
+--- Formats responses as CSV, with one row for each item. It has no side effects.
 local answer_rows = require "console.answer_rows"
 local csv_columns = require "console.csv_columns"
 
@@ -32,7 +32,7 @@ local function json_text(value)
     return "{" .. table.concat(parts, ",") .. "}"
 end
 
---- One value for a program: words of a list apart by blanks, anything deeper as JSON.
+--- Formats one value. A list of words or seats is separated by spaces, and anything more deeply nested is JSON.
 local function csv_value(context, key, value)
     if type(value) ~= "table" then return cell(context, key, value) end
     if not is_list(value) then return json_text(value) end
@@ -42,7 +42,7 @@ local function csv_value(context, key, value)
     return cell(context, key, value)
 end
 
---- The answer of `seats` as rows: one a seat, one a status of an area.
+--- Converts a response of `seats` to one row for each seat, and one for each status of an area.
 local function seat_rows(value)
     local rows, columns = {}, { "event", "index", "seat", "status", "count" }
     local function add(row)
@@ -72,7 +72,7 @@ local function seat_rows(value)
     return rows, columns
 end
 
---- The orders of an answer, each with what it says beside them.
+--- Returns the orders of a response, with the response's other fields copied into each.
 local function order_rows(value)
     local rows = {}
     if type(value.orders[1]) ~= "table" then return value.orders end
@@ -83,7 +83,7 @@ local function order_rows(value)
     return rows
 end
 
---- The answer of `prices` as rows: one a price, one a charge.
+--- Converts a response of `prices` to one row for each price and each charge.
 local function price_rows(value)
     local rows = {}
     for _, list in ipairs { value.prices, value.charges } do
@@ -97,7 +97,8 @@ local function price_rows(value)
         { "event", "category", "type", "charge", "price", "currency", "percent", "per", "included", "refundable" }
 end
 
---- Without `header` only the rows. A list that was cut says so in the note, not in a row.
+--- Formats a response. If `header` is false, the header is omitted. A truncated list is reported in the note, not in a
+--- row.
 ---@return string text, string? note
 local function as_csv(context, value, columns, header)
     if type(value) == "table" and value.event and value.counts and (value.taken or value.rows) then

@@ -1,12 +1,12 @@
---- Help while a line is being typed: hints, questions for missing arguments, a warning before something
---- dangerous, and lines that must not be kept. Runs in the client; the node alone decides what a line means.
+--- Helps the user to type a line: hints, prompts for missing arguments, confirmation of dangerous commands, and which
+--- lines stay out of the history. It runs in the client. Only the node decides what a line means.
 local typed_lines = require "console.typed_lines"
 
 local M = { pasted = typed_lines.pasted, forgotten = typed_lines.forgotten }
 
 local by_name = {}
 
---- Takes the definitions of all commands, as `commands` answers.
+--- Stores the command definitions from a response of `commands`.
 ---@param list table[]
 function M.define(list)
     by_name = {}
@@ -18,7 +18,7 @@ end
 
 -- ---- Words ------------------------------------------------------------------------------
 
---- Where a JSON word that begins at `at` ends, or nil.
+--- Returns the last position of the JSON value that starts at `at`, or nil if it is not closed.
 local function json_end(line, at)
     local depth, quoted, i = 0, false, at
     while i <= #line do
@@ -37,7 +37,7 @@ local function json_end(line, at)
     end
 end
 
---- One word from `at` on: the word, the place behind it, whether it is closed.
+--- Reads the word at `at`. Returns the word, the position after it, and whether its quotes and brackets are closed.
 local function word_at(line, at)
     local parts, quote = {}, nil
     if line:find("^[%[{]", at) then
@@ -47,7 +47,7 @@ local function word_at(line, at)
     end
     while at <= #line do
         local c = line:sub(at, at)
-        if c == "\\" and quote ~= "'" and at < #line then -- as the node reads it (src/script/library/command_words.c)
+        if c == "\\" and quote ~= "'" and at < #line then -- as in src/script/library/command_words.c
             at = at + 1
             parts[#parts + 1] = line:sub(at, at)
         elseif quote and c == quote then
@@ -66,8 +66,8 @@ local function word_at(line, at)
     return table.concat(parts), at, quote == nil
 end
 
---- The words of a line as a shell would see them; `open` when the last one has not ended: a
---- quote is open, or nothing follows it.
+--- Splits a line into words as a shell would. `open` is true if the last word may still grow, and `broken` if it has an
+--- unclosed quote or bracket.
 ---@return string[] words, boolean open, boolean broken
 function M.words(line)
     local words, at, closed = {}, 1, true
@@ -80,7 +80,7 @@ function M.words(line)
     return words, not line:find("%s$") or not closed, not closed
 end
 
---- The definition of the command that a line runs, or nil for Lua.
+--- Returns the definition of the command that a line runs, or nil if the line is Lua.
 local function command_of(line)
     local word, rest = line:match("^%s*([%w_-]+)(.*)$")
     local definition = word and by_name[word:lower()]
@@ -98,7 +98,7 @@ M.command_of = command_of
 local OUTPUT = "table|json|lua|csv"
 local COMMON = { request = true, ["min-index"] = true }
 
---- The parts of a usage line: positional arguments in order, options by name.
+--- Splits a usage line into a list of positional arguments and a table of options.
 local function parts_of(definition)
     local positionals, options = {}, {}
     local text, at = definition.usage, #definition.name + 1
@@ -114,7 +114,7 @@ local function parts_of(definition)
     return positionals, options
 end
 
---- Which positional arguments have a value, which options were given, and the option whose value is missing.
+--- Returns the number of positional arguments given, the set of options given, and the option that still needs a value.
 local function given(definition, words, count)
     local positionals, used, waiting, ended = 0, {}, nil, false
     for i = 2, count do
@@ -141,7 +141,7 @@ local function given(definition, words, count)
     return positionals, used, waiting
 end
 
---- The command whose help a line such as `hold ?` asks for.
+--- Returns the command's name if the line requests help, as in `hold ?`.
 local function help_of(line) return line:match("^%s*([%w_-]+)%s+%?%s*$") end
 
 local function positionals_of(definition)
@@ -152,13 +152,13 @@ local function positionals_of(definition)
     return list
 end
 
---- What a line such as `help bench` asks about.
+--- Returns the topic of a line such as `help bench`.
 function M.topic(line) return line:match "^%s*[Hh][Ee][Ll][Pp]%s+(%S+)%s*$" end
 
 local PROGRAMS = { bench = true, check = true, config = true, demo = true, plan = true, recover = true,
     restore = true, tls = true }
 
---- A hint for a line that was neither a command nor Lua, where it is meant for the shell.
+--- Returns a hint for a failed line that was probably meant for the shell, or nil.
 function M.misplaced(line)
     if command_of(line) or line:find "^%s*%a+%s*[(,{]" then return nil end -- a command, or Lua
     local word = (line:match "^%s*(%a+)%s+[^=%s]" or line:match "^%s*(%a+)%s*$" or ""):lower()
@@ -167,7 +167,7 @@ function M.misplaced(line)
     return PROGRAMS[word] and ("this is a program; in the shell: usher %s ..."):format(word) or nil
 end
 
---- How a list goes on that ends in this row: the line to ask with, and behind what, if there is an `--after`.
+--- Returns the command that continues a truncated list, and the value of its `--after` option if it has one.
 ---@param row { next: string }
 function M.list_rest(row)
     local after = row.next:match "^.* %-%-after (.*)$"
@@ -185,8 +185,7 @@ function M.file(line, from)
     end)
 end
 
---- What may still follow on a line, for the right edge of the screen; "" when there is nothing
---- to say.
+--- Returns the arguments that may still follow, to show at the right edge of the screen, or "".
 ---@param line string
 ---@return string
 function M.hint(line)
@@ -215,7 +214,7 @@ function M.hint(line)
     return table.concat(parts, " ")
 end
 
---- The question for the first missing argument, and its default; nil when the line is complete or Lua.
+--- Returns the prompt for the first missing argument and its default. Returns nil if the line is complete or is Lua.
 ---@return string? question, string? default
 function M.ask(line, started)
     local definition = command_of(line)
@@ -240,27 +239,27 @@ function M.ask(line, started)
     return question
 end
 
---- A value as one word of a line; words of a repeated argument stay words.
+--- Appends a value to a line, quoted as one word. With `many`, the value may be several words.
 function M.add(line, value, many)
     value = value:match("^%s*(.-)%s*$")
-    local lua = value:find("^[=%(%.:,]") and not line:find("%S%s+%S") -- behind a command's name
+    local lua = value:find("^[=%(%.:,]") and not line:find("%S%s+%S") -- would turn the line into Lua
     if lua or not many and value:find("[%s'\"\\]") and not value:find("^[%[{]") then
         value = '"' .. value:gsub('["\\]', "\\%0") .. '"'
     end
     return (line:gsub("%s+$", "")) .. " " .. value
 end
 
---- Whether what M.ask() asks for takes several words.
+--- Returns "many" if the argument that M.ask() prompts for accepts several words.
 function M.asks_many(line)
     local definition = command_of(line)
     local argument = definition and positionals_of(definition)[given(definition, M.words(line), #M.words(line)) + 1]
     return argument and argument.many and "many" or nil
 end
 
--- ---- Dangerous, secret, the console's own --------------------------------------------------
+-- ---- Confirmation of dangerous commands ----------------------------------------------------
 
--- Questions that a terminal asks before a dangerous command; WHAT becomes the command's first argument. A
--- function tells whether this line needs the question.
+-- The commands that need confirmation on a terminal. WHAT is replaced by the first argument. The optional function
+-- returns whether this particular line needs it.
 local DANGEROUS = {
     ["remove-event"] = { "cancel every order of event WHAT and remove it",
         function(words) for _, w in ipairs(words) do if w == "--cancel-orders" then return true end end end },
@@ -279,7 +278,7 @@ local function question_of(danger, words)
     return ("This will %s. Go on? [y/N] "):format((danger[1]:gsub("WHAT", function() return what end)))
 end
 
---- The question to ask before a line runs, or nil. Second: the line without --yes.
+--- Returns the confirmation prompt for a line or nil, and the line without --yes.
 ---@return string? question, string line
 function M.confirm(line)
     local definition = command_of(line)
@@ -298,7 +297,7 @@ function M.confirm(line)
     return question_of(danger, words), line
 end
 
---- The same for the words of a shell. Second: whether --yes is among them.
+--- Like M.confirm, for shell arguments. The second result is the position of --yes, as a string.
 function M.confirm_words(json_words)
     local words = json_words
     local danger = DANGEROUS[words[1]:lower()]
@@ -309,7 +308,7 @@ function M.confirm_words(json_words)
     return question_of(danger, words)
 end
 
--- ---- Changes of the cluster ------------------------------------------------------------------
+-- ---- Membership changes ----------------------------------------------------------------------
 
 local function has(words, word)
     for i = 2, #words do
@@ -318,8 +317,8 @@ local function has(words, word)
     return false
 end
 
---- What to do before the question of a dangerous command. "show": run it with --dry-run and show the quorum before
---- and after. "none": it changes nothing, so ask nothing. nil: only ask.
+--- Returns what to do before confirming a command. "show" means to run it with --dry-run and show the quorum before and
+--- after. "none" means that it changes nothing and needs no confirmation. nil means to confirm as usual.
 function M.before_words(words)
     local name = words[1] and words[1]:lower()
     if has(words, "--yes") then return nil end
@@ -327,7 +326,7 @@ function M.before_words(words)
     return (name == "remove-node" or name == "replace-node") and "show" or nil
 end
 
---- The same for a line.
+--- Like M.before_words, for a line.
 function M.before(line)
     local definition = command_of(line)
     if not definition or help_of(line) then return nil end
@@ -336,22 +335,22 @@ end
 
 local CHANGES = { ["add-node"] = true, ["remove-node"] = true, ["replace-node"] = true }
 
---- What Ctrl-C has ended, and what goes on, for commands where "interrupted" alone would leave that open.
+--- Returns the message for Ctrl-C during a membership change, whose outcome would otherwise be unclear.
 function M.interrupted_words(words)
     if not CHANGES[words[1] and words[1]:lower()] or has(words, "--dry-run") then return nil end
     return "interrupted: what had not begun is left, what had begun is undone or ended by the leader within "
         .. "seconds; `nodes` shows the members"
 end
 
---- The same for a line.
+--- Like M.interrupted_words, for a line.
 function M.interrupted(line)
     local definition = command_of(line)
     return definition and M.interrupted_words { definition.name, table.unpack(M.words(line), 2) }
 end
 
---- Where a line may be kept: "file", "session" for as long as the console runs, or nil for nowhere.
+--- Returns where a line may be remembered: "file" for the history file, "session" for memory only, or nil.
 function M.keep(line)
-    -- `auth USER PASSWORD` and `hello 3 auth USER PASSWORD`, as they are typed into redis-cli
+    -- Matches `auth USER PASSWORD` and `hello 3 auth USER PASSWORD`, which redis-cli users may type.
     if line:lower():find("%f[%w]auth%f[%W]") then return nil end
     if line:find("^%s") or line:lower():find("passw", 1, true) or line:lower():find("secret", 1, true) then
         return nil
@@ -363,8 +362,8 @@ end
 local FORMATS = { table = "for people", json = "as programs get it", lua = "a Lua table",
     csv = "rows with commas" }
 
---- A line that is the console's own: "format NAME", "exit", "line TEXT" (what to send instead)
---- or nil.
+--- Recognizes a line that the console handles itself. Returns the action ("exit", "format", "formats", "line", "run" or
+--- "history") and its argument, or nil. For "line", the argument is the line to send instead.
 function M.own(line)
     local plain = line:match("^%s*(.-)%s*$")
     if plain == "exit" or plain == "quit" then return "exit" end
@@ -374,7 +373,7 @@ function M.own(line)
     if plain == "?" then return "line", "help" end
     local word = help_of(line)
     if word then return "line", "help " .. word end
-    if plain:find("^run%s+[^%s=(%[:,%-]") and not by_name.run then -- a policy's command of that name goes first
+    if plain:find("^run%s+[^%s=(%[:,%-]") and not by_name.run then -- a policy's `run` command takes precedence
         return "run", table.concat(M.words(plain), "\n", 2)
     end
     local count = plain:match("^history%s*(%d*)$")
@@ -383,7 +382,7 @@ end
 
 -- ---- The prompt ------------------------------------------------------------------------------
 
---- `node0(leader)@default> `
+--- Returns the prompt, such as `node0(leader)@default> `.
 ---@param status { node: string, role: string, profile: string }?
 function M.prompt(status, profile, silent)
     if not status then return "not connected> " end
@@ -391,14 +390,14 @@ function M.prompt(status, profile, silent)
     return ("%s(%s)@%s> "):format(status.node, role, profile ~= "" and profile or status.profile or "usher")
 end
 
---- In front of the lines that go on with a statement: the same width for every role.
+--- Returns the prompt for the continuation lines of a statement.
 function M.more() return "...> " end
 
 -- ---- Completion lists -----------------------------------------------------------------------
 
 local LIST_MAX = 120
 
---- Words of the console's own lines, which the node knows nothing of, beside the node's.
+--- Adds the completions for `set output`, which the node does not know, to the node's completions.
 ---@return { from: integer, items: table[], hint: string? }
 local function with_own(answer, typed)
     local before, word = typed:match("^(%s*set%s+output%s+)(%a*)$")
@@ -419,7 +418,7 @@ end
 
 local function width_of(text) return utf8.len(text) or #text end
 
---- The longest text that all candidates begin with.
+--- Returns the longest common prefix of the candidates.
 local function common(items)
     local prefix = items[1].text
     for i = 2, #items do
@@ -463,8 +462,7 @@ local function listing(items, width)
     return table.concat(lines, "\n")
 end
 
---- What Tab does: the text to insert at the cursor, and what to show below the line ("" for
---- nothing).
+--- Handles the Tab key. Returns the text to insert at the cursor, and the text to show below the line or "".
 ---@param answer { from: integer, items: { text: string, help: string?, open: boolean? }[], hint: string? }
 ---@param typed string the line up to the cursor
 ---@return string insert, string show

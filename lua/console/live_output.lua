@@ -1,5 +1,5 @@
---- Output that keeps coming while a command runs: a seat map that changes in place on a terminal, or a list
---- that grows row by row. It keeps the state of one statement; M.reset() begins the next.
+--- Formats streaming output: a seat map that is redrawn in place on a terminal, or a list that grows row by row. The
+--- module holds the state of one statement, and M.reset() starts the next.
 local seat_map = require "console.seat_map"
 local width = require "console.text_width"
 
@@ -9,7 +9,7 @@ local state = {}
 
 function M.reset() state = {} end
 
---- Seat label -> the seat in the map's rows.
+--- Returns the seats of a map by label.
 local function find_seats(value)
     local seats = {}
     for _, row in ipairs(value.rows) do
@@ -18,7 +18,7 @@ local function find_seats(value)
     return seats
 end
 
---- Leaves out lines above the last one where there are too many for the screen, and says so.
+--- Shortens the map to the height of the screen. It keeps the last line and reports how many are hidden.
 local function fit(lines, room, columns)
     if #lines <= room then return lines end
     local out = table.move(lines, 1, room - 2, 1, {})
@@ -28,7 +28,7 @@ local function fit(lines, room, columns)
     return out
 end
 
---- The map again, over the one before.
+--- Draws the map over the previous one.
 local function redraw(context, changed)
     local lines = seat_map.draw(context, state.map, changed)
     if state.note then lines[#lines + 1] = width.short(state.note, context.width) end
@@ -63,7 +63,7 @@ local function apply(value)
     return changed
 end
 
---- One change as a line: time, event, index, seats by status.
+--- Formats a change as one line with the time, the event, the index, and the seats grouped by status.
 local function change_line(context, value)
     local groups, order = {}, {}
     for _, change in ipairs(value.changes) do
@@ -94,10 +94,10 @@ local function csv_changes(render, value)
     return table.concat(lines, "\n") .. "\n"
 end
 
--- Usual widths of some columns, so that later rows line up with the first.
+-- Typical column widths, so that later rows line up with the first.
 local USUAL = { index = 7, term = 4, user = 8, client = 6 }
 
---- A row of a growing list: columns keep the widths they have needed so far.
+--- Formats a row of a growing list. Columns widen as needed and never shrink.
 local function row_line(render, context, value, columns)
     local lines, parts = {}, {}
     state.widths = state.widths or {}
@@ -119,7 +119,7 @@ local function row_line(render, context, value, columns)
     return table.concat(lines, "\n") .. "\n"
 end
 
---- Text for one frame of the stream, with its line ends.
+--- Returns the text for one frame of a stream, including the final newline.
 ---@param render table the module console.render
 ---@param kind string "live" | "change" | "row"
 function M.frame(render, kind, text, value, columns, context)

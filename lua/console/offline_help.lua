@@ -1,13 +1,13 @@
---- `usher help` without a node, the manual page and the shell's completion, all made from the commands that the
---- program has: the node's own `help` and `complete` run here over the same definitions.
+--- Provides `usher help` without a node, the manual page, and shell completion. It runs the node's own `help` and
+--- `complete` commands against the built-in command definitions.
 local M = {}
 
 ---@class OfflineSource
 ---@field commands table[] definitions as `command_json` writes them, sorted by name
 ---@field usage string what `usher --help` and `usher policy --help` print
----@field files table<string, string> the texts of the node's commands `help` and `complete`
+---@field files table<string, string> the source code of the commands `help` and `complete`
 
---- Runs one of the node's command files with a `node` that knows definitions only.
+--- Loads one of the node's command files with a stand-in `node` that has only the definitions.
 local function load_command(source, name)
     local by_name = {}
     for _, definition in ipairs(source.commands) do
@@ -29,7 +29,7 @@ local function load_command(source, name)
     return assert(load(source.files[name], "=" .. name, "t", globals))(node)
 end
 
---- The lines of the usage that begin with `usher WORD`.
+--- Returns the usage lines that start with `usher WORD`, or nil.
 local function usage_of(source, word)
     local lines = {}
     for line in source.usage:gmatch("[^\n]+") do
@@ -40,7 +40,7 @@ local function usage_of(source, word)
     return #lines > 0 and table.concat(lines, "\n") or nil
 end
 
---- As the command `help` answers. nil, message, code, hint when there is no such topic.
+--- Returns the text of `help TOPIC`, or nil, message, code and hint if the topic is unknown.
 ---@param source OfflineSource
 ---@param topic string|nil
 function M.help(source, topic)
@@ -51,9 +51,10 @@ function M.help(source, topic)
     return nil, message, code, hint
 end
 
---- One candidate a line, with a tab and what it is. `answer` is a node's, decoded, or nil.
+--- Returns one completion per line, followed by a tab and its description. `answer` is a node's decoded completions, or
+--- nil.
 ---@param source OfflineSource
----@param line string what stands behind `usher `, up to the cursor
+---@param line string the text after `usher `, up to the cursor
 ---@param answer table|nil
 function M.complete(source, line, answer)
     local first, rest = line:match("^%s*(%S+)%s+(.*)$")
@@ -88,7 +89,7 @@ end
 
 -- ---- The manual page ------------------------------------------------------------------------
 
---- Text as troff takes it: no line of it is a request, minus signs can be copied.
+--- Escapes text for troff, so that no line is read as a request and hyphens can be copied.
 local function troff(text)
     text = text:gsub("\\", "\\e"):gsub("%-", "\\-")
     return (("\n" .. text):gsub("\n([.'])", "\n\\&%1"):sub(2))

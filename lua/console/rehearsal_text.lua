@@ -1,4 +1,4 @@
---- What `policy deploy` says about the requests of late: the first lines of `policy rehearse`.
+--- Summarizes a `policy rehearse` report, for `policy deploy` to print.
 local M = {}
 
 local EXAMPLES = 3
@@ -9,15 +9,15 @@ local DIFFERENT = { { "refused_now", "refused now" }, { "granted_now", "granted 
 
 local function counted(n, what) return ("%d %s%s"):format(n, what, n == 1 and "" or "s") end
 
--- "max_per_customer 2, no_orphans 1"
+-- Formats the rejections by rule, such as " (max_per_customer 2, no_orphans 1)".
 local function rules_of(report)
     local out = {}
     for i, one in ipairs(report.rules or {}) do out[i] = ("%s %d"):format(one.rule, one.count) end
     return #out > 0 and " (" .. table.concat(out, ", ") .. ")" or ""
 end
 
---- Lines for a person, and how many requests that were granted would be refused, as text: "" for none.
----@param report table the answer of `policy rehearse`
+--- Returns the summary, and the number of successful requests that would now be rejected, as a string ("" for none).
+---@param report table the response of `policy rehearse`
 ---@return string
 ---@return string
 function M.lines(report)

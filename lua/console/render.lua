@@ -1,5 +1,4 @@
---- Turns answers (decoded JSON) into text for people and programs: table, json, lua, csv.
---- Runs in the client; pure.
+--- Formats decoded responses as a table, JSON, Lua or CSV. It runs in the client and has no side effects.
 local answer_rows = require "console.answer_rows"
 local csv = require "console.csv"
 local seat_map = require "console.seat_map"
@@ -15,10 +14,10 @@ local is_list, sorted_keys, cell, columns_of = answer_rows.is_list, answer_rows.
 local with_event, flat, beside_orders = answer_rows.with_event, answer_rows.flat, answer_rows.beside_orders
 local COUNTS = answer_rows.COUNTS
 
--- A value needs at least so many columns beside its name; else it stands below.
+-- A value moves below its name if it would have fewer columns than this beside it.
 local VALUE_MIN = 16
 
---- One field of a block: what does not fit on the line goes on below, under its beginning.
+--- Appends a name and its value. A value that is too long wraps with a hanging indent.
 local function field(context, lines, name, widest, text)
     local line = pad(name, widest) .. "  " .. text
     if context.piped or width_of(line) <= context.width then
@@ -35,7 +34,7 @@ local function field(context, lines, name, widest, text)
     end
 end
 
---- Each row as a block of its own: for tables that are wider than the terminal.
+--- Formats each row as a block of names and values. This is for tables that are wider than the terminal.
 local function blocks(context, rows, columns)
     local widest, lines = 0, {}
     for _, name in ipairs(columns) do widest = math.max(widest, width_of(name)) end
@@ -49,10 +48,11 @@ local function blocks(context, rows, columns)
     return table.concat(lines, "\n")
 end
 
--- The widest column of a table, or the two widest, may shrink to so many columns; their text is wrapped.
+-- The one or two widest columns of a table may be wrapped down to this width.
 local COLUMN_MIN = 24
 
---- Column -> its width, for those whose text must be wrapped. Empty when all fit, nil when they cannot be made to.
+--- Returns the new width of each column that must be wrapped. The result is empty if the table fits, and nil if
+--- wrapping cannot make it fit.
 local function wrapped_columns(context, widths)
     local order, total = {}, -2
     for j, w in ipairs(widths) do
@@ -71,7 +71,7 @@ local function wrapped_columns(context, widths)
     if room >= COLUMN_MIN then return { [first] = room, [second] = room } end
 end
 
---- One row as lines, the text of some columns broken.
+--- Appends the lines of one row, wrapping the given columns.
 local function row_lines(lines, list, widths, wrapped)
     local broken, height = {}, 1
     for j, room in pairs(wrapped) do
@@ -89,7 +89,7 @@ local function row_lines(lines, list, widths, wrapped)
     end
 end
 
---- The columns that are not empty in every row.
+--- Returns the columns that have a value in at least one row.
 local function filled(context, rows, columns)
     local out = {}
     for _, name in ipairs(columns) do
@@ -124,8 +124,8 @@ end
 
 local AREAS = "+ places of areas, which have no seats: `event EVENT` shows each"
 
---- For a terminal: places of areas stand beside the seats, as 19+480, because columns of their own would not fit
---- on the screen. Returns rows, columns, and the line that explains it if there is such a row.
+--- Merges the counts of areas into the seat counts, as in 19+480, because separate columns would not fit on a terminal.
+--- Returns the rows, the columns, and a legend if any row has areas.
 local function with_areas(rows, columns)
     local out, names, legend = {}, {}, nil
     for i, row in ipairs(rows) do
@@ -146,7 +146,7 @@ local function with_areas(rows, columns)
     return out, names, legend
 end
 
---- The next useful command after an answer, for people; nil when nothing suggests itself.
+--- Returns a suggestion for the next command after a response, or nil.
 local function next_of(value)
     local first = type(value.seats) == "table" and value.seats[1]
     if value.order and value.dry_run then return nil end
@@ -167,7 +167,7 @@ end
 
 local AREA_COLUMNS = { "area", "category", "capacity", "free", "held", "booked" }
 
--- Is this a list of things with members? It becomes a table of its own below the pairs, unless these are places.
+-- Returns whether the value is a list of objects other than seats. Such a list is shown as a separate table.
 local function is_table(value)
     local first = type(value) == "table" and value[1]
     return type(first) == "table" and not is_list(first) and not (first.seat or first.area and not first.capacity)
@@ -176,7 +176,7 @@ end
 local function pairs_table(context, value, wanted)
     local widest, lines = 0, {}
     local columns, seen = {}, {}
-    for _, list in ipairs { wanted, columns_of({ value }) } do -- those wanted come first
+    for _, list in ipairs { wanted, columns_of({ value }) } do -- wanted columns first
         for _, name in ipairs(list) do
             if not seen[name] and value[name] ~= nil then columns[#columns + 1] = name end
             seen[name] = true
@@ -185,14 +185,14 @@ local function pairs_table(context, value, wanted)
     for _, name in ipairs(columns) do widest = math.max(widest, width_of(name)) end
     local follow = not context.piped and next_of(value)
     if follow then widest = math.max(widest, 4) end
-    local free = value.order and value.price == 0 -- nothing to say of money
+    local free = value.order and value.price == 0 -- a free order shows no price
     local below = {}
     for _, name in ipairs(columns) do
         local text = cell(context, name, value[name])
         local hidden = text == "" or (free and (name == "price" or name == "lines"))
         if is_table(value[name]) and not hidden then
             below[#below + 1] = name
-        elseif name == "notes" and type(value.notes) == "table" and is_list(value.notes) then -- sentences
+        elseif name == "notes" and type(value.notes) == "table" and is_list(value.notes) then -- one note per line
             for i, note in ipairs(value.notes) do
                 field(context, lines, i == 1 and name or "", widest, cell(context, "", note))
             end
@@ -228,8 +228,8 @@ end
 
 -- ---- Formats ----------------------------------------------------------------------
 
---- A text for people: lines that are too long go on under the second column of a list such as
---- `help`, or a little to the right.
+--- Wraps plain text. In a two-column list such as `help`, a long line continues under the second column. Other lines
+--- continue with a small indent.
 local function prose(context, text)
     text = text:gsub("[^%C\n\t]", "?")
     if context.piped or width_of(text) <= context.width then return text end
@@ -250,7 +250,7 @@ local function prose(context, text)
     return table.concat(lines, "\n")
 end
 
---- Orders that cost nothing need no columns that say so.
+--- Removes the price columns if all rows are free orders.
 local function without_prices(rows, columns)
     local names = {}
     for _, row in ipairs(rows) do
@@ -262,7 +262,7 @@ local function without_prices(rows, columns)
     return names
 end
 
---- A list of things, and below it how it goes on if it was cut.
+--- Formats a list of objects. A truncated list is followed by the command that continues it.
 local function list_table(context, rows, columns)
     local rest, legend
     rows, rest = answer_rows.rest_of(rows)
@@ -326,18 +326,19 @@ end
 
 M.cell, M.csv_cell, M.columns_of, M.as_csv, M.as_lua = cell, csv.cell, columns_of, csv.text, as_lua
 
---- Renders one answer.
----@param text string the answer as JSON
----@param value any the same, decoded
+--- Formats one response.
+---@param text string the response as JSON
+---@param value any the decoded response
 ---@param columns string[] wanted columns, may be empty
 ---@param context { format: string, width: integer, height: integer, colour: boolean, piped: boolean, command: string? }
 ---@return string # without a final newline
----@return string? note for people, beside what a program reads
+---@return string? note a message for stderr, which is not part of the data
 function M.render(text, value, columns, context)
     if context.format == "json" then return text end
     if context.format == "lua" then return as_lua(value, "") end
     if context.format == "csv" then return csv.text(context, value, columns) end
-    if type(value) == "table" and value.sections and value.areas then return text end -- a chart, as a file
+    -- a chart stays JSON, so that it can be saved
+    if type(value) == "table" and value.sections and value.areas then return text end
     return as_table(context, value, columns)
 end
 

@@ -1,14 +1,13 @@
---- Draws the answer of `seats`: one character a seat, rows as they stand, aisles as gaps, seat
---- numbers above where a section's rows share them, a legend of what occurs. Readable without
---- colour. Seats stand apart where the widest row has room for that, else close together; a row that
---- is wider still goes on below.
+--- Draws a response of `seats` as a map, with one character per seat, gaps for aisles, and a legend. Seat numbers
+--- appear above a section if all its rows share them. The map is readable without colour. Seats are spaced out if the
+--- widest row fits, and a row that is too wide even without spaces wraps.
 local width = require "console.text_width"
 
 local M = {}
 
 local MARKS = { free = ".", held = "h", booked = "X", blocked = "#" }
 local COLOURS = { free = "32", held = "33", booked = "31", blocked = "90", own = "1;36" }
--- Free seats of the first nine categories, where a house has more than one.
+-- The colours of free seats in the first nine categories, if the chart has more than one.
 local CATEGORY_COLOURS = { "32", "34", "35", "36", "92", "94", "95", "96", "37" }
 local ORDER = { "free", "held", "booked", "blocked" }
 
@@ -17,7 +16,7 @@ local function paint(context, text, code)
     return ("\27[%sm%s\27[0m"):format(code, text)
 end
 
---- name -> number of the categories of a house, and their names in order.
+--- Returns the number of each category by name, and the list of names.
 local function categories_of(rows)
     local numbers, names = {}, {}
     for _, row in ipairs(rows) do
@@ -38,7 +37,7 @@ local function set_of(list)
     return set
 end
 
---- Character and colour of one seat.
+--- Returns the character and the colour of a seat.
 local function look(house, seat)
     if house.own[seat.seat] then return "@", COLOURS.own end
     if seat.status ~= "free" then return MARKS[seat.status] or "?", COLOURS[seat.status] or "0" end
@@ -57,7 +56,7 @@ local function draw_seat(context, house, seat)
     return paint(context, text, colour)
 end
 
---- Columns that a row takes with `step` columns a seat; an aisle is as wide as a seat.
+--- Returns the width of a row at `step` columns per seat. An aisle is as wide as a seat.
 local function row_width(row, step)
     local used = 0
     for i, seat in ipairs(row.seats) do
@@ -66,7 +65,7 @@ local function row_width(row, step)
     return used
 end
 
---- Columns a seat: 2 where every row has room for it, else 1.
+--- Returns the columns per seat: 2 if every row fits that way, otherwise 1.
 local function step_of(rows, room)
     for _, row in ipairs(rows) do
         if row_width(row, 2) > room then return 1 end
@@ -93,7 +92,7 @@ end
 
 -- ---- Seat numbers --------------------------------------------------------------------
 
---- Column -> seat number where all rows of a section agree; nil where they do not, or wrap.
+--- Returns the seat number at each column, or nil if the rows of the section disagree or wrap.
 local function numbers_of(house, rows)
     local numbers, places = {}, {}
     for _, row in ipairs(rows) do
@@ -109,7 +108,8 @@ local function numbers_of(house, rows)
     return numbers
 end
 
---- The line of numbers above a section: the first one and each fifth. Nil when it would say little.
+--- Returns the line above a section with the first and every fifth seat number, or nil if the rows share fewer than
+--- five numbers.
 local function ruler(house, rows)
     local numbers = numbers_of(house, rows) or {}
     local columns = {}
@@ -128,7 +128,7 @@ local function ruler(house, rows)
     return line
 end
 
---- Whether the event has numbered seats.
+--- Returns whether the event has numbered seats.
 function M.has_seats(value)
     for _, n in pairs(value.counts) do
         if n > 0 then return true end
@@ -169,7 +169,7 @@ local function append(lines, more)
     for _, line in ipairs(more) do lines[#lines + 1] = line end
 end
 
---- A line for each area, appended to `lines`.
+--- Appends a line for each area to `lines`.
 function M.areas(context, value, lines)
     for _, area in ipairs(value.areas or {}) do
         local free = area.capacity - (area.held or 0) - (area.booked or 0)
@@ -178,7 +178,7 @@ function M.areas(context, value, lines)
     end
 end
 
---- The rows of a map in groups that stand under one name.
+--- Groups consecutive rows by section.
 local function sections_of(rows)
     local list = {}
     for _, row in ipairs(rows) do
@@ -189,10 +189,10 @@ local function sections_of(rows)
     return list
 end
 
---- The whole map.
+--- Draws the whole map.
 ---@param context { width: integer, colour: boolean }
----@param value table the answer of `seats EVENT --full`
----@param changed table<string, boolean>? seats to stand out
+---@param value table the response of `seats EVENT --full`
+---@param changed table<string, boolean>? the seats to highlight
 ---@return string[] lines
 function M.draw(context, value, changed)
     local numbers, names = categories_of(value.rows)

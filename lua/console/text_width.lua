@@ -1,8 +1,8 @@
---- How wide text is on a terminal: most characters take one column, those of East Asia and
---- pictures two, marks that combine with the one before none.
+--- Measures text in terminal columns. Most characters are one column wide, East Asian characters and emoji two, and
+--- combining marks zero.
 local M = {}
 
--- { from, to, columns }, ascending; what is not listed takes one column.
+-- { first code point, last code point, width }, in ascending order. All other characters have width 1.
 local RANGES = {
     { 0x300, 0x36F, 0 }, { 0x483, 0x489, 0 }, { 0x591, 0x5BD, 0 }, { 0x610, 0x61A, 0 }, { 0x64B, 0x65F, 0 },
     { 0x900, 0x902, 0 }, { 0x1100, 0x115F, 2 }, { 0x1AB0, 0x1AFF, 0 }, { 0x1DC0, 0x1DFF, 0 },
@@ -30,7 +30,7 @@ local function columns(code)
     return 1
 end
 
---- Columns of a text without control characters; bytes that are not UTF-8 count one each.
+--- Returns the width of text that has no control characters. If it is not valid UTF-8, each byte counts as one column.
 ---@param text string
 ---@return integer
 function M.of(text)
@@ -41,10 +41,10 @@ function M.of(text)
     return n
 end
 
---- The text with blanks up to `width` columns.
+--- Pads the text with spaces to `width` columns.
 function M.pad(text, width) return text .. (" "):rep(width - M.of(text)) end
 
---- The beginning of a text that fits into `width` columns.
+--- Returns the longest prefix of the text that fits in `width` columns.
 function M.cut(text, width)
     if M.of(text) <= width then return text end
     if not utf8.len(text) then return text:sub(1, width) end
@@ -56,8 +56,8 @@ function M.cut(text, width)
     return text
 end
 
---- The text, or as much of it as fits with a sign that something is left out.
----@param tail? integer characters at its end that are kept: where names differ
+--- Shortens the text to `width` columns, with an ellipsis if anything is removed.
+---@param tail? integer the number of final characters to keep, because similar names often differ there
 function M.short(text, width, tail)
     if M.of(text) <= width then return text end
     local from = tail and tail > 0 and utf8.len(text) and utf8.offset(text, -tail)
@@ -65,7 +65,7 @@ function M.short(text, width, tail)
     return M.cut(text, math.max(0, width - 1 - M.of(rest))) .. "\u{2026}" .. rest
 end
 
---- Breaks a text at its blanks into lines of at most `width` columns; a word that is wider is cut.
+--- Wraps text at spaces into lines of at most `width` columns. A longer word is split.
 ---@return string[] lines
 function M.wrap(text, width)
     local lines, line = {}, ""
@@ -87,7 +87,7 @@ function M.wrap(text, width)
 end
 
 --- Joins parts with `gap` into lines of at most `width` columns.
----@param parts string[] may hold colour codes if `widths` says how wide each is
+---@param parts string[] may contain colour codes if `widths` gives the width of each part
 function M.flow(parts, gap, width, widths)
     local lines, line, used = {}, "", 0
     for i, part in ipairs(parts) do

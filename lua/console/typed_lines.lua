@@ -1,10 +1,11 @@
---- What a line means beyond its command: files that it names, and pasted lines that belong together. Pure.
+--- Finds the files that a console line refers to, and pasted lines that must run together. It has no side effects.
 local M = {}
 
---- The statement that pasted text begins with, where one line after the other would lose a `local`: as many lines as
---- are Lua together. Its last line may be an expression, whose value is shown then. nil: the first line is one.
+--- If pasted text starts with `local`, returns as many of its lines as form one Lua chunk, because running them
+--- separately would lose the variable. The last line may be an expression, whose value is then shown. Returns nil if
+--- the first line should run by itself.
 ---@param text string
----@return string? statement, string? bytes how much of the text it is, without the last line's end
+---@return string? statement, string? bytes the length of the text used, without the final newline
 function M.pasted(text)
     if not text:find("^%s*local%s") then return nil end
     local ends = {}
@@ -18,7 +19,7 @@ function M.pasted(text)
     end
 end
 
---- What to say of a line that only makes a `local`, which nothing can use any more; nil for others.
+--- Returns a warning if the line only declares a `local`, which no later line can use. Otherwise returns nil.
 ---@param line string
 function M.forgotten(line)
     local name, value = line:match "^%s*local%s+([%a_][%w_]*)%s*=(.+)$"
@@ -27,16 +28,16 @@ function M.forgotten(line)
     end
 end
 
--- Arguments whose own texts may begin with an @, such as a customer's: without such a file the word is meant.
+-- Argument types whose values may start with @. If no such file exists, the word is used literally.
 local IDS = { customer = true, event = true, order = true, seat = true, node = true, chart = true, category = true }
 
---- The next word that names a file, as `@hall.csv` behind `usher COMMAND` does.
+--- Finds the next word that names a file, such as `@hall.csv`.
 ---@param line string
 ---@param from integer
 ---@param word_at fun(line: string, at: integer): string, integer, boolean
----@param argument_at fun(i: integer): table? the argument that the i-th word is a value of
----@return string? argument with its @
----@return string? place its first byte, the one behind it, and "id" where the word may be meant
+---@param argument_at fun(i: integer): table? returns the definition of the argument for word i
+---@return string? argument including its @
+---@return string? position its start, the position after it, and "id" if it may be literal or "text" if not
 function M.file(line, from, word_at, argument_at)
     local at, i = 1, 0
     while true do

@@ -1,4 +1,4 @@
---- What the client draws and knows of a line: pure Lua, no cluster.
+--- The client's output formats and line editing help. These are pure Lua and need no cluster.
 package.path = "lua/?.lua;" .. package.path
 local render = require "console.render"
 local live = require "console.live_output"
@@ -26,8 +26,8 @@ end
 
 local function draw(value, extra, columns) return render.render("", value, columns or {}, context(extra)) end
 
-describe("Lua", function()
-    it("can be read again, whatever its keys are", function()
+describe("Lua output", function()
+    it("can be loaded again, whatever the keys are", function()
         local value = { window = { ["end"] = "22:00", ["goto"] = 1, from = "18:00" }, ["two words"] = { "a\nb", 1.5 },
             [""] = true, _x1 = false, ["1x"] = "ä\0" }
         assert.same(value, assert(load("return " .. draw(value, { format = "lua" })))())
@@ -40,28 +40,28 @@ describe("the seats of an order", function()
         return text:match("seats +(.-)\n") or text:match("seats +(.-)$")
     end
 
-    it("are the words that ask for them", function()
+    it("are shown as command arguments", function()
         assert.equal("A1 A2=child FLOOR*3", seats({ event = "1", seat = "A1" },
             { event = "1", seat = "A2", type = "child" }, { event = "1", seat = "FLOOR", count = 3 }))
     end)
 
-    it("name their events where there are several", function()
+    it("include the event if the order spans several", function()
         assert.equal("1:D1 2:A1=child", seats({ event = "1", seat = "D1" },
             { event = "2", seat = "A1", type = "child" }))
     end)
 end)
 
 describe("a seat map", function()
-    it("marks categories, aisles, accessible and own seats, and explains what it shows", function()
+    it("marks categories, aisles, accessible seats and the customer's seats, and has a legend", function()
         local map = draw(house { "B1" })
-        assert.truthy(map:find("A       1 h   2", 1, true), map) -- an aisle behind A2
+        assert.truthy(map:find("A       1 h   2", 1, true), map) -- an aisle after A2
         assert.truthy(map:find("Balkon  @ w 2", 1, true), map)
         assert.truthy(map:find("1 free, gold  2 free, silver", 1, true), map)
         assert.truthy(map:find("@ own", 1, true), map)
         assert.truthy(map:find("w free, accessible", 1, true), map)
     end)
 
-    it("fits every width from 20 columns on and says the same with and without colours", function()
+    it("fits any width from 20 columns and has the same text with and without colour", function()
         for columns = 20, 90 do
             local plain = draw(house(), { width = columns })
             local coloured = draw(house(), { width = columns, colour = true })
@@ -71,7 +71,7 @@ describe("a seat map", function()
         assert.truthy(draw(house(), { colour = true }):find("\27%[33mh\27%[0m"))
     end)
 
-    it("is a line for each area where places have no numbers", function()
+    it("shows one line for each general admission area", function()
         local value = { event = "1", index = 5, counts = { free = 0, held = 0, booked = 0, blocked = 0 }, taken = {},
             areas = { { area = "FLOOR", category = "standing", capacity = 20, held = 0, booked = 20, free = 0 } } }
         assert.equal("event 1\nFLOOR: 0 of 20 free, held 0, booked 20", draw(value))
@@ -101,7 +101,7 @@ describe("a seat map", function()
         assert.truthy(draw(odd):find("\nmain\nA", 1, true), draw(odd))
     end)
 
-    it("puts the seats close together before it breaks a row", function()
+    it("removes the spacing between seats before it wraps a row", function()
         local map = draw(hall({ "A" }, 60, 20), { width = 80 })
         assert.truthy(map:find("\n  1   5    10   15   20    25   30", 1, true), map)
         assert.truthy(map:find("\nA " .. ("."):rep(20) .. " " .. ("."):rep(40) .. "\n", 1, true), map)
@@ -111,12 +111,12 @@ describe("a seat map", function()
 end)
 
 describe("tables", function()
-    it("begin with what a row is about", function()
+    it("put the identifying column first", function()
         local text = draw { { chart = "hall", seats = 10, rows = 1, areas = 0, categories = { "default" } } }
         assert.equal("chart  seats  areas  categories  rows\nhall   10     0      default     1", text)
     end)
 
-    it("say of a list of events what their areas have", function()
+    it("show the area counts in a list of events", function()
         local counts = { free = 0, held = 0, booked = 0, blocked = 0 }
         local text = draw({ { event = "1", counts = counts, area_counts = { free = 3, held = 2, booked = 20 } },
             { event = "2", counts = counts } }, { piped = true })
@@ -125,7 +125,7 @@ describe("tables", function()
             "2                               0     0     0       0", text)
     end)
 
-    it("put what areas have beside the seats on a terminal, where a list of events fits 100 columns", function()
+    it("merge area counts into seat counts on a terminal", function()
         local rows = {
             { event = "1", status = "open", counts = { free = 10, held = 0, booked = 0, blocked = 0 } },
             { event = "arena", status = "open", counts = { free = 19, held = 0, booked = 1, blocked = 0 },
@@ -148,7 +148,7 @@ describe("tables", function()
             .. "  FLOOR  standing  500       480   0     20\n  NORTH  terrace   900       0     3     897", text)
     end)
 
-    it("leave out what is empty in every row, and CSV does not", function()
+    it("omit columns that are empty in every row, unlike CSV", function()
         local rows = { { version = 2, name = "b", author = "" }, { version = 1, name = "a", author = "" } }
         local columns = { "version", "name", "restored", "author" }
         assert.equal("version  name\n2        b\n1        a", draw(rows, { piped = true }, columns))
@@ -157,7 +157,7 @@ describe("tables", function()
         assert.equal("version  name  restored\n2        b\n1        a     0", draw(rows, nil, columns))
     end)
 
-    it("say which event each order of a list is of, in a table and in CSV", function()
+    it("show the event of each order, as CSV does", function()
         local orders = { { order = "7H2K", seats = { { event = "1", seat = "A1" }, { event = "1", seat = "A2" } } },
             { order = "8J3L", seats = { { event = "1", seat = "A3" }, { event = "2", seat = "FLOOR", count = 2 } } } }
         assert.equal("order  event  seats\n7H2K   1      A1 A2\n8J3L          1:A3 2:FLOOR*2",
@@ -169,21 +169,21 @@ describe("tables", function()
             { piped = true }))
     end)
 
-    it("line up whatever alphabet names are written in", function()
+    it("align wide and combining characters", function()
         local text = draw { { name = "zoé", n = 1 }, { name = "日本", n = 2 }, { name = "e\u{301}a", n = 3 } }
         local columns = {}
         for line in text:gmatch("[^\n]+") do columns[#columns + 1] = width.of(line:match("^(.-)%S$")) end
         assert.same({ 6, 6, 6, 6 }, columns)
     end)
 
-    it("stand below an answer that has lists of things, seats excepted", function()
+    it("show nested lists, except seats, below the other fields", function()
         local text = draw({ order = "7H2K", seats = { { seat = "A1" }, { seat = "FLOOR", count = 2 } }, price = 900,
             rules = { { rule = "one", ok = true }, { rule = "two", ok = false } } }, { piped = true })
         assert.equal("order  7H2K\nseats  A1 FLOOR*2\nprice  900\n"
             .. "rules:\n  rule  ok\n  one   true\n  two   false", text)
     end)
 
-    it("say of two orders that nothing was done, and what each rule said", function()
+    it("show the dry run flag and the rule results for a pair of orders", function()
         local answer = { orders = { { order = "7H2K", status = "held" }, { order = "8J3L", status = "held" } },
             index = 7, dry_run = true, rules = { { rule = "one", ok = true } } }
         assert.equal("order  status\n7H2K   held\n8J3L   held\ndry_run  true\nrules:\n  rule  ok\n  one   true",
@@ -192,27 +192,27 @@ describe("tables", function()
         assert.equal("order  status\n7H2K   held\n8J3L   held", draw(answer, { piped = true }))
     end)
 
-    it("end with how a list that was cut goes on", function()
+    it("end a truncated list with the command that continues it", function()
         local rows = { { event = "1" }, { more = true, next = "events --after 1" } }
         assert.equal("event\n1\nmore: events --after 1", draw(rows, { piped = true }))
         assert.equal("event\n1\nmore: events --after 1", draw(rows, { piped = true }, { "event" }))
     end)
 
-    it("have the same columns in CSV whatever is in them, and no row that is no thing", function()
+    it("have fixed columns in CSV, and no row for the `more` marker", function()
         local columns = "order,event,status,customer,seats,expires_at,price,currency,lines,metadata,booked_at,refunds"
         local order = { order = "7H2K", status = "held", seats = { { event = "1", seat = "A1" } }, expires_at = 1.5e12 }
         local of_orders = { format = "csv", piped = true, command = "orders" }
         assert.equal(columns, draw({}, of_orders))
         assert.equal(columns .. "\n7H2K,1,held,,A1,2017-07-14T02:40:00Z,,,,,,", draw({ order }, of_orders))
         assert.equal("colour\nred", draw({ { colour = "red" } }, of_orders)) -- a user's command of the same name
-        assert.equal("", draw({}, { format = "csv", command = "keys" })) -- texts
+        assert.equal("", draw({}, { format = "csv", command = "keys" })) -- a list of strings has no header
         local text, note = draw({ { event = "1" }, { more = true, next = "events --after 1" } }, { format = "csv" },
             { "event" })
         assert.equal("event\n1", text)
         assert.equal("more: events --after 1", note)
     end)
 
-    it("have a row for each price and each charge in CSV, and say so where there is none", function()
+    it("have a CSV row for each price and charge, and explain an empty price list", function()
         local none = { event = "1", prices = {}, charges = {} }
         local head = "event,category,type,charge,price,currency,percent,per,included,refundable"
         assert.equal(head, draw(none, { format = "csv" }))
@@ -222,13 +222,13 @@ describe("tables", function()
             charges = { { text = "Fee", per = "order", price = 50, refundable = false } } }, { format = "csv" }))
     end)
 
-    it("show the time of a refund as a time", function()
+    it("show the time of a refund as a date", function()
         assert.equal("at\n2017-07-14T02:40:00Z", draw({ { at = 1.5e12 } }, { piped = true }))
     end)
 
-    it("show times that a command reads back as the same moment", function()
+    it("show times in a form that commands parse to the same instant", function()
         local calendar = require "engine.calendar"
-        for _, time in ipairs { 1767225600, 1782864000 } do -- winter and summer, in the zone of whoever runs this
+        for _, time in ipairs { 1767225600, 1782864000 } do -- winter and summer, in the local time zone
             local text = draw({ { expires_at = time * 1000 } }):match "\n(.*)$"
             local seconds, known = calendar.parse(text)
             assert.same({ time, true }, { seconds, known }, text)
@@ -236,20 +236,20 @@ describe("tables", function()
         end
     end)
 
-    it("say nothing of prices where nothing costs anything", function()
+    it("omit the price columns if all orders are free", function()
         local rows = { { order = "7H2K", price = 0, lines = { { total = 0 } } } }
         assert.equal("order\n7H2K", draw(rows))
         rows[2] = { order = "8J3L", price = 900 }
         assert.truthy(draw(rows):find "price")
     end)
 
-    it("become blocks where the terminal is too narrow, never when piped", function()
+    it("become blocks on a narrow terminal, but not when piped", function()
         local rows = { { order = "7H2K", customer = ("x"):rep(30) }, { order = "8J3L", customer = "bob" } }
         assert.truthy(draw(rows, { width = 30 }):find("order     7H2K\ncustomer  xxx", 1, true))
         assert.truthy(draw(rows, { width = 30, piped = true }):find("^order  customer\n"))
     end)
 
-    it("break the text of their widest column where that makes them fit", function()
+    it("wrap the widest column to fit", function()
         local rows = { { index = 7, what = "add-event 1 theater --attributes and more words" },
             { index = 8, what = "x" } }
         local text = draw(rows, { width = 40 })
@@ -258,7 +258,7 @@ describe("tables", function()
         assert.truthy(piped:find("\n7      add-event 1 theater --attributes and more words\n", 1, true), piped)
     end)
 
-    it("break the text of two columns where one is not enough, and never lose a word", function()
+    it("wrap two columns if necessary, without losing words", function()
         local rows = { { check = "fsync", text = "slowest: localhost:7201, 26 ms for a write with its sync",
             advice = "every booking waits for a majority's disks: give them faster ones" },
             { check = "quorum", text = "3 voters" } }
@@ -272,17 +272,17 @@ describe("tables", function()
         assert.equal(0, blocks)
     end)
 
-    it("let no value run into the next line's beginning, down to 20 columns", function()
+    it("keep long values within the width, down to 20 columns", function()
         local order = { order = "FKYZ7RF4FSEB0", status = "held", customer = "ann", price = 0,
             expires_at = 1795477303120, seats = { { event = "1", seat = "D1" }, { event = "1", seat = "D2" } } }
         for columns = 20, 60 do
             local text = draw(order, { width = columns })
             for line in text:gmatch("[^\n]+") do assert.is_true(width.of(line) <= columns, line) end
-            assert.equal(3, select(2, text:gsub("FKYZ7RF4FSEB0", "")), text) -- an id is never cut
+            assert.equal(3, select(2, text:gsub("FKYZ7RF4FSEB0", "")), text) -- an ID is never split
         end
     end)
 
-    it("break prose such as help between words, under its second column", function()
+    it("wrap text such as help between words, under the second column", function()
         local help = "status           State of the node\n" ..
             "transfer-leader  Hands leadership to another voter, the most advanced one"
         local text = draw(help, { width = 50 })
@@ -291,12 +291,12 @@ describe("tables", function()
         assert.equal(help, draw(help, { width = 50, piped = true }))
     end)
 
-    it("show an expression that came to nil", function()
+    it("show a nil result", function()
         assert.equal("nil", render.render("null", nil, {}, context()))
         assert.equal("null", render.render("null", nil, {}, context { format = "json" }))
     end)
 
-    it("show times as local on a terminal and as ISO when piped, and no control characters", function()
+    it("show local times on a terminal and UTC when piped, and replace control characters", function()
         local value = { expires_at = 1795477303120, note = "a\27[31mb" }
         assert.truthy(draw(value, { piped = true }):find("2026-11-23T23:41:43Z", 1, true))
         assert.truthy(draw(value):find("%d%d%d%d%-%d%d%-%d%dT%d%d:%d%d:%d%d[Z+-]"))
@@ -309,20 +309,20 @@ describe("CSV", function()
         return render.render("", value, columns or {}, context { format = "csv", piped = true })
     end
 
-    it("has counts as columns, what is nested as JSON", function()
+    it("has a column for each count, and JSON for nested values", function()
         assert.equal('event,attributes,free,held,booked,blocked\n1,"{""n"":1,""title"":""A, B\\n""}",3,1,0,0',
             csv { { event = "1", attributes = { title = "A, B\n", n = 1 },
                 counts = { free = 3, held = 1, booked = 0, blocked = 0 } } })
     end)
 
-    it("has rows for each area of an event, the free places too", function()
+    it("has a row for each status of an area, including free", function()
         local value = { event = "1", index = 5, counts = { free = 0 }, taken = {}, areas = {
             { area = "FLOOR", category = "c", capacity = 9, held = 2, booked = 3 }, { area = "LAWN", capacity = 5 } } }
         assert.equal("event,index,seat,status,count\n1,5,FLOOR,free,4\n1,5,FLOOR,held,2\n1,5,FLOOR,booked,3\n" ..
             "1,5,LAWN,free,5", csv(value))
     end)
 
-    it("says in each of two orders' rows that nothing was done", function()
+    it("repeats the dry run fields in the row of each order", function()
         assert.equal('order,dry_run,rules\n7H2K,true,"[{""ok"":true}]"\n8J3L,true,"[{""ok"":true}]"',
             csv { orders = { { order = "7H2K" }, { order = "8J3L" } }, index = 7, dry_run = true,
                 rules = { { ok = true } } })
@@ -340,8 +340,8 @@ describe("CSV", function()
     end)
 end)
 
-describe("an answer", function()
-    it("names the next useful command on a terminal, and only there", function()
+describe("a response", function()
+    it("suggests the next command only on a terminal", function()
         local order = { order = "7H2K", status = "held", seats = { { event = "1", seat = "A1" } } }
         assert.truthy(draw(order):find("\nnext    confirm 7H2K, or release 7H2K$"), draw(order))
         assert.is_nil(draw(order, { piped = true }):find("next", 1, true))
@@ -349,11 +349,11 @@ describe("an answer", function()
     end)
 end)
 
-describe("what keeps coming", function()
+describe("streaming output", function()
     local change = { event = "1", index = 6, changes = { { seat = "A1", status = "booked" },
         { seat = "A3", status = "free" } } }
 
-    it("redraws a map in place on a terminal and counts along", function()
+    it("redraws a map in place on a terminal and updates the counts", function()
         live.reset()
         local first = live.frame(render, "live", "", house(), {}, context())
         assert.is_nil(first:find("\27", 1, true))
@@ -370,7 +370,7 @@ describe("what keeps coming", function()
         assert.equal(3, select(2, text:gsub("\n", "")))
     end)
 
-    it("is one line, one JSON text or rows of CSV when piped", function()
+    it("prints each change as a line, as JSON or as CSV rows when piped", function()
         live.reset()
         assert.truthy(live.frame(render, "change", "", change, {}, context { piped = true }):find(
             "Z  event 1  index 6  A1 booked, A3 free\n$"))
@@ -383,7 +383,7 @@ describe("what keeps coming", function()
     end)
 end)
 
-describe("the console's idea of a line", function()
+describe("line editing help", function()
     local hold = { name = "hold", aliases = {}, kind = "transaction",
         usage = "hold EVENT CUSTOMER SEAT... [--ttl D] [--code C]...", args = {
             { name = "event", type = "event", required = true },
@@ -407,7 +407,7 @@ describe("the console's idea of a line", function()
         assert.equal("", assist.hint "print(")
     end)
 
-    it("asks for what is missing, offers defaults, and for nothing in Lua", function()
+    it("prompts for missing arguments and offers defaults, except in Lua", function()
         assert.equal("event", assist.ask "hold")
         assert.truthy(assist.ask("hold 1 ann"):find("^seats, one or more: such as A1"))
         assert.is_nil(assist.ask "hold 1 ann A1")
@@ -420,7 +420,7 @@ describe("the console's idea of a line", function()
         assert.equal('forget "two words"', assist.add("forget", "two words"))
     end)
 
-    it("quotes an answer so that it is read as it was typed", function()
+    it("quotes a value so that it is parsed as it was typed", function()
         for _, answer in ipairs { "O'Brien", 'two words', 'a "b" c', "back\\slash", "=1", "plain", "(x)" } do
             local words = assist.words(assist.add("forget", answer))
             assert.same({ "forget", answer }, words)
@@ -429,7 +429,7 @@ describe("the console's idea of a line", function()
         assert.same({ "forget", "a\\b" }, assist.words("forget 'a\\b'")) -- as the node reads it
     end)
 
-    it("asks before something dangerous and takes --yes for an answer", function()
+    it("confirms dangerous commands unless --yes is given", function()
         assert.truthy(assist.confirm "forget ann")
         assert.truthy((assist.confirm "forget ann"):find("customer ann", 1, true))
         local question, line = assist.confirm "forget ann --yes"
@@ -449,7 +449,7 @@ describe("the console's idea of a line", function()
         assert.equal("file", assist.keep "hold 1 ann A1")
     end)
 
-    it("completes its own lines beside the node's", function()
+    it("completes console commands as well as the node's", function()
         local node = { from = 4, items = {}, hint = "key: string" }
         assert.equal("tput ", (assist.tab(node, "set ou", "80")))
         assert.equal("n ", (assist.tab({ from = 11, items = {} }, "set output jso", "80")))
@@ -458,7 +458,7 @@ describe("the console's idea of a line", function()
         for _, name in ipairs { "csv", "json", "lua", "table" } do assert.truthy(show:find(name, 1, true), show) end
     end)
 
-    it("inserts what candidates have in common, else lists them", function()
+    it("inserts the common prefix of the candidates, or lists them", function()
         local answer = { from = 5, items = { { text = "gala-1" }, { text = "gala-2" } } }
         assert.equal("la-", (assist.tab(answer, "seatsga", "80")))
         local insert, show = assist.tab(answer, "seatsgala-", "80")
