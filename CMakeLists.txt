@@ -89,7 +89,7 @@ endif()
 # ---- Lua files, compiled in -------------------------------------------------
 file(GLOB_RECURSE USHER_LUA CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lua/usher/*.lua
      ${PROJECT_SOURCE_DIR}/lua/engine/*.lua ${PROJECT_SOURCE_DIR}/lua/console/*.lua
-     ${PROJECT_SOURCE_DIR}/lua/node/*.lua ${PROJECT_SOURCE_DIR}/lua/node/*.json
+     ${PROJECT_SOURCE_DIR}/lua/node/*.lua
      ${PROJECT_SOURCE_DIR}/lua/commands/*.lua
      ${PROJECT_SOURCE_DIR}/lua/policy/*.lua ${PROJECT_SOURCE_DIR}/lua/hooks/*.lua
      ${PROJECT_SOURCE_DIR}/lua/scripts/*.lua ${PROJECT_SOURCE_DIR}/lua/scripts/*.json)

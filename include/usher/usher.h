@@ -12,7 +12,7 @@
  *     usher_stop(node);
  *
  * A program has any number of nodes. Texts are UTF-8; JSON is what docs/scripts.md (hooks) and
- * docs/answers.md describe. Nothing here needs an initialisation.
+ * docs/reference/responses.md describe. Nothing here needs an initialisation.
  *
  * Threads. With USHER_THREAD (the default) the node runs on a thread of its own, and all
  * callbacks run on that thread: keep them short, and hand long work on. usher_call and

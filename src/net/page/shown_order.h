@@ -1,5 +1,5 @@
-/* An order as commands answer it (docs/answers.md): what the shop needs to know of it, and what it
- * shows to whom. */
+/* An order as commands answer it (docs/reference/responses.md): what the shop needs to know of it,
+ * and what it shows to whom. */
 #ifndef USHER_NET_SHOWN_ORDER_H
 #define USHER_NET_SHOWN_ORDER_H
 

@@ -1,7 +1,7 @@
 /* Answers as JSON text, written straight from the store: an order of a booking is rendered
- * once per request on the measured path, so no Lua table is made for it (docs/answers.md fixes
- * the fields). Other answers go through the json library, which calls render_object() for
- * the objects inside them. */
+ * once per request on the measured path, so no Lua table is made for it
+ * (docs/reference/responses.md fixes the fields). Other answers go through the json library, which
+ * calls render_object() for the objects inside them. */
 #include "policy/answer/answer_json.h"
 
 #include <string.h>

@@ -93,7 +93,7 @@ static void put_label(struct buf *b, struct span s)
 static void put_seats(struct buf *b, const struct store *s)
 {
     unsigned left = METRICS_EVENTS_MAX;
-    put_head(b, "usher_seats", "gauge", "Seats of open events, by state.");
+    put_head(b, "usher_seats", "gauge", "Seats of open events, by status.");
     for (const struct event *ev = NULL; left > 0 && (ev = store_event_next(s, ev)) != NULL;) {
         for (int status = 0; ev->open && status < SEAT_STATUS_COUNT; status++) {
             buf_put_str(b, "usher_seats{event=\"");
@@ -108,13 +108,11 @@ static void put_store(struct buf *b, const struct store *s, uint64_t now_ms)
 {
     struct store_stats stats;
     store_stats(s, &stats);
-    put_one(b, "usher_holds", "gauge", "Holds that wait to be booked.",
-            (double)store_holds_before(s, UINT64_MAX));
-    put_one(b, "usher_holds_ending", "gauge", "Holds that end within a minute.",
+    put_one(b, "usher_holds", "gauge", "Active holds.", (double)store_holds_before(s, UINT64_MAX));
+    put_one(b, "usher_holds_ending", "gauge", "Holds that expire within a minute.",
             (double)store_holds_before(s, now_ms + 60000));
-    put_one(b, "usher_orders_live", "gauge", "Orders that hold or have booked seats.",
-            (double)stats.orders_live);
-    put_one(b, "usher_state_bytes", "gauge", "Memory of the replicated state.",
+    put_one(b, "usher_orders_live", "gauge", "Held and booked orders.", (double)stats.orders_live);
+    put_one(b, "usher_state_bytes", "gauge", "Memory used by the replicated state.",
             (double)stats.bytes);
     put_seats(b, s);
 }
@@ -131,13 +129,13 @@ static const struct cluster_member *own_member(const struct cluster_status *st)
 
 static void put_members(struct buf *b, const struct cluster_status *st)
 {
-    put_head(b, "usher_member_up", "gauge", "Whether this node reaches the member.");
+    put_head(b, "usher_member_up", "gauge", "1 if this node can reach the member, else 0.");
     for (size_t i = 0; i < st->members_count; i++) {
         const struct cluster_member *m = &st->members[i];
         buf_printf(b, "usher_member_up{member=\"%s\"} %d\n", m->address, m->self || m->reachable);
     }
     put_head(b, "usher_member_lag_entries", "gauge",
-             "Log entries that the member lacks; told by the leader only.");
+             "Log entries that the member is missing. Only the leader exports this.");
     for (size_t i = 0; st->role == ROLE_LEADER && i < st->members_count; i++) {
         const struct cluster_member *m = &st->members[i];
         uint64_t lag = m->self || m->match > st->last ? 0 : st->last - m->match;
@@ -151,29 +149,31 @@ static void put_cluster(struct buf *b, struct cluster *c)
     struct cluster_status st;
     cluster_status(c, &st);
     const struct cluster_member *self = own_member(&st);
-    put_one(b, "usher_leader", "gauge", "1 on the node that leads.", st.role == ROLE_LEADER);
-    put_one(b, "usher_term", "gauge", "The cluster's term.", (double)st.term);
-    put_one(b, "usher_commit_index", "gauge", "Newest committed log entry.", (double)st.commit);
-    put_one(b, "usher_applied_index", "gauge", "Newest log entry in the state.",
-            (double)st.applied);
-    put_one(b, "usher_log_bytes", "gauge", "Log on disk behind the newest snapshot.",
+    put_one(b, "usher_leader", "gauge", "1 if this node is the leader, else 0.",
+            st.role == ROLE_LEADER);
+    put_one(b, "usher_term", "gauge", "The current Raft term.", (double)st.term);
+    put_one(b, "usher_commit_index", "gauge", "Index of the newest committed log entry.",
+            (double)st.commit);
+    put_one(b, "usher_applied_index", "gauge",
+            "Index of the newest log entry applied to the state.", (double)st.applied);
+    put_one(b, "usher_log_bytes", "gauge", "Size of the log since the newest snapshot.",
             (double)st.log_bytes);
-    put_one(b, "usher_snapshot_bytes", "gauge", "The newest snapshot.",
+    put_one(b, "usher_snapshot_bytes", "gauge", "Size of the newest snapshot.",
             (double)cluster_snapshot_bytes(c));
     if (self != NULL) {
         put_one(b, "usher_disk_write_seconds", "gauge",
-                "How long a batch takes until it is durable on this disk, of late.",
+                "Recent time for a durable write to this node's log.",
                 (double)self->vitals.write_us / 1e6);
-        put_one(b, "usher_disk_free_bytes", "gauge", "Room on the disk of the data directory.",
+        put_one(b, "usher_disk_free_bytes", "gauge", "Free space on the data directory's disk.",
                 (double)self->vitals.free_bytes);
         put_one(b, "process_open_fds", "gauge", "Open file descriptors.",
                 (double)self->vitals.files);
-        put_one(b, "process_max_fds", "gauge", "File descriptors that may be open.",
+        put_one(b, "process_max_fds", "gauge", "Maximum number of open file descriptors.",
                 (double)self->vitals.files_max);
     }
     if (cluster_backup_ms(c) != 0) {
         put_one(b, "usher_last_backup_timestamp_seconds", "gauge",
-                "When a backup was last taken whole from this node, since its start.",
+                "Time of the last backup from this node. Absent if none since it started.",
                 (double)cluster_backup_ms(c) / 1000);
     }
     put_members(b, &st);
@@ -184,7 +184,7 @@ static void put_process(struct buf *b)
     unsigned long pages = 0, resident = 0;
     FILE *file = fopen("/proc/self/statm", "re");
     if (file != NULL && fscanf(file, "%lu %lu", &pages, &resident) == 2) {
-        put_one(b, "process_resident_memory_bytes", "gauge", "Memory of this process.",
+        put_one(b, "process_resident_memory_bytes", "gauge", "Resident memory of the process.",
                 (double)resident * (double)sysconf(_SC_PAGESIZE));
     }
     if (file != NULL) {
@@ -194,14 +194,14 @@ static void put_process(struct buf *b)
 
 static void put_clients(struct buf *b, const struct http *h)
 {
-    put_head(b, "usher_connections", "gauge", "Connections of clients.");
+    put_head(b, "usher_connections", "gauge", "Open client connections.");
     buf_printf(b, "usher_connections{protocol=\"http\"} %zu\n", h->count);
     if (h->o.resp != NULL) {
         buf_printf(b, "usher_connections{protocol=\"resp\"} %zu\n", resp_connections(h->o.resp));
     }
     if (h->o.scripts != NULL) {
         put_one(b, "usher_script_errors_total", "counter",
-                "Errors of node scripts, their hooks and timers.",
+                "Errors raised by node scripts, including their hooks and timers.",
                 (double)scripts_errors(h->o.scripts));
     }
 }
@@ -217,12 +217,12 @@ void monitoring_metrics(struct http_exchange *x)
                     "/metrics needs access `operator`");
         return;
     }
-    put_head(&b, "usher_build_info", "gauge", "The program's version.");
+    put_head(&b, "usher_build_info", "gauge", "Always 1. The label has the version.");
     buf_put_str(&b, "usher_build_info{version=\"" USHER_VERSION "\"} 1\n");
     service_counters(h->o.service, &counters);
-    put_one(&b, "usher_requests_waiting", "gauge", "Requests that wait for an answer.",
+    put_one(&b, "usher_requests_waiting", "gauge", "Requests that are waiting for a response.",
             (double)counters.queue);
-    put_one(&b, "usher_holds_expired_total", "counter", "Holds that ended without a booking.",
+    put_one(&b, "usher_holds_expired_total", "counter", "Holds that have expired.",
             (double)counters.expired);
     if (h->o.metrics != NULL) {
         metrics_write(h->o.metrics, &b);

@@ -1,0 +1,201 @@
+-- Generates the command reference from the definitions in lua/commands and from lib/subcommands.lua.
+local markdown = require "lib.markdown"
+local definitions = require "lib.definitions"
+local subcommands = require "lib.subcommands"
+local example = require "node.api.example"
+local http = require "node.api.routes"
+
+local required = markdown.required
+
+local GROUPS = {
+    { "orders", "Orders" }, { "events", "Events and charts" }, { "policy", "Policies" },
+    { "values", "Key-value store" }, { "cluster", "Cluster" }, { "scripts", "Scripts and webhooks" },
+    { "session", "Session" },
+    { "classic", "Classic commands", "These commands keep the names of an older Python reservation console, in which "
+        .. "an event is called a showtime. New programs should use the commands that they refer to." },
+}
+
+local INTRODUCTION = [[
+# Commands
+
+This page describes every built-in command. A policy or a node script can add more; `usher help` lists all commands of a
+running node. You can send a command in any of these ways:
+
+| Interface | Example |
+|---|---|
+| [Command line](../guides/command-line.md) | `usher hold 1 ann A1` |
+| [Console](../guides/console.md) | `hold 1 ann A1` |
+| [HTTP](../guides/http.md) | `POST /v1/hold` with `{"event":"1","customer":"ann","seats":["A1"]}` |
+| [Redis client](resp.md) | `HOLD 1 ann A1` |
+| [Lua script](../guides/scripts.md) | `usher.hold { event = "1", customer = "ann", seats = { "A1" } }` |
+
+Over HTTP and in Lua, arguments are given by name and options lose their leading dashes. An argument that accepts
+several values is a list, and a flag is `true`.
+
+The examples assume a cluster on localhost that has a chart `hall` and an event `1`. Replace `7H2K` and `9X3M` with the
+IDs of your own orders.]]
+
+-- Markdown table rows cannot be wrapped.
+-- luacheck: push no max line length
+local CONVENTIONS = [[
+## Argument types
+
+| Type | Format |
+|---|---|
+| event, order, chart, customer | An ID of 1 to 128 bytes of printable UTF-8. It cannot contain spaces or any of `: * = / ,`, and cannot start with `-`. |
+| seat | A label (`A1`), a range in physical order (`A1..A8`), a seat at another event (`2:A1`), or places in a general admission area (`FLOOR*3`). Append a ticket type as in `A1=child`. In JSON, `{"seat":"A1","event":"2","type":"child"}` also works. |
+| category | The name of a price category in the event's chart. |
+| duration | A number of seconds, or a number with a unit, such as `90s`, `15m` or `2h`. |
+| time | `2026-05-01T10:00` in UTC or with an offset such as `+03:00`, milliseconds or seconds since 1970, or a duration such as `2h` for two hours ago. |
+| money | An integer in the minor unit of the currency, such as cents. |
+| json | JSON text. On the command line and in the console, `@FILE` reads it from a file. |
+| node | A node's address, as `host:port`. |
+| int, string | An integer, or any UTF-8 text. |
+| flag | An option without a value. |
+
+## Common options
+
+| Option | Applies to | Meaning |
+|---|---|---|
+| `--request ID` | Writes | Makes retries safe. Requests with the same ID have one effect and the same response. Generate one ID for each customer action, and reuse it on retries. Results are remembered for 24 hours or 1,000,000 IDs. Over HTTP, use the `Idempotency-Key` header. |
+| `--dry-run` | Writes and reads | Evaluates the request without changing anything. The response gains the fields of [DryRun](responses.md#dryrun). |
+| `--linearizable` | Reads | Checks with the leader that the data is current. |
+| `--min-index N` | Reads | Waits until the node has applied this log index, for example the `index` of an earlier response. |
+| `--local` | Reads | Uses the node's data without waiting, even if it is stale. |
+
+Each entry says whether its command is a write, a read or a node command. A local read may lag a few milliseconds behind
+writes that went through other nodes. A node command runs on the node that receives it.
+
+The `usher` binary also accepts these options:
+
+| Option | Meaning |
+|---|---|
+| `--at ADDR` | The nodes to connect to, separated by commas. Defaults to `$USHER_ADDR`, then to the nodes of the profile. Use `rediss://HOST:PORT` for TLS. |
+| `--config PROFILE`, `--file FILE` | The profile and the configuration file that list the nodes. |
+| `--user NAME` | Logs in. The password comes from `$USHER_PASSWORD`, from the file `$USHER_PASSWORD_FILE`, or from a prompt. |
+| `--ca FILE` | The certificate authority to trust for TLS. |
+| `-w FORMAT` | The output format: `table`, `json`, `lua` or `csv`. |
+| `--yes` | Skips the confirmation that dangerous commands ask for in a terminal. |
+
+## Access levels
+
+Each level includes the ones above it in this table.
+
+| Level | Allows |
+|---|---|
+| `public` | Viewing events, seats and prices. |
+| `client` | Taking seats, and changing orders by their ID. |
+| `operator` | Managing events, listing all orders, and inspecting nodes and scripts. |
+| `admin` | Changing the policy, the members and the API keys, and making backups. |
+
+## Common errors
+
+Each entry lists the errors that are specific to its command. Any command can also fail with `BADARG` if an argument is
+malformed, with `NOAUTH` or `NOPERM` if the user lacks the access level, and with the temporary errors in the
+[error reference](errors.md).]]
+-- luacheck: pop
+
+local function code_block(text) return "```sh\n" .. text .. "\n```" end
+
+local function kind_of(command)
+    if command.kind == "node" then return "Node command" end
+    return command.read and markdown.sentence(command.read):sub(1, -2) .. " read" or "Write"
+end
+
+local function http_forms(command)
+    if command.console_only then return "No HTTP form" end
+    local forms = { ("`POST /v1/%s`"):format(command.name) }
+    for _, route in ipairs(http.routes) do
+        if route.command == command.name and route.response and route[2]:find "^/v1/" then
+            forms[#forms + 1] = ("`GET %s`"):format(route[2]:gsub("{(%w+)}", string.upper))
+        end
+    end
+    return "HTTP: " .. table.concat(forms, " or ")
+end
+
+local function argument_row(command, argument)
+    local text = markdown.sentence(required(argument.help, ("the help of %s %s"):format(command.name, argument.name)))
+    if argument.choices then text = ("%s One of `%s`."):format(text, table.concat(argument.choices, "`, `")) end
+    if (argument.default or "") ~= "" then
+        text = ("%s Defaults to `%s%s`."):format(text, argument.default, argument.type == "duration" and "s" or "")
+    end
+    local kind = ({ bool = "flag", one_of = "string" })[argument.type] or argument.type
+    return { ("`%s%s`"):format(argument.option and "--" or "", argument.name),
+        (argument.many and "list of " or "") .. kind, argument.required and "yes" or "no", text }
+end
+
+local function error_rows(command)
+    local rows = {}
+    for code, text in pairs(command.errors) do
+        rows[#rows + 1] = { ("[`%s`](errors.md#%s)"):format(code, code:lower()), text }
+    end
+    table.sort(rows, function(a, b) return a[1] < b[1] end)
+    return rows
+end
+
+local function examples_of(command)
+    local line = required(command.example, "the example of " .. command.name)
+    if command.console_only and command.group == "session" then return "In the console, type `" .. line .. "`." end
+    if command.console_only then return code_block("usher " .. line) end
+    local body = required(example.body(command), "a valid example of " .. command.name)
+    return code_block(("usher %s\ncurl localhost:8000/v1/%s --json '%s'"):format(line, command.name, body))
+end
+
+local function add_command(out, command)
+    local function add(block) out[#out + 1] = block end
+    local function field(key) return required(command[key], ("the %s of %s"):format(key, command.name)) end
+    add("### " .. command.name)
+    field "summary" -- Only `help` shows it.
+    add(("`%s`"):format(command.usage))
+    add(("%s. Access: %s. %s. Since %s.%s"):format(kind_of(command), command.access, http_forms(command), field "since",
+        command.aliases[1] and (" Also called `%s`."):format(table.concat(command.aliases, "`, `")) or ""))
+    add(field "description")
+    local rows = {}
+    for i, argument in ipairs(command.args) do rows[i] = argument_row(command, argument) end
+    if #rows > 0 then add(markdown.table({ "Argument", "Type", "Required", "Meaning" }, rows)) end
+    if not command.console_only then add(("Response: %s."):format(markdown.type(field "response", "responses.md"))) end
+    if next(command.errors) then add(markdown.table({ "Error", "Cause" }, error_rows(command))) end
+    add(examples_of(command))
+end
+
+local function add_subcommand(out, subcommand)
+    local function add(block) out[#out + 1] = block end
+    add("### usher " .. subcommand.name)
+    add(("`usher %s`"):format(subcommand.usage))
+    add(("No HTTP form. Since %s."):format(subcommand.since))
+    add(required(subcommand.description, "the description of usher " .. subcommand.name))
+    local rows = {}
+    for i, option in ipairs(subcommand.options or {}) do rows[i] = { ("`%s`"):format(option[1]), option[2] } end
+    if #rows > 0 then add(markdown.table({ "Argument", "Meaning" }, rows)) end
+    add(code_block(subcommand.example))
+end
+
+local function text()
+    local by_group, index, entries = {}, {}, {}
+    for _, group in ipairs(GROUPS) do by_group[group[1]] = {} end
+    for _, command in ipairs(definitions.all()) do
+        table.insert(assert(by_group[command.group], command.name .. " is in an unknown group"), command)
+    end
+    for i, group in ipairs(GROUPS) do
+        local links = {}
+        entries[#entries + 1] = "## " .. group[2]
+        entries[#entries + 1] = group[3]
+        for k, command in ipairs(by_group[group[1]]) do
+            links[k] = ("[%s](#%s)"):format(command.name, command.name)
+            add_command(entries, command)
+        end
+        index[i] = { group[2], table.concat(links, ", ") }
+    end
+    local links = {}
+    entries[#entries + 1] = "## Subcommands of the binary\n\nThe `usher` binary runs these itself, so they exist only "
+        .. "on the command line. They exit with status 0 on success, 1 on failure, and 2 for invalid arguments."
+    for i, subcommand in ipairs(subcommands) do
+        links[i] = ("[%s](#usher-%s)"):format(subcommand.name, (subcommand.name:gsub(" ", "-")))
+        add_subcommand(entries, subcommand)
+    end
+    index[#index + 1] = { "Subcommands of the binary", table.concat(links, ", ") }
+    return markdown.page("lua/commands and .ci/docs/lib/subcommands.lua",
+        { INTRODUCTION, markdown.table({ "Group", "Commands" }, index), CONVENTIONS, table.unpack(entries) })
+end
+
+return { page = "docs/reference/commands.md", text = text }

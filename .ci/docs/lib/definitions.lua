@@ -1,0 +1,60 @@
+-- Reads the built-in commands from their Lua files, so that generating the manual needs no build. The result has the
+-- form that `commands` returns, and spec/functional/command_reference_spec.lua checks that the two are equal.
+local M = {}
+
+local FILES = "lua/commands/*.lua lua/commands/node/*.lua lua/scripts/classic-console.lua"
+local OPTION_PLACEHOLDERS = { duration = "D", json = "J", int = "N" }
+
+local function argument_of(spec, option)
+    local name, kind = spec[1], type(spec[2]) == "table" and "one_of" or spec[2]
+    local choices = type(spec[2]) == "table" and spec[2] or spec.choices
+    local placeholder = spec.meta or choices and table.concat(choices, "|") or option and OPTION_PLACEHOLDERS[kind]
+        or (spec.many and name:gsub("s$", "") or name):upper()
+    return { name = name, type = kind, option = option, required = not (option or spec.optional or spec.default),
+        many = spec.many or false, value = placeholder, choices = choices, default = spec.default,
+        complete = spec.complete and true, help = spec.help }
+end
+
+local function usage_of(name, arguments)
+    local words = { name }
+    for _, argument in ipairs(arguments) do
+        local dots, word = argument.many and "..." or "", argument.value
+        if argument.option then
+            word = ("[--%s%s]%s"):format(argument.name, argument.type == "bool" and "" or " " .. word, dots)
+        else
+            word = (argument.required and "%s%s" or "[%s%s]"):format(word, dots)
+        end
+        words[#words + 1] = word
+    end
+    return table.concat(words, " ")
+end
+
+local function unwrap(text)
+    return (text:gsub("%s+", function(blanks) return blanks:find "\n%s*\n" and "\n\n" or " " end))
+end
+
+local function definition_of(spec)
+    local arguments = {}
+    for _, one in ipairs(spec.args or {}) do arguments[#arguments + 1] = argument_of(one, false) end
+    for _, one in ipairs(spec.options or {}) do arguments[#arguments + 1] = argument_of(one, true) end
+    return { name = spec.name, aliases = spec.aliases or {}, kind = spec.kind, group = spec.group, access = spec.access,
+        read = spec.read, summary = spec.summary, usage = usage_of(spec.name, arguments), example = spec.example,
+        args = arguments, since = spec.since, description = spec.description and unwrap(spec.description),
+        response = spec.response, errors = spec.errors or {}, console_only = spec.console_only }
+end
+
+--- Returns the definitions of all built-in commands, sorted by name.
+---@return table[]
+function M.all()
+    local list = {}
+    local globals = setmetatable({
+        command = function(spec) list[#list + 1] = definition_of(spec) end,
+        require = function() return {} end,
+    }, { __index = _G })
+    local listing <close> = assert(io.popen("ls " .. FILES))
+    for path in listing:lines() do assert(loadfile(path, "t", globals))({}) end
+    table.sort(list, function(a, b) return a.name < b.name end)
+    return list
+end
+
+return M

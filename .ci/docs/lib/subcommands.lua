@@ -1,0 +1,182 @@
+-- Describes the subcommands that the binary runs itself instead of sending them to a node. A spec runs the examples,
+-- and checks that every subcommand and option in `usher --help` is described here.
+
+---@class Subcommand
+---@field name string
+---@field usage string
+---@field since string
+---@field description string
+---@field options? string[][] Pairs of an argument or option and its meaning.
+---@field example string
+
+local CONFIG = { "--config PROFILE", "The profile to use. Defaults to `default`." }
+local FILE = { "--file FILE", "The configuration file. Defaults to `./config.lua`, then `/etc/usher/config.lua`, then "
+    .. "three nodes on localhost." }
+local DATA = { "--data DIR", "The node's data directory. Defaults to `data/PROFILE/ADDRESS`." }
+local PATH = { "PATH", "A Lua file, or a folder with `policy.lua` and its modules." }
+local PLAN = { "FILE", "The seating plan. See [Seating plans](../guides/seating-plans.md) for the formats." }
+
+---@type Subcommand[]
+return {
+    {
+        name = "node", since = "0.1.0",
+        usage = "node --id N [--config PROFILE] [--file FILE] [--data DIR] [--no-console] [--user NAME] [--found] "
+            .. "[--rebuild] [--shift-ports N]",
+        description = "Runs one node of a profile until it receives SIGTERM or Ctrl-C. In a terminal it also opens a "
+            .. "console. SIGHUP reloads the node's scripts.",
+        options = {
+            { "--id N", "The position of the node's address in the profile's `nodes`, starting at 0. It only selects "
+                .. "the address; the node's identity is stored in its data directory." },
+            CONFIG, FILE, DATA,
+            { "--no-console", "Do not open a console." },
+            { "--user NAME", "The user for the console and for `--rebuild`, if the profile has users." },
+            { "--found", "Bootstrap a new cluster with only a majority of the profile's nodes. Add the others later." },
+            { "--rebuild", "Move a damaged data directory aside, and get the data from the other nodes." },
+            { "--shift-ports N", "Add N to every port in the profile." },
+        },
+        example = "usher node --id 0",
+    },
+    {
+        name = "demo", since = "0.1.0", usage = "demo [--config PROFILE] [--file FILE]",
+        description = "Starts the nodes of a profile on this machine, loads a sample cinema and opens a console. The "
+            .. "nodes stop when you leave the console. If a port is in use, all ports are shifted by ten.",
+        options = { CONFIG, FILE },
+        example = "echo events | usher demo",
+    },
+    {
+        name = "console", since = "0.1.0", usage = "console [ADDR] [-c COMMAND]... [-w FORMAT]",
+        description = "Opens an interactive [console](../guides/console.md) that accepts commands and Lua.",
+        options = {
+            { "ADDR", "The nodes to connect to, as for `--at`." },
+            { "-c COMMAND", "Run this line and exit instead of prompting. May be repeated." },
+            { "-w FORMAT", "The output format: `table`, `json`, `lua` or `csv`." },
+        },
+        example = "usher console -c events -c '= #usher.events()'",
+    },
+    {
+        name = "run", since = "0.1.0", usage = "run SCRIPT.lua [ARG...] [-- ARG...]",
+        description = "Sends a Lua [script](../guides/scripts.md) to a node and runs it there with your access level. "
+            .. "The scripts in `lua/scripts` are compiled in, so their paths work in any folder.",
+        options = {
+            { "SCRIPT.lua", "The script's path on your machine." },
+            { "ARG", "An argument for the script. `@FILE` passes the file's text. Arguments after `--` are passed on "
+                .. "even if they look like options." },
+        },
+        example = "usher run lua/scripts/seat-map.lua 1",
+    },
+    {
+        name = "plan check", since = "0.2.0", usage = "plan check FILE",
+        description = "Reads a seating plan on your machine, and prints how it was understood. It needs no cluster.",
+        options = { PLAN },
+        example = "usher plan check studio.txt",
+    },
+    {
+        name = "plan import", since = "0.2.0", usage = "plan import ID FILE",
+        description = "Reads a seating plan on your machine and adds it as a chart. Use it instead of `add-chart` for "
+            .. "large venues, because the leader does not have to parse the file.",
+        options = { { "ID", "The new chart's ID." }, PLAN },
+        example = "usher plan import studio studio.txt",
+    },
+    {
+        name = "policy test", since = "0.1.0", usage = "policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]",
+        description = "Runs a policy's `*_spec.lua` files with busted. It needs no cluster. The other verbs are "
+            .. "described under [`policy`](#policy).",
+        options = {
+            PATH,
+            { "--customers N", "The number of random customers for each property test." },
+            { "--seed N", "The random seed for the property tests." },
+            { "BUSTED-OPTION", "An option that is passed on to busted." },
+        },
+        example = "usher policy test mine",
+    },
+    {
+        name = "policy check", since = "0.1.0", usage = "policy check PATH",
+        description = "Loads a policy on your machine and reports any error with its file and line. It needs no "
+            .. "cluster.",
+        options = { PATH },
+        example = "usher policy check mine",
+    },
+    {
+        name = "config check", since = "0.1.0", usage = "config check [PROFILE] [--file FILE]",
+        description = "Validates the [configuration](configuration.md) without starting a node.",
+        options = { { "PROFILE", "The profile to check." }, FILE },
+        example = "usher config check",
+    },
+    {
+        name = "config show", since = "0.1.0", usage = "config show [PROFILE] [--file FILE]",
+        description = "Prints a profile with its default values filled in and without its secrets.",
+        options = { { "PROFILE", "The profile to print. Defaults to `default`." }, FILE },
+        example = "usher config show",
+    },
+    {
+        name = "config password", since = "0.1.0", usage = "config password",
+        description = "Reads a password from the terminal or from standard input, and prints its hash for the "
+            .. "profile's `users`.",
+        example = "echo 'correct horse battery' | usher config password",
+    },
+    {
+        name = "tls ca", since = "0.2.0", usage = "tls ca [--config PROFILE] [--file FILE]",
+        description = "Prints the certificate of the cluster's own certificate authority, for clients to trust. It "
+            .. 'needs a profile with `tls = "auto"`, but no running node.',
+        options = { CONFIG, FILE },
+        example = "usher tls ca --config secure",
+    },
+    {
+        name = "restore", since = "0.1.0", usage = "restore FILE [--id N] [--config PROFILE] [--data DIR]",
+        description = "Creates the data directory of a new one-node cluster from a [backup](../guides/backup.md). "
+            .. "The directory must be empty. Start the node afterwards, and add the others with `add-node`.",
+        options = {
+            { "FILE", "The backup file." },
+            { "--id N", "The position of the node's address in the profile's `nodes`." },
+            CONFIG, DATA,
+        },
+        example = "usher restore monday.usher --id 0 --data restored",
+    },
+    {
+        name = "recover", since = "0.1.0", usage = "recover DATADIR [OTHER-DATADIR...] [--yes]",
+        description = "Turns a stopped survivor into a new one-node cluster after a majority of the nodes is lost for "
+            .. "good. Bookings that only the lost nodes had stored are gone. Read "
+            .. "[the recovery guide](../guides/recover.md) first.",
+        options = {
+            { "DATADIR", "The survivor's data directory." },
+            { "OTHER-DATADIR", "A copy of another survivor's directory. The command fails if it has a newer log." },
+            { "--yes", "Do not ask for confirmation." },
+        },
+        example = "usher recover data/default/localhost:6000 --yes",
+    },
+    {
+        name = "check", since = "0.1.0", usage = "check DATADIR [-w FORMAT]",
+        description = "Verifies the log, the snapshots and the state of a stopped node without changing anything. It "
+            .. "exits with status 1 if it finds damage.",
+        options = {
+            { "DATADIR", "The node's data directory." },
+            { "-w FORMAT", "The output format: `table`, `json`, `lua` or `csv`." },
+        },
+        example = "usher check data/default/localhost:6000",
+    },
+    {
+        name = "bench", since = "0.1.0",
+        usage = "bench [--mode MODE] [--clients N] [--pipeline N] [--batch N] [--seconds N] [--requests N] [--stages] "
+            .. "[--json] [--keep]",
+        description = "Generates load on a running cluster and prints the throughput and latencies. It creates its "
+            .. "own events and removes them afterwards.",
+        options = {
+            { "--mode MODE", "`book` (the default) and `hold` take each seat once. In `hot`, all clients compete for "
+                .. "ten seats. `seats` reads a seat map." },
+            { "--clients N", "The number of connections. Defaults to 64." },
+            { "--pipeline N", "The number of outstanding requests on each connection. Defaults to 1." },
+            { "--batch N", "Send N requests in each `BATCH`." },
+            { "--seconds N", "The duration. Defaults to 5." },
+            { "--requests N", "The maximum number of requests. Defaults to 1,000,000." },
+            { "--stages", "Also show how long each node spent in each stage of a request." },
+            { "--json", "Print the result as JSON." },
+            { "--keep", "Do not remove the events." },
+        },
+        example = "usher bench --clients 4 --requests 1000",
+    },
+    {
+        name = "version", since = "0.1.0", usage = "version",
+        description = "Prints the version, and the commit that the binary was built from.",
+        example = "usher version",
+    },
+}

@@ -1,0 +1,232 @@
+--- Runs every example in docs/reference/commands.md, and checks that the generated pages agree with the binary.
+local cluster = require "spec.support.cluster"
+local members = require "spec.support.members"
+local openapi = require "spec.support.openapi"
+local process = require "spec.support.process"
+local shop = require "spec.support.shop"
+local read = require("spec.support.files").read
+local json = require "cjson"
+local uv = require "luv"
+
+local PAGE = read "docs/reference/commands.md"
+local BINARY_FOLDER = uv.fs_realpath(cluster.usher):match "^(.*)/"
+
+local function example_lines(heading)
+    local _, stop = assert(PAGE:find("\n### " .. heading .. "\n", 1, true))
+    local lines = {}
+    for line in ((PAGE .. "\n#"):match("^(.-)\n#", stop):match "```sh\n(.-)```" or ""):gmatch "[^\n]+" do
+        lines[#lines + 1] = line
+    end
+    return lines
+end
+
+local function shell(line, dir, addresses)
+    return { "/bin/bash", "-o", "pipefail", "-c", line },
+        { cwd = dir, env = { PATH = BINARY_FOLDER .. ":" .. os.getenv "PATH", USHER_ADDR = addresses }, seconds = 90 }
+end
+
+local function must_run(line, dir, addresses)
+    local status, out, err = process.run(shell(line, dir, addresses))
+    assert.equal(0, status, line .. "\n" .. out .. err)
+    return out
+end
+
+-- Starts a command that runs until it is stopped. The caller stops it.
+local function start(line, dir, addresses)
+    local argv, options = shell("exec " .. line, dir, addresses)
+    options.out = dir .. "/running.log"
+    os.remove(options.out)
+    return process.start(argv, options)
+end
+
+describe("the examples of commands", function()
+    local c, web_port, receiver, spare
+    local definitions = dofile(".ci/docs/lib/definitions.lua").all()
+    local recorder = openapi.recorder()
+
+    setup(function()
+        web_port, receiver = cluster.free_port(4), shop.start()
+        local script = cluster.directory() .. "/timer.lua"
+        cluster.write(script, 'every("1h", function() end)')
+        local profile = ('web = { listen = "localhost:%d" }, scripts = { %q }, %s'):format(web_port, script,
+            shop.profile(receiver.port))
+        c = cluster.new { profile = profile }
+        c.extra = profile
+        spare = members.another(c)
+        c:start(spare)
+        c:must(1, "add-chart", "hall",
+            '[{"row":"A","seats":10,"category":"stalls"},{"row":"B","seats":10,"category":"stalls"}]')
+    end)
+    teardown(function()
+        c:close()
+        receiver.close()
+    end)
+
+    local function must(...) return members.must(c, 1, ...) end
+
+    local function set_member(i, wanted)
+        local is_member = false
+        for _, node in ipairs(must "nodes") do is_member = is_member or node.address == c.nodes[i].address end
+        if is_member ~= wanted then must(wanted and "add-node" or "remove-node", c.nodes[i].address) end
+    end
+
+    local function deploy(name) must("deploy-policy", ("return policy { name = %q }"):format(name)) end
+
+    -- What an example needs in addition to the chart, the event and its orders. A function may add replacements.
+    local PREPARE = {
+        admit = function(words) must("confirm", words["7H2K"]) end,
+        swap = function(words) must("confirm", words["7H2K"], words["9X3M"]) end,
+        admissions = function() must("admit", must("book", "1", "ann", "A1").order) end,
+        ["cancel-seat"] = function() must("book", "1", "ann", "A1") end,
+        forget = function() must("book", "1", "ann", "A1") end,
+        ["my-orders"] = function() must("book", "1", "ann", "A1") end,
+        orders = function() must("book", "1", "ann", "A1") end,
+        unblock = function() must("block", "1", "A1", "A2") end,
+        unwait = function()
+            must("block", "1", "A1..A10", "B1..B10")
+            must("wait", "1", "ann", "2")
+        end,
+        ["remove-chart"] = function() must("add-chart", "studio", "A 1-4") end,
+        get = function() must("set", "presale", "1") end,
+        key = function() c:call(1, "key", "revoke", "shop") end,
+        backup = function() os.execute(("rm -f %s/monday.usher %s/*/backups/*"):format(c.dir, c.dir)) end,
+        ["deploy-policy"] = function(words)
+            words["expect 0"] = ("expect %d"):format((must("policies")[1] or { version = 0 }).version)
+            words['"expect":0'] = words["expect 0"]:gsub("expect ", '"expect":')
+        end,
+        ["rollback-policy"] = function() deploy "newer" end,
+        kill = function(words)
+            local task = start("usher console -c 'sleep(60)'", c.dir, c.nodes[1].address)
+            finally(function() task:wait(20) end)
+            local id = process.wait_for("the statement runs", 20, function() return must("ps")[1] end).id
+            words["kill 7"], words['"id":7'] = ("kill %d"):format(id), ('"id":%d'):format(id)
+        end,
+        ["add-node"] = function() set_member(spare, false) end,
+        ["remove-node"] = function() set_member(spare, true) end,
+        ["replace-node"] = function()
+            set_member(3, true)
+            set_member(spare, false)
+        end,
+    }
+    PREPARE.waits = PREPARE.unwait
+
+    -- Creates the state that an example assumes, and returns the example with real IDs and ports.
+    local function prepare(name, line)
+        for _, event in ipairs(must("events", "--linearizable")) do
+            must("remove-event", event.event, "--cancel-orders")
+        end
+        c:call(1, "remove-chart", "studio")
+        must("add-event", "1", "hall")
+        local words = { ["localhost:8000"] = "localhost:" .. web_port }
+        for i, node in ipairs(c.nodes) do words["localhost:600" .. i - 1] = node.address end
+        if line:find "7H2K" then words["7H2K"] = must("hold", "1", "ann", "A1", "A2").order end
+        if line:find "9X3M" then words["9X3M"] = must("hold", "1", "bob", "B1").order end
+        if PREPARE[name] then PREPARE[name](words) end
+        for placeholder, word in pairs(words) do line = line:gsub(placeholder, word) end
+        return line
+    end
+
+    local function run_example(name, line)
+        local out = must_run(prepare(name, line) .. (line:find "^curl" and " -sS --fail-with-body" or ""), c.dir,
+            c.nodes[1].address)
+        if line:find "^curl" then recorder:add(name, 200, out) end
+        if name == "drain" then must("drain", "off") end
+    end
+
+    it("come from the definitions that a node has", function()
+        local actual = must "commands"
+        for i, definition in ipairs(definitions) do assert.same(actual[i], json.decode(json.encode(definition))) end
+        assert.equal(#actual, #definitions)
+    end)
+
+    for _, definition in ipairs(definitions) do
+        local name, lines = definition.name, example_lines(definition.name)
+        it("work for " .. name, function()
+            if not definition.console_only then
+                assert.equal(2, #lines)
+                for _, line in ipairs(lines) do run_example(name, line) end
+            elseif #lines == 0 then -- It only works in a terminal, which terminal_spec.lua covers.
+                assert.matches("^BADARG", select(2, c:call(1, name)))
+            else
+                local follower = start(prepare(name, lines[1]), c.dir, c.nodes[1].address)
+                finally(function() follower:kill() end)
+                process.wait_for("it prints a seat", 20, function()
+                    must("block", "1", "B7")
+                    must("unblock", "1", "B7")
+                    return follower:output():find "B7"
+                end)
+            end
+        end)
+    end
+
+    it("have responses that match the OpenAPI document", function()
+        recorder:validate(("http://localhost:%d/openapi.json"):format(web_port), c.dir)
+    end)
+
+    it("leave only metrics that docs/reference/metrics.md lists, with their labels", function()
+        must("add-event", "metrics", "hall")
+        local page, count = read "docs/reference/metrics.md", 0
+        local text = must_run(("curl -fsS localhost:%d/metrics"):format(web_port + c:leader() - 1), c.dir)
+        for name, kind in text:gmatch "# TYPE (%S+) (%S+)" do
+            local labels = page:match(("\n| `%s` | %s | ([^|]*) |"):format(name, kind))
+            assert.truthy(labels, name)
+            for label in (text:match("\n" .. name .. "{(.-)}") or ""):gmatch "([%w_]+)=" do
+                assert.matches(label, labels)
+            end
+            count = count + 1
+        end
+        assert.truthy(count > 25, count)
+    end)
+end)
+
+describe("the examples of subcommands", function()
+    local subcommands = dofile ".ci/docs/lib/subcommands.lua"
+
+    it("cover every subcommand and option of usher --help", function()
+        local _, usage = process.run { cluster.usher, "--help" }
+        usage = usage .. select(2, process.run { cluster.usher, "bench", "--help" })
+            .. select(2, process.run { cluster.usher, "policy", "--help" })
+        for word in ("\n" .. usage):gmatch "\nusher (%l+)" do assert.truthy(PAGE:find("\n### usher " .. word), word) end
+        for option in usage:gmatch "%-%-%l[%l%-]+" do
+            assert.truthy(option == "--help" or PAGE:find("`" .. option, 1, true), option)
+        end
+    end)
+
+    it("work", function()
+        local dir, address, ran = cluster.directory(), "localhost:" .. cluster.free_port(), {}
+        cluster.write(dir .. "/config.lua", ([[return { default = { nodes = { %q } },
+            secure = { nodes = { %q }, tls = "auto", secret = %q } }]]):format(address, address, ("0123abcd"):rep(8)))
+        cluster.write(dir .. "/studio.txt", "A 1-10\nB 1-12\n")
+        must_run("mkdir mine", dir)
+        cluster.write(dir .. "/mine/policy.lua", "return policy {}")
+        cluster.write(dir .. "/mine/mine_spec.lua",
+            'it("books", function() require("usher.test").house { rows = { "A: .." } }:grants "book 1 ann A1" end)')
+        local function line_of(name)
+            ran[name] = true
+            return (example_lines("usher " .. name)[1]:gsub("localhost:6000", address))
+        end
+        local function run(...)
+            for _, name in ipairs { ... } do must_run(line_of(name), dir, address) end
+        end
+
+        run("version", "config check", "config show", "config password", "tls ca", "plan check", "policy check",
+            "policy test", "demo")
+        local node = start(line_of "node", dir, address)
+        finally(function() node:kill() end)
+        process.wait_for("the node serves", 30, function()
+            return process.run(shell("usher event 1 --linearizable", dir, address)) == 0
+        end)
+        run("console", "run", "plan import", "bench")
+        must_run("usher backup monday.usher", dir, address)
+        node:terminate()
+        assert.equal(0, node:wait(20))
+        run("check", "restore")
+
+        local lost = cluster.new()
+        for i = 1, 3 do lost:kill(i) end
+        must_run(line_of("recover"):gsub("data/default/%S+", lost.nodes[1].address), lost.dir, lost.nodes[1].address)
+        lost:close()
+        for _, subcommand in ipairs(subcommands) do assert.is_true(ran[subcommand.name], subcommand.name) end
+        os.execute(("rm -rf '%s'"):format(dir))
+    end)
+end)
