@@ -459,7 +459,7 @@ return {
         file = "src/sandbox/sandbox.c",
         from = [[
     if (lua_isyieldable(L)) {
-        lua_yield(L, 0); /* returns; the interpreter leaves right after the hook */
+        lua_yield(L, 0); /* This returns, and the interpreter yields after the hook. */
         return;
     }
     arm_hook(sb, L, 1);
