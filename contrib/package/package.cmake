@@ -27,7 +27,7 @@ configure_file(${package}/usher.pc.in made/usher.pc @ONLY)
 add_custom_target(usher_stripped COMMAND ${CMAKE_STRIP} --strip-debug -o made/libusher.a libusher.a)
 add_dependencies(usher_stripped usher_library)
 install_package(FILES ${PROJECT_BINARY_DIR}/made/libusher.a DESTINATION usr/lib)
-foreach(library aio uring raft lua5.4-cjson lua5.4)
+foreach(library aio uring utf8proc raft lua5.4-cjson lua5.4)
   if(USHER_ARCHIVE_${library})
     file(REAL_PATH ${USHER_ARCHIVE_${library}} archive)
     install_package(FILES ${archive} RENAME libusher-${library}.a DESTINATION usr/lib)
@@ -72,7 +72,7 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION database)
 # The later systems' packages have other names and provide these.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS
-    "libc6 (>= 2.36), libssl3 (>= 3.0.0), libcurl4 (>= 7.88), libuv1 (>= 1.44), libedit2 (>= 3.1), libqrencode4 (>= 4.1), zlib1g, passwd, ca-certificates, tzdata")
+    "libc6 (>= 2.36), libssl3 (>= 3.0.0), libcurl4 (>= 7.88), libuv1 (>= 1.44), libedit2 (>= 3.1), libqrencode4 (>= 4.1), zlib1g, libexpat1, passwd, ca-certificates, tzdata")
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "lua-busted") # for `usher policy test`
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${package}/debian/postinst ${package}/debian/prerm
     ${package}/debian/postrm ${package}/debian/conffiles)

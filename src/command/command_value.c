@@ -310,6 +310,11 @@ static int check_json(const struct arg_def *def, struct call_value *v, struct er
     if (def->or_text && is_plain(v->text)) {
         return 0;
     }
+    if (def->or_text && !text_is_utf8(v->text)) {
+        int rc = error_set(e, ERR_BADARG, "the value is neither JSON nor UTF-8 text");
+        error_hint(e, "save a seating plan as .xlsx, .ods or CSV in UTF-8");
+        return rc;
+    }
     int rc = json_check(v->text, e);
     if (rc != 0 && v->text.len > 0 && v->text.data[0] == '@') {
         rc = error_set(e, ERR_BADARG, "'%.*s': a file is read by the usher program on its own side",

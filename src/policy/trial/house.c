@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "policy/policy.h"
+#include "sandbox/lua_codecs.h"
 #include "sandbox/lua_json.h"
 #include "sandbox/lua_time_zone.h"
 
@@ -390,6 +391,8 @@ static int store_emits(lua_State *L)
             lua_setfield(L, -2, "name");
             push_span(L, f.text);
             lua_setfield(L, -2, "json");
+    lua_codecs_open(L);
+    lua_setfield(L, -2, "codecs");
             lua_rawseti(L, -2, ++n);
         }
     }

@@ -44,15 +44,13 @@ static int tx_chart(lua_State *L)
         lua_pushnil(L);
         return 1;
     }
-    lua_createtable(L, 0, 6);
+    lua_createtable(L, 0, 5);
     vm_push_span(L, id);
     lua_setfield(L, -2, "id");
     lua_pushinteger(L, chart_seats(c));
     lua_setfield(L, -2, "seats");
     lua_pushinteger(L, chart_rows(c));
     lua_setfield(L, -2, "rows");
-    lua_pushinteger(L, chart_sections(c));
-    lua_setfield(L, -2, "sections");
     lua_pushinteger(L, chart_areas(c));
     lua_setfield(L, -2, "areas");
     lua_newtable(L);

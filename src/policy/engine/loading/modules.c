@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "base/text_decode.h"
 #include "policy/vm/vm_values.h"
+#include "sandbox/lua_codecs.h"
 #include "sandbox/lua_time_zone.h"
 
 /* Appends the text of folder/name.lua; false when it cannot be read. */
@@ -229,6 +230,8 @@ void modules_open(lua_State *L)
     lua_setfield(L, -2, "engine/text_distance");
     lua_time_zone_open(L, vm_of(L)->venue_zone);
     lua_setfield(L, -2, "engine/tzdata");
+    lua_codecs_open(L);
+    lua_setfield(L, -2, "engine/codecs");
     engine_of(vm_of(L))->modules = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_pushnil(L);
     lua_newtable(L);

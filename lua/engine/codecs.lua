@@ -1,0 +1,19 @@
+--- Decoders that are implemented in C (src/sandbox/lua_codecs.c). The policy VM has this module built in and
+--- never loads this file. Specs, which run in plain Lua, get the same functions from the test helpers.
+
+---@class Codecs
+--- Returns the text in Unicode Normalization Form C. Invalid text, or text over 1,024 bytes, is returned unchanged.
+---@field nfc fun(text: string): string
+--- Returns the text in lower case and without accents, for comparisons. It has the same limits as `nfc`.
+---@field fold fun(text: string): string
+--- Decodes base64 with padding. Returns nothing if the text is malformed.
+---@field base64 fun(text: string): string?
+--- Unpacks a raw DEFLATE stream. Returns nothing unless the stream holds exactly `size` bytes.
+---@field inflate fun(packed: string, size: integer): string?
+---@field crc32 fun(bytes: string): integer
+--- Iterates over an XML document. Each step returns one of: "open", name, attributes; "close", name;
+--- "text", a piece of text; "error", the reason. Names have no namespace prefix. The caller must stop at "error".
+---@field xml fun(document: string): fun(): string?, string, table<string, string>?
+
+---@type Codecs
+return require("usher.test.core").codecs
