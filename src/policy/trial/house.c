@@ -391,8 +391,6 @@ static int store_emits(lua_State *L)
             lua_setfield(L, -2, "name");
             push_span(L, f.text);
             lua_setfield(L, -2, "json");
-    lua_codecs_open(L);
-    lua_setfield(L, -2, "codecs");
             lua_rawseti(L, -2, ++n);
         }
     }
@@ -620,5 +618,7 @@ int luaopen_usher_house(lua_State *L)
     lua_setfield(L, -2, "json");
     lua_time_zone_open(L, NULL);
     lua_setfield(L, -2, "tzdata");
+    lua_codecs_open(L);
+    lua_setfield(L, -2, "codecs");
     return 1;
 }
