@@ -135,7 +135,7 @@ local function find_order(word)
 end
 
 local unclear, rows, listed = {}, 0, 0
-for _, entry in ipairs(read_list(list or "")) do
+for _, entry in ipairs(read_list(((list or ""):gsub("\r\n?", "\n")))) do
     local id = find_order(entry.order)
     if id or not entry.title then rows = rows + 1 end
     if id and entry.arrived then

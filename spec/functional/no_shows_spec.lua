@@ -62,6 +62,10 @@ describe("release-no-shows.lua", function()
             release 'sep=;\nDoor list;;\n\n Order ;Name;ADMITTED\n$ann;A, B;1,00\n;;\n$bob;5" tall;\n$cy;C;x\n')
     end)
 
+    it("reads lines that end in a carriage return", function()
+        assert.same({ 0, "ann1 bob1" }, release "$ann 19:55\r$bob 19:56\r")
+    end)
+
     it("treats every row as an arrival if there is no `admitted` column", function()
         assert.same({ 0, "bob1" }, release "name\torder\nBob\t$bob\n")
     end)
