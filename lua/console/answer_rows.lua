@@ -125,7 +125,8 @@ local function with_event(rows)
 end
 
 --- Replaces the `counts` column with one column for each seat status. Returns the rows and the columns.
-local function flat(rows, columns)
+--- The new columns come last, or with `in_place` where `counts` was.
+local function flat(rows, columns, in_place)
     local at
     for j, name in ipairs(columns) do at = name == "counts" and j or at end
     if not at then return rows, columns end
@@ -133,7 +134,8 @@ local function flat(rows, columns)
     for j, name in ipairs(columns) do
         if j ~= at then names[#names + 1] = name end
     end
-    for _, name in ipairs(COUNTS) do names[#names + 1] = name end
+    at = in_place and at or #names + 1
+    for j, name in ipairs(COUNTS) do table.insert(names, at + j - 1, name) end
     for i, row in ipairs(rows) do
         local copy = {}
         for key, value in pairs(row) do copy[key] = value end

@@ -11,7 +11,8 @@ local function layout(names, key)
 end
 
 local ORDER_NAMES = "order event status customer seats expires_at price currency lines metadata booked_at refunds"
-local EVENT_NAMES = "event status chart area_counts attributes counts currency ruleset"
+local EVENT_NAMES = "event status chart area_counts attributes currency ruleset counts starts_at time_zone"
+    .. " utc_offset_ms"
 local CHART_NAMES = "chart seats areas categories rows"
 local WAIT_NAMES = "event customer count place since category tickets"
 local ADMISSION_NAMES = "order event customer seats admitted places"

@@ -1,0 +1,34 @@
+--- The fixed CSV columns must cover the declared response types, or the header would depend on the rows again.
+package.path = "lua/?.lua;" .. package.path
+local csv_columns = require "console.csv_columns"
+local schema = require "node.api.schema"
+
+local declared = {}
+for _, declaration in ipairs(require "node.api.types") do declared[declaration.name] = declaration end
+
+-- Each command, its row type, and the fields of that type that only other commands return.
+local CASES = {
+    { "orders", "Order", "index already waiting" }, { "book", "Order", "waiting" },
+    { "events", "Event", "index seats categories areas" }, { "event", "Event" }, { "remove-event", "EventRemoved" },
+    { "charts", "Chart", "index notes plan" }, { "add-chart", "Chart" }, { "waits", "Wait", "index waiting already" },
+    { "wait", "Wait" }, { "wait", "Order" }, { "admissions", "Admission", "index" }, { "admit", "Admission" },
+    { "explain", "Explanation" }, { "block", "Blocked" }, { "get", "Value" }, { "key", "Key", "key index" },
+    { "policies", "PolicyFiles" }, { "deploy-policy", "PolicyVersion" }, { "status", "Status" },
+    { "transfer-leader", "LeaderTransfer" }, { "drain", "Drain" }, { "webhooks", "Webhook" }, { "whoami", "User" },
+    { "commands", "Command" }, { "get-showtimes", "Showtime" }, { "get-raw-logs", "LogEntry" },
+}
+
+describe("the fixed CSV columns", function()
+    for _, case in ipairs(CASES) do
+        it(("of %s include every field of %s"):format(case[1], case[2]), function()
+            local known, missing = {}, {}
+            for name in (case[3] or ""):gmatch "%S+" do known[name] = true end
+            for _, name in ipairs(csv_columns.of(case[1])) do known[name] = true end
+            for _, field in ipairs(schema.fields(declared[case[2]])) do
+                local name = field[1]:gsub("%?$", "")
+                if not known[name] then missing[#missing + 1] = name end
+            end
+            assert.same({}, missing, "add them in lua/console/csv_columns.lua")
+        end)
+    end
+end)
