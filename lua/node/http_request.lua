@@ -3,7 +3,7 @@
 local function headers_of(request, json_body)
     local list, typed = {}, false
     for name, value in pairs(request.headers or {}) do
-        if type(name) ~= "string" then error('http: headers are named: headers = { ["X-Shop"] = "7" }', 4) end
+        if type(name) ~= "string" then error('http: headers need names: headers = { ["X-Shop"] = "7" }', 4) end
         typed = typed or name:lower() == "content-type"
         list[#list + 1] = ("%s: %s"):format(name, tostring(value))
     end
@@ -32,13 +32,13 @@ local FIELDS = { url = "string", method = "string", headers = "table", body = tr
 
 local function check(request)
     if type(request) ~= "table" or type(request.url) ~= "string" then
-        error('http takes a table: http{ url = "https://hooks.example/new", body = { ... } }', 3)
+        error('http expects a table: http{ url = "https://hooks.example/new", body = { ... } }', 3)
     end
     for key, value in pairs(request) do
         local kind = FIELDS[key]
-        if not kind then error(("http takes no `%s`"):format(tostring(key)), 3) end
+        if not kind then error(("http: unknown field `%s`"):format(tostring(key)), 3) end
         if kind ~= true and type(value) ~= kind then
-            error(("http: %s is a %s, not a %s"):format(key, kind, type(value)), 3)
+            error(("http: %s must be a %s, not a %s"):format(key, kind, type(value)), 3)
         end
     end
 end

@@ -67,7 +67,7 @@ describe("http in scripts", function()
             other.url .. "/only/more", other.url .. "/only/../more", other.url .. "/ONLY" } do
             local status, _, err = run(("return http{ url = %q }"):format(url))
             assert.equal(1, status)
-            assert.truthy(err:find("NOPERM the profile does not name http", 1, true), url .. ": " .. err)
+            assert.truthy(err:find("NOPERM the profile does not allow http", 1, true), url .. ": " .. err)
         end
         for _, url in ipairs { "file://" .. c.dir .. "/script.lua", "ftp://" .. address,
             "http://ann:secret@" .. address, address, "http://", "" } do
@@ -100,7 +100,7 @@ describe("http in scripts", function()
         end
         local status, _, err = run [[return http{ url = shop, metod = "GET" }]]
         assert.equal(1, status)
-        assert.truthy(err:find("http takes no `metod`", 1, true), err)
+        assert.truthy(err:find("unknown field `metod`", 1, true), err)
     end)
 
     it("enforces the response size limit and the timeout", function()
@@ -118,22 +118,22 @@ describe("http in scripts", function()
             waiting[i] = process.start({ cluster.usher, "run", c.dir .. "/wait.lua" },
                 { out = c.dir .. "/wait.out", env = { USHER_ADDR = c:addresses() } })
         end
-        process.wait_for("all of them ask", 20, function() return #shop.requests == count + 32 end)
+        process.wait_for("all requests have arrived", 20, function() return #shop.requests == count + 32 end)
         local _, _, err = run [[return http{ url = shop }]]
-        assert.truthy(err:find("BUSY 32 requests of scripts are under way", 1, true), err)
+        assert.truthy(err:find("BUSY scripts already have 32 open requests", 1, true), err)
         assert.equal("held", c:must(1, "hold", "1", "ann", "A1").status)
         for _, one in ipairs(waiting) do one:kill() end
     end)
 
     it("can be called from a commit hook", function()
         c:must(1, "hold", "1", "bob", "A2")
-        local told = process.wait_for("the hook has told it", 10, function()
+        local posted = process.wait_for("the hook has sent the change", 10, function()
             for _, request in ipairs(shop.requests) do
                 if request.path == "/hook" and request.body:find('"A2"', 1, true) then return request end
             end
         end)
-        assert.equal("held", json.decode(told.body).to)
-        assert.truthy(tonumber(told.headers["x-index"]))
+        assert.equal("held", json.decode(posted.body).to)
+        assert.truthy(tonumber(posted.headers["x-index"]))
     end)
 end)
 
@@ -174,9 +174,9 @@ describe("the shipped hooks that send requests", function()
         c:must(1, "set", "report/url", shop.url .. "/report")
         c:must(1, "book", "1", "ann", "A1", "A2")
         c:must(1, "hold", "1", "bob", "A3")
-        local told = process.wait_for("the chat is told", 30, function() return shop.requests[1] end)
-        assert.equal("/chat", told.path)
-        assert.same({ text = "1: 2 seats sold" }, json.decode(told.body))
+        local posted = process.wait_for("the chat gets a message", 30, function() return shop.requests[1] end)
+        assert.equal("/chat", posted.path)
+        assert.same({ text = "1: 2 seats sold" }, json.decode(posted.body))
         status, _, err = c:run("report", "--send")
         assert.equal(0, status, err)
         assert.equal("/report", shop.requests[2].path)
@@ -202,7 +202,7 @@ describe("http over TLS", function()
             local c = cluster.new { n = 1, profile = profile }
             cluster.write(c.dir .. "/ask.lua",
                 ("local got, m, code = http{ url = %q } print(got and got.status, m, code)"):format(url))
-            local out = process.wait_for("an answer", 10, function()
+            local out = process.wait_for("a response", 10, function()
                 local _, out = c:run("run", c.dir .. "/ask.lua")
                 return not out:find("connect to", 1, true) and out
             end)

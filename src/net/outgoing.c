@@ -30,7 +30,8 @@ static int add_address(struct allowed_addresses *a, const char *url, const char 
     return code;
 }
 
-static int name_hosts(const struct config_outgoing *c, struct allowed_addresses *a, struct error *e)
+static int allow_addresses(const struct config_outgoing *c, struct allowed_addresses *a,
+                           struct error *e)
 {
     int code = 0;
     for (size_t i = 0; code == 0 && i < c->addresses_count; i++) {
@@ -46,11 +47,11 @@ static int name_hosts(const struct config_outgoing *c, struct allowed_addresses 
 int outgoing_check(const struct config_outgoing *config, struct error *e)
 {
     struct allowed_addresses *a = allowed_new();
-    int code = a != NULL ? name_hosts(config, a, e) : error_set(e, ERR_NOMEM, "out of memory");
+    int code = a != NULL ? allow_addresses(config, a, e) : error_set(e, ERR_NOMEM, "out of memory");
     for (size_t i = 0; code == 0 && i < config->webhooks_count; i++) {
         struct buf out = BUF_INIT;
         if (!webhook_sign(config->webhooks[i].secrets, "", 0, SPAN_EMPTY, &out)) {
-            code = error_set(e, ERR_BADARG, "webhooks.%s.secret: its base64 is damaged",
+            code = error_set(e, ERR_BADARG, "webhooks.%s.secret: is not valid base64",
                              config->webhooks[i].name);
         }
         buf_free(&out);
@@ -61,7 +62,7 @@ int outgoing_check(const struct config_outgoing *config, struct error *e)
 
 /* ---- For scripts ----------------------------------------------------------------------------- */
 
-static int call_host(void *arg, const struct http_call *call, uint64_t *id, struct error *e)
+static int send_request(void *arg, const struct http_call *call, uint64_t *id, struct error *e)
 {
     struct outgoing *o = arg;
     CURLU *url = NULL;
@@ -167,7 +168,7 @@ int outgoing_new(const struct outgoing_options *options, struct outgoing **out, 
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     o->o = *options;
-    int code = name_hosts(config, o->allowed, e);
+    int code = allow_addresses(config, o->allowed, e);
     if (code == 0 && config->addresses_count + config->webhooks_count > 0) {
         code = http_client_new(o->o.loop, o->o.env, o->allowed, &o->client, e);
     }
@@ -176,7 +177,7 @@ int outgoing_new(const struct outgoing_options *options, struct outgoing **out, 
         return code;
     }
     const struct outgoing_sink sink = { .arg = o,
-                                        .call = call_host,
+                                        .call = send_request,
                                         .cancel = cancel_call,
                                         .webhooks = list_webhooks,
                                         .sign = sign_message };

@@ -71,9 +71,9 @@ static int read_url(const char *url, CURLU **out, struct url_parts *p, struct er
     if (!known) {
         free_parts(p);
         curl_url_cleanup(u);
-        (void)error_set(e, ERR_BADARG, "`%s` cannot be asked%s%s", url, rc != CURLUE_OK ? ": " : "",
-                        rc != CURLUE_OK ? curl_url_strerror(rc) : "");
-        error_hint(e, "write https://host/path, without a user's name");
+        (void)error_set(e, ERR_BADARG, "`%s` is not a valid HTTP URL%s%s", url,
+                        rc != CURLUE_OK ? ": " : "", rc != CURLUE_OK ? curl_url_strerror(rc) : "");
+        error_hint(e, "write https://host/path, without credentials");
         return ERR_BADARG;
     }
     *out = u;
@@ -120,7 +120,7 @@ int allowed_find(const struct allowed_addresses *a, const char *url, CURLU **out
     }
     if (one == NULL) {
         bool usual = strcmp(p.port, strcmp(p.scheme, "https") == 0 ? "443" : "80") == 0;
-        code = error_set(e, ERR_NOPERM, "the profile does not name %s://%s%s%s", p.scheme, p.host,
+        code = error_set(e, ERR_NOPERM, "the profile does not allow %s://%s%s%s", p.scheme, p.host,
                          usual ? "" : ":", usual ? "" : p.port);
         error_hint(e, "add it to `outgoing` in config.lua, then restart the node");
         curl_url_cleanup(*out);

@@ -154,8 +154,8 @@ static int watch_socket(CURL *easy, curl_socket_t s, int what, void *arg, void *
 static int check_call(const struct http_client *c, const struct http_call *call, struct error *e)
 {
     if (!call->own && c->scripts >= OUTGOING_CALLS_MAX) {
-        (void)error_set(e, ERR_BUSY, "%d requests of scripts are under way", OUTGOING_CALLS_MAX);
-        error_hint(e, "wait for an answer before the next one");
+        (void)error_set(e, ERR_BUSY, "scripts already have %d open requests", OUTGOING_CALLS_MAX);
+        error_hint(e, "wait for a response before sending another");
         return ERR_BUSY;
     }
     return 0;
@@ -189,7 +189,7 @@ static int begin_transfer(struct http_client *c, const struct http_call *call, C
     if (code == 0) {
         code = curl_multi_add_handle(c->multi, t->easy) == CURLM_OK
                    ? 0
-                   : error_set(e, ERR_INTERNAL, "%s: cannot begin", t->name);
+                   : error_set(e, ERR_INTERNAL, "%s: cannot start the request", t->name);
     }
     if (code != 0) {
         free_transfer(t);

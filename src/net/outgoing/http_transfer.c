@@ -12,7 +12,7 @@
 
 /* ---- The response ---------------------------------------------------------------------------- */
 
-static size_t take_body(char *data, size_t size, size_t count, void *arg)
+static size_t on_body(char *data, size_t size, size_t count, void *arg)
 {
     struct http_transfer *t = arg;
     size_t len = size * count;
@@ -25,7 +25,7 @@ static size_t take_body(char *data, size_t size, size_t count, void *arg)
 
 /* Stores "Name: value\r\n" as "name: value\n". A status line clears the stored headers, because
  * those belonged to an interim (1xx) response. */
-static size_t take_header(char *data, size_t size, size_t count, void *arg)
+static size_t on_header(char *data, size_t size, size_t count, void *arg)
 {
     struct http_transfer *t = arg;
     size_t len = size * count;
@@ -81,11 +81,11 @@ static int check_header(const char *text, struct error *e)
     const char *colon = strchr(text, ':');
     struct span name = { text, colon != NULL ? (size_t)(colon - text) : 0 };
     if (!is_token(name) || text[strcspn(text, "\r\n")] != 0) {
-        return error_set(e, ERR_BADARG, "`%s` is no header", text);
+        return error_set(e, ERR_BADARG, "`%s` is not a valid header", text);
     }
     for (const char *const *one = ours; *one != NULL; one++) {
         if (text_ieq(name, span_of(*one))) {
-            return error_set(e, ERR_BADARG, "the header %s follows from the request", *one);
+            return error_set(e, ERR_BADARG, "the header %s is set automatically", *one);
         }
     }
     return 0;
@@ -209,9 +209,9 @@ static void set_options(struct http_transfer *t, const struct http_call *call, c
     (void)curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)OUTGOING_CONNECT_MS);
     (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, "usher/" USHER_VERSION);
     (void)curl_easy_setopt(easy, CURLOPT_HTTPHEADER, t->headers);
-    (void)curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, take_header);
+    (void)curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
     (void)curl_easy_setopt(easy, CURLOPT_HEADERDATA, t);
-    (void)curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
+    (void)curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
     (void)curl_easy_setopt(easy, CURLOPT_WRITEDATA, t);
     (void)curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, before_sending);
     (void)curl_easy_setopt(easy, CURLOPT_PREREQDATA, t);
@@ -225,14 +225,15 @@ static int check_call(const struct http_call *call, struct error *e)
 {
     if (!is_token(span_of(call->method)) || strlen(call->method) > 20 ||
         strcmp(call->method, "CONNECT") == 0) {
-        return error_set(e, ERR_BADARG, "`%s` is no method", call->method);
+        return error_set(e, ERR_BADARG, "`%s` is not a valid method", call->method);
     }
     if (call->timeout_ms > OUTGOING_TIMEOUT_MS_MAX) {
-        return error_set(e, ERR_BADARG, "a request may take %d s at most",
+        return error_set(e, ERR_BADARG, "the timeout must be at most %d s",
                          OUTGOING_TIMEOUT_MS_MAX / 1000);
     }
     if (call->body.len > OUTGOING_BODY_BYTES_MAX) {
-        return error_set(e, ERR_TOOBIG, "the body has more than %d bytes", OUTGOING_BODY_BYTES_MAX);
+        return error_set(e, ERR_TOOBIG, "the body is larger than %d bytes",
+                         OUTGOING_BODY_BYTES_MAX);
     }
     return 0;
 }

@@ -85,7 +85,7 @@ int host_http(lua_State *L)
     a->cancel = cancel_call;
     a->code = sink->call != NULL
                   ? sink->call(sink->arg, &call, &a->number, &a->error)
-                  : error_set(&a->error, ERR_NOTREADY, "this node sends nothing to other hosts");
+                  : error_set(&a->error, ERR_NOTREADY, "this node cannot send requests");
     if (a->code != 0) {
         return await_error(L, a);
     }
