@@ -24,7 +24,7 @@ describe("webhooks in a cluster", function()
         wait_for_orders(c, shop, orders)
         shop.status = 503
         for _, order in ipairs(sell(c, 6, 20)) do orders[#orders + 1] = order end
-        process.wait_for("every node says that it fails", 20, function()
+        process.wait_for("every node reports the failure", 20, function()
             for i = 1, 3 do
                 local one = row(c, i)
                 if one.state ~= "failing" or one.waiting < 1 or one.last ~= "503" or not one.next then
@@ -36,7 +36,7 @@ describe("webhooks in a cluster", function()
         assert.equal(15, row(c, c:leader()).waiting)
         assert.truthy(advice(c, "webhooks"):find("shop takes no messages, 15 wait: 503", 1, true))
         shop.leave()
-        process.wait_for("nobody listens", 20, function()
+        process.wait_for("the connection is refused", 20, function()
             return row(c, c:leader()).last:find("connect", 1, true)
         end)
         shop.status = 204
@@ -53,8 +53,8 @@ describe("webhooks in a cluster", function()
         local leader = c:leader()
         c:must(leader, "add-event", "1", '[{"row":"A","seats":1}]')
         c:must(leader, "book", "1", "ann", "A1")
-        process.wait_for("a message is refused", 20, function() return shop.requests[1] end)
-        process.wait_for("the first note is kept", 20, function()
+        process.wait_for("a message is rejected", 20, function() return shop.requests[1] end)
+        process.wait_for("the first checkpoint is saved", 20, function()
             return c:must(leader, "keys", "webhooks/", "--linearizable")[1]
         end)
         process.poll(0.6, function() end) -- so that the next checkpoint falls into the transfer
@@ -109,7 +109,7 @@ describe("webhooks in a cluster", function()
         assert.equal(away, c:leader())
         shop.status = 200
         c:must(away, "webhooks", "--retry", "shop")
-        local list = process.wait_for("all is told", 40, function()
+        local list = process.wait_for("all messages have arrived", 40, function()
             local list = taken(shop)
             return list[#list] and list[#list].data.order == later[3] and list
         end)
@@ -125,7 +125,7 @@ describe("webhooks in a cluster", function()
         shop = start_shop()
         c = cluster.new { profile = ('webhooks = { shop = { url = %q, secret = env "USHER_OTHER" } }'):format(shop.url),
             env = function(i) return { USHER_OTHER = i == 2 and OTHER or SECRET } end }
-        assert.truthy(process.wait_for("all have told it", 20, function()
+        assert.truthy(process.wait_for("all nodes have reported", 20, function()
             local text = advice(c, "profile")
             return text:find "^warn" and text
         end):find(c.nodes[2].address, 1, true))

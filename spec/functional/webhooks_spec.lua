@@ -36,19 +36,19 @@ describe("webhooks", function()
         c:must(1, "hold", "1", "eve", "A2", "A3")
         c:must(1, "wait", "1", "fay", "1")
         c:must(1, "set-event", "1", "--attributes", '{"title":"Dune"}')
-        local list = process.wait_for("all is told", 20, function()
+        local list = process.wait_for("all messages have arrived", 20, function()
             local list = taken(shop)
             return list[#list] and list[#list].type == "order.served" and list
         end)
-        local told = {}
+        local summary = {}
         for i, message in ipairs(list) do
             local data = message.data
-            told[i] = ("%s %s"):format(message.type, data.customer or data.status)
+            summary[i] = ("%s %s"):format(message.type, data.customer or data.status)
         end
         assert.same({ "event.changed open", "order.held ann", "order.booked ann", "order.changed ann",
             "order.held gil", "order.changed hal", "order.released hal", "order.moved ann", "order.held bob",
             "order.released bob", "order.cancelled ann", "order.held dan", "order.held eve", "event.changed open",
-            "order.expired dan", "order.served fay" }, told)
+            "order.expired dan", "order.served fay" }, summary)
         assert.same({ name = "Ann" }, list[3].data.metadata)
         assert.same({ name = "Anne" }, list[4].data.metadata)
         assert.same({ { event = "1", seat = "A3" } }, list[11].data.freed)
@@ -71,17 +71,18 @@ describe("webhooks", function()
         c:must(1, "swap", ann, "A1", bob, "A3")
         local new = c:must(1, "split", ann, "A2").orders[2].order
         c:must(1, "remove-event", "1", "--cancel-orders")
-        local list = process.wait_for("the end is told", 20, function()
+        local list = process.wait_for("the removal has arrived", 20, function()
             local list = taken(shop)
             return list[#list] and list[#list].data.removed and list
         end)
-        local told = {}
+        local summary = {}
         for i, message in ipairs(list) do
             local seats = {}
             for k, seat in ipairs(message.data.seats or {}) do seats[k] = seat.seat end
-            told[i] = { message.data.order or message.data.event, table.concat(seats, " ") }
+            summary[i] = { message.data.order or message.data.event, table.concat(seats, " ") }
         end
-        assert.same({ { "1", "" }, { bob, "A1" }, { ann, "A2 A3" }, { ann, "A3" }, { new, "A2" }, { "1", "" } }, told)
+        assert.same({ { "1", "" }, { bob, "A1" }, { ann, "A2 A3" }, { ann, "A3" }, { new, "A2" }, { "1", "" } },
+            summary)
     end)
 
     it("can be tested with --test", function()
@@ -97,7 +98,7 @@ describe("webhooks", function()
         shop.status = 401
         status, out, err = c:run("webhooks", "--test", "shop")
         assert.equal(1, status, out)
-        assert.truthy(err:find("NOTREADY shop answered 401", 1, true), err)
+        assert.truthy(err:find("NOTREADY shop responded with 401", 1, true), err)
         c:must(1, "add-event", "1", '[{"row":"A","seats":4}]')
         process.wait_for("its failure is counted", 20, function()
             local _, text = curl.new(port):get(1, "/metrics")
@@ -111,7 +112,7 @@ describe("webhooks", function()
         c = cluster.new { n = 1, profile = ('webhooks = { shop = { url = %q, secret = { %q, env "USHER_OTHER" } } }')
             :format(shop.url, SECRET), env = function() return { USHER_OTHER = OTHER } end }
         c:must(1, "add-event", "1", '[{"row":"A","seats":4}]')
-        process.wait_for("the event is told", 10, function() return #shop.requests > 0 end)
+        process.wait_for("the message has arrived", 10, function() return #shop.requests > 0 end)
         local request = shop.requests[1]
         assert.equal(signature(request, SECRET) .. " " .. signature(request, OTHER),
             request.headers["webhook-signature"])
@@ -123,13 +124,13 @@ describe("webhooks", function()
         c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "booked" }') }
         c:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
         sell(c, 1, 1)
-        process.wait_for("it has ended", 10, function() return row(c, 1).state == "ended" end)
+        process.wait_for("the webhook is stopped", 10, function() return row(c, 1).state == "ended" end)
         shop.status = 200
         sell(c, 2, 3)
         c:stop(1)
         c:start(1)
         c:ready()
-        assert.equal("ended", process.wait_for("it is known", 10, function()
+        assert.equal("ended", process.wait_for("its state is loaded", 10, function()
             return row(c, 1).state ~= "new" and row(c, 1).state
         end))
         assert.equal(1, #shop.requests)

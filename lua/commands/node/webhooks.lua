@@ -34,18 +34,18 @@ local function test(webhook)
     local timestamp = day.date .. "T" .. day.time .. "Z"
     local body = json.encode { type = "test", timestamp = timestamp, data = { webhook = name } }
     local id, seconds = "msg_test_" .. at, at // 1000
-    local answer, message, code, hint, status = http { url = webhook.url, body = body, headers = {
+    local response, message, code, hint, status = http { url = webhook.url, body = body, headers = {
         ["Content-Type"] = "application/json", ["webhook-id"] = id, ["webhook-timestamp"] = seconds,
         ["webhook-signature"] = node.sign_webhook(name, id, seconds, body),
     } }
-    answer = answer or status and { status = status, body = "" } -- only the status counts, as for real messages
-    if not answer then return nil, message, code, hint end
-    if answer.status // 100 ~= 2 then
-        local why = answer.body ~= "" and ": " .. answer.body:sub(1, 200) or ""
-        return nil, ("%s answered %d%s"):format(name, answer.status, why), "NOTREADY",
-            "any 2xx status means that it took the message"
+    response = response or status and { status = status, body = "" } -- only the status counts, as for real messages
+    if not response then return nil, message, code, hint end
+    if response.status // 100 ~= 2 then
+        local why = response.body ~= "" and ": " .. response.body:sub(1, 200) or ""
+        return nil, ("%s responded with %d%s"):format(name, response.status, why), "NOTREADY",
+            "the receiver must respond with a 2xx status"
     end
-    return { webhook = name, status = answer.status, ms = now() - at }
+    return { webhook = name, status = response.status, ms = now() - at }
 end
 
 return command {

@@ -29,7 +29,7 @@ struct backlog_writer {
     bool unsynced;    /* data was written after the last sync */
     bool lost;        /* the entries between `kept` and the tail were lost */
     bool overflowing; /* the tail is too large and is discarded when this entry ends */
-    bool unreached;   /* the current entry has messages and is not finished */
+    bool mid_entry;   /* the current entry has messages and is not finished */
     bool failing;     /* a write error was logged */
     struct buf tail, batch;
     uint8_t head[RECORD_START_BYTES]; /* a HEAD record to write before the batch */
@@ -112,12 +112,12 @@ static void job_run(struct env_job *job)
 
 static struct backlog_file *newest(struct backlog *b) { return &b->files[b->count - 1]; }
 
-static void tell_failure(struct backlog_writer *w)
+static void log_write_state(struct backlog_writer *w)
 {
     if (w->code != 0 && !w->failing) {
-        log_error("messages for webhooks are not kept: %s", w->error.message);
+        log_error("cannot write the webhook backlog: %s", w->error.message);
     } else if (w->code == 0 && w->failing) {
-        log_info("messages for webhooks are kept again");
+        log_info("the webhook backlog is writable again");
     }
     w->failing = w->code != 0;
 }
@@ -130,7 +130,7 @@ static void job_done(struct env_job *job)
     w->busy = false;
     w->full_id = 0;
     w->oldest = w->remove_end;
-    tell_failure(w);
+    log_write_state(w);
     if (w->code == 0) {
         if (wrote) { /* older files may have been dropped meanwhile, but never the newest */
             newest(b)->bytes = w->file.bytes + w->head_len + w->batch.len;
@@ -178,10 +178,10 @@ static void choose_file(struct backlog *b)
         b->damaged = false;
     }
     if (full || w->lost) {
-        struct buf room = { w->head, 0, sizeof w->head, false };
-        record_put_head(&room, &head);
-        ASSERT(room.data == w->head);
-        w->head_len = room.len;
+        struct buf head_buf = { w->head, 0, sizeof w->head, false };
+        record_put_head(&head_buf, &head);
+        ASSERT(head_buf.data == w->head);
+        w->head_len = head_buf.len;
     }
     w->file = *newest(b);
 }
@@ -219,7 +219,7 @@ static void next_job(struct backlog *b, bool sync)
     b->env->ops->job(b->env, &w->job);
 }
 
-bool backlog_lacks(const struct backlog *b, uint64_t index) { return index > b->reached; }
+bool backlog_needs_entry(const struct backlog *b, uint64_t index) { return index > b->reached; }
 
 uint64_t backlog_reached(const struct backlog *b) { return b->reached; }
 
@@ -227,24 +227,24 @@ void backlog_put(struct backlog *b, const struct change_message *m)
 {
     struct backlog_writer *w = b->writer;
     if (!w->overflowing) {
-        if (!w->unreached) {
-            /* A MESSAGE record has no room for another field, but every version ignores extra bytes
-             * in a REACH record. */
+        if (!w->mid_entry) {
+            /* A MESSAGE record has no head_buf for another field, but every version ignores extra
+             * bytes in a REACH record. */
             record_put_reach(&w->tail, b->reached, m->time_ms);
         }
         record_put_message(&w->tail, m);
         w->overflowing = w->tail.failed || w->tail.len > BACKLOG_TAIL_BYTES_MAX;
     }
-    w->unreached = true;
+    w->mid_entry = true;
     b->totals[m->kind]++;
 }
 
 void backlog_reach(struct backlog *b, uint64_t index)
 {
     struct backlog_writer *w = b->writer;
-    bool put = w->unreached;
+    bool put = w->mid_entry;
     b->reached = index;
-    w->unreached = false;
+    w->mid_entry = false;
     if (!put) {
         return;
     }
@@ -268,7 +268,7 @@ void backlog_skip(struct backlog *b, uint64_t index)
     struct backlog_file gap = { .from = index, .unknown = b->reached };
     memcpy(gap.totals, b->totals, sizeof gap.totals);
     record_put_head(&b->writer->tail, &gap);
-    b->writer->unreached = true;
+    b->writer->mid_entry = true;
     backlog_reach(b, index);
 }
 
@@ -329,7 +329,7 @@ static int read_files(struct backlog *b, struct buf *ids, struct error *e)
         w->next_id = f.id + 1;
         int code = backlog_file_read(b->env, b->dir, &f, i + 1 == count, &b->reached, b->totals, e);
         if (code == ERR_CORRUPT) {
-            log_warn("%s: messages for webhooks are lost", e->message);
+            log_warn("%s: its webhook messages are lost", e->message);
             continue;
         }
         if (code != 0) {

@@ -23,8 +23,8 @@ int backlog_open(struct env *env, const char *dir, uint64_t applied, void (*grow
 void backlog_free(struct backlog *b); /* none of its jobs may be running */
 
 /* To add an entry, call backlog_put() for each of its messages and then backlog_reach(). Skip the
- * entry if backlog_lacks() returns false, because the files already have it. */
-bool backlog_lacks(const struct backlog *b, uint64_t index);
+ * entry if backlog_needs_entry() returns false, because the files already have it. */
+bool backlog_needs_entry(const struct backlog *b, uint64_t index);
 void backlog_put(struct backlog *b, const struct change_message *m);
 void backlog_reach(struct backlog *b, uint64_t index);
 /* Records a gap: messages up to this entry are unknown, except for those already added. */

@@ -119,7 +119,7 @@ static int read_head(struct span bytes, struct backlog_file *f, const char *path
     struct backlog_entry head;
     *len = record_read(bytes, &head);
     if (head.record != RECORD_HEAD) {
-        return error_set(e, ERR_CORRUPT, "%s is no backlog", path);
+        return error_set(e, ERR_CORRUPT, "%s is not a valid backlog file", path);
     }
     f->from = head.from;
     f->unknown = head.unknown;

@@ -13,8 +13,8 @@
 struct backlog_reading {
     struct env_job job;
     struct backlog *backlog;
-    struct backlog_place *place; /* NULL after backlog_forget() */
-    const struct backlog_found *on;
+    struct backlog_cursor *cursor; /* NULL after backlog_cancel_read() */
+    const struct backlog_handlers *on;
     void *arg;
     uint64_t file, at;
     size_t len, got;
@@ -22,19 +22,19 @@ struct backlog_reading {
     char bytes[];
 };
 
-void backlog_place_init(struct backlog_place *p, uint64_t index)
+void backlog_cursor_init(struct backlog_cursor *p, uint64_t index)
 {
-    *p = (struct backlog_place){ .index = index, .number = UINT32_MAX };
+    *p = (struct backlog_cursor){ .index = index, .number = UINT32_MAX };
 }
 
-uint64_t backlog_place_taken(const struct backlog_place *p)
+uint64_t backlog_cursor_index(const struct backlog_cursor *p)
 {
     return p->number == UINT32_MAX ? p->index : p->index - 1;
 }
 
 /* Returns the newest file that starts at or before the cursor, or the oldest file if there is
  * none. */
-static size_t find_file(const struct backlog *b, const struct backlog_place *p)
+static size_t find_file(const struct backlog *b, const struct backlog_cursor *p)
 {
     size_t i = b->count;
     while (i > 0 && (p->begun ? b->files[i - 1].id > p->file : b->files[i - 1].from > p->index)) {
@@ -43,7 +43,7 @@ static size_t find_file(const struct backlog *b, const struct backlog_place *p)
     return i > 0 ? i - 1 : 0;
 }
 
-static void begin_file(struct backlog_place *p, const struct backlog_file *f, bool jumped)
+static void begin_file(struct backlog_cursor *p, const struct backlog_file *f, bool jumped)
 {
     p->begun = true;
     p->jumped = jumped;
@@ -55,7 +55,7 @@ static void begin_file(struct backlog_place *p, const struct backlog_file *f, bo
 }
 
 /* Moves the cursor to the first file with unread data and returns it. Returns NULL at the end. */
-static const struct backlog_file *settle(const struct backlog *b, struct backlog_place *p)
+static const struct backlog_file *seek_unread(const struct backlog *b, struct backlog_cursor *p)
 {
     if (b->count == 0) {
         return NULL;
@@ -70,7 +70,7 @@ static const struct backlog_file *settle(const struct backlog *b, struct backlog
     return p->at < b->files[i].bytes ? &b->files[i] : NULL;
 }
 
-uint64_t backlog_count(const struct backlog *b, const struct backlog_place *p, unsigned kinds)
+uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds)
 {
     const uint64_t *before = p->begun ? p->totals : NULL;
     uint64_t count = 0;
@@ -85,13 +85,13 @@ uint64_t backlog_count(const struct backlog *b, const struct backlog_place *p, u
 
 /* ---- Decoding a chunk ------------------------------------------------------------------------ */
 
-static void take_head(struct backlog_reading *r, const struct backlog_entry *entry)
+static void handle_head(struct backlog_reading *r, const struct backlog_entry *entry)
 {
-    struct backlog_place *p = r->place;
+    struct backlog_cursor *p = r->cursor;
     bool gap = p->jumped || entry->unknown < entry->from;
     memcpy(p->totals, entry->totals, sizeof p->totals);
     p->jumped = false;
-    if (gap && backlog_place_taken(p) < entry->from) {
+    if (gap && backlog_cursor_index(p) < entry->from) {
         struct change_message m = { .index = entry->from };
         r->on->message(r->arg, &m, true);
         p->index = entry->from;
@@ -99,9 +99,9 @@ static void take_head(struct backlog_reading *r, const struct backlog_entry *ent
     }
 }
 
-static void take_message(struct backlog_reading *r, const struct change_message *m)
+static void deliver_if_after_cursor(struct backlog_reading *r, const struct change_message *m)
 {
-    struct backlog_place *p = r->place;
+    struct backlog_cursor *p = r->cursor;
     p->totals[m->kind]++;
     if (m->index < p->index || (m->index == p->index && m->number < p->number)) {
         return;
@@ -111,15 +111,15 @@ static void take_message(struct backlog_reading *r, const struct change_message 
     r->on->message(r->arg, m, false);
 }
 
-static void take_record(struct backlog_reading *r, const struct backlog_entry *entry)
+static void handle_record(struct backlog_reading *r, const struct backlog_entry *entry)
 {
-    struct backlog_place *p = r->place;
+    struct backlog_cursor *p = r->cursor;
     if (entry->record == RECORD_HEAD) {
-        take_head(r, entry);
+        handle_head(r, entry);
     } else if (entry->record == RECORD_MESSAGE) {
         struct change_message m = entry->message;
         m.time_ms = p->time_ms;
-        take_message(r, &m);
+        deliver_if_after_cursor(r, &m);
     } else {
         p->time_ms = entry->message.time_ms;
         if (entry->message.index >= p->index) {
@@ -130,38 +130,38 @@ static void take_record(struct backlog_reading *r, const struct backlog_entry *e
 }
 
 /* Skips the rest of a file that cannot be read. */
-static void give_up_file(struct backlog *b, struct backlog_place *p)
+static void skip_file(struct backlog *b, struct backlog_cursor *p)
 {
     b->damaged = b->damaged || (b->count > 0 && b->files[b->count - 1].id == p->file);
     p->at = UINT64_MAX;
     p->jumped = true;
 }
 
-static void take_bytes(struct backlog_reading *r)
+static void decode_chunk(struct backlog_reading *r)
 {
-    struct backlog_place *p = r->place;
+    struct backlog_cursor *p = r->cursor;
     struct backlog_entry entry;
     size_t at = 0, len;
     while ((len = record_read(span_make(r->bytes + at, r->got - at), &entry)) > 0) {
         at += len;
         p->at = r->at + at;
-        take_record(r, &entry);
+        handle_record(r, &entry);
     }
     p->wanted = at == 0 ? entry.wanted : 0;
     bool is_shorter = at == 0 && r->got < r->len; /* the file has shrunk */
     if (is_shorter || (at < r->got && entry.wanted == 0)) {
-        give_up_file(r->backlog, p);
+        skip_file(r->backlog, p);
     }
 }
 
 static void job_done(struct env_job *job)
 {
     struct backlog_reading *r = job->arg;
-    if (r->place != NULL) {
+    if (r->cursor != NULL) {
         if (r->code == 0) {
-            take_bytes(r);
+            decode_chunk(r);
         } else {
-            give_up_file(r->backlog, r->place);
+            skip_file(r->backlog, r->cursor);
         }
         r->on->done(r->arg);
     }
@@ -182,35 +182,35 @@ static void job_run(struct env_job *job)
     }
 }
 
-struct backlog_reading *backlog_read(struct backlog *b, struct backlog_place *place,
-                                     const struct backlog_found *on, void *arg)
+struct backlog_reading *backlog_read(struct backlog *b, struct backlog_cursor *cursor,
+                                     const struct backlog_handlers *on, void *arg)
 {
-    const struct backlog_file *f = settle(b, place);
+    const struct backlog_file *f = seek_unread(b, cursor);
     if (f == NULL) {
         return NULL;
     }
-    uint64_t left = f->bytes - place->at;
-    size_t len = place->wanted > BACKLOG_READ_BYTES ? place->wanted : BACKLOG_READ_BYTES;
+    uint64_t left = f->bytes - cursor->at;
+    size_t len = cursor->wanted > BACKLOG_READ_BYTES ? cursor->wanted : BACKLOG_READ_BYTES;
     len = left < len ? (size_t)left : len;
     struct backlog_reading *r = mem_alloc(sizeof *r + len);
     if (r == NULL) {
         return NULL;
     }
     *r = (struct backlog_reading){ .backlog = b,
-                                   .place = place,
+                                   .cursor = cursor,
                                    .on = on,
                                    .arg = arg,
-                                   .file = place->file,
-                                   .at = place->at,
+                                   .file = cursor->file,
+                                   .at = cursor->at,
                                    .len = len };
     r->job = (struct env_job){ .run = job_run, .done = job_done, .arg = r };
     b->env->ops->job(b->env, &r->job);
     return r;
 }
 
-void backlog_forget(struct backlog_reading *r)
+void backlog_cancel_read(struct backlog_reading *r)
 {
     if (r != NULL) {
-        r->place = NULL;
+        r->cursor = NULL;
     }
 }

@@ -4,7 +4,7 @@
 
 #include "net/webhooks/backlog.h"
 
-struct backlog_place {
+struct backlog_cursor {
     uint64_t index;  /* all entries before this one have been read */
     uint32_t number; /* the next message of that entry; UINT32_MAX if all have been read */
     uint64_t file, at;
@@ -14,13 +14,13 @@ struct backlog_place {
     uint64_t totals[MESSAGE_KINDS]; /* the number of messages before the cursor, by kind */
 };
 /* Positions the cursor after the entry `index`. */
-void backlog_place_init(struct backlog_place *p, uint64_t index);
+void backlog_cursor_init(struct backlog_cursor *p, uint64_t index);
 /* Returns the newest entry that has been read completely. */
-uint64_t backlog_place_taken(const struct backlog_place *p);
+uint64_t backlog_cursor_index(const struct backlog_cursor *p);
 /* Returns the number of messages after the cursor whose kind is in the bit mask `kinds`. */
-uint64_t backlog_count(const struct backlog *b, const struct backlog_place *p, unsigned kinds);
+uint64_t backlog_count(const struct backlog *b, const struct backlog_cursor *p, unsigned kinds);
 
-struct backlog_found {
+struct backlog_handlers {
     /* Called for each message, in order. If `missed` is true, the messages between the cursor,
      * which has not advanced yet, and the entry m->index are in no file. Only m->index is set in
      * that case. */
@@ -30,9 +30,9 @@ struct backlog_found {
 
 /* Reads about BACKLOG_READ_BYTES on a worker. The cursor must stay valid until `done` is called.
  * Returns NULL if there is nothing to read now. */
-struct backlog_reading *backlog_read(struct backlog *b, struct backlog_place *place,
-                                     const struct backlog_found *on, void *arg);
+struct backlog_reading *backlog_read(struct backlog *b, struct backlog_cursor *cursor,
+                                     const struct backlog_handlers *on, void *arg);
 /* Cancels the callbacks of a read, so that its cursor can be freed. `r` may be NULL. */
-void backlog_forget(struct backlog_reading *r);
+void backlog_cancel_read(struct backlog_reading *r);
 
 #endif

@@ -51,11 +51,11 @@ static void put_head(struct buf *b, const char *type, uint64_t time_ms)
 struct order_change {
     const struct order *order; /* NULL before the first change */
     uint32_t event;            /* the event's number, or 0 for several events */
-    bool seated;               /* the order's seats did not change */
+    bool same_seats;           /* the order's seats did not change */
     struct buf freed;          /* comma-separated JSON objects with event, seat and count */
 };
 
-struct change_teller {
+struct message_builder {
     struct store *store;
     uint64_t index, time_ms;
     unsigned kinds;
@@ -71,7 +71,7 @@ struct change_teller {
     bool failed;
 };
 
-static void tell(struct change_teller *t, int kind, uint32_t event)
+static void emit_message(struct message_builder *t, int kind, uint32_t event)
 {
     struct change_message m = { .index = t->index,
                                 .time_ms = t->time_ms,
@@ -85,7 +85,7 @@ static void tell(struct change_teller *t, int kind, uint32_t event)
     }
 }
 
-static bool is_wanted(const struct change_teller *t, int kind)
+static bool is_wanted(const struct message_builder *t, int kind)
 {
     return (t->kinds & (1u << kind)) != 0;
 }
@@ -94,7 +94,7 @@ static bool is_wanted(const struct change_teller *t, int kind)
 
 /* Records the order of a `wait` event, which the waiting list emits for each hold that it offers
  * (lua/engine/waiting_list.lua). The payload is stored in the log as JSON. */
-static void add_offer(struct change_teller *t, struct span payload)
+static void add_offer(struct message_builder *t, struct span payload)
 {
     struct json_scan s;
     bool is_order = false;
@@ -108,7 +108,7 @@ static void add_offer(struct change_teller *t, struct span payload)
     json_scan_free(&s);
 }
 
-static bool is_offer(const struct change_teller *t, const struct order *o)
+static bool is_offer(const struct message_builder *t, const struct order *o)
 {
     struct reader r;
     reader_init(&r, t->offers.data, t->offers.len);
@@ -120,7 +120,7 @@ static bool is_offer(const struct change_teller *t, const struct order *o)
     return false;
 }
 
-static int kind_of(const struct change_teller *t, int effect, const struct order *o)
+static int kind_of(const struct message_builder *t, int effect, const struct order *o)
 {
     switch (effect) {
     case EFFECT_TAKE:
@@ -140,7 +140,7 @@ static int kind_of(const struct change_teller *t, int effect, const struct order
     }
 }
 
-static void write_order(struct change_teller *t, int kind, const struct order *o)
+static void write_order(struct message_builder *t, int kind, const struct order *o)
 {
     struct buf *b = &t->body, *freed = &t->change.freed;
     buf_clear(b);
@@ -155,18 +155,18 @@ static void write_order(struct change_teller *t, int kind, const struct order *o
     t->failed = t->failed || freed->failed;
 }
 
-static void end_order(struct change_teller *t)
+static void end_order(struct message_builder *t)
 {
     const struct order *o = t->change.order;
     t->change.order = NULL;
-    int effect = o != NULL ? acts_take(&t->acts, t->change.seated, &o) : ACT_STEP;
+    int effect = o != NULL ? acts_find_cause(&t->acts, t->change.same_seats, &o) : ACT_STEP;
     if (effect == ACT_STEP) {
         return;
     }
-    int kind = t->change.seated ? MESSAGE_CHANGED : kind_of(t, effect, o);
+    int kind = t->change.same_seats ? MESSAGE_CHANGED : kind_of(t, effect, o);
     if (is_wanted(t, kind)) {
         write_order(t, kind, o);
-        tell(t, kind, t->change.event);
+        emit_message(t, kind, t->change.event);
     }
     t->number++;
 }
@@ -194,14 +194,14 @@ static void put_freed(struct buf *b, const struct change *c)
 
 static void on_change(void *arg, const struct change *c)
 {
-    struct change_teller *t = arg;
+    struct message_builder *t = arg;
     struct order_change *o = &t->change;
     uint32_t event = c->event != NULL ? c->event->number : 0;
     if (c->order != o->order) {
         end_order(t);
         o->order = c->order; /* NULL if a seat was blocked or unblocked */
         o->event = event;
-        o->seated = c->count == 0;
+        o->same_seats = c->count == 0;
         buf_clear(&o->freed);
     }
     o->event = o->event == event ? event : 0;
@@ -214,7 +214,7 @@ static void on_change(void *arg, const struct change *c)
 
 /* Emits an event.changed message. A removed event has no number, so its message waits for all
  * earlier ones. */
-static void tell_event(struct change_teller *t, struct span id)
+static void emit_event(struct message_builder *t, struct span id)
 {
     const struct event *ev = store_event(t->store, id);
     if (is_wanted(t, MESSAGE_EVENT)) {
@@ -230,12 +230,12 @@ static void tell_event(struct change_teller *t, struct span id)
             buf_put_u8(&t->body, '}');
         }
         buf_put_u8(&t->body, '}');
-        tell(t, MESSAGE_EVENT, ev != NULL ? ev->number : 0);
+        emit_message(t, MESSAGE_EVENT, ev != NULL ? ev->number : 0);
     }
     t->number++;
 }
 
-static void read_effects(struct change_teller *t, struct span effects, struct buf *scratch)
+static void read_effects(struct message_builder *t, struct span effects, struct buf *scratch)
 {
     struct reader r;
     struct effect f;
@@ -246,7 +246,7 @@ static void read_effects(struct change_teller *t, struct span effects, struct bu
         switch (f.kind) {
         case EFFECT_EVENT_PUT:
         case EFFECT_EVENT_SET:
-        case EFFECT_EVENT_RECHART: tell_event(t, f.id); break;
+        case EFFECT_EVENT_RECHART: emit_event(t, f.id); break;
         case EFFECT_EVENT_REMOVE: buf_put_span(&t->removed, f.id); break;
         case EFFECT_EMIT:
             if (span_is(f.id, "wait")) {
@@ -262,7 +262,7 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
                      const char *venue_zone, void (*cb)(void *arg, const struct change_message *m),
                      void *arg)
 {
-    struct change_teller t = {
+    struct message_builder t = {
         .store = s, .index = index, .kinds = kinds, .venue_zone = venue_zone, .cb = cb, .arg = arg
     };
     struct buf scratch = BUF_INIT;
@@ -281,7 +281,7 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     end_order(&t);
     reader_init(&r, t.removed.data, t.removed.len);
     while (reader_left(&r) > 0) {
-        tell_event(&t, reader_bytes(&r));
+        emit_event(&t, reader_bytes(&r));
     }
     bool whole = acts_free(&t.acts);
     t.failed = t.failed || t.removed.failed || t.offers.failed || scratch.failed || !whole;

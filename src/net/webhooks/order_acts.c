@@ -133,14 +133,14 @@ static const struct order *amend(struct order_acts *a, const struct order *o, st
     return amended ? copy_order(a, o, metadata, price) : o;
 }
 
-int acts_take(struct order_acts *a, bool seated, const struct order **o)
+int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **o)
 {
     struct reader r;
     struct order_act act;
     reader_init(&r, a->list.data + a->taken, a->list.len - a->taken);
     while (next_act(&r, &act)) {
         bool moves = act.effect != EFFECT_AMEND && act.effect != EFFECT_GIVE;
-        if ((moves || seated) && span_eq(act.order, order_id(*o))) {
+        if ((moves || same_seats) && span_eq(act.order, order_id(*o))) {
             a->taken = a->list.len - reader_left(&r);
             *o = act.belongs ? *o : amend(a, *o, r, act.transaction);
             return act.belongs ? ACT_STEP : act.effect;

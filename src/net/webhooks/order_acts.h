@@ -12,18 +12,18 @@ struct order_acts {
     struct buf amended; /* a copy of a struct order with its trailing data */
     uint32_t transaction;
     size_t begin; /* the offset in `list` of the current transaction */
-    size_t taken; /* the offset after the act that acts_take() last returned */
+    size_t taken; /* the offset after the act that acts_find_cause() last returned */
 };
 
 void acts_begin(struct order_acts *a); /* starts the next transaction */
 void acts_put(struct order_acts *a, const struct effect *f);
-/* Returns the effect that produced this version of an order. `seated` means that the seats did not
- * change. Returns 0 for an effect that names no order, and ACT_STEP for an intermediate version
+/* Returns the effect that produced this version of an order. `same_seats` means that the seats did
+ * not change. Returns 0 for an effect that names no order, and ACT_STEP for an intermediate version
  * that needs no message.
  *
  * *o is replaced by the order with the amendments that the same transaction made after that effect.
  * It is valid until the next call. */
-int acts_take(struct order_acts *a, bool seated, const struct order **o);
+int acts_find_cause(struct order_acts *a, bool same_seats, const struct order **o);
 #define ACT_STEP 0xff
 bool acts_free(struct order_acts *a); /* returns false if acts were lost for lack of memory */
 

@@ -38,7 +38,7 @@ struct webhook {
     unsigned kinds;
     uint64_t cluster_id; /* part of every message ID */
     bool sending, ended;
-    struct backlog_place place;
+    struct backlog_cursor cursor;
     struct backlog_reading *reading;
     struct webhook_post *first, *last;
     uint64_t lost; /* the entry of a message dropped for lack of memory, or 0 */
@@ -50,7 +50,7 @@ struct webhook {
     char last_text[ERROR_MESSAGE_BYTES];
 };
 
-static void send_on(struct webhook *w);
+static void resume_sending(struct webhook *w);
 
 static uint64_t now_of(const struct webhook *w) { return w->o.env->ops->mono_ms(w->o.env); }
 
@@ -97,10 +97,10 @@ static void on_message(void *arg, const struct change_message *m, bool missed)
     if (missed) {
         struct buf body = BUF_INIT;
         const struct store *store = cluster_store(w->o.cluster);
-        struct change_message told = { .index = m->index, .time_ms = store_time_ms(store) };
-        if (message_put_missed(&body, store, backlog_place_taken(&w->place), m->index)) {
-            told.body = buf_span(&body);
-            add_post(w, &told, MISSED);
+        struct change_message notice = { .index = m->index, .time_ms = store_time_ms(store) };
+        if (message_put_missed(&body, store, backlog_cursor_index(&w->cursor), m->index)) {
+            notice.body = buf_span(&body);
+            add_post(w, &notice, MISSED);
         }
         buf_free(&body);
     } else if ((w->kinds & (1u << m->kind)) != 0) {
@@ -115,23 +115,23 @@ static void on_read(void *arg)
     if (w->lost != 0) { /* a message was dropped for lack of memory, so read them again */
         webhook_begin(w, w->first != NULL ? w->first->index - 1 : w->lost - 1);
     } else {
-        send_on(w);
+        resume_sending(w);
     }
 }
 
-static const struct backlog_found found = { .message = on_message, .done = on_read };
+static const struct backlog_handlers found = { .message = on_message, .done = on_read };
 
-static void read_on(struct webhook *w)
+static void fill_window(struct webhook *w)
 {
     if (w->reading == NULL && w->count < WEBHOOK_WINDOW && w->bytes < WEBHOOK_WINDOW_BYTES) {
-        w->reading = backlog_read(w->o.backlog, &w->place, &found, w);
+        w->reading = backlog_read(w->o.backlog, &w->cursor, &found, w);
     }
 }
 
 /* ---- Attempts -------------------------------------------------------------------------------- */
 
 /* Returns the backoff: 1 s, 2 s, 4 s, up to 10 minutes, with 25 % jitter to spread out retries. */
-static uint64_t pause_after(const struct webhook *w, unsigned tries)
+static uint64_t backoff_ms(const struct webhook *w, unsigned tries)
 {
     uint64_t ms = WEBHOOK_PAUSE_MIN_MS;
     uint32_t random;
@@ -143,10 +143,10 @@ static uint64_t pause_after(const struct webhook *w, unsigned tries)
     return ms * 3 / 4 + random % (ms / 2 + 1);
 }
 
-static void note_success(struct webhook *w)
+static void record_success(struct webhook *w)
 {
     if (w->fails >= FAILS_MAX) {
-        log_info("%s takes messages again", w->o.config->name);
+        log_info("%s accepts messages again", w->o.config->name);
         for (struct webhook_post *p = w->first; p != NULL; p = p->next) {
             p->due_ms = 0;
         }
@@ -155,17 +155,17 @@ static void note_success(struct webhook *w)
     w->pause_ms = 0;
 }
 
-static void note_failure(struct webhook *w, struct webhook_post *p, uint64_t wish_ms)
+static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t requested_ms)
 {
-    uint64_t now = now_of(w), pause = pause_after(w, ++p->tries);
-    p->due_ms = now + (pause > wish_ms ? pause : wish_ms);
+    uint64_t now = now_of(w), pause = backoff_ms(w, ++p->tries);
+    p->due_ms = now + (pause > requested_ms ? pause : requested_ms);
     w->refused++;
-    pause = ++w->fails >= FAILS_MAX ? pause_after(w, w->fails - FAILS_MAX + 1) : 0;
-    uint64_t until = now + (pause > wish_ms ? pause : wish_ms);
+    pause = ++w->fails >= FAILS_MAX ? backoff_ms(w, w->fails - FAILS_MAX + 1) : 0;
+    uint64_t until = now + (pause > requested_ms ? pause : requested_ms);
     /* A parallel request may have received a longer Retry-After. */
     w->pause_ms = until > w->pause_ms ? until : w->pause_ms;
     if (w->fails == FAILS_MAX) {
-        log_warn("%s takes no messages: %s", w->o.config->name, w->last_text);
+        log_warn("delivery to %s is failing: %s", w->o.config->name, w->last_text);
     }
 }
 
@@ -186,22 +186,22 @@ static void on_reply(void *arg, const struct http_reply *r)
     if (r->status >= 200 && r->status < 300) {
         w->sent++;
         remove_post(w, p);
-        note_success(w);
+        record_success(w);
     } else if (r->status == 410) {
-        log_warn("%s wants no more messages (410); `webhooks --retry %s` begins anew",
+        log_warn("%s responded with 410 and is stopped; `webhooks --retry %s` restarts it",
                  w->o.config->name, w->o.config->name);
         webhook_end(w);
         w->ended = true;
         return;
     } else {
-        note_failure(w, p,
-                     r->retry_after_ms < WEBHOOK_PAUSE_MAX_MS ? r->retry_after_ms
-                                                              : WEBHOOK_PAUSE_MAX_MS);
+        record_failure(w, p,
+                       r->retry_after_ms < WEBHOOK_PAUSE_MAX_MS ? r->retry_after_ms
+                                                                : WEBHOOK_PAUSE_MAX_MS);
     }
-    send_on(w);
+    resume_sending(w);
 }
 
-static void name_message(const struct webhook_post *p, char *out, size_t cap)
+static void format_message_id(const struct webhook_post *p, char *out, size_t cap)
 {
     unsigned long long cluster = p->webhook->cluster_id, index = p->index;
     if (p->number == MISSED) {
@@ -214,7 +214,7 @@ static void name_message(const struct webhook_post *p, char *out, size_t cap)
 static int call_receiver(struct webhook *w, struct webhook_post *p, struct error *e)
 {
     char id[64];
-    name_message(p, id, sizeof id);
+    format_message_id(p, id, sizeof id);
     struct webhook_request r = { .config = w->o.config,
                                  .id = id,
                                  .seconds = w->o.env->ops->wall_ms(w->o.env) / 1000,
@@ -233,13 +233,13 @@ static void post(struct webhook *w, struct webhook_post *p)
     } else {
         w->last_ms = w->o.env->ops->wall_ms(w->o.env);
         (void)snprintf(w->last_text, sizeof w->last_text, "%s", e.message);
-        note_failure(w, p, 0);
+        record_failure(w, p, 0);
     }
 }
 
 /* Returns whether an earlier message must be delivered first. A message for several events (event
  * 0) waits for all earlier messages, and all later ones wait for it. */
-static bool waits_for_another(const struct webhook *w, const struct webhook_post *p)
+static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
 {
     for (const struct webhook_post *q = w->first; q != p; q = q->next) {
         if (q->event == p->event || q->event == 0 || p->event == 0) {
@@ -260,7 +260,7 @@ static uint64_t send_due(struct webhook *w, uint64_t now)
     }
     for (struct webhook_post *p = w->first; p != NULL && w->under_way < lanes && w->pause_ms <= now;
          p = p->next) {
-        if (p->sending || waits_for_another(w, p)) {
+        if (p->sending || is_blocked(w, p)) {
             continue;
         }
         if (p->due_ms <= now) {
@@ -273,23 +273,23 @@ static uint64_t send_due(struct webhook *w, uint64_t now)
     return next > w->pause_ms ? next : w->pause_ms;
 }
 
-static void send_on(struct webhook *w)
+static void resume_sending(struct webhook *w)
 {
     if (!w->sending) {
         return;
     }
     uint64_t now = now_of(w), next = send_due(w, now);
-    read_on(w);
+    fill_window(w);
     if (next != UINT64_MAX) {
         w->o.env->ops->timer_start(w->timer, next > now ? next - now : 1);
     }
 }
 
-static void on_time(void *arg) { send_on(arg); }
+static void on_time(void *arg) { resume_sending(arg); }
 
 /* ---- Public functions ------------------------------------------------------------------------ */
 
-void webhook_wake(struct webhook *w) { send_on(w); }
+void webhook_wake(struct webhook *w) { resume_sending(w); }
 
 void webhook_begin(struct webhook *w, uint64_t index)
 {
@@ -297,19 +297,19 @@ void webhook_begin(struct webhook *w, uint64_t index)
     webhook_end(w);
     cluster_status(w->o.cluster, &st);
     w->cluster_id = st.cluster_id;
-    backlog_place_init(&w->place, index);
+    backlog_cursor_init(&w->cursor, index);
     w->sending = true;
     w->fails = 0;
     w->pause_ms = 0;
     w->lost = 0;
-    send_on(w);
+    resume_sending(w);
 }
 
 void webhook_end(struct webhook *w)
 {
     w->sending = w->ended = false;
     w->o.env->ops->timer_stop(w->timer);
-    backlog_forget(w->reading);
+    backlog_cancel_read(w->reading);
     w->reading = NULL;
     while (w->first != NULL) {
         if (w->first->sending) {
@@ -325,12 +325,12 @@ void webhook_retry(struct webhook *w)
         p->due_ms = 0;
     }
     w->pause_ms = 0;
-    send_on(w);
+    resume_sending(w);
 }
 
-static uint64_t taken_by(const struct webhook *w)
+static uint64_t delivered_index(const struct webhook *w)
 {
-    return w->first != NULL ? w->first->index - 1 : backlog_place_taken(&w->place);
+    return w->first != NULL ? w->first->index - 1 : backlog_cursor_index(&w->cursor);
 }
 
 void webhook_state(const struct webhook *w, struct webhook_state *out)
@@ -339,7 +339,7 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
     *out = (struct webhook_state){ .sending = w->sending,
                                    .ended = w->ended,
                                    .failing = w->fails >= FAILS_MAX,
-                                   .taken = taken_by(w),
+                                   .taken = delivered_index(w),
                                    .messages = w->messages,
                                    .last_ms = w->last_ms,
                                    .last = w->last_text,
@@ -348,7 +348,7 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
     if (!w->sending) {
         return;
     }
-    out->waiting = w->count + backlog_count(w->o.backlog, &w->place, w->kinds);
+    out->waiting = w->count + backlog_count(w->o.backlog, &w->cursor, w->kinds);
     out->since_ms = w->first != NULL ? w->first->time_ms : 0;
     for (const struct webhook_post *p = w->first; p != NULL; p = p->next) {
         out->failing = out->failing || p->tries >= FAILS_MAX;

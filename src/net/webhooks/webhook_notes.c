@@ -69,7 +69,7 @@ static void field_time(struct buf *b, const char *key, uint64_t ms)
     }
 }
 
-static uint64_t taken_by(const struct noted_webhook *x, const struct webhook_state *s)
+static uint64_t delivered_index(const struct noted_webhook *x, const struct webhook_state *s)
 {
     return x->ended ? x->noted_index : s->taken;
 }
@@ -77,7 +77,7 @@ static uint64_t taken_by(const struct noted_webhook *x, const struct webhook_sta
 void note_put(struct buf *b, const struct noted_webhook *x, const struct webhook_state *s)
 {
     buf_put_u8(b, '{');
-    json_field_int(b, "index", (int64_t)taken_by(x, s));
+    json_field_int(b, "index", (int64_t)delivered_index(x, s));
     json_field_string(b, "state", span_of(state_name(x, s)));
     json_field_int(b, "waiting", (int64_t)s->waiting);
     field_time(b, "since", s->since_ms);
@@ -107,7 +107,7 @@ static void on_saved(struct request *r, const struct answer *a)
         x->noted_ended = x->saved.ended;
     } else if (!x->refused && a->code != ERR_CANCELED) {
         x->refused = true;
-        log_warn("how far %s is cannot be noted: %s", x->config->name, a->error->message);
+        log_warn("cannot save the progress of %s: %s", x->config->name, a->error->message);
     }
 }
 
@@ -122,7 +122,7 @@ static void save(struct noted_webhook *x, const struct webhook_state *s)
     x->saving = true;
     x->saved = *s;
     x->saved.ended = x->ended;
-    x->saved_index = taken_by(x, s);
+    x->saved_index = delivered_index(x, s);
     x->argv[0] = span_of("set");
     x->argv[1] = span_of(x->key);
     x->argv[2] = buf_span(&x->text);
@@ -136,10 +136,10 @@ static void save(struct noted_webhook *x, const struct webhook_state *s)
 
 /* Returns whether to save a checkpoint now. State that a new leader needs is saved immediately, and
  * progress periodically. */
-static bool is_worth_noting(const struct noted_webhook *x, const struct webhook_state *s,
-                            uint64_t age_ms)
+static bool should_save(const struct noted_webhook *x, const struct webhook_state *s,
+                        uint64_t age_ms)
 {
-    uint64_t index = taken_by(x, s);
+    uint64_t index = delivered_index(x, s);
     if (x->refused && age_ms < WEBHOOK_SAVE_MS) {
         return false;
     }
@@ -157,10 +157,10 @@ static bool is_worth_noting(const struct noted_webhook *x, const struct webhook_
     return index > x->noted_entry && age_ms >= WEBHOOK_IDLE_SAVE_MS;
 }
 
-void note_keep(struct noted_webhook *x, const struct webhook_state *s)
+void note_save_if_stale(struct noted_webhook *x, const struct webhook_state *s)
 {
     uint64_t age_ms = x->o->env->ops->mono_ms(x->o->env) - x->noted_ms;
-    if (!x->saving && is_worth_noting(x, s, age_ms)) {
+    if (!x->saving && should_save(x, s, age_ms)) {
         save(x, s);
     }
 }

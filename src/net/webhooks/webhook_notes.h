@@ -38,7 +38,7 @@ uint64_t note_read_retry(const struct noted_webhook *x);
 /* Resets the progress baseline when this node starts sending. */
 void note_begin(struct noted_webhook *x);
 /* Saves a checkpoint if the last one is out of date. Call it once a second. */
-void note_keep(struct noted_webhook *x, const struct webhook_state *s);
+void note_save_if_stale(struct noted_webhook *x, const struct webhook_state *s);
 /* Appends the checkpoint as JSON. */
 void note_put(struct buf *b, const struct noted_webhook *x, const struct webhook_state *s);
 

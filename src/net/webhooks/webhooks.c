@@ -62,14 +62,14 @@ static void begin(struct webhooks *w, struct noted_webhook *x)
     note_begin(x);
 }
 
-static void follow_retry(struct webhooks *w, struct noted_webhook *x)
+static void handle_retry_request(struct webhooks *w, struct noted_webhook *x)
 {
     uint64_t asked = note_read_retry(x);
     if (asked <= x->retried) {
         return;
     }
     x->retried = asked;
-    log_info("%s: a retry was asked for", x->config->name);
+    log_info("%s: a retry was requested", x->config->name);
     if (x->ended) {
         x->ended = false;
         webhook_begin(x->webhook, applied_of(w));
@@ -78,27 +78,27 @@ static void follow_retry(struct webhooks *w, struct noted_webhook *x)
     }
 }
 
-static void look_at(struct webhooks *w, struct noted_webhook *x)
+static void check_webhook(struct webhooks *w, struct noted_webhook *x)
 {
     struct webhook_state s;
     webhook_state(x->webhook, &s);
     if (!s.sending && !s.ended && !x->ended) {
         begin(w, x);
     } else {
-        follow_retry(w, x);
+        handle_retry_request(w, x);
     }
     webhook_state(x->webhook, &s);
     if (s.ended && !x->ended) {
         x->ended = true;
         x->ended_ms = w->o.env->ops->wall_ms(w->o.env);
     }
-    note_keep(x, &s);
+    note_save_if_stale(x, &s);
 }
 
 /* Drops the messages that every receiver has accepted according to the committed checkpoints. A
  * leader's own store may hold uncommitted ones. Nothing is dropped while a webhook has no
  * checkpoint. */
-static void drop_taken(struct webhooks *w)
+static void drop_delivered(struct webhooks *w)
 {
     uint64_t least = UINT64_MAX;
     for (size_t i = 0; i < w->count; i++) {
@@ -122,11 +122,11 @@ static void on_tick(void *arg)
     cluster_status(w->o.cluster, &st);
     bool waits = w->role == ROLE_LEADER && !st.ready;
     for (size_t i = 0; i < w->count && w->role == ROLE_LEADER && st.ready; i++) {
-        look_at(w, &w->list[i]);
+        check_webhook(w, &w->list[i]);
     }
     backlog_reach(w->backlog, st.applied);
     backlog_tick(w->backlog);
-    drop_taken(w);
+    drop_delivered(w);
     w->o.env->ops->timer_start(w->timer, waits ? SOON_MS : TICK_MS);
 }
 
@@ -157,7 +157,7 @@ static void on_message(void *arg, const struct change_message *m) { backlog_put(
 
 void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
 {
-    if (!backlog_lacks(w->backlog, index)) {
+    if (!backlog_needs_entry(w->backlog, index)) {
         return;
     }
     if (entry.len > 0 && !change_messages(store_of(w), index, entry, w->kinds, w->o.venue_zone,
@@ -207,7 +207,7 @@ void webhooks_metrics(const struct webhooks *w, struct buf *out)
     struct webhook_state s;
     buf_put_str(out,
                 "# HELP usher_webhook_attempts_total Messages sent to a webhook by this node, by "
-                "whether it took them.\n# TYPE usher_webhook_attempts_total counter\n");
+                "outcome.\n# TYPE usher_webhook_attempts_total counter\n");
     for (size_t i = 0; i < w->count; i++) {
         const char *name = w->list[i].config->name;
         webhook_state(w->list[i].webhook, &s);
@@ -216,9 +216,8 @@ void webhooks_metrics(const struct webhooks *w, struct buf *out)
         buf_printf(out, "usher_webhook_attempts_total{webhook=\"%s\",outcome=\"refused\"} %llu\n",
                    name, (unsigned long long)s.refused);
     }
-    buf_put_str(out,
-                "# HELP usher_webhook_waiting Messages that a webhook has not taken yet; told by "
-                "the leader only.\n# TYPE usher_webhook_waiting gauge\n");
+    buf_put_str(out, "# HELP usher_webhook_waiting Undelivered messages of a webhook; reported by "
+                     "the leader only.\n# TYPE usher_webhook_waiting gauge\n");
     for (size_t i = 0; i < w->count; i++) {
         webhook_state(w->list[i].webhook, &s);
         if (s.sending) {

@@ -35,7 +35,7 @@ struct backlog_world {
 
 struct backlog_reader {
     struct backlog_world *w;
-    struct backlog_place place;
+    struct backlog_cursor cursor;
     uint64_t index; /* of the next expected message */
     uint32_t number;
     bool reading;
@@ -52,7 +52,7 @@ static void commit_entry(struct backlog_world *w, uint64_t index)
 {
     char text[32];
     char *body = w->body_len > 0 ? mem_zalloc(w->body_len) : text;
-    if (backlog_lacks(w->b, index)) {
+    if (backlog_needs_entry(w->b, index)) {
         for (uint32_t n = 0; n < messages_of(index); n++) {
             int len = snprintf(text, sizeof text, "%llu.%u", (unsigned long long)index, n);
             memmove(body, text, (size_t)len);
@@ -127,22 +127,22 @@ static void on_message(void *arg, const struct change_message *m, bool missed)
 
 static void on_done(void *arg) { ((struct backlog_reader *)arg)->reading = false; }
 
-static const struct backlog_found found = { .message = on_message, .done = on_done };
+static const struct backlog_handlers found = { .message = on_message, .done = on_done };
 
 static void read_all(struct backlog_world *w, uint64_t after)
 {
     struct backlog_reader r = { .w = w, .index = after + 1 };
-    backlog_place_init(&r.place, after);
+    backlog_cursor_init(&r.cursor, after);
     settle(&r);
     sim_run(w->sim, 100);
-    while (backlog_read(w->b, &r.place, &found, &r) != NULL) {
+    while (backlog_read(w->b, &r.cursor, &found, &r) != NULL) {
         r.reading = true;
         while (r.reading) {
             assert_true(sim_step(w->sim));
         }
     }
     assert_int_equal(r.index, w->applied + 1);
-    assert_int_equal(backlog_count(w->b, &r.place, ~0u), 0);
+    assert_int_equal(backlog_count(w->b, &r.cursor, ~0u), 0);
 }
 
 /* ---- Tests ----------------------------------------------------------------------------------- */
