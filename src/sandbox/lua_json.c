@@ -129,7 +129,7 @@ static size_t put_path(char *out, size_t cap, const struct frame *at)
     return n < cap ? n : cap - 1;
 }
 
-_Noreturn static void refuse(struct encoder *c, const struct frame *at, const char *what)
+_Noreturn static void raise_unencodable(struct encoder *c, const struct frame *at, const char *what)
 {
     char path[200] = "";
     (void)put_path(path, sizeof path, at);
@@ -168,7 +168,7 @@ static void put_float(struct encoder *c, double v, const struct frame *at)
         return;
     }
     if (!isfinite(v)) {
-        refuse(c, at, isnan(v) ? "NaN" : "an infinite number");
+        raise_unencodable(c, at, isnan(v) ? "NaN" : "an infinite number");
     }
     format_float(c, v, text);
     bool integral = text[strspn(text, "-0123456789")] == 0;
@@ -246,7 +246,7 @@ static void encode_object(struct encoder *c, int index, size_t count, const stru
     for (size_t i = 0; i < n; i++) {
         here.key = keys[i].data;
         if (!text_is_utf8(keys[i])) {
-            refuse(c, at, "a key that is not UTF-8");
+            raise_unencodable(c, at, "a key that is not UTF-8");
         }
         buf_put_str(c->out, i > 0 ? "," : "");
         json_put_string(c->out, keys[i]);
@@ -273,7 +273,7 @@ static void push_string_key(struct encoder *c, int index, const struct frame *at
         format_float(c, lua_tonumber(L, index), text);
         lua_pushstring(L, text);
     } else {
-        refuse(c, at, "a key that is neither a string nor a finite number");
+        raise_unencodable(c, at, "a key that is neither a string nor a finite number");
     }
 }
 
@@ -298,7 +298,7 @@ static void encode_mixed(struct encoder *c, int index, const struct frame *at)
         count++;
     }
     if (collides) {
-        refuse(c, at, "a table with two keys that are the same as strings");
+        raise_unencodable(c, at, "a table with two keys that are the same as strings");
     }
     encode_object(c, copy, count, at);
     lua_pop(L, 1);
@@ -316,7 +316,7 @@ static bool is_too_sparse(const struct cjson_settings *cjson, const struct keys 
 static void encode_table(struct encoder *c, int index, const struct frame *at)
 {
     if (at->depth >= JSON_DEPTH_MAX || (c->cjson != NULL && at->depth >= c->cjson->max_depth)) {
-        refuse(c, NULL, "a table nested too deeply (or into itself)");
+        raise_unencodable(c, NULL, "a table nested too deeply (or into itself)");
     }
     luaL_checkstack(c->L, 10, "JSON");
     struct keys k = count_keys(c->L, index);
@@ -326,9 +326,9 @@ static void encode_table(struct encoder *c, int index, const struct frame *at)
     if (c->cjson != NULL && (mixed || (sparse && c->cjson->convert_sparse))) {
         encode_mixed(c, index, at);
     } else if (mixed) {
-        refuse(c, at, "a table that is neither a list nor an object");
+        raise_unencodable(c, at, "a table that is neither a list nor an object");
     } else if (sparse) {
-        refuse(c, at, "a list with so many holes");
+        raise_unencodable(c, at, "a list with too many holes");
     } else if (list) {
         encode_list(c, index, k.max, at);
     } else {
@@ -354,14 +354,14 @@ static void encode_value(struct encoder *c, int index, const struct frame *at)
     case LUA_TSTRING:
         text.data = lua_tolstring(L, index, &text.len);
         if (!text_is_utf8(text)) {
-            refuse(c, at, "text that is not UTF-8");
+            raise_unencodable(c, at, "text that is not UTF-8");
         }
         json_put_string(c->out, text);
         break;
     case LUA_TTABLE: encode_table(c, index, at); break;
     case LUA_TLIGHTUSERDATA:
         if (lua_touserdata(L, index) != NULL) {
-            refuse(c, at, "a userdata");
+            raise_unencodable(c, at, "a userdata");
         }
         buf_put_str(c->out, "null");
         break;
@@ -370,7 +370,7 @@ static void encode_value(struct encoder *c, int index, const struct frame *at)
             !c->other(L, index, c->out)) {
             char what[60];
             (void)snprintf(what, sizeof what, "a %s", luaL_typename(L, index));
-            refuse(c, at, what);
+            raise_unencodable(c, at, what);
         }
         break;
     }
@@ -453,7 +453,7 @@ static void store_value(lua_State *L, unsigned depth, lua_Integer *next)
 }
 
 /* Charges the input read since *paid to the instruction budget. */
-static void pay_read(lua_State *L, const struct json_scan *s, const char **paid)
+static void charge_input(lua_State *L, const struct json_scan *s, const char **paid)
 {
     size_t bytes = (size_t)(s->p - *paid);
     if (bytes >= 4096) {
@@ -470,7 +470,7 @@ static bool decode_value(lua_State *L, struct json_scan *s, bool nulls)
     lua_Integer next[JSON_DEPTH_MAX + 1] = { 0 };
     const char *paid = s->p;
     for (;;) {
-        pay_read(L, s, &paid);
+        charge_input(L, s, &paid);
         unsigned depth = s->depth;
         enum json_token token = json_next(s);
         switch (token) {

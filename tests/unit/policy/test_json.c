@@ -239,7 +239,7 @@ static void test_encode_refusals(void **state)
         "refused('\\xff', 'not UTF-8') refused({['\\xff']=1}, 'a key that is not UTF-8')\n"
         "refused({1, a=2}, 'neither a list nor an object') refused({[1.5]=1}, 'neither')\n"
         "refused({[true]=1}, 'neither') refused({[0]=1}, 'neither')\n"
-        "refused(json.list{a=1}, 'neither') refused({[1000]=1}, 'so many holes')\n"
+        "refused(json.list{a=1}, 'neither') refused({[1000]=1}, 'too many holes')\n"
         "local t = {} t.t = t refused(t, 'nested too deeply')\n"
         "refused(user(2), 'a userdata') refused({user(2)}, 'a userdata cannot be encoded at [1]')\n"
         "local s = ('x'):rep(1 << 20) local many = {} for i = 1, 33 do many[i] = s end\n"
