@@ -13,13 +13,13 @@ local function each(tx, visit)
 end
 
 local function find(tx, name)
-    local place
-    each(tx, function(key, value) if value.name == name then place = key end end)
-    return place
+    local stored_key
+    each(tx, function(key, value) if value.name == name then stored_key = key end end)
+    return stored_key
 end
 
 local function need_name(req)
-    if not req.name then deny { code = "BADARG", message = "name: whose key?", hint = "key create shop" } end
+    if not req.name then deny { code = "BADARG", message = "the key needs a name", hint = "key create shop" } end
 end
 
 local actions = {}
@@ -27,7 +27,7 @@ local actions = {}
 function actions.create(tx, req)
     need_name(req)
     if find(tx, req.name) then
-        deny { code = "CONFLICT", message = ("there is a key '%s'"):format(req.name),
+        deny { code = "CONFLICT", message = ("the key '%s' already exists"):format(req.name),
             hint = ("key revoke %s"):format(req.name) }
     end
     local secret, sha = tx:new_secret()
@@ -38,9 +38,9 @@ end
 
 function actions.revoke(tx, req)
     need_name(req)
-    local place = find(tx, req.name)
-    if not place then deny { code = "NOTFOUND", message = ("there is no key '%s'"):format(req.name) } end
-    tx:set(place, nil)
+    local stored_key = find(tx, req.name)
+    if not stored_key then deny { code = "NOTFOUND", message = ("there is no key '%s'"):format(req.name) } end
+    tx:set(stored_key, nil)
     return { name = req.name, revoked = true }
 end
 

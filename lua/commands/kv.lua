@@ -11,7 +11,7 @@ end
 
 local function key_of(text)
     if text == "" or #text > 512 or text:find("[%c]") then
-        deny { code = "BADARG", message = "a key has 1 to 512 printable bytes" }
+        deny { code = "BADARG", message = "a key must have 1 to 512 bytes and no control characters" }
     end
     return text
 end
