@@ -1,7 +1,7 @@
-# The package in an image. From the checkout's top:
+# An image that contains the Debian package. Run these commands in the root of the checkout:
 #   ./dev package && docker build -t usher -f contrib/container/Dockerfile build/package
-#   docker run -it usher          a demo
-# compose.yaml beside this file runs three nodes.
+#   docker run -it usher          starts the demo
+# compose.yaml in this directory runs three nodes.
 FROM debian:13-slim
 COPY usher_*.deb /tmp/
 RUN apt-get update \

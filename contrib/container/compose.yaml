@@ -1,17 +1,17 @@
-# Three nodes on one machine, to try a cluster with users and a secret. From the checkout's top:
+# A trial cluster of three nodes on one machine, with users and a secret. In the root of the checkout:
 #   export USHER_SECRET=... USHER_PASSWORD=...
 #   ./dev package && docker compose -f contrib/container/compose.yaml up -d --build
 #   docker compose -f contrib/container/compose.yaml exec usher-0 usher --user admin status
-# A node's address is for ever: keep the services' names.
+# A node's address is permanent, so do not rename the services.
 x-node: &node
   build:
     context: ../../build/package
     dockerfile: ../../contrib/container/Dockerfile
   image: usher
   restart: on-failure
-  stop_grace_period: 15s # a stop hands leadership over
+  stop_grace_period: 15s # time to transfer leadership
   environment:
-    USHER_SECRET: ${USHER_SECRET:?the text that the nodes prove to each other}
+    USHER_SECRET: ${USHER_SECRET:?the shared secret that authenticates the nodes}
     USHER_PASSWORD: ${USHER_PASSWORD:?the password of admin}
 
 services:

@@ -1,5 +1,5 @@
-# Replaces shared libraries by their archives, for `usher` and the programs of its tests. A library
-# without an archive here stays shared.
+# Links libraries statically into `usher` and the test programs. A library stays shared if its
+# archive is not installed.
 function(link_in target library)
   find_library(USHER_ARCHIVE_${library} lib${library}.a)
   if(USHER_ARCHIVE_${library})
@@ -24,8 +24,8 @@ if(USHER_ARCHIVE_aio)
   set(AIO ${USHER_ARCHIVE_aio})
 endif()
 
-# Lua's modules in C (busted needs some) take its functions from the program that loads them: all are
-# in it, and can be seen.
+# Lua C modules, which busted needs, get the Lua API from the program that loads them. The program
+# must therefore contain and export all of it.
 function(export_lua program)
   if(USHER_ARCHIVE_lua5.4)
     target_link_options(${program} PRIVATE

@@ -1,9 +1,9 @@
 #!/bin/sh
-# make_texts.sh PROGRAM OUT LICENSE: the manual page, and the licences of the program and of the libraries
-# that are linked into it, as their packages here have them.
+# make_texts.sh PROGRAM OUT LICENSE writes the manual page and the copyright file. The copyright file has the
+# licences of Usher and of the statically linked libraries, taken from their Debian packages.
 set -eu
 program=$1 out=$2 licence=$3
-# What the package's Depends bring (package.cmake). Another library would be missing where nobody builds.
+# Fail if the program needs a shared library that the package's Depends (package.cmake) do not provide.
 for library in $(LC_ALL=C readelf -d "$program" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'); do
     case $library in
     ld-linux-*|libc.so.6|libm.so.6|libssl.so.3|libcrypto.so.3|libcurl.so.4|libuv.so.1|libedit.so.2|libqrencode.so.4|libz.so.1|libexpat.so.1) ;;

@@ -1,6 +1,5 @@
-# `./dev package`: usher_VERSION-RELEASE_ARCH.deb and a tarball of the same, from the release build. The
-# program has libraft, Lua, lua-cjson, hiredis, libaio and liburing in it (link_in.cmake), so what is left to need has
-# the same names on Debian 12, Debian 13 and Ubuntu 24.04.
+# `./dev package` makes usher_VERSION-RELEASE_ARCH.deb and a tarball of the same files from the release build.
+# Libraries whose package names differ between distributions are linked statically (link_in.cmake).
 set(package ${PROJECT_SOURCE_DIR}/contrib/package)
 set(share usr/share)
 
@@ -38,7 +37,7 @@ install_package(FILES ${PROJECT_BINARY_DIR}/made/usher.pc DESTINATION usr/lib/pk
 install_package(FILES ${package}/usher-config.cmake ${PROJECT_BINARY_DIR}/usher-config-version.cmake
                 DESTINATION usr/lib/cmake/usher)
 
-# Made by the program itself, from the commands that it has, and from the licences of what is in it.
+# The manual page and the copyright file are generated from the built program.
 set(made ${PROJECT_BINARY_DIR}/made)
 add_custom_command(
   OUTPUT ${made}/usher.1.gz ${made}/copyright
@@ -49,8 +48,8 @@ add_custom_target(usher_texts DEPENDS ${made}/usher.1.gz ${made}/copyright)
 install_package(FILES ${made}/usher.1.gz DESTINATION ${share}/man/man1)
 install_package(FILES ${made}/copyright DESTINATION ${share}/doc/usher)
 
-# ---- CPack: that component alone -----------------------------------------------------------
-# The release grows with each commit, so that a later package is an upgrade.
+# ---- CPack: only the component `package` ------------------------------------------------------
+# The release number is the commit count, so that apt treats a later package as an upgrade.
 execute_process(COMMAND git rev-list --count HEAD WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
                 OUTPUT_VARIABLE release ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)
 if(NOT release)
@@ -66,11 +65,11 @@ set(CPACK_PACKAGE_VENDOR "The Usher authors")
 set(CPACK_PACKAGE_CONTACT "The Usher authors <usher@localhost>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Seat reservation node that never sells a seat twice")
 set(CPACK_PACKAGE_DESCRIPTION
-    "A cluster of nodes on the Raft protocol sells seats; who may take which is a policy in Lua.")
+    "A Raft cluster that sells seats. A policy written in Lua decides who may book which seats.")
 set(CPACK_DEBIAN_PACKAGE_RELEASE ${release})
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION database)
-# The later systems' packages have other names and provide these.
+# Newer distributions have renamed some of these packages, but still provide the old names.
 set(CPACK_DEBIAN_PACKAGE_DEPENDS
     "libc6 (>= 2.36), libssl3 (>= 3.0.0), libcurl4 (>= 7.88), libuv1 (>= 1.44), libedit2 (>= 3.1), libqrencode4 (>= 4.1), zlib1g, libexpat1, passwd, ca-certificates, tzdata")
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "lua-busted") # for `usher policy test`

@@ -1,4 +1,4 @@
-# find_package(usher): the target usher::usher, with what usher.pc beside it names.
+# find_package(usher) defines the target usher::usher from the installed usher.pc.
 include(CMakeFindDependencyMacro)
 find_dependency(PkgConfig)
 set(usher_path "$ENV{PKG_CONFIG_PATH}")

@@ -34,7 +34,7 @@ describe("a node as a service", function()
         finally(function() c:close() end)
         local node = process.start({ cluster.usher, "node", "--id", "0", "--file", c.config, "--no-console" },
             { out = dir .. "/log", env = c.env(1) })
-        wait_message "^READY=1\nSTATUS=waits"
+        wait_message "^READY=1\nSTATUS=waiting"
         assert.truthy(wait_message "^STATUS=localhost:%d+: leader, leader is localhost")
         node:signal("sighup")
         assert.truthy(wait_message "^RELOADING=1\nMONOTONIC_USEC=%d+$")

@@ -1,4 +1,4 @@
-# The program knows its commands, and a running node its events, seats and orders.
+# `usher --complete` lists commands. If a node is running, it also lists events, seats and orders.
 _usher() {
     local line=${COMP_LINE:0:COMP_POINT} word=${COMP_WORDS[COMP_CWORD]} found
     COMPREPLY=()

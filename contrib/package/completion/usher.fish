@@ -1,4 +1,4 @@
-# The program knows its commands, and a running node its events, seats and orders.
+# `usher --complete` lists commands. If a node is running, it also lists events, seats and orders.
 function __usher_complete
     set -l words (commandline -opc) (commandline -ct)
     usher --complete (string join ' ' -- $words[2..]) 2>/dev/null

@@ -155,5 +155,5 @@ void notify_serve(struct node *node, const char *address)
     listen_for(&notify.terminate, on_end, SIGTERM);
     listen_for(&notify.interrupt, on_end, SIGINT);
     service_listen(node_service(node), &events, NULL);
-    post(NOTICE_STARTED, "READY=1\nSTATUS=waits for the other nodes");
+    post(NOTICE_STARTED, "READY=1\nSTATUS=waiting for the other nodes");
 }
