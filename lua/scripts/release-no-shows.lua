@@ -152,7 +152,7 @@ end
 local came = #orders - #no_shows
 
 if #unclear > 0 then
-    print(("%d of %d lines are no order:"):format(#unclear, rows))
+    print(("%d of %d lines are not understood:"):format(#unclear, rows))
     for i = 1, math.min(#unclear, 10) do print("    " .. unclear[i]) end
     if #unclear > 10 then print("    ...") end
 end
@@ -206,7 +206,7 @@ for _, order in ipairs(no_shows) do
     end
 end
 
-print(("%d orders came (%d on the list), %d %s, %d seats %s"):format(came, listed, released,
+print(("%d orders arrived (%d on the list), %d %s, %d seats %s"):format(came, listed, released,
     yes and "were released" or "would be released", seats, yes and "are free again" or "would be free"))
 if not yes and released > 0 then print("add --yes to cancel them") end
 exit(failed > 0 and 1 or 0)

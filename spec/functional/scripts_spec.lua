@@ -424,8 +424,8 @@ false there is no time zone `Europe/Nowhere`
             local status
             status, out = shipped("release-no-shows.lua", "show", list, "--yes")
             assert.equal(0, status)
-            assert.truthy(out:find("1 orders came (1 on the list), 1 were released, 1 seats are free again", 1, true),
-                out)
+            assert.truthy(out:find("1 orders arrived (1 on the list), 1 were released, 1 seats are free again", 1,
+                true), out)
             assert.equal(2, c:must(1, "event", "show", "--linearizable").counts.booked)
             assert.equal("late", c:must(1, "order", bob).seats[1].event)
             c:must(1, "cancel", came)
@@ -446,9 +446,9 @@ false there is no time zone `Europe/Nowhere`
                 ('"%s";"19:55"\n%s,19:56\n'):format(ann, bob) } do
                 local status, out = run_list(text, "--yes")
                 assert.equal(0, status)
-                assert.truthy(out:find("2 orders came (2 on the list), 0 were released", 1, true), out)
+                assert.truthy(out:find("2 orders arrived (2 on the list), 0 were released", 1, true), out)
             end
-            for text, said in pairs { [ann .. "\nb0b\n"] = "1 of 2 lines are no order:\n    b0b\n", [""] = "" } do
+            for text, said in pairs { [ann .. "\nb0b\n"] = "1 of 2 lines are not understood:\n    b0b\n", [""] = "" } do
                 local status, out = run_list(text, "--yes")
                 assert.not_equal(0, status)
                 assert.truthy(out:find(said, 1, true), out)
