@@ -162,9 +162,9 @@ local PROGRAMS = { bench = true, check = true, config = true, demo = true, plan 
 function M.misplaced(line)
     if command_of(line) or line:find "^%s*%a+%s*[(,{]" then return nil end -- a command, or Lua
     local word = (line:match "^%s*(%a+)%s+[^=%s]" or line:match "^%s*(%a+)%s*$" or ""):lower()
-    if word == "run" then return "it needs a file: run SCRIPT ARG..." end
+    if word == "run" then return "specify a file: run SCRIPT ARG..." end
     if word == "auth" then return "log in from the shell: usher console --user NAME" end
-    return PROGRAMS[word] and ("this is a program; in the shell: usher %s ..."):format(word) or nil
+    return PROGRAMS[word] and ("run this in the shell: usher %s ..."):format(word) or nil
 end
 
 --- Returns the command that continues a truncated list, and the value of its `--after` option if it has one.
@@ -263,15 +263,14 @@ end
 local DANGEROUS = {
     ["remove-event"] = { "cancel every order of event WHAT and remove it",
         function(words) for _, w in ipairs(words) do if w == "--cancel-orders" then return true end end end },
-    forget = { "replace the id of customer WHAT everywhere and drop the metadata of all their orders" },
-    ["remove-node"] = { "take WHAT out of the cluster" },
-    ["replace-node"] = { "take WHAT out of the cluster for good" },
-    restore = { "replace the state of the whole cluster" },
-    drain = { "stop this node's leadership and its clients" },
+    forget = { "replace the ID of customer WHAT everywhere and delete the metadata of all their orders" },
+    ["remove-node"] = { "remove WHAT from the cluster" },
+    ["replace-node"] = { "permanently remove WHAT from the cluster" },
+    drain = { "move leadership and clients away from this node" },
 }
 
 local function question_of(danger, words)
-    local what = "(which one?)"
+    local what = "(unspecified)"
     for i = #words, 2, -1 do
         if not words[i]:find("^%-") then what = words[i] end
     end
@@ -359,8 +358,8 @@ function M.keep(line)
     return "file"
 end
 
-local FORMATS = { table = "for people", json = "as programs get it", lua = "a Lua table",
-    csv = "rows with commas" }
+local FORMATS = { table = "for people", json = "as clients receive it", lua = "a Lua table",
+    csv = "comma-separated values" }
 
 --- Recognizes a line that the console handles itself. Returns the action ("exit", "format", "formats", "line", "run" or
 --- "history") and its argument, or nil. For "line", the argument is the line to send instead.
@@ -411,7 +410,7 @@ local function with_own(answer, typed)
     end
     before, word = typed:match("^(%s*set%s+)(%a*)$")
     if not before or ("output"):sub(1, #word) ~= word then return answer end
-    items[1] = { text = "output", help = "how this console shows answers" }
+    items[1] = { text = "output", help = "the console's output format" }
     for _, item in ipairs(answer.items or {}) do items[#items + 1] = item end
     return { from = #before, items = items, hint = answer.hint }
 end

@@ -19,10 +19,11 @@ local function find_seats(value)
 end
 
 --- Shortens the map to the height of the screen. It keeps the last line and reports how many are hidden.
-local function fit(lines, room, columns)
-    if #lines <= room then return lines end
-    local out = table.move(lines, 1, room - 2, 1, {})
-    local sign = ("... %d more lines: make the window taller, or see `seats EVENT --full`"):format(#lines - room + 1)
+local function fit(lines, available, columns)
+    if #lines <= available then return lines end
+    local out = table.move(lines, 1, available - 2, 1, {})
+    local sign = ("... %d more lines: make the window taller, or see `seats EVENT --full`")
+        :format(#lines - available + 1)
     out[#out + 1] = width.short(sign, columns)
     out[#out + 1] = lines[#lines]
     return out

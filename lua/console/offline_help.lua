@@ -81,7 +81,7 @@ function M.complete(source, line, answer)
     for _, item in ipairs(answer.items) do add(item.text, item.help) end
     if not first then
         for word in source.usage:gmatch("%f[^\n\0]usher (%l+)") do
-            add(word, "a program: usher " .. word .. " --help")
+            add(word, "see usher " .. word .. " --help")
         end
     end
     return table.concat(lines, "\n")
@@ -109,7 +109,7 @@ function M.manual(source, version)
         (".TH USHER 1 \"\" \"usher %s\""):format(version),
         ".SH NAME\nusher \\- seat reservation node, its console and its clients",
         ".SH SYNOPSIS\n.nf\n" .. troff(source.usage:gsub("\n\n.*", "")) .. "\n.fi",
-        ".SH COMMANDS\nEach is typed behind\n.BR usher ,\non a line of its console, or sent by any Redis client.",
+        ".SH COMMANDS\nType a command after\n.B usher\nor in the console, or send it from any Redis client.",
     }
     for _, definition in ipairs(source.commands) do
         if definition.group ~= "classic" then out[#out + 1] = command_entry(help, definition) end
@@ -117,7 +117,7 @@ function M.manual(source, version)
     out[#out + 1] = ".SH FILES\n.I ./config.lua\nor\n.I /etc/usher/config.lua\n" ..
         "holds the profiles; without one three nodes on localhost are the profile\n.BR default ."
     out[#out + 1] = ".SH ENVIRONMENT\n.BR USHER_ADDR ,\n.BR USHER_PASSWORD ,\n.B USHER_PASSWORD_FILE"
-    out[#out + 1] = ".SH EXIT STATUS\n0: done; 1: refused or failed; 2: not understood."
+    out[#out + 1] = ".SH EXIT STATUS\n0: success; 1: rejected or failed; 2: usage error."
     return table.concat(out, "\n")
 end
 

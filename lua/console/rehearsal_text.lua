@@ -3,9 +3,9 @@ local M = {}
 
 local EXAMPLES = 3
 
-local DIFFERENT = { { "refused_now", "refused now" }, { "granted_now", "granted now" },
-    { "other_seats", "with other seats" }, { "other_price", "with another price" },
-    { "other_hold", "held for another time" } }
+local DIFFERENT = { { "refused_now", "refused now" }, { "granted_now", "now accepted" },
+    { "other_seats", "with different seats" }, { "other_price", "with a different price" },
+    { "other_hold", "held for a different time" } }
 
 local function counted(n, what) return ("%d %s%s"):format(n, what, n == 1 and "" or "s") end
 
@@ -22,7 +22,7 @@ end
 ---@return string
 function M.lines(report)
     local requests = report.requests or 0
-    if requests == 0 then return "no request is on record yet: nothing to rehearse", "" end
+    if requests == 0 then return "there are no recorded requests to rehearse yet", "" end
     if report.same == requests then
         return ("rehearsed: the last %s would be answered as before"):format(counted(requests, "request")), ""
     end
@@ -37,7 +37,8 @@ function M.lines(report)
     end
     for i = 1, math.min(EXAMPLES, #(report.examples or {})) do
         local one = report.examples[i]
-        lines[#lines + 1] = ("  such as `%s`%s"):format(one.command or "?", one.message and ": " .. one.message or "")
+        lines[#lines + 1] = ("  such as `%s`%s"):format(one.command or "?",
+            one.message and ": " .. one.message or "")
     end
     lines[#lines + 1] = "`usher policy rehearse PATH` shows all of it"
     local refused = report.refused_now and report.refused_now.count or 0

@@ -65,17 +65,17 @@ local function wrapped_columns(context, widths)
         return a < b
     end)
     local first, second = order[1], order[2]
-    local room = context.width - (total - widths[first])
-    if room >= COLUMN_MIN then return { [first] = room } end
-    room = second and (room + widths[second]) // 2 or 0
-    if room >= COLUMN_MIN then return { [first] = room, [second] = room } end
+    local available = context.width - (total - widths[first])
+    if available >= COLUMN_MIN then return { [first] = available } end
+    available = second and (available + widths[second]) // 2 or 0
+    if available >= COLUMN_MIN then return { [first] = available, [second] = available } end
 end
 
 --- Appends the lines of one row, wrapping the given columns.
 local function row_lines(lines, list, widths, wrapped)
     local broken, height = {}, 1
-    for j, room in pairs(wrapped) do
-        broken[j] = width.wrap(list[j], room)
+    for j, available in pairs(wrapped) do
+        broken[j] = width.wrap(list[j], available)
         height = math.max(height, #broken[j])
     end
     for i = 1, height do
@@ -116,13 +116,13 @@ local function grid(context, rows, columns)
     end
     local wrapped = wrapped_columns(context, widths)
     if not wrapped then return blocks(context, rows, columns) end
-    for j, room in pairs(wrapped) do widths[j] = room end
+    for j, available in pairs(wrapped) do widths[j] = available end
     row_lines(lines, columns, widths, {})
     for _, list in ipairs(cells) do row_lines(lines, list, widths, wrapped) end
     return table.concat(lines, "\n")
 end
 
-local AREAS = "+ places of areas, which have no seats: `event EVENT` shows each"
+local AREAS = "+ general admission places; `event EVENT` shows each area"
 
 --- Merges the counts of areas into the seat counts, as in 19+480, because separate columns would not fit on a terminal.
 --- Returns the rows, the columns, and a legend if any row has areas.

@@ -38,19 +38,19 @@ local function set_of(list)
 end
 
 --- Returns the character and the colour of a seat.
-local function look(house, seat)
-    if house.own[seat.seat] then return "@", COLOURS.own end
+local function look(map, seat)
+    if map.own[seat.seat] then return "@", COLOURS.own end
     if seat.status ~= "free" then return MARKS[seat.status] or "?", COLOURS[seat.status] or "0" end
     if seat.accessible then return "w", COLOURS.free end
-    local number = #house.categories > 1 and house.numbers[seat.category or ""]
+    local number = #map.categories > 1 and map.numbers[seat.category or ""]
     if number and number <= 9 then return tostring(number), CATEGORY_COLOURS[number] end
     return MARKS.free, COLOURS.free
 end
 
-local function draw_seat(context, house, seat)
-    local text, colour = look(house, seat)
-    house.seen[text] = true
-    if house.changed[seat.seat] then
+local function draw_seat(context, map, seat)
+    local text, colour = look(map, seat)
+    map.seen[text] = true
+    if map.changed[seat.seat] then
         return context.colour and paint(context, text, "7;" .. colour) or text
     end
     return paint(context, text, colour)
@@ -66,24 +66,24 @@ local function row_width(row, step)
 end
 
 --- Returns the columns per seat: 2 if every row fits that way, otherwise 1.
-local function step_of(rows, room)
+local function step_of(rows, available)
     for _, row in ipairs(rows) do
-        if row_width(row, 2) > room then return 1 end
+        if row_width(row, 2) > available then return 1 end
     end
     return 2
 end
 
-local function draw_row(context, house, row, lines)
-    local step, room, used = house.step, house.room, 0
-    local line = width.pad(width.short(row.row, house.name_width, 3), house.name_width + house.gap)
+local function draw_row(context, map, row, lines)
+    local step, available, used = map.step, map.available, 0
+    local line = width.pad(width.short(row.row, map.name_width, 3), map.name_width + map.gap)
     for _, seat in ipairs(row.seats) do
-        if used + step > room then
+        if used + step > available then
             lines[#lines + 1] = line
-            line, used = (" "):rep(house.name_width + house.gap), 0
+            line, used = (" "):rep(map.name_width + map.gap), 0
         end
-        line = line .. (step == 2 and " " or "") .. draw_seat(context, house, seat)
+        line = line .. (step == 2 and " " or "") .. draw_seat(context, map, seat)
         used = used + step
-        if seat.aisle_after and used + 2 * step <= room then
+        if seat.aisle_after and used + 2 * step <= available then
             line, used = line .. (" "):rep(step), used + step
         end
     end
@@ -93,16 +93,16 @@ end
 -- ---- Seat numbers --------------------------------------------------------------------
 
 --- Returns the seat number at each column, or nil if the rows of the section disagree or wrap.
-local function numbers_of(house, rows)
+local function numbers_of(map, rows)
     local numbers, places = {}, {}
     for _, row in ipairs(rows) do
         local at = 0
-        if row_width(row, house.step) > house.room then return nil end
+        if row_width(row, map.step) > map.available then return nil end
         for _, seat in ipairs(row.seats) do
             local number = seat.seat:match("(%d+)$")
             if not number or (numbers[at] or number) ~= number or (places[number] or at) ~= at then return nil end
             numbers[at], places[number] = number, at
-            at = at + house.step + (seat.aisle_after and house.step or 0)
+            at = at + map.step + (seat.aisle_after and map.step or 0)
         end
     end
     return numbers
@@ -110,13 +110,13 @@ end
 
 --- Returns the line above a section with the first and every fifth seat number, or nil if the rows share fewer than
 --- five numbers.
-local function ruler(house, rows)
-    local numbers = numbers_of(house, rows) or {}
+local function ruler(map, rows)
+    local numbers = numbers_of(map, rows) or {}
     local columns = {}
     for at in pairs(numbers) do columns[#columns + 1] = at end
     if #columns < 5 then return nil end
     table.sort(columns)
-    local line = (" "):rep(house.name_width + house.gap + house.step - 1)
+    local line = (" "):rep(map.name_width + map.gap + map.step - 1)
     local start = #line
     for i, at in ipairs(columns) do
         local text = numbers[at]
@@ -145,23 +145,23 @@ function M.counts(context, value)
     return width.flow(parts, "   ", context.width)
 end
 
-local function legend(context, house)
+local function legend(context, map)
     local parts, widths = {}, {}
     local function add(mark, colour, text)
         parts[#parts + 1] = paint(context, mark, colour) .. " " .. text
         widths[#widths + 1] = 1 + 1 + width.of(text)
     end
-    if #house.categories > 1 then
-        for i, name in ipairs(house.categories) do
+    if #map.categories > 1 then
+        for i, name in ipairs(map.categories) do
             if i <= 9 then add(tostring(i), CATEGORY_COLOURS[i], "free, " .. (name ~= "" and name or "no category")) end
         end
-        if #house.categories > 9 then add(".", COLOURS.free, "free, other categories") end
+        if #map.categories > 9 then add(".", COLOURS.free, "free, other categories") end
     else
         add(".", COLOURS.free, "free")
     end
-    if house.seen.w then add("w", COLOURS.free, "free, accessible") end
+    if map.seen.w then add("w", COLOURS.free, "free, accessible") end
     for i = 2, #ORDER do add(MARKS[ORDER[i]], COLOURS[ORDER[i]], ORDER[i]) end
-    if next(house.own) or house.customer then add("@", COLOURS.own, "own") end
+    if next(map.own) or map.customer then add("@", COLOURS.own, "own") end
     return width.flow(parts, "  ", context.width, widths)
 end
 
@@ -196,25 +196,25 @@ end
 ---@return string[] lines
 function M.draw(context, value, changed)
     local numbers, names = categories_of(value.rows)
-    local house = { numbers = numbers, categories = names, own = set_of(value.own), customer = value.own ~= nil,
+    local map = { numbers = numbers, categories = names, own = set_of(value.own), customer = value.own ~= nil,
         changed = changed or {}, seen = {}, name_width = 1 }
     local widest = context.piped and math.huge or math.max(1, math.min(12, context.width // 3))
     for _, row in ipairs(value.rows) do
-        house.name_width = math.min(widest, math.max(house.name_width, width.of(row.row)))
+        map.name_width = math.min(widest, math.max(map.name_width, width.of(row.row)))
     end
-    house.gap = 1
-    house.room = math.max(2, context.width - house.name_width - house.gap)
-    house.step = step_of(value.rows, house.room)
+    map.gap = 1
+    map.available = math.max(2, context.width - map.name_width - map.gap)
+    map.step = step_of(value.rows, map.available)
     local lines = M.counts(context, value)
     for _, section in ipairs(sections_of(value.rows)) do
         if section.name then
             lines[#lines + 1] = context.piped and section.name or width.short(section.name, context.width, 3)
         end
-        lines[#lines + 1] = ruler(house, section.rows)
-        for _, row in ipairs(section.rows) do draw_row(context, house, row, lines) end
+        lines[#lines + 1] = ruler(map, section.rows)
+        for _, row in ipairs(section.rows) do draw_row(context, map, row, lines) end
     end
     M.areas(context, value, lines)
-    if #value.rows > 0 then append(lines, legend(context, house)) end
+    if #value.rows > 0 then append(lines, legend(context, map)) end
     return lines
 end
 

@@ -43,14 +43,14 @@ function M.file(line, from, word_at, argument_at)
     while true do
         at = line:find("%S", at)
         if not at then return nil end
-        local word, behind, closed = word_at(line, at)
+        local word, after, closed = word_at(line, at)
         i = i + 1
         if not closed then return nil end
         if i > 1 and at >= from and line:sub(at, at) == "@" and #word > 1 then
             local argument = argument_at(i)
-            return word, ("%d %d %s"):format(at, behind, argument and IDS[argument.type] and "id" or "text")
+            return word, ("%d %d %s"):format(at, after, argument and IDS[argument.type] and "id" or "text")
         end
-        at = behind
+        at = after
     end
 end
 

@@ -11,7 +11,7 @@ local function context(extra)
     return c
 end
 
-local function house(own)
+local function seat_response(own)
     return { event = "1", index = 5, counts = { free = 4, held = 1, booked = 1, blocked = 0 }, taken = { A2 = "held" },
         own = own, rows = {
             { row = "A", section = "stalls", seats = {
@@ -53,7 +53,7 @@ end)
 
 describe("a seat map", function()
     it("marks categories, aisles, accessible seats and the customer's seats, and has a legend", function()
-        local map = draw(house { "B1" })
+        local map = draw(seat_response { "B1" })
         assert.truthy(map:find("A       1 h   2", 1, true), map) -- an aisle after A2
         assert.truthy(map:find("Balkon  @ w 2", 1, true), map)
         assert.truthy(map:find("1 free, gold  2 free, silver", 1, true), map)
@@ -63,12 +63,12 @@ describe("a seat map", function()
 
     it("fits any width from 20 columns and has the same text with and without colour", function()
         for columns = 20, 90 do
-            local plain = draw(house(), { width = columns })
-            local coloured = draw(house(), { width = columns, colour = true })
+            local plain = draw(seat_response(), { width = columns })
+            local coloured = draw(seat_response(), { width = columns, colour = true })
             assert.equal(plain, (coloured:gsub("\27%[[%d;]*m", "")))
             for line in plain:gmatch("[^\n]+") do assert.is_true(width.of(line) <= columns, line) end
         end
-        assert.truthy(draw(house(), { colour = true }):find("\27%[33mh\27%[0m"))
+        assert.truthy(draw(seat_response(), { colour = true }):find("\27%[33mh\27%[0m"))
     end)
 
     it("shows one line for each general admission area", function()
@@ -136,7 +136,7 @@ describe("tables", function()
             "1      open                                            10        0     0       0\n" ..
             "arena  open    room=the big one, by the river          19+12377  0+3   1+920   0\n" ..
             "               title=The Long Night of Rock\n" ..
-            "+ places of areas, which have no seats: `event EVENT` shows each", draw(rows, { width = 86 }))
+            "+ general admission places; `event EVENT` shows each area", draw(rows, { width = 86 }))
         assert.is_nil(draw({ rows[1] }, { width = 100 }):find("+", 1, true))
     end)
 
@@ -332,7 +332,7 @@ describe("CSV", function()
     it("has a row for each seat of an event", function()
         assert.equal("event,index,seat,status,count\n1,5,A2,held,1", csv { event = "1", index = 5,
             counts = { free = 1 }, taken = { A2 = "held" } })
-        local whole = csv(house())
+        local whole = csv(seat_response())
         assert.truthy(whole:find("^event,index,section,row,seat,status,count,category\n" ..
             "1,5,stalls,A,A1,free,1,gold\n"), whole)
         assert.equal(7, select(2, (whole .. "\n"):gsub("\n", "")))
@@ -355,7 +355,7 @@ describe("streaming output", function()
 
     it("redraws a map in place on a terminal and updates the counts", function()
         live.reset()
-        local first = live.frame(render, "live", "", house(), {}, context())
+        local first = live.frame(render, "live", "", seat_response(), {}, context())
         assert.is_nil(first:find("\27", 1, true))
         local second = live.frame(render, "change", "", change, {}, context())
         local _, lines = first:gsub("\n", "")
@@ -366,7 +366,7 @@ describe("streaming output", function()
 
     it("never draws more lines than the screen has", function()
         live.reset()
-        local text = live.frame(render, "live", "", house(), {}, context { height = 4 })
+        local text = live.frame(render, "live", "", seat_response(), {}, context { height = 4 })
         assert.equal(3, select(2, text:gsub("\n", "")))
     end)
 
