@@ -116,3 +116,13 @@ describe("a rule's time", function()
         assert.error_matches(function() venue "2026-06-01 10:00 Europe/Berln" end, "no time zone `Europe/Berln`")
     end)
 end)
+
+describe("an argument of the type time", function()
+    it("may name a zone", function()
+        local h = test.house { rows = { "A: ...." }, policy = [[return policy { commands = {
+            command { name = "when", args = { { "at", "time" } },
+                run = function(_, req) return { ms = req.at } end } } }]] }
+        assert.equal(utc "2027-07-01 18:00", h:grants("when '2027-07-01 20:00 Europe/Berlin'").ms)
+        h:refuses("when '2027-03-28 02:30 Europe/Berlin'", { code = "BADARG" })
+    end)
+end)

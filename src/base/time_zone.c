@@ -368,7 +368,7 @@ void time_zone_put_rules(struct buf *out)
     refresh_index();
     cache.index.recheck_at_ms = INT64_MAX; /* The names must not be replaced during the loop. */
     for (const char **name = cache.names; name != NULL && *name != NULL; name++) {
-        struct tzif tzif;
+        struct tzif tzif = { 0 };
         if (find_zone(span_of(*name), &tzif, NULL) == 0 && tzif.rule.len > 0) {
             buf_printf(out, "%s %.*s\n", *name, SPAN_ARG(tzif.rule));
         }

@@ -2,6 +2,7 @@
  * lua/usher/rules/common.lua must find the same start. */
 #include "policy/objects/event_time.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/json_read.h"
@@ -71,7 +72,7 @@ void event_time_read(struct span attributes, const char *venue_zone, struct even
     for (size_t i = 0; out->known && i < sizeof zones / sizeof zones[0]; i++) {
         rc = time_zone_offset(zones[i], time.utc_ms / 1000, &out->offset_s, NULL);
         if (rc == 0) {
-            memcpy(out->zone, zones[i].data, zones[i].len);
+            (void)snprintf(out->zone, sizeof out->zone, "%.*s", SPAN_ARG(zones[i]));
         }
         if (rc != ERR_NOTFOUND) {
             break;
