@@ -49,7 +49,12 @@ lint_page() { # the page's modules, with the types in their comments
         build/page/node_modules/.bin/eslint -c .ci/eslint.config.mjs "${list[@]}"
 }
 lint_includes() { lua5.4 .ci/check-includes.lua; }
+<<<<<<< ours
 lint_docs() { lua5.4 .ci/docs.lua --check; }
+=======
+lint_messages() { lua5.4 .ci/check-messages.lua; }
+lint_docs() { lua5.4 .ci/docs.lua --check; } # docs/rules.md is made from annotations
+>>>>>>> theirs
 lint_text() { # no stray white space, no tab, nothing built or otherwise binary, no file over 1 MB
     some "$(git ls-files | wc -l)" text &&
         ! git grep -nIP '[ \t]+$|\t' -- '*.c' '*.h' '*.lua' '*.md' '*.txt' '*.cmake' dev .ci &&
@@ -64,6 +69,7 @@ lint_quick() {
         say "not checked: the form of C files, for which clang-format 14 is needed"
     fi
     step includes lint_includes
+    step messages lint_messages
     step luacheck lint_lua
     step page lint_page
     step docs lint_docs
