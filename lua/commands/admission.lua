@@ -5,7 +5,7 @@ local helpers = require "engine.order_helpers"
 local function admissions() return require "engine.admissions" end
 
 -- Formats milliseconds since 1970 as "2026-05-01T19:42:10Z".
-local function text_of(ms)
+local function format_time(ms)
     local calendar, seconds = require "engine.calendar", ms // 1000
     local year, month, day = calendar.date(seconds // 86400)
     return ("%04d-%02d-%02dT%02d:%02d:%02dZ"):format(year, month, day, seconds // 3600 % 24, seconds // 60 % 60,
@@ -19,8 +19,8 @@ local function event_of(req)
     local event = req.order.seats[1].event
     for _, place in ipairs(req.order.seats) do
         if place.event ~= event then
-            deny { code = "BADARG", message = "the order is for several events",
-                hint = ("say for which it is: --event %s"):format(event.id) }
+            deny { code = "BADARG", message = "the order spans several events",
+                hint = ("specify one, for example --event %s"):format(event.id) }
         end
     end
     return event
@@ -45,7 +45,7 @@ end
 
 --- Builds the response: the order's tickets for one event and their check-in status. The order's ID is raw JSON,
 --- because otherwise the engine would respond to a repeated request with the order itself.
-local function shown(tx, order, event, admitted)
+local function admission_status(tx, order, event, admitted)
     local out = { order = tx:raw(json.encode(order.id)), event = event.id, customer = order.customer,
         places = 0, admitted = 0, seats = json.list {} }
     for _, place in ipairs(order.seats) do
@@ -61,7 +61,7 @@ local function shown(tx, order, event, admitted)
 end
 
 -- Rejects a ticket that was already used. The error says when and where, and which tickets are still unused.
-local function refuse_again(order, event, admitted, place, one)
+local function deny_used_ticket(order, event, admitted, place, one)
     local left = {}
     for _, other in ipairs(order.seats) do
         local used = admitted[admissions().key(other)]
@@ -72,17 +72,17 @@ local function refuse_again(order, event, admitted, place, one)
         end
     end
     deny { code = "CONFLICT", seat = place.seat or place.area.label,
-        message = ("SEAT was admitted at %s%s"):format(text_of(one.at), one.door and ", door " .. one.door or ""),
-        hint = #left > 0 and ("not in yet: %s"):format(table.concat(left, " "))
-            or "each ticket is good once; admit --undo takes a mistake back" }
+        message = ("SEAT was admitted at %s%s"):format(format_time(one.at), one.door and ", door " .. one.door or ""),
+        hint = #left > 0 and ("not admitted yet: %s"):format(table.concat(left, " "))
+            or "each ticket can be used only once; admit --undo reverts a check-in" }
 end
 
-local function let_in(tx, req, event, places, admitted)
+local function check_in(tx, req, event, places, admitted)
     for _, place in ipairs(places) do
         local key = admissions().key(place)
         local one = admitted[key]
         if one and one.count + place.count > admissions().places_of(req.order.seats, key) then
-            refuse_again(req.order, event, admitted, place, one)
+            deny_used_ticket(req.order, event, admitted, place, one)
         end
     end
     for _, place in ipairs(places) do
@@ -92,7 +92,7 @@ local function let_in(tx, req, event, places, admitted)
     end
 end
 
-local function take_back(places, admitted)
+local function undo_check_in(places, admitted)
     for _, place in ipairs(places) do
         local one = admitted[admissions().key(place)]
         if one then one.count = math.max(0, one.count - place.count) end
@@ -104,28 +104,28 @@ local DOOR_BYTES_MAX = 64
 local function admit(tx, req)
     local order = req.order
     if req.door and (#req.door > DOOR_BYTES_MAX or req.door:find "%c") then
-        deny { code = "BADARG", message = ("--door is a name of at most %d bytes"):format(DOOR_BYTES_MAX) }
+        deny { code = "BADARG", message = ("--door must be a name of at most %d bytes"):format(DOOR_BYTES_MAX) }
     end
     helpers.need_live(order)
     if order.status == "held" then
-        deny { code = "CONFLICT", message = "the order is held and not booked: it is no ticket yet",
+        deny { code = "CONFLICT", message = "the order is only held, so its tickets are not valid yet",
             hint = ("confirm %s"):format(order.id) }
     end
     local event = event_of(req)
     local places, admitted = places_of(req, event), admissions().read(tx, order)
     if req.undo then
-        take_back(places, admitted)
+        undo_check_in(places, admitted)
     else
-        let_in(tx, req, event, places, admitted)
+        check_in(tx, req, event, places, admitted)
     end
     admissions().write(tx, order, admitted)
-    return shown(tx, order, event, admitted)
+    return admission_status(tx, order, event, admitted)
 end
 
 --- Lists the orders that have check-ins, in the order of sale. With --order, returns that order even if it has none.
 local function list_admitted(tx, req)
     if req.order then
-        return json.list { shown(tx, req.order, req.event, admissions().read(tx, req.order)) }
+        return json.list { admission_status(tx, req.order, req.event, admissions().read(tx, req.order)) }
     end
     local list, last, more = {}, nil, false
     for order in tx:each_order { event = req.event, status = "booked", after = req.after } do
@@ -134,7 +134,7 @@ local function list_admitted(tx, req)
             break
         end
         last = order.id
-        local one = shown(tx, order, req.event, admissions().read(tx, order))
+        local one = admission_status(tx, order, req.event, admissions().read(tx, order))
         if one.admitted > 0 then list[#list + 1] = one end
     end
     return helpers.list(list, more, more and ("admissions %s --after %s"):format(req.event.id, last))
@@ -164,7 +164,9 @@ return {
             CONFLICT = "A ticket was already admitted, or the order is not booked.",
         },
         run = admit,
-        again = function(tx, req) return shown(tx, req.order, event_of(req), admissions().read(tx, req.order)) end,
+        again = function(tx, req)
+            return admission_status(tx, req.order, event_of(req), admissions().read(tx, req.order))
+        end,
     },
     command {
         name = "admissions", group = "orders", kind = "transaction", access = "operator", read = "local",

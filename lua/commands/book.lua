@@ -21,9 +21,9 @@ local function own_order(req)
     local order
     for _, place in ipairs(req.seats) do
         local seat = place.seat
-        local on_it = seat and seat.order
-        if not on_it or on_it.customer ~= req.customer or (order and on_it ~= order) then return nil end
-        order = on_it
+        local seat_order = seat and seat.order
+        if not seat_order or seat_order.customer ~= req.customer or (order and seat_order ~= order) then return nil end
+        order = seat_order
     end
     if not order or #order.seats ~= #req.seats then return nil end
     local asked = tickets_of(req.seats)
@@ -34,7 +34,7 @@ local function own_order(req)
 end
 
 -- Returns whether the rules would allow `seats` instead of the requested ones, with the same ticket types.
-local function granted(tx, req, hold, seats)
+local function is_allowed(tx, req, hold, seats)
     local places = {}
     for k, seat in ipairs(seats) do places[k] = { seat = seat, type = req.seats[k].type } end
     return tx:judge { verb = "take", customer = req.customer, seats = places, hold = hold,
@@ -43,7 +43,7 @@ end
 
 -- Formats seats as command arguments, with the requested ticket types. `plain` means that all of them are at the
 -- command's own event, so none needs an event prefix.
-local function words_of(req, seats, plain)
+local function seat_arguments(req, seats, plain)
     local words = json.list {}
     for k, seat in ipairs(seats) do
         local label, kind = seat.label, req.seats[k].type
@@ -65,14 +65,14 @@ local function alternative_to(tx, req, hold)
     local settings, plain = tx:settings(event), one and event == req.event
     local judged = not one or #settings.rules > 0 or settings.price ~= nil
     for _, seats in ipairs(one and tx:near(first.seat, #req.seats, judged and 6 or 1) or {}) do
-        if not judged or granted(tx, req, hold, seats) then return words_of(req, seats, plain) end
+        if not judged or is_allowed(tx, req, hold, seats) then return seat_arguments(req, seats, plain) end
     end
     local seats = alternatives.find(tx, req.seats, { customer = req.customer, hold = hold })
-    return seats and (not judged or granted(tx, req, hold, seats)) and words_of(req, seats, plain) or nil
+    return seats and (not judged or is_allowed(tx, req, hold, seats)) and seat_arguments(req, seats, plain) or nil
 end
 
 -- Adds available alternatives to the rejection of a taken seat or a full area.
-local function offer_instead(tx, req, hold, denial)
+local function add_alternatives(tx, req, hold, denial)
     local words, field, how = denial.alternative or alternative_to(tx, req, hold), "free_nearby", "free nearby: "
     if not words then
         local request = { verb = "take", customer = req.customer, seats = req.seats, gains = req.seats, hold = hold,
@@ -87,7 +87,7 @@ end
 
 --- Handles a rejection by tx:take. Returns the customer's own order if it already has these seats. Otherwise raises the
 --- rejection again with a better hint.
-local function refused(tx, req, hold, denial)
+local function handle_rejection(tx, req, hold, denial)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" then error(denial, 0) end
     local order = own_order(req)
     if order and order.status == (hold and "held" or "booked") then
@@ -95,10 +95,10 @@ local function refused(tx, req, hold, denial)
     end
     if order then
         denial.hint = order.status == "held"
-            and "this customer holds exactly these seats already: confirm that order"
-            or "this customer has booked exactly these seats already"
+            and "this customer already holds exactly these seats: confirm that order"
+            or "this customer has already booked exactly these seats"
     else
-        offer_instead(tx, req, hold, denial)
+        add_alternatives(tx, req, hold, denial)
     end
     error(denial, 0)
 end
@@ -107,14 +107,14 @@ local function hold(tx, req)
     local ok, order = pcall(tx.take, tx,
         { customer = req.customer, seats = req.seats, hold = req.ttl or true, metadata = req.metadata })
     if ok then return order end
-    return refused(tx, req, req.ttl or helpers.hold_ttl(tx, req.seats), order)
+    return handle_rejection(tx, req, req.ttl or helpers.hold_ttl(tx, req.seats), order)
 end
 
 local function book(tx, req)
     local ok, order = pcall(tx.take, tx,
         { customer = req.customer, seats = req.seats, metadata = req.metadata })
     if ok then return order end
-    return refused(tx, req, nil, order)
+    return handle_rejection(tx, req, nil, order)
 end
 
 -- ---- best ---------------------------------------------------------------------
@@ -124,7 +124,7 @@ local function events_of(tx, text)
     for id in (text .. ","):gmatch("([^,]*),") do
         local event = tx:event(id)
         if not event then deny { code = "NOTFOUND", message = ("there is no event '%s'"):format(id) } end
-        if seen[id] then deny { code = "BADARG", message = ("event '%s' is named twice"):format(id) } end
+        if seen[id] then deny { code = "BADARG", message = ("event '%s' is listed twice"):format(id) } end
         seen[id] = true
         out[#out + 1] = event
     end
@@ -132,43 +132,43 @@ local function events_of(tx, text)
 end
 
 -- Returns the default duration of a hold that spans these events, which is the shortest of their `hold_ttl`.
-local function least_ttl(tx, events)
+local function shortest_ttl(tx, events)
     local least = math.huge
     for _, event in ipairs(events) do least = math.min(least, tx:settings(event).hold_ttl) end
     return least
 end
 
 -- Rejects a `best` request that found no seats. If one rule rejected every block, its own message is the most useful.
-local function refuse_best(req, reason, why)
+local function deny_best(req, reason, why)
     local denial = why and why.denial or {}
     deny { code = denial.code or why and "DENIED" or "TAKEN", message = denial.message or reason,
         rule = why and why.rule, policy = denial.policy, seat = denial.seat,
         hint = denial.hint or not denial.seat and denial.otherwise
-            or req.split and "ask for fewer, or for another category"
-            or "ask for fewer, for another category, or with --split" }
+            or req.split and "try fewer seats or another category"
+            or "try fewer seats, another category, or --split" }
 end
 
 local function best(tx, req)
     local count, types = req.count, nil
     if #(req.tickets or {}) > 0 then count, types = helpers.party(count, req.tickets) end
-    if count < 1 or req.count < 0 then deny { code = "BADARG", message = "count: at least 1 seat" } end
+    if count < 1 or req.count < 0 then deny { code = "BADARG", message = "the count must be at least 1" } end
     if req.book and req.ttl then
-        deny { code = "BADARG", message = "--ttl and --book exclude each other",
-            hint = "a booking has no end" }
+        deny { code = "BADARG", message = "--ttl and --book cannot be combined",
+            hint = "a booking does not expire" }
     end
     local events = events_of(tx, req.events)
     local settings = tx:settings(events[1]).best or {}
-    local ttl = not req.book and (req.ttl or least_ttl(tx, events)) or nil
+    local ttl = not req.book and (req.ttl or shortest_ttl(tx, events)) or nil
     local seats, reason, why = tx:best { event = #events > 1 and events or events[1],
         customer = req.customer, count = count, types = types, category = req.category, split = req.split,
         hold = ttl, score = settings.score, orphans = settings.orphans }
     local choices = seats and { types and helpers.with_types(seats, types) or seats }
         or #events == 1 and helpers.areas_for(events[1], req.category, count, types) or {}
-    if #choices == 0 then refuse_best(req, reason, why) end
+    if #choices == 0 then deny_best(req, reason, why) end
     local order, denial = helpers.take_first(tx, choices,
         { customer = req.customer, hold = ttl, metadata = req.metadata })
     -- Report why the numbered seats, the first choice, failed.
-    if not order and why then refuse_best(req, reason, why) end
+    if not order and why then deny_best(req, reason, why) end
     return order or error(denial, 0)
 end
 
@@ -178,7 +178,7 @@ local function extend(tx, req)
     local order = req.order
     helpers.need_live(order)
     if order.status == "booked" then
-        deny { code = "CONFLICT", message = "the order is booked: there is no hold to extend" }
+        deny { code = "CONFLICT", message = "the order is booked, so there is no hold to extend" }
     end
     local ends_at = tx.now + (req.ttl or helpers.hold_ttl(tx, order.seats))
     if ends_at < order.expires_at then return helpers.with(tx, order, { already = true }) end
@@ -186,7 +186,7 @@ local function extend(tx, req)
 end
 
 --- Returns whether the hold has run out, which can happen shortly before the order is marked as expired.
-local function lapsed(tx, order)
+local function has_expired(tx, order)
     return order.status == "expired" or (order.status == "held" and order.expires_at <= tx.now)
 end
 
@@ -196,9 +196,9 @@ local function check_late(tx, order)
     if not event then return end
     local all = true
     for _, place in ipairs(order.seats) do all = all and place.event == event end
-    deny { code = "EXPIRED", hint = "take them again",
-        message = all and "the hold has expired and its seats are given up"
-            or ("the hold has expired and its seats are given up: event %s confirms no hold late"):format(event.id) }
+    deny { code = "EXPIRED", hint = "hold the seats again",
+        message = all and "the hold has expired and its seats were released"
+            or ("the hold has expired, and event %s does not allow late confirmation"):format(event.id) }
 end
 
 local function confirm_order(tx, order, req)
@@ -206,8 +206,9 @@ local function confirm_order(tx, order, req)
     if order.status == "booked" and not metadata then
         return helpers.with(tx, order, { already = true })
     elseif order.status == "booked" then
-        deny { code = "CONFLICT", message = "the order is booked already", hint = "set-order changes its metadata" }
-    elseif not lapsed(tx, order) then
+        deny { code = "CONFLICT", message = "the order is already booked",
+            hint = "use set-order to change its metadata" }
+    elseif not has_expired(tx, order) then
         helpers.need_live(order)
         return tx:confirm(order, { metadata = metadata })
     end
@@ -219,7 +220,7 @@ end
 local function check_price(wanted, price, booked)
     if wanted and wanted ~= price then
         deny { code = "CONFLICT", message = ("the order costs %d, not %d"):format(price, wanted),
-            hint = booked and "it is booked already" or ("confirm it with --price %d"):format(price) }
+            hint = booked and "it is already booked" or ("confirm it with --price %d"):format(price) }
     end
 end
 
@@ -227,7 +228,7 @@ end
 local function basket(req)
     local orders, sum, seen = json.list { req.order, table.unpack(req.others) }, 0, {}
     for _, order in ipairs(orders) do
-        if seen[order.id] then deny { code = "BADARG", message = ("order %s is named twice"):format(order.id) } end
+        if seen[order.id] then deny { code = "BADARG", message = ("order %s is listed twice"):format(order.id) } end
         if order.currency ~= orders[1].currency then
             deny { code = "CONFLICT", message = "these orders have different currencies",
                 hint = "confirm them one by one" }

@@ -14,7 +14,7 @@ local function zones() return require "engine.time_zone" end
 local function shown(value) return (type(value) == "table" and json.encode(value) or tostring(value)):sub(1, 60) end
 
 local function deny_start(start, hint)
-    deny { code = "BADARG", message = ("the attribute start is no time: '%s'"):format(shown(start)),
+    deny { code = "BADARG", message = ("the attribute start is not a valid time: '%s'"):format(shown(start)),
         hint = hint or START_HINT }
 end
 
@@ -28,7 +28,7 @@ end
 local function check_numeric_start(start)
     local ms = math.tointeger(start)
     if start >= SECONDS_MIN and start < SECONDS_MAX then
-        deny_start(start, ("that is seconds since 1970; in ms it is %d"):format(start * 1000 // 1))
+        deny_start(start, ("that looks like seconds since 1970; in milliseconds it is %d"):format(start * 1000 // 1))
     elseif not ms or ms < START_MIN_MS or ms > START_MAX_MS then
         deny_start(start)
     end
@@ -85,7 +85,7 @@ local function merged(event, merge)
     local changes = json.decode(helpers.object_text(merge, "merge"))
     local given = require("engine.cjson").decode(merge) -- This decoder keeps nulls. Older nodes lack it.
     if next(given) == nil then
-        deny { code = "BADARG", message = "--merge changes nothing", hint = "--attributes sets all there are" }
+        deny { code = "BADARG", message = "--merge is empty", hint = "name the attributes to change" }
     end
     for key in pairs(given) do own[key] = changes[key] end
     check_time(own, event.attributes)
@@ -105,19 +105,19 @@ local function chart_for(tx, req)
         end
         return req.chart
     end
-    local house = plan.parse(req.chart)
+    local parsed = plan.parse(req.chart)
     local id, n = req.id, 1
     while tx:chart(id) do -- A removed event with the same ID may have left its chart.
         n = n + 1
         id = ("%s-%d"):format(req.id, n)
     end
-    tx:chart_put(id, house)
+    tx:chart_put(id, parsed)
     return id
 end
 
 local function add_event(tx, req)
     if tx:event(req.id) then
-        deny { code = "CONFLICT", message = ("there is an event '%s' already"):format(req.id),
+        deny { code = "CONFLICT", message = ("event '%s' already exists"):format(req.id),
             hint = "change it with set-event" }
     end
     return tx:event_put {
@@ -144,9 +144,9 @@ local function change_chart(tx, req)
         local lost = changes.lost[i]
         seats[i] = lost.order and ("%s (order %s)"):format(lost.seat, lost.order) or lost.seat .. " (blocked)"
     end
-    deny { code = "CONFLICT", message = ("the new chart has no place for %s%s"):format(table.concat(seats, ", "),
+    deny { code = "CONFLICT", message = ("the new chart has no seat for %s%s"):format(table.concat(seats, ", "),
         #changes.lost > 5 and (" and %d more"):format(#changes.lost - 5) or ""),
-        hint = "move or unblock them first, or give their seats the same alias in both charts; --dry-run shows all" }
+        hint = "move or unblock them first, or give their seats the same alias in both charts; --dry-run lists them" }
 end
 
 local function set_event(tx, req)
@@ -154,7 +154,7 @@ local function set_event(tx, req)
         deny { code = "BADARG", message = "nothing to set",
             hint = "give --attributes, --merge, --rules or --chart" }
     elseif req.attributes and req.merge then
-        deny { code = "BADARG", message = "--attributes sets all of them, --merge some: give one" }
+        deny { code = "BADARG", message = "--attributes and --merge cannot be combined" }
     end
     local changes = change_chart(tx, req)
     if req.attributes or req.merge or req.rules or not changes then
@@ -202,9 +202,9 @@ local function remove_event(tx, req)
         local live = #tx:orders { event = req.event, status = "live" }
         if live > 0 then
             deny { code = "CONFLICT",
-                message = ("event '%s' has %s%d live order%s"):format(id,
+                message = ("event '%s' has %s%d active order%s"):format(id,
                     live == helpers.LIST_MAX and "at least " or "", live, live == 1 and "" or "s"),
-                hint = "close-event stops the sale; --cancel-orders ends them all" }
+                hint = "use --cancel-orders to cancel them, or close-event to only stop the sale" }
         end
     end
     if not (waiting_list.clear(tx, req.event) and queue.clear(tx, req.event)) then
@@ -250,7 +250,7 @@ local ATTRIBUTES = { "attributes", "json",
 local function own_seats(tx, req)
     if not req.customer then return nil end
     if tx.user.access ~= "operator" and tx.user.access ~= "admin" then
-        deny { code = "NOPERM", message = "only an operator sees which seats a customer has",
+        deny { code = "NOPERM", message = "only an operator can see which seats a customer has",
             hint = "leave out --customer" }
     end
     local labels = json.list {}

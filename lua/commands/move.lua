@@ -6,16 +6,16 @@ local function admissions() return require "engine.admissions" end
 
 --- Reads the arguments FROM TO [FROM TO]... Each new seat inherits the ticket type of the seat that it replaces.
 --- Returns three lists: all places of the order after the move, the places that it gives up, and their replacements.
-local function pairs_of(order, seats)
+local function read_pairs(order, seats)
     if #seats % 2 ~= 0 then
-        deny { code = "BADARG", message = "seats come in pairs: FROM TO, FROM TO ...",
+        deny { code = "BADARG", message = "seats must be given in pairs: FROM TO [FROM TO]...",
             hint = "for example: move 7H2K A1 B1 A2 B2" }
     end
     local from, to = {}, {}
     for i = 1, #seats, 2 do
         local a, b = seats[i], seats[i + 1]
         if a.count ~= b.count then
-            deny { code = "BADARG", message = ("%s is %d places and %s is %d"):format(a.label, a.count,
+            deny { code = "BADARG", message = ("%s has %d places but %s has %d"):format(a.label, a.count,
                 b.label, b.count) }
         end
         from[#from + 1], to[#to + 1] = a, b
@@ -39,14 +39,14 @@ local function move(tx, req)
     local order = req.order
     helpers.need_live(order)
     local seats, admitted = order.seats, admissions().read(tx, order)
-    local all, from, to = pairs_of(order, req.seats)
+    local all, from, to = read_pairs(order, req.seats)
     order = tx:reseat(order, all)
     admissions().follow(tx, order, admitted, seats, from, to)
     return order
 end
 
 -- Returns those of `seats` that the order does not have yet.
-local function gains_of(order, seats)
+local function new_places(order, seats)
     local has, gains = {}, {}
     for _, place in ipairs(order.seats) do has[place.seat or place.area] = true end
     for _, place in ipairs(seats) do
@@ -75,8 +75,8 @@ local function nearest(tx, order, seats, gains)
 end
 
 -- Adds available alternatives to a rejection if one of the new seats is taken. Returns the rejection.
-local function offer_instead(tx, order, seats, denial)
-    local gains = gains_of(order, seats)
+local function add_alternatives(tx, order, seats, denial)
+    local gains = new_places(order, seats)
     if type(denial) ~= "table" or denial.code ~= "TAKEN" or denial.alternative or #gains == 0 then return denial end
     local found = nearest(tx, order, seats, gains)
         or require("engine.alternatives").find(tx, gains, { customer = order.customer, order = order })
@@ -89,7 +89,7 @@ local function offer_instead(tx, order, seats, denial)
 end
 
 -- Returns the order's places plus `seats`. Places in the same area with the same ticket type are added up.
-local function with_more(order, seats)
+local function with_added(order, seats)
     local all, at = {}, {}
     for _, list in ipairs { order.seats, seats } do
         for _, place in ipairs(list) do
@@ -112,19 +112,19 @@ local function set_seats(tx, req)
     helpers.need_live(order)
     if order.status == "booked" then
         deny { code = "CONFLICT", message = "the order is booked",
-            hint = "move changes its seats, cancel gives some back" }
+            hint = "use move to change its seats, or cancel to free some" }
     elseif order.expires_at <= tx.now then
-        deny { code = "EXPIRED", message = "the hold has expired", hint = "take the seats again" }
+        deny { code = "EXPIRED", message = "the hold has expired", hint = "hold the seats again" }
     end
-    local seats = req.add and with_more(order, req.seats) or req.seats
+    local seats = req.add and with_added(order, req.seats) or req.seats
     local done, answer = pcall(tx.reseat, tx, order, seats)
     if done then return answer end
-    error(offer_instead(tx, order, seats, answer), 0)
+    error(add_alternatives(tx, order, seats, answer), 0)
 end
 
 local function swap(tx, req)
     if req.order == req.other then
-        deny { code = "BADARG", message = "both orders are the same: there is nothing to swap" }
+        deny { code = "BADARG", message = "cannot swap an order with itself" }
     end
     helpers.need_live(req.order)
     helpers.need_live(req.other)
@@ -142,7 +142,7 @@ local function split(tx, req)
     helpers.need_live(req.order)
     local rest, found = helpers.without(req.order, req.seats)
     if #rest == 0 then
-        deny { code = "BADARG", message = "these are all its seats: nothing would be left in the order" }
+        deny { code = "BADARG", message = "cannot split off all seats of an order" }
     end
     local seats, admitted = req.order.seats, admissions().read(tx, req.order)
     local new = tx:split(req.order, found)

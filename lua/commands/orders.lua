@@ -5,7 +5,7 @@ local waiting_list = require "engine.waiting_list"
 
 local function limit_of(req)
     if req.limit and (req.limit < 1 or req.limit > helpers.LIST_MAX) then
-        deny { code = "BADARG", message = ("--limit is 1 to %d"):format(helpers.LIST_MAX) }
+        deny { code = "BADARG", message = ("--limit must be between 1 and %d"):format(helpers.LIST_MAX) }
     end
     return req.limit or helpers.LIST_MAX
 end
@@ -106,7 +106,7 @@ local function forget(tx, req)
     if #tx:orders { customer = req.customer, limit = 1 } > 0 then
         tx:forget(req.customer, replacement)
     elseif not (waited or queued or kept) then
-        deny { code = "NOTFOUND", message = "no order is known of this customer, nor a place in a line" }
+        deny { code = "NOTFOUND", message = "this customer has no orders and is not on any waiting list or queue" }
     end
     return { forgotten = true, customer = replacement }
 end

@@ -1,6 +1,6 @@
 --- The transactions behind `policy deploy`, `rollback`, `list` and `show` (lua/commands/node/policy.lua). A bundle
 --- cannot replace these commands, so a bad policy can always be rolled back.
-local KEPT = 16
+local VERSIONS_STORED = 16
 
 --- Returns a table from file names to text. `source` is such a table as JSON, or the text of a single policy.lua.
 local function files_of(source)
@@ -9,7 +9,8 @@ local function files_of(source)
     if type(files) ~= "table" then deny { code = "BADARG", message = "source: " .. tostring(message) } end
     for name, text in pairs(files) do
         if type(name) ~= "string" or type(text) ~= "string" or not name:find("^[%w_%-][%w_%-/]*%.lua$") then
-            deny { code = "BADARG", message = ("source: '%s' is no Lua file of a bundle"):format(tostring(name)),
+            deny { code = "BADARG",
+                message = ("source: '%s' is not a valid name for a Lua file in a bundle"):format(tostring(name)),
                 hint = "a bundle is {\"policy.lua\": \"text\", \"module.lua\": \"text\"}" }
         end
     end
@@ -29,14 +30,14 @@ local function expect(tx, req)
     local version, record = newest(tx)
     if req.expect and req.expect ~= version then
         deny { code = "CONFLICT",
-            message = ("version %d was expected, but version %d of %s is there"):format(req.expect, version,
-                record and record.author ~= "" and record.author or "nobody in particular"),
-            hint = "`policy diff` shows how yours differs; deploy again if it still fits" }
+            message = ("expected version %d, but the newest is version %d by %s"):format(req.expect, version,
+                record and record.author ~= "" and record.author or "an unnamed user"),
+            hint = "check the difference with `policy diff`, then deploy again" }
     end
     return version
 end
 
-local function same(a, b)
+local function same_files(a, b)
     for name, text in pairs(a) do
         if b[name] ~= text then return false end
     end
@@ -46,7 +47,7 @@ local function same(a, b)
     return true
 end
 
-local function answer(tx, version, extra)
+local function version_response(tx, version, extra)
     local record = tx:policy_record(version)
     local out = { version = version, sha256 = record.sha256, author = record.author, time = record.time }
     for key, value in pairs(extra or {}) do out[key] = value end
@@ -55,13 +56,13 @@ end
 
 local function put(tx, req, files, extra)
     local before = expect(tx, req)
-    if before > 0 and same(files, tx:policy_files(before)) then
-        return answer(tx, before, { already = true })
+    if before > 0 and same_files(files, tx:policy_files(before)) then
+        return version_response(tx, before, { already = true })
     end
     extra = extra or {}
     local version = tx:policy_put(files, req.author, extra.restored)
     extra.before = before
-    return answer(tx, version, extra)
+    return version_response(tx, version, extra)
 end
 
 local function deploy(tx, req) return put(tx, req, files_of(req.source)) end
@@ -72,7 +73,7 @@ local function source_of(tx, version)
     local record = version > 0 and tx:policy_record(version)
     if not record then return nil end
     if record.restored then return record.restored >= 0 and record.restored or nil end
-    for v = version - 1, math.max(1, version - KEPT + 1), -1 do
+    for v = version - 1, math.max(1, version - VERSIONS_STORED + 1), -1 do
         local old = tx:policy_record(v)
         if old and old.sha256 == record.sha256 then return v end
     end
@@ -99,17 +100,17 @@ end
 local function rollback(tx, req)
     local version = newest(tx)
     if version == 0 then
-        deny { code = "NOTFOUND", message = "no policy was ever deployed here: the default one is active" }
+        deny { code = "NOTFOUND", message = "no policy has been deployed, so the default policy is active" }
     end
     local to = restored(tx, req, version)
     if not to then
-        deny { code = "NOTFOUND", message = ("there is nothing before version %d"):format(version),
-            hint = "`policy list` shows what is kept; `policy deploy` deploys a file" }
+        deny { code = "NOTFOUND", message = ("there is no version before version %d"):format(version),
+            hint = "`policy list` shows the stored versions" }
     end
     local files = content(tx, to)
     if not files then
-        deny { code = "NOTFOUND", message = ("version %d is not kept"):format(to),
-            hint = "`policy list` shows what is" }
+        deny { code = "NOTFOUND", message = ("version %d is not stored"):format(to),
+            hint = "`policy list` shows the stored versions" }
     end
     return put(tx, req, files, { restored = to })
 end
@@ -120,33 +121,33 @@ end
 
 local function version_with(tx, req, files)
     local last = newest(tx)
-    local from, to = last, math.max(1, last - KEPT + 1)
+    local from, to = last, math.max(1, last - VERSIONS_STORED + 1)
     if req.expect then from, to = math.min(req.expect + 1, last), math.max(req.expect, to) end
     for version = from, to, -1 do
         local kept = content(tx, version)
-        if kept and same(files, kept) then return version end
+        if kept and same_files(files, kept) then return version end
     end
 end
 
-local function answer_again(tx, req, files, extra)
+local function repeated_response(tx, req, files, extra)
     local version = files and version_with(tx, req, files)
     if not version then return { already = true } end
-    return answer(tx, version, extra)
+    return version_response(tx, version, extra)
 end
 
-local function deploy_again(tx, req) return answer_again(tx, req, files_of(req.source)) end
+local function deploy_again(tx, req) return repeated_response(tx, req, files_of(req.source)) end
 
 local function rollback_again(tx, req)
     local to = req.version or req.expect and restored(tx, req, req.expect)
-    return answer_again(tx, req, to and content(tx, to), { restored = to })
+    return repeated_response(tx, req, to and content(tx, to), { restored = to })
 end
 
 -- Builds the response for a version, including the policy's name and the version that it restored.
-local function described(tx, version, extra)
+local function version_details(tx, version, extra)
     local record = tx:policy_record(version)
     extra.name = record.name
     extra.restored = record.restored and record.restored >= 0 and record.restored or nil
-    return answer(tx, version, extra)
+    return version_response(tx, version, extra)
 end
 
 -- Releases before 0.3.0 reject these keys of a definition, so copies leave them out.
@@ -178,13 +179,13 @@ local function policies(tx, req)
     elseif req.version then
         local record = req.version > 0 and tx:policy_record(req.version)
         if not record then
-            deny { code = "NOTFOUND", message = ("version %d is not kept"):format(req.version),
-                hint = "`policy list` shows what is" }
+            deny { code = "NOTFOUND", message = ("version %d is not stored"):format(req.version),
+                hint = "`policy list` shows the stored versions" }
         end
-        return described(tx, req.version, { files = tx:policy_files(req.version), active = req.version == last })
+        return version_details(tx, req.version, { files = tx:policy_files(req.version), active = req.version == last })
     end
     local list = json.list {}
-    for version = last, math.max(1, last - KEPT + 1), -1 do
+    for version = last, math.max(1, last - VERSIONS_STORED + 1), -1 do
         local record = tx:policy_record(version)
         if record then
             local names, bytes = json.list {}, 0
@@ -192,7 +193,7 @@ local function policies(tx, req)
                 names[#names + 1] = name
                 bytes = bytes + #text
             end
-            list[#list + 1] = described(tx, version, { active = version == last, files = names, bytes = bytes })
+            list[#list + 1] = version_details(tx, version, { active = version == last, files = names, bytes = bytes })
         end
     end
     return list

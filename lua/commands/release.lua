@@ -2,7 +2,7 @@
 local helpers = require "engine.order_helpers"
 
 --- Returns the order's places that `seats` names, or nil if the request applies to the whole order.
-local function part_of(order, seats)
+local function selected_places(order, seats)
     if #seats == 0 then return nil end
     local rest, found = helpers.without(order, seats)
     return #rest > 0 and found or nil
@@ -11,12 +11,12 @@ end
 -- Releases some places of a hold. The seats are split into a separate order, which is then released. This leaves a
 -- record of who held each seat and for how long, which rules.rehold needs.
 local function release_some(tx, order, places)
-    local seats, heads = {}, {}
+    local seats, area_places = {}, {}
     for _, place in ipairs(places) do
-        local list = place.seat and seats or heads
+        local list = place.seat and seats or area_places
         list[#list + 1] = place
     end
-    if #heads > 0 then tx:finish(order, "released", heads) end
+    if #area_places > 0 then tx:finish(order, "released", area_places) end
     if #seats > 0 then tx:finish(tx:split(order, seats, { rules = false, hook = false }), "released") end
     return order
 end
@@ -25,10 +25,10 @@ local function finish(tx, order, how, seats)
     if order.status == how and #seats == 0 then return helpers.with(tx, order, { already = true }) end
     helpers.need_live(order)
     if how == "released" and order.status == "booked" then
-        deny { code = "CONFLICT", message = "the order is booked: a release is for holds",
-            hint = "cancel it" }
+        deny { code = "CONFLICT", message = "the order is booked, and only holds can be released",
+            hint = "use cancel instead" }
     end
-    local part = part_of(order, seats)
+    local part = selected_places(order, seats)
     if part and how == "released" then return release_some(tx, order, part) end
     return tx:finish(order, how, part)
 end
@@ -39,19 +39,19 @@ local LEVELS = { public = 1, client = 2, operator = 3, admin = 4 }
 local function cancel_seat(tx, req)
     local seat, customer = req.seat.seat, req.customer
     if not seat then
-        deny { code = "BADARG", message = "places of an area have no order of their own",
-            hint = "cancel by order: cancel ORDER " .. req.seat.label .. "*1" }
+        deny { code = "BADARG", message = "cancel-seat does not work for places in an area",
+            hint = "use cancel ORDER " .. req.seat.label .. "*1" }
     end
     if not customer and LEVELS[tx.user.access] < LEVELS.operator then
-        deny { code = "NOPERM", message = "only an operator cancels any seat",
-            hint = "say whose it is with --customer" }
+        deny { code = "NOPERM", message = "only an operator can cancel a seat without --customer",
+            hint = "name the seat's customer with --customer" }
     end
     local order = seat.order
     if not order then
-        deny { code = "CONFLICT", message = ("SEAT is %s: there is nothing to cancel"):format(seat.status),
+        deny { code = "CONFLICT", message = ("SEAT is %s, so there is nothing to cancel"):format(seat.status),
             seat = seat }
     elseif customer and order.customer ~= customer then
-        deny { code = "NOPERM", message = "SEAT is not this customer's", seat = seat }
+        deny { code = "NOPERM", message = "SEAT belongs to another customer", seat = seat }
     end
     if order.status == "held" and #order.seats > 1 then return release_some(tx, order, { seat }) end
     return tx:finish(order, order.status == "held" and "released" or "cancelled",

@@ -14,7 +14,7 @@ local function tickets_of(types)
     return out
 end
 
-local function shown(event, wait, place)
+local function wait_status(event, wait, place)
     return { event = event.id, customer = wait.customer, count = wait.count, category = wait.category,
         tickets = tickets_of(wait.types), place = place, since = wait.at }
 end
@@ -24,25 +24,25 @@ local function same_types(a, b) return table.concat(a or {}, "\n") == table.conc
 local function check(req)
     local untyped = req.count
     if #(req.tickets or {}) > 0 then req.count, req.types = helpers.party(req.count, req.tickets) end
-    if req.count < 1 or untyped < 0 then deny { code = "BADARG", message = "count: at least 1 seat" } end
+    if req.count < 1 or untyped < 0 then deny { code = "BADARG", message = "the count must be at least 1" } end
     local places = req.event.seats_total
     for _, area in ipairs(req.event:areas()) do places = places + area.capacity end
     if req.count > places then -- Such a party could never be seated.
-        deny { code = "BADARG", message = ("event %s has %d places in all"):format(req.event.id, places) }
+        deny { code = "BADARG", message = ("event %s has only %d places"):format(req.event.id, places) }
     end
     if not req.category then return end
     for _, name in ipairs(req.event:categories()) do
         if name == req.category then return end
     end
     deny { code = "NOTFOUND", message = ("event %s has no category '%s'"):format(req.event.id, req.category),
-        hint = "it has " .. table.concat(req.event:categories(), ", ") }
+        hint = "its categories are " .. table.concat(req.event:categories(), ", ") }
 end
 
 --- Responds to a repeated `wait` with the customer's current position, or with the order that they have received, or
 --- with `waiting = false` if they have left the list.
 local function wait_again(tx, req)
     local one, place = waiting_list.find(tx, req.event, req.customer)
-    if one then return shown(req.event, one, place) end
+    if one then return wait_status(req.event, one, place) end
     local out = { event = req.event.id, customer = req.customer, waiting = false }
     local order = waiting_list.served_with(tx, req.event, req.customer)
     return order and helpers.with(tx, order, out) or out
@@ -65,14 +65,15 @@ local function wait(tx, req)
     if req.event.status ~= "open" then
         deny { code = "CONFLICT", message = ("event %s is closed"):format(req.event.id) }
     end
-    local there, place = waiting_list.find(tx, req.event, req.customer)
-    if there then
-        if there.count == req.count and there.category == req.category and same_types(there.types, req.types) then
-            local out = shown(req.event, there, place)
+    local existing, place = waiting_list.find(tx, req.event, req.customer)
+    if existing then
+        if existing.count == req.count and existing.category == req.category
+            and same_types(existing.types, req.types) then
+            local out = wait_status(req.event, existing, place)
             out.already = true
             return out
         end
-        deny { code = "CONFLICT", message = "this customer waits already, for other seats",
+        deny { code = "CONFLICT", message = "this customer is already waiting for different seats",
             hint = ("unwait %s %s"):format(req.event.id, req.customer) }
     end
     local offer = waiting_list.served_with(tx, req.event, req.customer)
@@ -80,30 +81,30 @@ local function wait(tx, req)
         return helpers.with(tx, offer, { already = true })
     end
     judge(tx, req)
-    local mine = waiting_list.join(tx, req.event, req.customer, req.count, req.category, req.code, req.types)
-    local made = waiting_list.serve(tx, req.event)
-    if made[mine.key] then return made[mine.key] end
-    return shown(req.event, mine, waiting_list.place(tx, req.event, mine))
+    local joined = waiting_list.join(tx, req.event, req.customer, req.count, req.category, req.code, req.types)
+    local offers = waiting_list.serve(tx, req.event)
+    if offers[joined.key] then return offers[joined.key] end
+    return wait_status(req.event, joined, waiting_list.place(tx, req.event, joined))
 end
 
 local function waits(tx, req)
     if req.customer then
         local one, place = waiting_list.find(tx, req.event, req.customer)
-        return one and json.list { shown(req.event, one, place) } or json.list {}
+        return one and json.list { wait_status(req.event, one, place) } or json.list {}
     end
     local before = req.after or 0
-    if before < 0 then deny { code = "BADARG", message = "--after is a place in line" } end
+    if before < 0 then deny { code = "BADARG", message = "--after must not be negative" } end
     local list = waiting_list.list(tx, req.event, waiting_list.key_at(tx, req.event, before), helpers.LIST_MAX)
     local more = #list == helpers.LIST_MAX and #waiting_list.list(tx, req.event, list[#list].key, 1) > 0
     local last = before + #list
-    for i, one in ipairs(list) do list[i] = shown(req.event, one, before + i) end
+    for i, one in ipairs(list) do list[i] = wait_status(req.event, one, before + i) end
     return helpers.list(list, more, more and ("waits %s --after %d"):format(req.event.id, last))
 end
 
 local function unwait(tx, req)
     local one = waiting_list.find(tx, req.event, req.customer)
     if not one then
-        deny { code = "NOTFOUND", message = "this customer does not wait for seats of the event" }
+        deny { code = "NOTFOUND", message = "this customer is not on the event's waiting list" }
     end
     waiting_list.leave(tx, one)
     return { event = req.event.id, customer = req.customer, waiting = false }

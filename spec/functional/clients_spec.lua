@@ -238,6 +238,6 @@ describe("clients that send again by themselves", function()
         for _, row in ipairs(boss:json("doctor")) do told = row.check == "clients" and row or told end
         boss:close()
         assert.equal("warn", told.status)
-        assert.truthy(told.text:find("^1 writes came again without a request id"), told.text)
+        assert.truthy(told.text:find("^1 writes were resent without a request ID"), told.text)
     end)
 end)

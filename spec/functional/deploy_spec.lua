@@ -166,7 +166,7 @@ describe("policy deploy", function()
             ["deploy " .. dir .. " --expect x"] = "BADARG policy deploy: --expect takes a version's number",
             ["deploy " .. dir .. " --expect"] = "BADARG policy deploy: --expect takes a version's number",
             ["deploy " .. dir .. " --author"] = "BADARG policy deploy: --author takes a value",
-            ["rollback abc"] = "BADARG policy rollback takes a version's number",
+            ["rollback abc"] = "BADARG policy rollback takes a version number",
             ["rollback 1 2"] = "BADARG policy rollback takes at most a version",
             ["rollback --no-test"] = "BADARG policy rollback has no option --no-test",
         } do
@@ -197,7 +197,7 @@ describe("policy deploy", function()
         for _, verb in ipairs { "show", "diff", "rollback", "rehearse" } do
             reply, why = c:call(1, "policy", verb, "99")
             assert.is_nil(reply)
-            has(why, "NOTFOUND version 99 is not kept; `policy list` shows what is")
+            has(why, "NOTFOUND version 99 is not stored; `policy list` shows the stored versions")
         end
         has(select(2, c:run("help", "policy")), "--no-test")
     end)
@@ -265,7 +265,7 @@ describe("policy deploy", function()
             if done[i] ~= 0 then refused = one end
         end
         assert.equal(1, done[1] + done[2], both[1]:output() .. both[2]:output())
-        has(refused:output(), ("CONFLICT version %d was expected, but version %d of"):format(seen, seen + 1))
+        has(refused:output(), ("CONFLICT expected version %d, but the newest is version %d by"):format(seen, seen + 1))
         assert.equal(seen + 1, newest())
         c:must(1, "policy", "rollback", tostring(seen))
     end)

@@ -133,7 +133,7 @@ describe("node scripts", function()
             cluster.write(c.extra, script(wrong))
             local reply, why = c:call(1, "scripts", "reload")
             assert.is_nil(reply)
-            assert.equal(("BADARG %s:6: %s; the scripts go on as they were"):format(c.extra, message), why)
+            assert.equal(("BADARG %s:6: %s; the scripts keep running unchanged"):format(c.extra, message), why)
         end
         own = cluster.new { n = 1, profile = ("scripts = { %q, %q }"):format(c.extra, hooks) }
         local row = find(own:must(1, "scripts"), function(s) return s.script == c.extra end)
@@ -259,7 +259,7 @@ describe("node scripts", function()
 
     it("reloads all scripts, or none when one is broken, without a restart", function()
         local _, why = c:json(1, "scripts", "reload")
-        assert.truthy(why:find("^BADARG.*extra.lua:%d+:.*go on as they were"), why)
+        assert.truthy(why:find("^BADARG.*extra.lua:%d+:.*keep running unchanged"), why)
         assert.equal(1, c:must(1, "greet", "ann").n)
         cluster.write(c.extra, [[on("commit", function() end)
             return command { name = "extra", kind = "node", args = {}, run = function() return "v1" end }]])

@@ -114,7 +114,7 @@ describe("a node", function()
         cluster.write(c.dir .. "/own.lua", "this is no Lua")
         c.nodes[1].process:signal "sighup"
         process.wait_for("the mistake is told", 10, function()
-            return c.nodes[1].process:output():find("the scripts go on as they were", 1, true)
+            return c.nodes[1].process:output():find("the scripts keep running unchanged", 1, true)
         end)
         assert.equal("leader", c:must(1, "status").role)
         assert.equal(0, c:stop(1))

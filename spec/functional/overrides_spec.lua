@@ -36,10 +36,10 @@ describe("a folder of Lua overrides", function()
         it("runs ours", function() house:refuses("best 1 ann 0", { message = "how many are you?" }) end)]]
 
     it("replaces commands by their present and by their former file name", function()
-        override("commands/book.lua", "commands/book.lua", "count: at least 1 seat", "how many are you?")
+        override("commands/book.lua", "commands/book.lua", "the count must be at least 1", "how many are you?")
         passes(COUNT)
         os.remove(dir .. "/lua/commands/book.lua")
-        override("commands/book.lua", "commands/take.lua", "count: at least 1 seat", "how many are you?")
+        override("commands/book.lua", "commands/take.lua", "the count must be at least 1", "how many are you?")
         passes(COUNT)
     end)
 

@@ -114,7 +114,7 @@ describe("a policy from the profile", function()
         end
         for i = 1, 3 do -- whoever is asked knows of it, and shows no customer either
             local row = doctor(i, "error")
-            assert.matches("^localhost:%d+: policy %d+ has failed at policy.lua:2 within 5 minutes$", row.text)
+            assert.matches("^localhost:%d+: policy %d+ failed at policy.lua:2 in the last 5 minutes$", row.text)
             assert.matches("`policy show %d+ %-%-only policy.lua`.*`policy rollback`", row.advice)
         end
         c:must(1, "policy", "rollback")

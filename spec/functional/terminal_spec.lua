@@ -272,7 +272,7 @@ describe("the console in a terminal", function()
         assert.truthy(run("help hodl"):find("did you mean `hold`?", 1, true))
         t:resize(50, 30)
         local screen = run("order 7H2K extra") -- broken between words
-        assert.truthy(screen:find("\nBADARG 'extra' is one argument too many; usage:\norder ORDER\n", 1, true), screen)
+        assert.truthy(screen:find("\nBADARG unexpected extra argument 'extra'; usage:\norder ORDER\n", 1, true), screen)
     end)
 
     it("keeps its history over sessions, several lines as one entry, and searches it; no secrets", function()

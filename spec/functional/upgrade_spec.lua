@@ -39,7 +39,7 @@ describe("a policy that does not load any more", function()
             return found.status == "error" and found
         end)
         assert.equal(c.nodes[1].address
-            .. ": policy 1 does not load there (policy.lua:1): it sells nothing while it leads", row.text)
+            .. ": policy 1 does not load (policy.lua:1): it sells nothing while it is the leader", row.text)
         assert.matches("`policy show 1`.*`policy rollback`", row.advice)
     end)
 

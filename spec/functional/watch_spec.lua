@@ -219,7 +219,7 @@ describe("following the cluster", function()
         assert.truthy(why:find("has not been committed", 1, true), why)
         reply, why = c:call(1, "log", "seven")
         assert.is_nil(reply)
-        assert.truthy(why:find("is no range of the log; write an index, 7..12", 1, true), why)
+        assert.truthy(why:find("is not a range of log indices; write an index, 7..12", 1, true), why)
         local following = start { "log", "--follow", "--limit", "1" }
         process.wait_for("it follows", 10, function() return following.text():find("\n%d") end)
         c:must(1, "release", order.order)

@@ -34,7 +34,7 @@ describe("webhooks in a cluster", function()
             return true
         end)
         assert.equal(15, row(c, c:leader()).waiting)
-        assert.truthy(advice(c, "webhooks"):find("shop takes no messages, 15 wait: 503", 1, true))
+        assert.truthy(advice(c, "webhooks"):find("shop is not accepting messages, 15 waiting: 503", 1, true))
         shop.leave()
         process.wait_for("the connection is refused", 20, function()
             return row(c, c:leader()).last:find("connect", 1, true)

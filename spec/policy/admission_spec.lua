@@ -36,7 +36,7 @@ describe("admit", function()
         local h = house()
         h:play "o = book 1 ann A1 A2 A3"
         h:grants("admit $o A2", { admitted = 1 })
-        h:refuses("admit $o", { code = "CONFLICT", seat = "A2", hint = "not in yet: A1 A3" })
+        h:refuses("admit $o", { code = "CONFLICT", seat = "A2", hint = "not admitted yet: A1 A3" })
         h:refuses("admit $o A4", { code = "NOTFOUND" })
         assert.equal("A2", inside(h))
         local one = h:grants("admissions 1 --order $o")[1]
@@ -58,7 +58,7 @@ describe("admit", function()
     it("refuses what is no ticket", function()
         local h = house()
         h:play "o = hold 1 ann A1"
-        h:refuses("admit $o", { code = "CONFLICT", message = "held and not booked" })
+        h:refuses("admit $o", { code = "CONFLICT", message = "only held" })
         h:grants "cancel $o"
         h:refuses("admit $o", { code = "CONFLICT", message = "was cancelled" })
     end)
@@ -67,7 +67,7 @@ describe("admit", function()
         local h = house()
         h:play "o = book 1 ann FLOOR*3 FLOOR*1=child"
         h:grants("admit $o FLOOR*2", { admitted = 2, places = 4 })
-        h:refuses("admit $o FLOOR*2", { code = "CONFLICT", hint = "not in yet: FLOOR*1 FLOOR*1=child" })
+        h:refuses("admit $o FLOOR*2", { code = "CONFLICT", hint = "not admitted yet: FLOOR*1 FLOOR*1=child" })
         h:grants("admit $o FLOOR*1=child", { admitted = 3 })
         assert.equal("FLOOR*1 FLOOR*2", inside(h))
     end)

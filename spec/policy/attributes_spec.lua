@@ -15,7 +15,7 @@ describe("an event's attributes", function()
         assert.same({ title = "Dune", age = 16 }, attributes())
         h:grants [[set-event 1 --merge '{"title":null}']]
         assert.same({ age = 16 }, attributes())
-        h:refuses([[set-event 1 --merge '{}']], { code = "BADARG", message = "--merge changes nothing" })
+        h:refuses([[set-event 1 --merge '{}']], { code = "BADARG", message = "--merge is empty" })
     end)
 
     it("store a start that names a zone as an offset, and keep the zone", function()

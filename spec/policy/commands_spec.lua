@@ -113,7 +113,7 @@ describe("the default behaviour", function()
             file:write(text)
             file:close()
         end
-        local book, n = read("lua/commands/book.lua"):gsub("count: at least 1 seat", "how many are you?")
+        local book, n = read("lua/commands/book.lua"):gsub("the count must be at least 1", "how many are you?")
         assert.equal(1, n)
         write("book.lua", book)
         write("policy.lua", [[return policy { commands = { require "book", require "release", require "move",
@@ -260,8 +260,8 @@ describe("the default behaviour", function()
                 rulesets = { strict = { late_confirm = false }, guarded = { rules = { full } } } }]] }
         h:play "x = hold 1 ann A1 2:A1\ny = hold 2 bob A2 1:A2\nz = hold 1 cid A3"
         h:pass "3s"
-        h:refuses("confirm $x", { code = "EXPIRED", message = "event 2 confirms no hold late", hint = "again" })
-        h:refuses("confirm $y", { code = "EXPIRED", message = "event 2 confirms no hold late" })
+        h:refuses("confirm $x", { code = "EXPIRED", message = "event 2 does not allow late", hint = "again" })
+        h:refuses("confirm $y", { code = "EXPIRED", message = "event 2 does not allow late confirmation" })
         assert.equal("free", h:status "A1")
         h:grants("confirm $z", { status = "booked" })
         h:grants "set-event 2 --rules guarded"

@@ -280,7 +280,7 @@ describe("a waiting list", function()
         h:grants("wait 1 ann 1", { already = true, place = 1 })
         h:refuses("wait 1 ann 2", { code = "CONFLICT", hint = "unwait 1 ann" })
         h:refuses("wait 1 bob 0", { code = "BADARG" })
-        h:refuses("wait 1 bob 99", { code = "BADARG", message = "places in all" }) -- it would wait for ever
+        h:refuses("wait 1 bob 99", { code = "BADARG", message = "has only" }) -- it would wait for ever
         h:refuses("wait 1 bob 1 --category none", { code = "NOTFOUND" })
         h:grants "unwait 1 ann"
         h:refuses("unwait 1 ann", { code = "NOTFOUND" })

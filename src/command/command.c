@@ -152,7 +152,7 @@ static int check_args(const struct command_def *def, struct error *e)
     for (size_t i = 0; i < def->args_count; i++) {
         const struct arg_def *a = &def->args[i];
         if (!name_ok(a->name)) {
-            return error_set(e, ERR_BADARG, "wrong argument name '%s'", a->name ? a->name : "");
+            return error_set(e, ERR_BADARG, "invalid argument name '%s'", a->name ? a->name : "");
         }
         for (size_t j = 0; j < i; j++) {
             if (strcmp(def->args[j].name, a->name) == 0) {
@@ -162,7 +162,7 @@ static int check_args(const struct command_def *def, struct error *e)
         /* The common --dry-run only undoes transactions, so a node command may define its own. */
         bool own_dry_run = def->kind == COMMAND_NODE && strcmp(a->name, "dry-run") == 0;
         if (a->option && !own_dry_run && command_option_reserved(span_of(a->name))) {
-            return error_set(e, ERR_BADARG, "--%s is an option of every command", a->name);
+            return error_set(e, ERR_BADARG, "--%s is reserved for a common option", a->name);
         }
         if (a->type == ARG_ONE_OF && (a->choices == NULL || a->choices[0] == NULL)) {
             return error_set(e, ERR_BADARG, "'%s' has no choices", a->name);
@@ -170,7 +170,8 @@ static int check_args(const struct command_def *def, struct error *e)
         if (!a->option) {
             bool optional = a->optional || a->dflt != NULL;
             if (options || (last != NULL && last->many)) {
-                return error_set(e, ERR_BADARG, "'%s' stands after the last argument", a->name);
+                return error_set(e, ERR_BADARG,
+                                 "'%s' cannot follow an option or a repeating argument", a->name);
             }
             if (last != NULL && (last->optional || last->dflt != NULL) && !optional) {
                 return error_set(e, ERR_BADARG, "'%s' is required after an optional argument",
@@ -191,12 +192,12 @@ int command_def_check(const struct command_def *def, struct error *e)
 {
     int rc = 0;
     if (!name_ok(def->name)) {
-        return error_set(e, ERR_BADARG, "'%s' cannot be a command's name",
+        return error_set(e, ERR_BADARG, "'%s' is not a valid command name",
                          def->name ? def->name : "");
     }
     for (char **a = def->aliases; a != NULL && *a != NULL; a++) {
         if (!name_ok(*a)) {
-            rc = error_set(e, ERR_BADARG, "'%s' cannot be an alias", *a);
+            rc = error_set(e, ERR_BADARG, "'%s' is not a valid alias", *a);
         }
     }
     if (rc == 0) {

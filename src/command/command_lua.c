@@ -30,7 +30,7 @@ static char *copy_text(lua_State *L, int index)
     const char *s = lua_tolstring(L, index, &len);
     char *copy = mem_strndup(s, len);
     if (copy == NULL) {
-        luaL_error(L, "no memory for a command");
+        luaL_error(L, "out of memory");
     }
     return copy;
 }
@@ -49,7 +49,7 @@ static char *text_member(lua_State *L, int t, const char *name)
         copy = mem_strndup(s, strlen(s));
         break;
     }
-    default: luaL_error(L, "'%s' must be a text, not a %s", name, luaL_typename(L, -1));
+    default: luaL_error(L, "'%s' must be a string, not a %s", name, luaL_typename(L, -1));
     }
     lua_pop(L, 1);
     return copy;
@@ -74,7 +74,7 @@ static void check_keys(lua_State *L, int t, const char *const *names, lua_Intege
             continue;
         }
         if (lua_type(L, -2) != LUA_TSTRING) {
-            luaL_error(L, "%sonly names are keys here", what);
+            luaL_error(L, "%skeys must be names", what);
         }
         const char *key = lua_tostring(L, -2), *near = NULL;
         bool known = false;
@@ -94,17 +94,17 @@ static void check_keys(lua_State *L, int t, const char *const *names, lua_Intege
 static void text_list(lua_State *L, int list, char ***to, const char *what)
 {
     if (lua_type(L, list) != LUA_TTABLE) {
-        luaL_error(L, "'%s' must be a list of texts", what);
+        luaL_error(L, "'%s' must be a list of strings", what);
     }
     size_t n = (size_t)lua_rawlen(L, list);
     *to = mem_zalloc((n + 1) * sizeof(**to));
     if (*to == NULL) {
-        luaL_error(L, "no memory for a command");
+        luaL_error(L, "out of memory");
         return; /* Not reached. */
     }
     for (size_t i = 0; i < n; i++) {
         if (lua_rawgeti(L, list, (lua_Integer)i + 1) != LUA_TSTRING) {
-            luaL_error(L, "'%s' must be a list of texts", what);
+            luaL_error(L, "'%s' must be a list of strings", what);
         }
         (*to)[i] = copy_text(L, -1);
         lua_pop(L, 1);
@@ -122,7 +122,7 @@ static int word_member(lua_State *L, int t, const char *name, int (*parse)(struc
         const char *s = lua_type(L, -1) == LUA_TSTRING ? lua_tolstring(L, -1, &len) : NULL;
         value = s != NULL ? parse(span_make(s, len)) : -1;
         if (value < 0) {
-            luaL_error(L, "'%s' is not known as a value of '%s'", s != NULL ? s : "?", name);
+            luaL_error(L, "'%s' is not a valid value for '%s'", s != NULL ? s : "?", name);
         }
     }
     lua_pop(L, 1);
@@ -243,7 +243,7 @@ static void read_named_options(lua_State *L, int table, struct command_def *def)
     lua_pushnil(L);
     while (lua_next(L, table)) {
         if (lua_type(L, -2) != LUA_TSTRING) {
-            luaL_error(L, "options have names");
+            luaL_error(L, "options need names");
         }
         struct arg_def *arg = new_arg(L, def);
         arg->option = true;
@@ -285,7 +285,7 @@ static void read_strings(lua_State *L, struct command_def *def)
                                         "console_only", NULL };
     def->name = text_member(L, 1, "name");
     if (read_complete(L, 1, "")) {
-        luaL_error(L, "unknown key 'complete': an argument has it, "
+        luaL_error(L, "unknown key 'complete': it belongs to an argument, as in "
                       "args = { { \"name\", \"type\", complete = ... } }");
     }
     check_keys(L, 1, keys, 0, "");
@@ -384,14 +384,14 @@ static int read_protected(lua_State *L)
     read_reference(L, def);
     def->kind = word_member(L, 1, "kind", kind_parse, r->kind);
     if (def->kind != r->kind) {
-        return luaL_error(L, "this place takes commands of kind '%s' only",
+        return luaL_error(L, "only commands of kind '%s' can be defined here",
                           r->kind == COMMAND_NODE ? "node" : "transaction");
     }
     def->access = word_member(L, 1, "access", access_parse, ACCESS_CLIENT);
     def->read = word_member(L, 1, "read", read_parse, READ_NONE);
     def->args = mem_zalloc(ARGS_MAX * sizeof(*def->args));
     if (def->args == NULL) {
-        return luaL_error(L, "no memory for a command");
+        return luaL_error(L, "out of memory");
     }
     if (lua_getfield(L, 1, "args") == LUA_TTABLE) {
         read_args(L, 2, def, false);
@@ -418,7 +418,7 @@ int command_def_from_lua(lua_State *L, int index, int kind, struct command_def *
     error_clear(e);
     struct command_def *def = mem_zalloc(sizeof(*def));
     if (def == NULL) {
-        return error_set(e, ERR_NOMEM, "no memory for a command");
+        return error_set(e, ERR_NOMEM, "out of memory");
     }
     struct reading r = { def, kind };
     index = lua_absindex(L, index);

@@ -99,7 +99,7 @@ static int put_value(struct parse *p, struct call_value *v, const struct arg_def
 static int take_positional(struct parse *p, struct span text)
 {
     if (p->positional == p->end || p->positional->option) {
-        error_set(p->e, ERR_BADARG, "'%.*s' is one argument too many", SHOWN(text));
+        error_set(p->e, ERR_BADARG, "unexpected extra argument '%.*s'", SHOWN(text));
         return add_usage(p, ERR_BADARG);
     }
     const struct arg_def *def = p->positional;
@@ -190,7 +190,8 @@ static int request_option(struct parse *p, struct span inlined)
     }
     if (p->seen_request || !text_is_id(value)) {
         error_set(p->e, ERR_BADARG,
-                  p->seen_request ? "--request was given twice" : "--request: '%.*s' is not an id",
+                  p->seen_request ? "--request was given twice"
+                                  : "--request: '%.*s' is not a valid ID",
                   SHOWN(value));
         return add_usage(p, ERR_BADARG);
     }
@@ -234,14 +235,13 @@ static int common_option(struct parse *p, struct span name, struct span inlined,
         return request_option(p, inlined);
     }
     if (dry_run && def->kind != COMMAND_TRANSACTION) {
-        error_set(p->e, ERR_BADARG, "--dry-run is for commands that book, and '%s' is none",
-                  def->name);
+        error_set(p->e, ERR_BADARG, "'%s' does not support --dry-run", def->name);
         return add_usage(p, ERR_BADARG);
     }
     if ((local || linearizable || min_index) &&
         (def->kind != COMMAND_TRANSACTION || def->read == READ_NONE)) {
-        error_set(p->e, ERR_BADARG, "--%.*s is for reads, and '%s' is none", SHOWN(name),
-                  def->name);
+        error_set(p->e, ERR_BADARG, "--%.*s only applies to reads, and '%s' is not a read",
+                  SHOWN(name), def->name);
         return add_usage(p, ERR_BADARG);
     }
     if (min_index) {
@@ -318,12 +318,12 @@ static int take_option(struct parse *p)
 
 /* ---- Putting it together ------------------------------------------------- */
 
-static int refuse_missing(struct parse *p)
+static int missing_argument(struct parse *p)
 {
     const struct arg_def *def = p->positional;
-    error_set(p->e, ERR_BADARG, "%s needs %s: nothing was given", p->def->name, def->name);
+    error_set(p->e, ERR_BADARG, "%s needs the argument %s", p->def->name, def->name);
     if (def->help != NULL) {
-        error_set(p->e, ERR_BADARG, "%s needs %s (%s): nothing was given", p->def->name, def->name,
+        error_set(p->e, ERR_BADARG, "%s needs the argument %s (%s)", p->def->name, def->name,
                   def->help);
     }
     return add_usage(p, ERR_BADARG);
@@ -355,7 +355,7 @@ static int finish_values(struct parse *p)
     const struct arg_def *a = p->positional;
     if (a != p->end && !a->option && !a->optional && a->dflt == NULL &&
         !(a->many && was_given(c, a))) {
-        return refuse_missing(p);
+        return missing_argument(p);
     }
     for (; a != p->end; a++) {
         bool given = !a->option && was_given(c, a);
@@ -412,7 +412,7 @@ static int check_size(size_t argc, const struct span *argv, size_t *bytes, struc
 {
     *bytes = 0;
     if (argc > REQUEST_ARGS_MAX) {
-        return error_set(e, ERR_TOOBIG, "%zu arguments: at most %d go into one request", argc,
+        return error_set(e, ERR_TOOBIG, "%zu arguments: a request can have at most %d", argc,
                          REQUEST_ARGS_MAX);
     }
     for (size_t i = 0; i < argc; i++) {

@@ -30,7 +30,7 @@ struct registered {
 struct registry {
     struct registered *defs;
     size_t count, cap;
-    size_t shown; /* The number of visible definitions, which come first. */
+    size_t visible_count; /* The number of visible definitions, which come first. */
     struct registry_slot *slots;
     size_t slots_count; /* A power of two, or 0. */
     uint64_t changes;
@@ -139,7 +139,7 @@ static void show_unless_taken(struct registry *r, struct registered *one)
     if (one->hidden) {
         return;
     }
-    r->shown++;
+    r->visible_count++;
     slot_put(r, def->name, def);
     for (char **a = def->aliases; a != NULL && *a != NULL; a++) {
         if (registry_find(r, span_of(*a)) == NULL) {
@@ -150,7 +150,7 @@ static void show_unless_taken(struct registry *r, struct registered *one)
 
 static void slots_fill(struct registry *r)
 {
-    r->shown = 0;
+    r->visible_count = 0;
     for (int yielding = 0; yielding <= 1; yielding++) {
         for (size_t i = 0; i < r->count; i++) {
             if (r->defs[i].yields == yielding) {
@@ -186,8 +186,8 @@ static int check_names(const struct registry *r, const struct command_def *def, 
         return error_set(e, ERR_CONFLICT, "'%s' is an alias of '%s'", def->name, old->name);
     }
     if (old != NULL && old->kind != def->kind) {
-        return error_set(e, ERR_CONFLICT, "'%s' is a %s command and stays one", def->name,
-                         old->kind == COMMAND_NODE ? "node" : "transaction");
+        return error_set(e, ERR_CONFLICT, "'%s' is a %s command, and its kind cannot change",
+                         def->name, old->kind == COMMAND_NODE ? "node" : "transaction");
     }
     for (char **a = def->aliases; a != NULL && *a != NULL; a++) {
         int rc = check_alias(r, def, *a, e);
@@ -311,5 +311,5 @@ const char *registry_nearest(const struct registry *r, struct span name)
 }
 
 uint64_t registry_changes(const struct registry *r) { return r->changes; }
-size_t registry_count(const struct registry *r) { return r->shown; }
+size_t registry_count(const struct registry *r) { return r->visible_count; }
 const struct command_def *registry_at(const struct registry *r, size_t i) { return r->defs[i].def; }

@@ -14,7 +14,7 @@
 /* Expands to the printf arguments for "%.*s" that show at most 60 bytes of an invalid value. */
 #define SHOWN(s) (int)((s).len < 60 ? (s).len : 60), (s).data != NULL ? (s).data : ""
 
-static int refuse_value(struct error *e, struct span text, const char *wanted)
+static int invalid_value(struct error *e, struct span text, const char *wanted)
 {
     return error_set(e, ERR_BADARG, "'%.*s' is not %s", SHOWN(text), wanted);
 }
@@ -61,7 +61,7 @@ static int parse_count(struct span word, struct span digits, uint32_t *count, st
 {
     int64_t n;
     if (!digits_only(digits) || !text_int64(digits, &n) || n < 1) {
-        return error_set(e, ERR_BADARG, "'%.*s': a count of 1 or more belongs after the '*'",
+        return error_set(e, ERR_BADARG, "'%.*s': the '*' must be followed by a count of 1 or more",
                          SHOWN(word));
     }
     if (n > ORDER_SEATS_MAX) {
@@ -75,18 +75,18 @@ static int parse_count(struct span word, struct span digits, uint32_t *count, st
 static int check_word(struct span word, const struct seat_word *w, struct error *e)
 {
     if (w->event.data != NULL && !text_is_id(w->event)) {
-        return error_set(e, ERR_BADARG, "'%.*s': what stands before the ':' is not an event's id",
+        return error_set(e, ERR_BADARG, "'%.*s': the text before the ':' is not a valid event ID",
                          SHOWN(word));
     }
     if (!text_is_label(w->label) || (w->to.data != NULL && !text_is_label(w->to))) {
-        return refuse_value(e, word, "a seat such as A1, A1..A8, EVENT:A1, FLOOR*3 or A1=child");
+        return invalid_value(e, word, "a seat such as A1, A1..A8, EVENT:A1, FLOOR*3 or A1=child");
     }
     if (w->type.data != NULL && !text_is_id(w->type)) {
-        return error_set(e, ERR_BADARG, "'%.*s': what stands after the '=' is not a ticket type",
+        return error_set(e, ERR_BADARG, "'%.*s': the text after the '=' is not a valid ticket type",
                          SHOWN(word));
     }
     if (w->to.data != NULL && w->count > 0) {
-        return error_set(e, ERR_BADARG, "'%.*s': a range has no count", SHOWN(word));
+        return error_set(e, ERR_BADARG, "'%.*s': a range cannot have a count", SHOWN(word));
     }
     return 0;
 }
@@ -125,7 +125,8 @@ static int json_member(struct json_scan *s, enum json_token token, struct buf *s
                        struct span *out, struct error *e)
 {
     if (token != JSON_STRING) {
-        return error_set(e, ERR_BADARG, "a seat's \"seat\", \"event\" and \"type\" are strings");
+        return error_set(e, ERR_BADARG,
+                         "a seat's \"seat\", \"event\" and \"type\" must be strings");
     }
     if ((const uint8_t *)s->text.data != s->unescaped.data) {
         *out = s->text;
@@ -154,7 +155,7 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
     }
     bool data = span_is(name, "data"), count = span_is(name, "count");
     if (text == NULL && !data && !count) {
-        return error_set(e, ERR_BADARG, "a seat has no member \"%.*s\"", SHOWN(name));
+        return error_set(e, ERR_BADARG, "a seat has no field \"%.*s\"", SHOWN(name));
     }
     const char *at = s->p;
     enum json_token token = json_next(s);
@@ -169,7 +170,7 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
         return json_skip(s, token, at, &out->data) ? 0 : (*e = s->error, e->code);
     }
     if (token != JSON_INT || s->integer < 1 || s->integer > ORDER_SEATS_MAX) {
-        return error_set(e, ERR_BADARG, "a seat's \"count\" is an integer of 1 to %d",
+        return error_set(e, ERR_BADARG, "a seat's \"count\" must be an integer from 1 to %d",
                          ORDER_SEATS_MAX);
     }
     out->count = (uint32_t)s->integer;
@@ -253,8 +254,8 @@ static int check_time(struct call_value *v, struct error *e)
         v->number = -(int64_t)ago;
         return 0;
     }
-    return refuse_value(e, v->text,
-                        "a time such as 2026-05-01T10:00, ms since 1970, or 2h for two hours ago");
+    return invalid_value(e, v->text,
+                         "a time such as 2026-05-01T10:00, ms since 1970, or 2h for two hours ago");
 }
 
 /* ---- The types ----------------------------------------------------------- */
@@ -270,7 +271,7 @@ static int check_bool(struct call_value *v, struct error *e)
             return 0;
         }
     }
-    return refuse_value(e, v->text, "true or false");
+    return invalid_value(e, v->text, "true or false");
 }
 
 static int check_choice(const struct arg_def *def, struct call_value *v, struct error *e)
@@ -317,7 +318,8 @@ static int check_json(const struct arg_def *def, struct call_value *v, struct er
     }
     int rc = json_check(v->text, e);
     if (rc != 0 && v->text.len > 0 && v->text.data[0] == '@') {
-        rc = error_set(e, ERR_BADARG, "'%.*s': a file is read by the usher program on its own side",
+        rc = error_set(e, ERR_BADARG,
+                       "'%.*s': @FILE only works on the command line and in the console",
                        SHOWN(v->text));
         error_hint(e, "send the JSON text itself");
     }
@@ -326,7 +328,7 @@ static int check_json(const struct arg_def *def, struct call_value *v, struct er
 
 /* Returns whether `s` is a valid free-form name: one line of printable UTF-8, which may contain
  * spaces. */
-static bool is_title(struct span s)
+static bool is_free_name(struct span s)
 {
     for (size_t i = 0; i < s.len; i++) {
         if ((unsigned char)s.data[i] < 0x20 || s.data[i] == 0x7f) {
@@ -359,24 +361,24 @@ int arg_check(const struct arg_def *def, struct call_value *v, struct error *e)
     case ARG_CHART:
     case ARG_CUSTOMER:
         if (!text_is_id(v->text)) {
-            int rc = refuse_value(e, v->text, "an id");
-            error_hint(e, "an id has 1 to %d printable bytes without blanks or any of : * = / ,",
+            int rc = invalid_value(e, v->text, "a valid ID");
+            error_hint(e, "an ID has 1 to %d printable bytes without spaces or any of : * = / ,",
                        ID_BYTES_MAX);
             return rc;
         }
         return 0;
     case ARG_SEAT: return check_seat(v, e);
     case ARG_INT:
-        return read_integer(v->text, &v->number) ? 0 : refuse_value(e, v->text, "an integer");
+        return read_integer(v->text, &v->number) ? 0 : invalid_value(e, v->text, "an integer");
     case ARG_MONEY:
         return text_int64(v->text, &v->number)
                    ? 0
-                   : refuse_value(e, v->text, "an amount in minor units (cents)");
+                   : invalid_value(e, v->text, "an amount in minor units (cents)");
     case ARG_BOOL: return check_bool(v, e);
     case ARG_JSON: return check_json(def, v, e);
     case ARG_DURATION:
         if (!text_duration_ms(v->text, &ms)) {
-            return refuse_value(e, v->text, "a duration such as 90, 15m or 2h");
+            return invalid_value(e, v->text, "a duration such as 90, 15m or 2h");
         }
         v->number = (int64_t)ms;
         return 0;
@@ -385,7 +387,7 @@ int arg_check(const struct arg_def *def, struct call_value *v, struct error *e)
     case ARG_CATEGORY:
     case ARG_NODE:
     case ARG_FILE:
-        return is_title(v->text) ? 0 : refuse_value(e, v->text, arg_type_name(def->type));
-    default: return text_is_utf8(v->text) ? 0 : refuse_value(e, v->text, "UTF-8 text");
+        return is_free_name(v->text) ? 0 : invalid_value(e, v->text, arg_type_name(def->type));
+    default: return text_is_utf8(v->text) ? 0 : invalid_value(e, v->text, "UTF-8 text");
     }
 }

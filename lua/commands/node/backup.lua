@@ -26,7 +26,9 @@ return {
             NOQUORUM = "No majority of the voters is reachable, and `--stale` is not given.",
         },
         run = function(ctx, req)
-            if req.keep and (req.keep < 1 or req.keep > 100000) then return nil, "--keep is 1 to 100000", "BADARG" end
+            if req.keep and (req.keep < 1 or req.keep > 100000) then
+                return nil, "--keep must be 1 to 100000", "BADARG"
+            end
             ctx:progress("writing a snapshot of everything acknowledged so far")
             local facts, message, code, hint = node.backup(req.file, req.stale, req.keep)
             if not facts then return nil, message, code, hint end
@@ -46,7 +48,7 @@ return {
             local entry = node.status().snapshot
             return {
                 snapshot = entry, bytes = node.snapshot_bytes(), counts = node.counts(),
-                message = ("This node has its state up to entry %d in a snapshot and needs no older log.")
+                message = ("Wrote a snapshot up to entry %d. This node no longer needs older log entries.")
                     :format(entry),
             }
         end,

@@ -98,8 +98,8 @@ return {
         run = function()
             local s = node.status()
             if s.leader == "" then
-                return nil, "no majority of the voters has a leader now", "NOQUORUM",
-                    "an election may be under way; `nodes` shows who is reachable"
+                return nil, "the cluster has no leader at the moment", "NOQUORUM",
+                    "an election may be in progress; `nodes` shows which members are reachable"
             end
             return { leader = s.leader, term = s.term }
         end,
@@ -128,14 +128,14 @@ return {
             for _, member in ipairs(node.members()) do
                 local v = member.vitals
                 if v and v.disk_full then why[#why + 1] = member.address .. ": its disk is full" end
-                if v and v.disk_hangs then why[#why + 1] = member.address .. ": its disk does not answer" end
+                if v and v.disk_hangs then why[#why + 1] = member.address .. ": its disk is not responding" end
                 local draining = member.reachable and v and v.draining
                 if member.self then draining = node.drain() end
                 if draining then why[#why + 1] = member.address .. ": it is draining" end
                 if member.reachable and v and v.role == "quarantined" then
                     why[#why + 1] = member.address .. ": it is quarantined"
                 end
-                if member.deaf then why[#why + 1] = member.address .. ": it does not hear this node" end
+                if member.deaf then why[#why + 1] = member.address .. ": it does not receive this node's messages" end
                 if member.voter then
                     voters = voters + 1
                     if member.reachable then

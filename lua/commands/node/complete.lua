@@ -2,15 +2,15 @@
 --- user's own access level, so completion reveals nothing that the user could not otherwise see.
 local node = ...
 
-local MANY = 2000 -- More candidates than this are of no use.
+local CANDIDATES_MAX = 2000 -- More candidates than this are of no use.
 
 -- For each command, the statuses of the seats that are worth offering.
-local WANTED = {
+local SEAT_STATUSES = {
     hold = { free = true }, book = { free = true }, block = { free = true }, wait = {},
     unblock = { blocked = true }, ["cancel-seat"] = { held = true, booked = true },
 }
 -- For each command, the statuses of the orders that are worth offering.
-local ORDERS = {
+local ORDER_STATUSES = {
     confirm = { held = true }, extend = { held = true }, release = { held = true },
     cancel = { held = true, booked = true }, move = { held = true, booked = true },
     split = { held = true, booked = true }, swap = { held = true, booked = true },
@@ -40,7 +40,7 @@ local function new_items(prefix) return setmetatable({ list = json.list(), prefi
 
 function Items:add(text, help, open)
     text = tostring(text)
-    if starts(text, self.prefix) and not self.seen[text] and #self.list < MANY then
+    if starts(text, self.prefix) and not self.seen[text] and #self.list < CANDIDATES_MAX then
         self.seen[text] = true
         self.list[#self.list + 1] = { text = text, help = help, open = open }
     end
@@ -80,7 +80,7 @@ local function seats_text(order)
 end
 
 function by_type.order(items, line)
-    local wanted = ORDERS[line.command.name]
+    local wanted = ORDER_STATUSES[line.command.name]
     for _, order in ipairs(usher.call "orders" or {}) do
         if order.order and (not wanted or wanted[order.status]) then
             items:add(order.order, ("%s %s %s"):format(order.status, order.customer, seats_text(order)))
@@ -99,7 +99,7 @@ function by_type.node(items, line)
     for _, member in ipairs(usher.nodes() or {}) do members[member.address] = member end
     if line.command.name == "add-node" then -- Offer the profile's nodes that are not members yet.
         for _, address in ipairs((usher.config() or {}).nodes or {}) do
-            if not members[address] then items:add(address, "in the profile, no member") end
+            if not members[address] then items:add(address, "in the profile, not a member yet") end
         end
         return
     end
@@ -160,7 +160,7 @@ function by_type.seat(items, line)
         if line.command.name ~= "move" then return end
         seats_of_event(items, event, { free = true }, before)
     else
-        seats_of_event(items, event, not range and WANTED[line.command.name] or nil, before)
+        seats_of_event(items, event, not range and SEAT_STATUSES[line.command.name] or nil, before)
     end
 end
 
@@ -184,7 +184,7 @@ local function tasks(items)
 end
 
 -- Maps "command argument" to a source of candidates, for arguments whose type does not determine one.
-local BY_PLACE = {
+local BY_ARGUMENT = {
     ["add-event chart"] = by_type.chart, ["add-showtime theater"] = by_type.chart,
     ["get key"] = keys, ["set key"] = keys, ["keys prefix"] = keys, ["kill id"] = tasks,
 }
@@ -199,7 +199,7 @@ end
 
 local function candidates(argument, line, items)
     if not node.may(line.command.name) then return end
-    local list = BY_PLACE[line.command.name .. " " .. argument.name] or by_type[argument.type]
+    local list = BY_ARGUMENT[line.command.name .. " " .. argument.name] or by_type[argument.type]
     if argument.type == "one_of" then
         for _, choice in ipairs(argument.choices or {}) do items:add(choice) end
     end
@@ -242,8 +242,8 @@ local function read_line(command, words)
 end
 
 local COMMON = {
-    { name = "request", type = "string", option = true, help = "an id: sent twice it has one effect" },
-    { name = "dry-run", type = "bool", option = true, help = "say what would happen" },
+    { name = "request", type = "string", option = true, help = "an ID that makes retries safe" },
+    { name = "dry-run", type = "bool", option = true, help = "show what would happen, without changing anything" },
 }
 
 local function complete_options(line, items)
@@ -296,7 +296,7 @@ local function complete(text)
         candidates(argument, line, items)
     elseif last.text == "" then
         complete_options(line, items)
-        answer.hint = "nothing has to follow"
+        answer.hint = "no more arguments are needed"
     end
     return answer
 end

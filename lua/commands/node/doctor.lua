@@ -2,7 +2,7 @@
 --- checks with check(name, fn); see docs/guides/scripts.md.
 local node = ...
 
-local WORSE = { ok = 0, warn = 1, error = 2 }
+local SEVERITIES = { ok = 0, warn = 1, error = 2 }
 
 local function row(name, status, text, advice)
     return { check = name, status = status, text = text, advice = advice or "" }
@@ -24,11 +24,11 @@ local function fresh(members)
 end
 
 local function check_quorum(members)
-    local voters, reachable, away = 0, 0, {}
+    local voters, reachable, unreachable = 0, 0, {}
     for _, member in ipairs(members) do
         if member.voter then
             voters = voters + 1
-            if member.reachable then reachable = reachable + 1 else away[#away + 1] = member end
+            if member.reachable then reachable = reachable + 1 else unreachable[#unreachable + 1] = member end
         end
     end
     local quorum = voters // 2 + 1
@@ -36,15 +36,15 @@ local function check_quorum(members)
     local text = ("%d voters, %d reachable, %d needed"):format(voters, reachable, quorum)
     if left < 0 then
         return row("quorum", "error", text .. ": nothing can be booked",
-            "start " .. names_of(away) .. "; if they are lost for good: usher recover")
-    elseif #away > 0 then
+            "start " .. names_of(unreachable) .. "; if they are lost for good, use `usher recover`")
+    elseif #unreachable > 0 then
         return row("quorum", left == 0 and "error" or "warn", ("%s: %d more may fail"):format(text, left),
-            ("start %s, or remove-node, or replace-node after its disk was lost"):format(names_of(away)))
+            ("start %s, or use remove-node, or replace-node if its disk was lost"):format(names_of(unreachable)))
     elseif voters == 1 then
-        return row("quorum", "warn", "a single voter: any failure stops the cluster", "add-node two more")
+        return row("quorum", "warn", "there is only one voter, so any failure stops the cluster", "add two more nodes")
     elseif voters % 2 == 0 then
-        return row("quorum", "warn", ("%s: as many may fail as with one voter less"):format(text),
-            "add-node one more, or remove-node one")
+        return row("quorum", "warn", ("%s: one voter fewer would tolerate as many failures"):format(text),
+            "add or remove one node")
     end
     return row("quorum", "ok", ("%s: %d may fail"):format(text, left))
 end
@@ -53,21 +53,22 @@ local function check_members(members, rows)
     for _, member in ipairs(members) do
         if not member.reachable then
             rows[#rows + 1] = row("reach", "warn", ("%s: %s"):format(member.address, member.why),
-                "look at its log; start it; after a lost disk: replace-node " .. member.address .. " NEW")
+                "check its log and start it; if its disk was lost, run replace-node " .. member.address .. " NEW")
         end
         if member.deaf then
             local heard = (member.heard_ms or math.huge) < 3000
             rows[#rows + 1] = row("reach", "warn", member.address .. (heard
-                and " is heard here, but does not hear this node" or " takes the connection, but says nothing"),
-                "look at the network between the two, both ways, and whether its process runs")
+                and " can send to this node, but does not receive from it"
+                or " accepts the connection, but does not respond"),
+                "check that its process is running, and check the network in both directions")
         end
         if member.vitals and member.vitals.draining then
-            rows[#rows + 1] = row("drain", "warn", member.address .. " is in drain: it does not lead",
-                "`drain off` there, or restart it")
+            rows[#rows + 1] = row("drain", "warn", member.address .. " is drained, so it will not lead",
+                "run `drain off` on it, or restart it")
         end
         if not member.voter then
-            rows[#rows + 1] = row("learner", "warn", member.address .. " has no vote yet",
-                "an add-node is under way, or its rest will be dropped by the leader")
+            rows[#rows + 1] = row("learner", "warn", member.address .. " is not a voter yet",
+                "wait for add-node to finish; the leader removes abandoned learners")
         end
     end
 end
@@ -82,9 +83,9 @@ local function check_lag(members)
     if behind > 2000 then
         return row("lag", behind > 100000 and "error" or "warn",
             ("%s is %d entries behind"):format(worst.address, behind),
-            "it catches up by itself; if not, look at its disk, its CPU and its log")
+            "it should catch up automatically; if not, check its disk, its CPU and its log")
     end
-    return row("lag", "ok", behind == 0 and "nobody is behind" or ("the last is %d behind"):format(behind))
+    return row("lag", "ok", behind == 0 and "no node is behind" or ("at most %d entries behind"):format(behind))
 end
 
 local function check_writes(members)
@@ -92,16 +93,16 @@ local function check_writes(members)
     for _, member in ipairs(fresh(members)) do
         if not worst or member.vitals.write_us > worst.vitals.write_us then worst = member end
     end
-    if not worst then return row("fsync", "warn", "no node has told yet", "ask again in a second") end
+    if not worst then return row("fsync", "warn", "no node has reported yet", "try again in a second") end
     local ms = worst.vitals.write_us / 1000
     if worst.vitals.disk_hangs then
-        return row("fsync", "error", ("%s waits for its disk since %.1f s"):format(worst.address, ms / 1000),
-            "look at the disk and at the descriptors there; a leader hands over, and only lags until it is well")
+        return row("fsync", "error", ("%s has been waiting for its disk for %.1f s"):format(worst.address, ms / 1000),
+            "check its disk and file descriptors; if it is the leader, it transfers leadership automatically")
     end
-    local text = ("slowest: %s, %.1f ms for a write with its sync"):format(worst.address, ms)
+    local text = ("slowest: %s, %.1f ms for a synced write"):format(worst.address, ms)
     if ms > 20 then
         return row("fsync", ms > 200 and "error" or "warn", text,
-            "every booking waits for a majority's disks: give the data directory a faster one")
+            "every booking waits for the disks of a majority: move the data directory to a faster disk")
     end
     return row("fsync", "ok", text)
 end
@@ -110,7 +111,7 @@ local function check_clocks(members, status)
     local ahead = status.time_ms - now()
     if ahead > 1000 then
         return row("clock", "error", ("the newest entry is %.0f s ahead of this node's clock: the clocks were set back")
-            :format(ahead / 1000), "set the clocks right; until they pass that time no hold expires")
+            :format(ahead / 1000), "correct the clocks; no hold expires until they pass that time")
     end
     local worst, apart = nil, 0
     for _, member in ipairs(members) do
@@ -120,7 +121,7 @@ local function check_clocks(members, status)
     if apart > 1000 then
         return row("clock", apart > 8000 and "error" or "warn",
             ("%s differs by %.1f s from this node"):format(worst.address, apart / 1000),
-            "run a time service (chrony, ntpd) on every machine; beyond 10 s a leader stamps nothing")
+            "run a time service (chrony, ntpd) on every machine; beyond 10 s a leader rejects writes")
     end
     return row("clock", "ok", ("at most %d ms apart"):format(apart))
 end
@@ -132,10 +133,10 @@ local function check_digest(members)
         if member.digest_agrees == -1 then wrong[#wrong + 1] = member end
     end
     if #wrong > 0 then
-        return row("digest", "error", names_of(wrong) .. ": another state at the same index than here",
-            "the minority quarantines itself: stop it, remove its data directory, start it, replace-node it by itself")
+        return row("digest", "error", names_of(wrong) .. ": the state differs from this node's at the same index",
+            "the nodes in the minority quarantine themselves: restart each of them with `usher node --rebuild`")
     end
-    return row("digest", "ok", ("%d of %d compared at an equal index: the same"):format(equal, #members))
+    return row("digest", "ok", ("%d of %d nodes were compared at the same index and agree"):format(equal, #members))
 end
 
 --- Checks that all members report the same value for `key`. Members without a recent report are ignored.
@@ -176,7 +177,7 @@ local function check_tzdata(members)
 end
 
 --- Returns the members that report the flag `key`, and the first one's error location and policy version.
-local function that_say(members, key)
+local function members_reporting(members, key)
     local list = {}
     for _, member in ipairs(members) do
         if member.vitals[key] then list[#list + 1] = member end
@@ -190,40 +191,40 @@ local function show(version, place)
 end
 
 --- Returns an error row if a member could not load the policy or has seen it fail. Otherwise returns nil.
-local function policy_trouble(told)
-    local refused, place, version = that_say(told, "policy_refused")
+local function policy_error(reporting)
+    local refused, place, version = members_reporting(reporting, "policy_refused")
     if #refused > 0 then
         local where = place ~= "" and (" (%s)"):format(place) or ""
-        local unruled = #that_say(refused, "policy_unruled") > 0
-        return row("policy", "error", ("%s: policy %d does not load there%s: %s"):format(names_of(refused), version,
-            where, unruled and "it sells nothing while it leads" or "the one before stays active there"),
-            ("`policy show %d` shows it; deploy one that loads, or `policy rollback`"):format(version))
+        local unruled = #members_reporting(refused, "policy_unruled") > 0
+        return row("policy", "error", ("%s: policy %d does not load%s: %s"):format(names_of(refused), version,
+            where, unruled and "it sells nothing while it is the leader" or "the previous policy stays active there"),
+            ("inspect it with `policy show %d`, then deploy a fix or run `policy rollback`"):format(version))
     end
     local failed
-    failed, place, version = that_say(told, "policy_failed")
+    failed, place, version = members_reporting(reporting, "policy_failed")
     if #failed > 0 then
         local where = place ~= "" and " at " .. place or ""
-        return row("policy", "error", ("%s: policy %d has failed%s within 5 minutes"):format(names_of(failed), version,
-            where), ("%s and a --dry-run of such a request show why; `policy rollback` takes it back"):format(
+        return row("policy", "error", ("%s: policy %d failed%s in the last 5 minutes"):format(names_of(failed), version,
+            where), ("find the cause with %s and --dry-run, or run `policy rollback`"):format(
             show(version, place)))
     end
 end
 
 local function check_policy(members)
-    local told = fresh(members)
-    local trouble = policy_trouble(told)
+    local reporting = fresh(members)
+    local trouble = policy_error(reporting)
     if trouble then return trouble end
-    for _, member in ipairs(told) do
-        local mine, other = told[1].vitals, member.vitals
+    for _, member in ipairs(reporting) do
+        local mine, other = reporting[1].vitals, member.vitals
         if mine.policy ~= other.policy or mine.policy_hash ~= other.policy_hash then
-            return row("policy", "warn", ("%s has policy %d, %s has %s"):format(told[1].address, mine.policy,
-                member.address, mine.policy ~= other.policy and other.policy or "another one of that number"),
-                "a node that lags follows by itself; `policy list` shows what is active")
+            return row("policy", "warn", ("%s has policy %d, %s has %s"):format(reporting[1].address, mine.policy,
+                member.address, mine.policy ~= other.policy and other.policy or "a different one with that number"),
+                "a lagging node catches up automatically; `policy list` shows the active version")
         end
     end
-    local active, loaded = node.policy(), #that_say(told, "policy_told") -- Older versions do not report this.
+    local active, loaded = node.policy(), #members_reporting(reporting, "policy_told") -- Old nodes omit it.
     return row("policy", "ok", ("%s, version %d, loaded on %s%d"):format(
-        active.name ~= "" and active.name or "a policy without a name", active.version,
+        active.name ~= "" and active.name or "an unnamed policy", active.version,
         loaded == #members and "all " or loaded .. " of ", #members))
 end
 
@@ -234,19 +235,19 @@ local function check_disk(members)
     end
     if #full > 0 then
         return row("disk", "error", names_of(full) .. ": the disk is full",
-            "make room there: with a majority full bookings are refused (NOSPACE); it heals by itself")
+            "free some space: while a majority of the disks is full, bookings fail with NOSPACE")
     end
     for _, member in ipairs(fresh(members)) do
         if member.vitals.free_bytes > 0 and (not least or member.vitals.free_bytes < least.vitals.free_bytes) then
             least = member
         end
     end
-    if not least then return row("disk", "warn", "no node has told yet", "ask again in a second") end
+    if not least then return row("disk", "warn", "no node has reported yet", "try again in a second") end
     local gigabytes = least.vitals.free_bytes / 1e9
     local text = ("least: %s, %.1f GB free"):format(least.address, gigabytes)
     if gigabytes < 1 then
         return row("disk", gigabytes < 0.2 and "error" or "warn", text,
-            "make room there: with too little a node refuses new bookings (NOSPACE) until there is")
+            "free some space: when it runs out, the node rejects new bookings with NOSPACE")
     end
     return row("disk", "ok", text)
 end
@@ -258,7 +259,7 @@ local function check_files(members)
         local part = v.files_max > 0 and v.files / v.files_max or 0
         if not worst or part > share then worst, share = member, part end
     end
-    if not worst then return row("files", "warn", "no node has told yet", "ask again in a second") end
+    if not worst then return row("files", "warn", "no node has reported yet", "try again in a second") end
     local v = worst.vitals
     local text = ("most: %s, about %d of %d descriptors in use"):format(worst.address, v.files, v.files_max)
     if share > 0.8 then
@@ -269,19 +270,20 @@ end
 
 --- Checks whether a script on this node has failed to load or has raised errors.
 local function check_scripts()
-    local failed, erring
+    local failed, with_errors
     for _, script in ipairs(node.scripts()) do
         if script.state == "failed" then failed = failed or script end
-        if (script.errors or 0) > 0 then erring = erring or script end
+        if (script.errors or 0) > 0 then with_errors = with_errors or script end
     end
     if failed then
-        return row("scripts", "error", ("%s does not load here: %s"):format(failed.script, failed.last_error),
-            "correct it, then `scripts reload`")
-    elseif erring then
-        return row("scripts", "warn", ("%s has failed %d times here, last: %s"):format(erring.script, erring.errors,
-            erring.last_error or "see the log"), "`scripts hooks` shows which handler; `scripts reload` counts anew")
+        return row("scripts", "error", ("%s does not load on this node: %s"):format(failed.script, failed.last_error),
+            "fix it, then run `scripts reload`")
+    elseif with_errors then
+        return row("scripts", "warn", ("%s has failed %d times on this node, most recently: %s"):format(
+            with_errors.script, with_errors.errors, with_errors.last_error or "see the log"),
+            "`scripts hooks` shows which handler; `scripts reload` resets the count")
     end
-    return row("scripts", "ok", "none has failed here")
+    return row("scripts", "ok", "no script has failed on this node")
 end
 
 --- Adds a warning for each webhook that is failing or has stopped.
@@ -289,11 +291,12 @@ local function check_webhooks(rows)
     for _, webhook in ipairs(node.webhooks()) do
         local known = webhook.here or webhook.noted or {}
         if known.state == "failing" then
-            rows[#rows + 1] = row("webhooks", "warn", ("%s takes no messages, %d wait: %s"):format(webhook.webhook,
-                known.waiting, known.last), "`webhooks --test " .. webhook.webhook .. "` says what it answers")
+            rows[#rows + 1] = row("webhooks", "warn", ("%s is not accepting messages, %d waiting: %s"):format(
+                webhook.webhook, known.waiting, known.last),
+                "`webhooks --test " .. webhook.webhook .. "` shows its response")
         elseif known.state == "ended" then
-            rows[#rows + 1] = row("webhooks", "warn", webhook.webhook .. " wants no more messages (410)",
-                "`webhooks --retry " .. webhook.webhook .. "`, or take it out of the profile")
+            rows[#rows + 1] = row("webhooks", "warn", webhook.webhook .. " was stopped by its receiver (410)",
+                "`webhooks --retry " .. webhook.webhook .. "`, or remove it from the profile")
         end
     end
 end
@@ -305,24 +308,24 @@ local function check_backup(status)
     local since = status.backup_ms > 0 and now() - status.backup_ms or status.uptime_ms
     if since < BACKUP_DAYS * DAY_MS then
         return row("backup", "ok", status.backup_ms > 0 and ("%.1f days ago from this node"):format(since / DAY_MS)
-            or "none from this node since its start")
+            or "none from this node since it started")
     end
     return row("backup", "warn", ("none from this node for %d days"):format(since // DAY_MS),
-        "`backup FILE`, or every night by a script; another node may have given one")
+        "run `backup FILE` or schedule it in a script, unless another node takes the backups")
 end
 
 --- Checks whether this node has seen a client resend a write without a request ID.
 local function check_clients(status)
-    if status.resent == 0 then return row("clients", "ok", "none has sent a write twice here without a request id") end
+    if status.resent == 0 then return row("clients", "ok", "no client has resent a write without a request ID") end
     local hours = (now() - status.resent_ms) / 3600000
     return row("clients", hours < 24 and "warn" or "ok",
-        ("%d writes came again without a request id, the last %.1f hours ago: each may have had two effects"):format(
-        status.resent, hours), "give writes --request ID, or their user `resends` in the profile (docs/protocol.md)")
+        ("%d writes were resent without a request ID, last %.1f hours ago: each may have run twice"):format(
+        status.resent, hours), "add --request ID to writes, or set `resends` for their user (docs/reference/resp.md)")
 end
 
 local function check_leader(status)
     if status.leader == "" then
-        return row("leader", "error", "nobody leads", "start the nodes that `nodes` shows as unreachable")
+        return row("leader", "error", "there is no leader", "start the nodes that `nodes` shows as unreachable")
     end
     return row("leader", "ok", ("%s in term %d"):format(status.leader, status.term))
 end
@@ -342,7 +345,7 @@ return {
             local status, members, rows = node.status(), node.members(), json.list()
             if #members == 0 then
                 return json.list { row("cluster", "error", status.waiting ~= "" and status.waiting or status.role,
-                    "the node is in no cluster yet") }
+                    "the node has not joined a cluster yet") }
             end
             rows[#rows + 1] = check_quorum(members)
             rows[#rows + 1] = check_leader(status)
@@ -351,8 +354,8 @@ return {
             rows[#rows + 1] = check_writes(members)
             rows[#rows + 1] = check_clocks(members, status)
             rows[#rows + 1] = check_digest(members)
-            rows[#rows + 1] = check_same(members, "binary", "build_hash", "programs",
-                "finish the upgrade: install the same program and restart, one node at a time")
+            rows[#rows + 1] = check_same(members, "binary", "build_hash", "binaries",
+                "finish the upgrade: install the same version and restart, one node at a time")
             rows[#rows + 1] = check_policy(members)
             rows[#rows + 1] = check_same(members, "profile", "profile_hash", "profiles",
                 "make users, secret, scripts, policy and timeout the same in each config.lua, then restart one by one")
@@ -364,7 +367,7 @@ return {
             rows[#rows + 1] = check_backup(status)
             rows[#rows + 1] = check_clients(status)
             for _, check in ipairs(node.checks()) do
-                rows[#rows + 1] = row(check.name, WORSE[check.status] and check.status or "error", check.text,
+                rows[#rows + 1] = row(check.name, SEVERITIES[check.status] and check.status or "error", check.text,
                     check.advice)
             end
             return rows, { columns = { "check", "status", "text", "advice" } }

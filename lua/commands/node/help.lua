@@ -152,7 +152,7 @@ end
 local function unknown(topic)
     local near = nearest(topic:lower())
     return nil, ("there is no command or group `%s`"):format(topic), "NOTFOUND",
-        near and ("did you mean `%s`?"):format(near) or "`help` lists all"
+        near and ("did you mean `%s`?"):format(near) or "`help` lists all commands"
 end
 
 local function complete(_, prefix)

@@ -1,7 +1,7 @@
 --- Commands that the console runs itself. They are defined here only so that help and completion know them.
 
-local function own(name, text)
-    return function() return nil, ("`%s` is the console's own: %s"):format(name, text), "BADARG" end
+local function console_only_error(name, text)
+    return function() return nil, ("`%s` only works in the console: %s"):format(name, text), "BADARG" end
 end
 
 return {
@@ -14,7 +14,7 @@ return {
             them.]],
         args = { { "count", "int", optional = true, help = "show only this many of the newest lines" } },
         errors = { BADARG = "The command was sent to a node instead of typed in a console." },
-        run = own("history", "type it in a terminal"),
+        run = console_only_error("history", "type it in `usher console`"),
     },
     command {
         name = "exit", aliases = { "quit" }, kind = "node", group = "session", access = "public",
@@ -23,6 +23,6 @@ return {
         example = "exit",
         description = [[Closes the console. The node keeps running.]],
         errors = { BADARG = "The command was sent to a node instead of typed in a console." },
-        run = own("exit", "it leaves `usher console`"),
+        run = console_only_error("exit", "it leaves `usher console`"),
     },
 }

@@ -13,14 +13,14 @@ local function shorten(word)
     return word:sub(1, to) .. "..."
 end
 
-local function plain(word)
+local function quoted(word)
     if word:find("%s") or word == "" then return "'" .. word .. "'" end
     return shorten(word)
 end
 
 local function text_of(transaction)
     local words = { transaction.command }
-    for _, word in ipairs(transaction.words) do words[#words + 1] = plain(word) end
+    for _, word in ipairs(transaction.words) do words[#words + 1] = quoted(word) end
     if transaction.code then words[#words + 1] = "-> " .. transaction.code end
     return table.concat(words, " ")
 end
@@ -35,7 +35,7 @@ local function rows_of(entry, into)
         }
     end
     if not entry.transactions or #entry.transactions == 0 then
-        local what = entry.kind == "change" and "(members of the cluster)" or
+        local what = entry.kind == "change" and "(membership change)" or
             entry.unreadable and "(" .. entry.unreadable .. ")" or "(" .. entry.kind .. ")"
         add("", what)
         return
@@ -91,9 +91,9 @@ end
 local function log(ctx, req)
     local oldest, newest = node.log_range()
     local limit = req.limit or 20
-    if limit < 1 or limit > LIST_MAX then return nil, ("--limit is 1 to %d"):format(LIST_MAX), "BADARG" end
+    if limit < 1 or limit > LIST_MAX then return nil, ("--limit must be 1 to %d"):format(LIST_MAX), "BADARG" end
     local first, last = range_of(req.range, oldest, newest, limit)
-    if not first then return nil, ("`%s` is no range of the log"):format(req.range), "BADARG",
+    if not first then return nil, ("`%s` is not a range of log indices"):format(req.range), "BADARG",
         "write an index, 7..12, 7.. or ..12" end
     if first > last and not req.follow then
         return nil, ("the range %d..%d is empty"):format(first, last), "BADARG" end
@@ -101,7 +101,7 @@ local function log(ctx, req)
         return nil, ("entries before %d are in a snapshot and no longer in the log"):format(oldest), "NOTFOUND"
     end
     if first > newest and not req.follow then
-        return nil, ("entry %d has not been committed here; the newest is %d"):format(first, newest), "NOTFOUND"
+        return nil, ("entry %d has not been committed on this node; the newest is %d"):format(first, newest), "NOTFOUND"
     end
     if req.follow and req.range and first < oldest then
         ctx:progress(("entries before %d are in a snapshot and no longer in this node's log"):format(oldest))
@@ -109,7 +109,7 @@ local function log(ctx, req)
     first = math.max(first, oldest)
     if req.follow then
         if not ctx.streams then
-            return nil, "--follow shows what comes: this answer would never end", "BADARG",
+            return nil, "--follow needs a client that can stream its output", "BADARG",
                 "run it in a console or with `usher log --follow`"
         end
         ctx:columns(COLUMNS)

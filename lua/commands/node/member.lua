@@ -11,7 +11,7 @@ local function check_address(text)
     if not host then host, port = text:match("^([%w._-]+):([1-9]%d*)$") end
     local number = port and math.tointeger(tonumber(port))
     if not host or not number or number < 1 or number > 65535 then
-        return nil, ("`%s` is no address; write host:port, e.g. localhost:6003; nothing was changed"):format(text)
+        return nil, ("`%s` is not an address such as localhost:6003; nothing was changed"):format(text)
     end
     return true
 end
@@ -22,7 +22,7 @@ local function may_fail(voters) return voters - quorum_of(voters) end
 local function plural(n, one, many) return n == 1 and "1 " .. one or n .. " " .. many end
 
 --- Describes a cluster with this many voters, as in "4 voters, quorum 3, 1 may fail".
-local function strength(voters)
+local function describe_quorum(voters)
     return ("%s, quorum %d, %d may fail"):format(plural(voters, "voter", "voters"), quorum_of(voters),
         may_fail(voters))
 end
@@ -48,25 +48,25 @@ local function describe(state, address)
     end
     if stage == "waiting" then return ("waiting: %s"):format(state.text) end
     if stage == "learning" and state.total > 0 then
-        return ("%s receives the snapshot: %s of %s (%d %%)"):format(address, megabytes(state.sent),
+        return ("%s is receiving the snapshot: %s of %s (%d %%)"):format(address, megabytes(state.sent),
             megabytes(state.total), percent(state.sent, state.total))
     end
     if stage == "learning" then
         local behind = state.text ~= "" and " (" .. state.text .. ")" or ""
-        return ("%s catches up: entry %d of %d (%d %%)%s"):format(address, state.match, state.last,
+        return ("%s is catching up: entry %d of %d (%d %%)%s"):format(address, state.match, state.last,
             percent(state.match, state.last), behind)
     end
-    if stage == "promoting" then return address .. " becomes a voter" end
-    if stage == "handing" then return "the leader hands over first" end
-    if stage == "removing" then return "leaving the configuration" end
-    if stage == "undoing" then return "too late: undoing" end
+    if stage == "promoting" then return address .. " is becoming a voter" end
+    if stage == "handing" then return "transferring leadership first" end
+    if stage == "removing" then return "removing it from the cluster" end
+    if stage == "undoing" then return "timed out, undoing the change" end
     return nil
 end
 
 --- Starts a membership change and polls until it is done. Prints each new stage, and repeats it every few seconds.
 --- Returns the final state, or nil, message, code and hint.
-local function carry_out(ctx, kind, address, other, timeout_ms, force)
-    local id, said, quiet, began = node.change_id(), nil, 0, now()
+local function run_change(ctx, kind, address, other, timeout_ms, force)
+    local id, last_line, quiet, began = node.change_id(), nil, 0, now()
     while true do
         local state = node.change(id, kind, address, other, timeout_ms, force)
         if state.done then
@@ -75,17 +75,17 @@ local function carry_out(ctx, kind, address, other, timeout_ms, force)
         end
         local line = describe(state, other ~= "" and other or address)
         quiet = quiet + 1
-        if line and (line ~= said and quiet >= 3 or said == nil or quiet >= 50) then
+        if line and (line ~= last_line and quiet >= 3 or last_line == nil or quiet >= 50) then
             local left = (timeout_ms - (now() - began)) // 1000
-            ctx:progress(left > 0 and ("%s (%d s left, Ctrl-C ends)"):format(line, left) or line)
-            said, quiet = line, 0
+            ctx:progress(left > 0 and ("%s (%d s left, Ctrl-C cancels)"):format(line, left) or line)
+            last_line, quiet = line, 0
         end
         sleep(POLL)
     end
 end
 
 --- Waits up to 3 seconds for `check` to return true. This node learns of a change slightly later than the leader.
-local function settled(check)
+local function wait_until(check)
     for _ = 1, 30 do
         if check() then return end
         sleep(POLL)
@@ -111,7 +111,7 @@ end
 
 --- Returns the voters and the quorum before a change, after it, and after one more failure. The change adds `plus`
 --- voters and removes `minus`, of which `lost` are reachable.
-local function rehearse(plus, minus, lost)
+local function forecast(plus, minus, lost)
     local voters, reachable = 0, 0
     for _, member in ipairs(node.members()) do
         if member.voter then
@@ -121,7 +121,7 @@ local function rehearse(plus, minus, lost)
     end
     local after, left = voters + plus - minus, reachable + plus - lost
     if after < 1 then
-        return nil, "the last voter can never be removed; nothing was changed", "CONFLICT",
+        return nil, "the last voter cannot be removed; nothing was changed", "CONFLICT",
             "add another node first: add-node ADDR"
     end
     return json.list {
@@ -132,12 +132,12 @@ local function rehearse(plus, minus, lost)
 end
 
 --- Prints the effect on the quorum before a change starts.
-local function foretell(ctx, plus, minus, lost)
-    local cases = rehearse(plus, minus, lost)
+local function print_forecast(ctx, plus, minus, lost)
+    local cases = forecast(plus, minus, lost)
     if not cases then return end
     local after, worse = cases[2], cases[3]
-    ctx:progress(("now %s; then %s; after one more failure it %s\n"):format(strength(cases[1].voters),
-        strength(after.voters), worse.serves and "still serves" or "stands still"))
+    ctx:progress(("now %s; then %s; after one more failure it %s\n"):format(describe_quorum(cases[1].voters),
+        describe_quorum(after.voters), worse.serves and "still accepts writes" or "stops accepting writes"))
 end
 
 local function reachable_of(address)
@@ -150,7 +150,7 @@ end
 local function no_member(address)
     local names = {}
     for _, member in ipairs(node.members()) do names[#names + 1] = member.address end
-    return nil, ("%s is no member; the members are %s; nothing was changed"):format(address,
+    return nil, ("%s is not a member; the members are %s; nothing was changed"):format(address,
         table.concat(names, ", ")), "NOTFOUND", "use an address as `nodes` shows it"
 end
 
@@ -184,20 +184,20 @@ local add = command {
         if not ok then return nil, wrong, "BADARG" end
         if req.dry_run then
             if role_of(req.address) then
-                return nil, req.address .. " is a member already; nothing was changed", "CONFLICT",
-                    ("after its disk was emptied: replace-node %s %s"):format(req.address, req.address)
+                return nil, req.address .. " is already a member; nothing was changed", "CONFLICT",
+                    ("if its data was lost, run replace-node %s %s"):format(req.address, req.address)
             end
-            return rehearse(1, 0, 0)
+            return forecast(1, 0, 0)
         end
-        if not role_of(req.address) then foretell(ctx, 1, 0, 0) end
-        local state, message, code, hint = carry_out(ctx, "add", req.address, "", req.timeout, false)
+        if not role_of(req.address) then print_forecast(ctx, 1, 0, 0) end
+        local state, message, code, hint = run_change(ctx, "add", req.address, "", req.timeout, false)
         if not state then return nil, message, code, hint end
-        settled(function() return role_of(req.address) == "voter" end)
+        wait_until(function() return role_of(req.address) == "voter" end)
         local voters = count_voters()
         return {
             address = req.address, change = "added", voters = voters, quorum = quorum_of(voters),
-            message = ("%s is a voter now: %s. Keep it in the profile's list of nodes on every machine.")
-                :format(req.address, strength(voters)),
+            message = ("%s is now a voter: %s. Keep it in the profile's list of nodes on every machine.")
+                :format(req.address, describe_quorum(voters)),
         }, COLUMNS
     end,
 }
@@ -230,18 +230,18 @@ local remove = command {
         local reachable, member = reachable_of(req.address)
         if req.dry_run then
             if not member then return no_member(req.address) end
-            return rehearse(0, member.voter and 1 or 0, reachable)
+            return forecast(0, member.voter and 1 or 0, reachable)
         end
         local before = count_voters()
-        if member then foretell(ctx, 0, member.voter and 1 or 0, reachable) end
-        local state, message, code, hint = carry_out(ctx, "remove", req.address, "", req.timeout, req.force)
+        if member then print_forecast(ctx, 0, member.voter and 1 or 0, reachable) end
+        local state, message, code, hint = run_change(ctx, "remove", req.address, "", req.timeout, req.force)
         if not state then return nil, message, code, hint end
-        settled(function() return node.status().role == "removed" or role_of(req.address) == nil end)
+        wait_until(function() return node.status().role == "removed" or role_of(req.address) == nil end)
         local voters = node.status().role == "removed" and before - 1 or count_voters()
         return {
             address = req.address, change = "removed", voters = voters, quorum = quorum_of(voters),
-            message = ("%s was removed: %s. Stop it (in its terminal Ctrl-D, then Ctrl-C), and take it out of the "
-                .. "profile's list of nodes."):format(req.address, strength(voters)),
+            message = ("%s was removed: %s. Stop it (in its terminal Ctrl-D, then Ctrl-C), and remove it from the "
+                .. "profile's list of nodes."):format(req.address, describe_quorum(voters)),
         }, COLUMNS
     end,
 }
@@ -277,20 +277,20 @@ local replace = command {
         local reachable, member = reachable_of(req.old)
         if req.dry_run then
             if not member then return no_member(req.old) end
-            return rehearse(1, member.voter and 1 or 0, reachable)
+            return forecast(1, member.voter and 1 or 0, reachable)
         end
-        if member then foretell(ctx, 1, member.voter and 1 or 0, reachable) end
-        local state, message, code, hint = carry_out(ctx, "replace", req.old, req.new, req.timeout, req.force)
+        if member then print_forecast(ctx, 1, member.voter and 1 or 0, reachable) end
+        local state, message, code, hint = run_change(ctx, "replace", req.old, req.new, req.timeout, req.force)
         if not state then return nil, message, code, hint end
-        settled(function() return role_of(req.new) == "voter" and (req.old == req.new or not role_of(req.old)) end)
+        wait_until(function() return role_of(req.new) == "voter" and (req.old == req.new or not role_of(req.old)) end)
         local voters = count_voters()
-        local next_step = req.old == req.new and "Nothing is left to do."
+        local next_step = req.old == req.new and "No further steps are needed."
             or ("Stop %s if it still runs, and put %s in its place in the profile's list of nodes.")
                 :format(req.old, req.new)
         return {
             old = req.old, new = req.new, change = "replaced", voters = voters, quorum = quorum_of(voters),
-            message = ("%s took the place of %s: %s. %s"):format(req.new,
-                req.old == req.new and "its emptied predecessor" or req.old, strength(voters), next_step),
+            message = ("%s replaced %s: %s. %s"):format(req.new,
+                req.old == req.new and "the old node at that address" or req.old, describe_quorum(voters), next_step),
         }, COLUMNS
     end,
 }
@@ -326,15 +326,15 @@ local transfer = command {
             local ok, wrong = check_address(req.address)
             if not ok then return nil, wrong, "BADARG" end
             if req.address == from then
-                return { transferred = false, leader = from, message = from .. " leads already; nothing was changed." }
+                return { transferred = false, leader = from, message = from .. " is already the leader." }
             end
         end
-        local state, message, code, hint = carry_out(ctx, "transfer", req.address or "", "", req.timeout, false)
+        local state, message, code, hint = run_change(ctx, "transfer", req.address or "", "", req.timeout, false)
         if not state then return nil, message, code, hint end
         local leader = current_leader()
         return {
             transferred = true, from = from, leader = leader,
-            message = ("%s leads now; requests that were waiting go on there."):format(leader),
+            message = ("%s is now the leader. Pending requests continue there."):format(leader),
         }
     end,
 }
@@ -355,27 +355,27 @@ local drain = command {
     run = function(ctx, req)
         if req.state == "off" then
             node.drain(false)
-            return { draining = false, message = "This node takes work again and may lead." }
+            return { draining = false, message = "This node accepts work again and can become the leader." }
         end
         node.drain(true)
         local status = node.status()
         local limit = req.timeout // 100
         for i = 1, limit do
             if status.role ~= "leader" then break end
-            if i == 3 then ctx:progress("the leader hands over") end
+            if i == 3 then ctx:progress("transferring leadership") end
             sleep(POLL)
             status = node.status()
         end
         if status.role == "leader" then
             return {
                 draining = true, leader = status.address,
-                message = "No other voter can lead now, so this node still does: a restart stops the cluster "
-                    .. "meanwhile. `drain off` ends it.",
+                message = "No other voter can take over, so this node is still the leader. The cluster will be "
+                    .. "unavailable while it restarts. Use `drain off` to cancel.",
             }
         end
         return {
             draining = true, leader = status.leader,
-            message = "This node does not lead and takes no new work: restart it now, or `drain off`.",
+            message = "This node is not the leader and accepts no new work. Restart it now, or use `drain off`.",
         }
     end,
 }

@@ -58,7 +58,7 @@ local function compare(a, b)
 end
 
 -- Formats the changed lines with some context. Returns nil if nothing has changed.
-local function shown(changes)
+local function format_changes(changes)
     local keep, any = {}, false
     for i, change in ipairs(changes) do
         if change[1] ~= " " then
@@ -92,7 +92,7 @@ end
 local function difference(a, b, from, to)
     local parts = {}
     for _, name in ipairs(names_of(a, b)) do
-        local text = shown(compare(a[name] and lines_of(a[name]) or {}, b[name] and lines_of(b[name]) or {}))
+        local text = format_changes(compare(a[name] and lines_of(a[name]) or {}, b[name] and lines_of(b[name]) or {}))
         if text then
             parts[#parts + 1] = ("--- %s of %s\n+++ %s of %s\n%s"):format(a[name] and name or "(no file)", from,
                 b[name] and name or "(no file)", to, text)
@@ -106,10 +106,10 @@ end
 local verbs = {}
 
 -- Returns the results of a failed command. The code defaults to BADARG.
-local function refuse(message, code) return nil, message, code or "BADARG" end
+local function fail(message, code) return nil, message, code or "BADARG" end
 
-local function no_more(req, most, usage)
-    if #req.words > most then return refuse(("policy %s takes %s"):format(req.verb, usage)) end
+local function check_count(req, most, usage)
+    if #req.words > most then return fail(("policy %s takes %s"):format(req.verb, usage)) end
     return true
 end
 
@@ -156,45 +156,45 @@ function verbs.list()
     return list, { columns = { "version", "active", "name", "restored", "author", "time", "sha256", "files", "bytes" } }
 end
 
-local DEFAULT = "-- version 0, the default policy: what is there before one is deployed. Its commands are modules "
-    .. "that a bundle\n-- can take over and change (commands = { require \"book\" }): policy show 0 --only book.lua"
+local DEFAULT = "-- version 0, the default policy, which is active until one is deployed. Its commands are modules "
+    .. "that a bundle\n-- can copy and change (commands = { require \"book\" }): policy show 0 --only book.lua"
 
 function verbs.show(req)
-    local ok, why, what = no_more(req, 1, "at most a version")
+    local ok, why, what = check_count(req, 1, "at most a version")
     if not ok then return nil, why, what end
     local version = version_of(req.words[1])
-    if req.words[1] and not version then return refuse("policy show takes a version's number") end
+    if req.words[1] and not version then return fail("policy show takes a version number") end
     local files, found, record, hint = stored(version)
     if not files then return nil, found, record, hint end
-    local parts = { found == 0 and DEFAULT or ("-- version %d of %s, SHA-256 %s"):format(found,
-        record.author ~= "" and record.author or "nobody in particular", record.sha256) }
+    local parts = { found == 0 and DEFAULT or ("-- version %d by %s, SHA-256 %s"):format(found,
+        record.author ~= "" and record.author or "an unnamed user", record.sha256) }
     local only = req.only or (found == 0 and "policy.lua") or nil
     for _, name in ipairs(names_of(files, {})) do
         if not only or only == name then
             parts[#parts + 1] = ("-- %s\n%s"):format(name, (files[name]:gsub("\n$", "")))
         end
     end
-    if #parts == 1 then return refuse(("version %d has no file %s"):format(found, req.only), "NOTFOUND") end
+    if #parts == 1 then return fail(("version %d has no file %s"):format(found, req.only), "NOTFOUND") end
     return table.concat(parts, "\n")
 end
 
 function verbs.check(req)
-    if not req.words[1] or #req.words > 1 then return refuse("policy check takes one bundle") end
+    if not req.words[1] or #req.words > 1 then return fail("policy check takes one bundle") end
     local answer, message, code, hint = usher.deploy_policy { req.words[1], dry_run = true }
     if not answer then return nil, message, code, hint end
     return { right = true, already = answer.already or nil }
 end
 
 function verbs.diff(req)
-    local ok, why, what = no_more(req, 2, "a bundle or one or two versions")
+    local ok, why, what = check_count(req, 2, "a bundle or one or two versions")
     if not ok then return nil, why, what end
-    if not req.words[1] then return refuse("policy diff takes a bundle or one or two versions") end
+    if not req.words[1] then return fail("policy diff takes a bundle or one or two versions") end
     local first, second = req.words[1], req.words[2]
     local a, from, code, hint = policy_of(version_of(first))
     if not a then return nil, from, code, hint end
     local b, to
     if second then
-        if not (version_of(first) and version_of(second)) then return refuse("policy diff takes versions' numbers") end
+        if not (version_of(first) and version_of(second)) then return fail("policy diff takes version numbers") end
         b, to, code, hint = policy_of(version_of(second))
     elseif version_of(first) then
         b, to, code, hint = policy_of()
@@ -216,7 +216,7 @@ end
 
 function verbs.deploy(req)
     if not req.words[1] or #req.words > 1 then
-        return refuse("policy deploy takes one bundle; `usher policy deploy PATH` reads it from files")
+        return fail("policy deploy takes one bundle; `usher policy deploy PATH` reads it from files")
     end
     local expect = req.expect
     if not expect then -- Fail if another deployment gets in between.
@@ -228,10 +228,10 @@ function verbs.deploy(req)
 end
 
 function verbs.rollback(req)
-    local ok, why, what = no_more(req, 1, "at most a version")
+    local ok, why, what = check_count(req, 1, "at most a version")
     if not ok then return nil, why, what end
     local version = version_of(req.words[1])
-    if req.words[1] and not version then return refuse("policy rollback takes a version's number") end
+    if req.words[1] and not version then return fail("policy rollback takes a version number") end
     return done(usher.rollback_policy { version, expect = req.expect, author = req.author, request = req.request })
 end
 
@@ -247,7 +247,7 @@ end
 local UNITS = { s = 1000, m = 60000, h = 3600000, d = 86400000 }
 
 -- Reads how long ago ("5m"), ms since 1970, or a date as time() accepts it. Returns nil for any other text.
-local function moment(text)
+local function parse_since(text)
     local count, unit = text:match("^(%d%d?%d?%d?%d?%d?)([smhd])$")
     if count then return math.max(0, now() - math.tointeger(count) * UNITS[unit]) end
     if text:find("^%d+$") then return math.tointeger(text) end
@@ -257,14 +257,14 @@ end
 
 function verbs.rehearse(req, ctx)
     if not req.words[1] or #req.words > 1 then
-        return refuse("policy rehearse takes one bundle or version; `usher policy rehearse PATH` reads it from files")
+        return fail("policy rehearse takes one bundle or version; `usher policy rehearse PATH` reads it from files")
     elseif req.last and req.last < 1 then
-        return refuse("--last: at least 1 request")
+        return fail("--last must be at least 1")
     end
-    local since = req.since and moment(req.since)
+    local since = req.since and parse_since(req.since)
     if req.since and not since then
-        return refuse(("--since: '%s' is no time such as 2026-05-01T10:00, and no duration such as 15m, which is so "
-            .. "long ago"):format(req.since))
+        return fail(("--since: '%s' is neither a time such as 2026-05-01T10:00 "
+            .. "nor a duration such as 15m"):format(req.since))
     end
     local files, label, code, hint
     if version_of(req.words[1]) then
@@ -278,7 +278,7 @@ function verbs.rehearse(req, ctx)
         bundle[#bundle + 1] = name
         bundle[#bundle + 1] = files[name]
     end
-    ctx:progress("recorded requests are judged by the candidate; serving goes on")
+    ctx:progress("replaying recorded requests against the candidate; the node keeps serving")
     local report, message, what, advice = node.rehearse { bundle = bundle, users = users(),
         last = req.last or (not since and 1000) or nil, since = since }
     if not report then return nil, message, what, advice end
@@ -289,7 +289,7 @@ function verbs.rehearse(req, ctx)
 end
 
 function verbs.test()
-    return refuse("specs are run where their files are: usher policy test PATH")
+    return fail("specs run on your machine: use `usher policy test PATH`")
 end
 
 return command {

@@ -4,16 +4,16 @@ local node = ...
 --- Loads all node scripts again and then activates them together. If any of them fails, none is replaced.
 local function reload(ctx)
     local done, message, code = node.reload("read")
-    if not done then return nil, message .. "; the scripts go on as they were", code end
+    if not done then return nil, message .. "; the scripts keep running unchanged", code end
     while true do
         done, message, code = node.reload("step")
         if done then break end
-        if message then return nil, message .. "; the scripts go on as they were", code end
+        if message then return nil, message .. "; the scripts keep running unchanged", code end
         sleep(0)
     end
     done, message, code = node.reload("swap")
-    if not done then return nil, message .. "; the scripts go on as they were", code end
-    ctx:progress("all scripts were read anew")
+    if not done then return nil, message .. "; the scripts keep running unchanged", code end
+    ctx:progress("all scripts were reloaded")
     return true
 end
 
@@ -78,7 +78,7 @@ return {
         errors = { NOTFOUND = "No task with this ID is running on this node." },
         run = function(_, req)
             if node.kill(req.id) then return { killed = req.id } end
-            return nil, ("nothing with the number %d is at work here; see `ps`"):format(req.id), "NOTFOUND"
+            return nil, ("no task with ID %d is running on this node; see `ps`"):format(req.id), "NOTFOUND"
         end,
     },
 }

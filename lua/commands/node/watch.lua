@@ -53,7 +53,7 @@ local function watch_all(ctx, after)
         local feed <close> = node.feed("changes", "", after)
         local _, message, code = follow_all(ctx, feed, after)
         if code == "NOTREADY" then return nil, message, code end
-        ctx:progress(message .. "; going on with what comes from now on")
+        ctx:progress(message .. "; continuing with new changes only")
     end
     local feed <close> = node.feed "changes"
     return follow_all(ctx, feed, node.status().applied)
@@ -69,16 +69,16 @@ local function watch_one(ctx, event)
         local _, broken, why = follow(ctx, feed, seats.index, event)
         if why == "NOTREADY" then return nil, broken, why end
         if not broken then return nil, ("event %s has been removed"):format(event), "NOTFOUND" end
-        ctx:progress(broken .. "; beginning anew")
+        ctx:progress(broken .. "; starting again")
     end
 end
 
 local function watch(ctx, req)
     if not ctx.streams then
-        return nil, "watch shows what comes: this answer would never end", "BADARG",
-            "SUBSCRIBE event:ID over RESP, or `usher watch` in a terminal"
+        return nil, "watch needs a client that can stream its output", "BADARG",
+            "use SUBSCRIBE event:ID over RESP, or `usher watch` in a terminal"
     elseif req.event and req.after then
-        return nil, "--after is for the changes of all events", "BADARG", "`watch EVENT` begins with its map"
+        return nil, "--after cannot be combined with an event", "BADARG", "`watch EVENT` starts with the current map"
     end
     if req.event then return watch_one(ctx, req.event) end
     return watch_all(ctx, req.after)

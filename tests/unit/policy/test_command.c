@@ -273,27 +273,28 @@ static void test_refusals(void **state)
     refused("hold 1 ann", ERR_BADARG, "hold needs seats");
     refused("hold 1 ann", ERR_BADARG,
             "; usage: hold EVENT CUSTOMER SEAT... [--ttl D] [--code CODE]... [--metadata J]");
-    refused("hold 1:2 ann A1", ERR_BADARG, "event: '1:2' is not an id");
-    refused("hold 1 a,b A1", ERR_BADARG, "customer: 'a,b' is not an id");
-    refused("hold 1 -x A1", ERR_BADARG, "customer: '-x' is not an id");
+    refused("hold 1:2 ann A1", ERR_BADARG, "event: '1:2' is not a valid ID");
+    refused("hold 1 a,b A1", ERR_BADARG, "customer: 'a,b' is not a valid ID");
+    refused("hold 1 -x A1", ERR_BADARG, "customer: '-x' is not a valid ID");
     refused("hold 1 ann A1 --ttl", ERR_BADARG, "--ttl needs a value");
     refused("hold 1 ann A1 --ttl soon", ERR_BADARG, "--ttl: 'soon' is not a duration");
     refused("hold 1 ann A1 --ttl 1 --ttl 2", ERR_BADARG, "--ttl was given twice");
     refused("hold 1 ann A1 --tlt 5", ERR_BADARG, "unknown option --tlt, did you mean --ttl?");
     refused("hold 1 ann A1 --zzzzzz", ERR_BADARG, "unknown option --zzzzzz");
     refused("hold 1 ann A1 --metadata {", ERR_BADARG, "--metadata: JSON: the text ends too early");
-    refused("hold 1 ann A1 --metadata @f.json", ERR_BADARG, "a file is read by the usher program");
-    refused("hold 1 ann A1 --local", ERR_BADARG, "--local is for reads, and 'hold' is none");
-    refused("hold 1 ann A1 --min-index 4", ERR_BADARG, "--min-index is for reads");
-    refused("status --dry-run", ERR_BADARG, "--dry-run is for commands that book");
-    refused("status --local", ERR_BADARG, "--local is for reads");
-    refused("seats 1 2", ERR_BADARG, "'2' is one argument too many");
+    refused("hold 1 ann A1 --metadata @f.json", ERR_BADARG, "@FILE only works on the command line");
+    refused("hold 1 ann A1 --local", ERR_BADARG,
+            "--local only applies to reads, and 'hold' is not a read");
+    refused("hold 1 ann A1 --min-index 4", ERR_BADARG, "--min-index only applies to reads");
+    refused("status --dry-run", ERR_BADARG, "'status' does not support --dry-run");
+    refused("status --local", ERR_BADARG, "--local only applies to reads");
+    refused("seats 1 2", ERR_BADARG, "unexpected extra argument '2'");
     refused("seats 1 --full=maybe", ERR_BADARG, "--full: 'maybe' is not true or false");
     refused("seats 1 --local=yes", ERR_BADARG, "--local takes no value");
     refused("seats 1 --min-index x", ERR_BADARG, "--min-index: 'x' is not a log index");
     refused("seats 1 --min-index -1", ERR_BADARG, "--min-index: '-1' is not a log index");
     refused("seats 1 --request a --request b", ERR_BADARG, "--request was given twice");
-    refused("seats 1 --request a:b", ERR_BADARG, "--request: 'a:b' is not an id");
+    refused("seats 1 --request a:b", ERR_BADARG, "--request: 'a:b' is not a valid ID");
     refused("types x", ERR_BADARG, "int: 'x' is not an integer");
     refused("types 9223372036854775808", ERR_BADARG, "not an integer");
     refused("types --money 12.50", ERR_BADARG, "not an amount in minor units");
@@ -492,7 +493,7 @@ static void test_seat_words(void **state)
     seat("", "'' is not a seat");
     seat(":A1", "before the ':' is not an event");
     seat("2:", "is not a seat");
-    seat("A1=", "after the '=' is not a ticket type");
+    seat("A1=", "after the '=' is not a valid ticket type");
     seat("FLOOR*", "a count of 1 or more");
     seat("FLOOR*0", "a count of 1 or more");
     seat("FLOOR*-1", "a count of 1 or more");
@@ -515,8 +516,8 @@ static void test_seat_json(void **state)
     seat("{\"event\":\"\\u0032\",\"seat\":\"\\u0041\"}", "2|A||0||");
     seat("{}", "needs \"seat\"");
     seat("{\"seat\":5}", "are strings");
-    seat("{\"seat\":\"A1\",\"row\":1}", "no member \"row\"");
-    seat("{\"seat\":\"A1\",\"count\":0}", "\"count\" is an integer");
+    seat("{\"seat\":\"A1\",\"row\":1}", "no field \"row\"");
+    seat("{\"seat\":\"A1\",\"count\":0}", "\"count\" must be an integer");
     seat("{\"seat\":\"A:1\"}", "is not a seat");
     seat("{\"seat\":\"A1\"} x", "something follows");
     seat("{\"seat\":\"A1\"", "ends too early");
@@ -647,13 +648,13 @@ static void test_bad_definitions(void **state)
         struct arg a, b;
         const char *text;
     } rows[] = {
-        { { "a", ARG_STRING, "m", 0, 0 }, { "b", ARG_INT, "", 0, 0 }, "after the last" },
-        { { "a", ARG_STRING, "o", 0, 0 }, { "b", ARG_INT, "", 0, 0 }, "after the last" },
+        { { "a", ARG_STRING, "m", 0, 0 }, { "b", ARG_INT, "", 0, 0 }, "cannot follow" },
+        { { "a", ARG_STRING, "o", 0, 0 }, { "b", ARG_INT, "", 0, 0 }, "cannot follow" },
         { { "a", ARG_STRING, "?", 0, 0 }, { "b", ARG_INT, "", 0, 0 }, "required after" },
         { { "a", ARG_STRING, "", 0, 0 }, { "a", ARG_INT, "", 0, 0 }, "two arguments" },
         { { "a", ARG_STRING, "", 0, 0 }, { "local", ARG_BOOL, "o", 0, 0 }, "every command" },
         { { "a", ARG_ONE_OF, "", 0, "" }, { "b", ARG_INT, "", 0, 0 }, "no choices" },
-        { { "A", ARG_STRING, "", 0, 0 }, { "b", ARG_INT, "", 0, 0 }, "wrong argument name" },
+        { { "A", ARG_STRING, "", 0, 0 }, { "b", ARG_INT, "", 0, 0 }, "invalid argument name" },
         { { "a", ARG_STRING, "", 0, 0 }, { "b", ARG_INT, "", "x", 0 }, "the default of 'b'" },
     };
     for (size_t i = 0; i < COUNT(rows); i++) {

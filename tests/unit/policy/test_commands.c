@@ -51,7 +51,7 @@ static void test_take_refusals(void **state)
          { "book 1 zoe FLOOR*11", "!TAKEN FLOOR" },
          { "book 1 zoe FLOOR*0", "!BADARG a count of 1 or more" },
          { "book 1 zoe", "!BADARG book needs seats" },
-         { "book 1 z,e A4", "!BADARG customer: 'z,e' is not an id" },
+         { "book 1 z,e A4", "!BADARG customer: 'z,e' is not a valid ID" },
          { "book 1 zoe A4 --metadata [1]", "!BADARG --metadata is a JSON object" },
          { "book 1 zoe A4 --ttl 5", "!BADARG unknown option --ttl" },
          { "hold 1 zoe A4 --ttl 31m", "!LIMIT 1800 seconds" },
@@ -94,13 +94,13 @@ static void test_take_own(void **state)
                                "'seats':[{'event':'1','seat':'A1'},{'seat':'A2'}],"
                                "'metadata':{'n':1}}" },
          { "again", "{'order':'$x','status':'held'}" },
-         { "book 1 ann A1 A2", "!TAKEN holds exactly these seats already: confirm" },
+         { "book 1 ann A1 A2", "!TAKEN already holds exactly these seats: confirm" },
          { "hold 1 ann A1", "!TAKEN seat A1 of event 1 is held" },
          { "hold 1 ann A1 A3", "!TAKEN seat A1 of event 1 is held" },
          { "hold 1 bob A1 A2", "!TAKEN seat A1 of event 1 is held {'alternative':['A3','A4']}" },
          { "confirm $x", "{'status':'booked'}" },
          { "book 1 ann A1 A2", "{'order':'$x','already':true,'expires_at':'(absent)'}" },
-         { "hold 1 ann A1 A2", "!TAKEN has booked exactly these seats already" });
+         { "hold 1 ann A1 A2", "!TAKEN has already booked exactly these seats" });
 }
 
 /* best picks seats together, of a category, the same on several events; else places of an area. */
@@ -117,11 +117,11 @@ static void test_best(void **state)
         { "best 2 eve 3 --category gold --ttl 60",
           "{'expires_at':61000,'seats':[{'seat':'B3'},{'seat':'B4'},{'seat':'B5'}]}" },
         { "best 1,2 fay 2", "{'seats':[{'event':'1'},{'event':'1'},{'event':'2'},{'event':'2'}]}" },
-        { "best 1,2 fay 5", "!TAKEN" }, { "best 1,1 fay 1", "!BADARG event '1' is named twice" },
+        { "best 1,2 fay 5", "!TAKEN" }, { "best 1,1 fay 1", "!BADARG event '1' is listed twice" },
         { "best 1,9 fay 1", "!NOTFOUND there is no event '9'" },
         { "best 1 fay 0", "!BADARG at least 1" }, { "best 1 fay -1", "!BADARG at least 1" },
         { "best 1 fay x", "!BADARG count: 'x' is not an integer" },
-        { "best 1 fay 1 --book --ttl 5", "!BADARG exclude each other" },
+        { "best 1 fay 1 --book --ttl 5", "!BADARG cannot be combined" },
         { "best 1 fay 1 --category silver", "!NOTFOUND silver" },
         { "best 1 fay", "!BADARG best needs count" });
 }
@@ -154,13 +154,13 @@ static void test_confirm(void **state)
                          "'metadata':{'a':1}}" },
          { "again", "{'order':'$x','status':'booked'}" },
          { "confirm $x", "{'order':'$x','status':'booked','already':true}" },
-         { "confirm $x --metadata {'b':1}", "!CONFLICT the order is booked already" },
+         { "confirm $x --metadata {'b':1}", "!CONFLICT the order is already booked" },
          { "y = hold 1 ann A2", "{}" }, { "confirm $y --metadata {'b':2}", "{'metadata':{'b':2}}" },
          { "z = hold 1 ann A3", "{}" }, { "pass 599s", "" },
          { "confirm $z --dry-run", "{'status':'booked','dry_run':true}" }, { "pass 1s", "" },
          { "order $z", "{'status':'expired'}" },
          { "confirm $z",
-           "!EXPIRED the hold has expired and its seats are given up; take them again" },
+           "!EXPIRED the hold has expired and its seats were released; hold the seats again" },
          { "seats 1", "{'taken':{'A3':'(absent)'}}" }, { "w = hold 1 ann A4", "{}" },
          { "release $w", "{}" }, { "confirm $w", "!CONFLICT the order was released" },
          { "confirm nobody", "!NOTFOUND" }, { "confirm", "!BADARG confirm needs order" });
@@ -203,7 +203,7 @@ static void test_give_back(void **state)
         { "release $x", "{'order':'$x','status':'released','already':true}" },
         { "cancel $x", "!CONFLICT the order was released" },
         { "y = book 1 ann A1 A2 FLOOR*5", "{}" },
-        { "release $y", "!CONFLICT the order is booked: a release is for holds; cancel it" },
+        { "release $y", "!CONFLICT the order is booked, and only holds can be released" },
         { "cancel $y FLOOR*2", "{'status':'booked','seats':['*','*',{'seat':'FLOOR','count':3}]}" },
         { "cancel $y FLOOR*4", "!NOTFOUND FLOOR" },
         { "cancel $y A1", "{'seats':[{'seat':'A2'},{'seat':'FLOOR'}]}" },
@@ -231,7 +231,8 @@ static void test_cancel_seat(void **state)
     (void)state;
     PLAY(HOUSE, { "x = book 1 ann A1 A2", "{}" }, { "y = hold 1 bob A3", "{}" },
          { "block 1 A4", "{}" },
-         { "cancel-seat 1 A1 --customer bob", "!NOPERM A1 is not this customer's {'seat':'A1'}" },
+         { "cancel-seat 1 A1 --customer bob",
+           "!NOPERM A1 belongs to another customer {'seat':'A1'}" },
          { "client: cancel-seat 1 A1", "!NOPERM only an operator" },
          { "client: cancel-seat 1 A1 --customer ann",
            "{'order':'$x','status':'booked','seats':[{'seat':'A2'}]}" },
@@ -253,9 +254,9 @@ static void test_move(void **state)
          { "move $x A2 A1 B1 B2", "{'seats':[{'seat':'A1'},{'seat':'B2','type':'child'}]}" },
          { "move $x A1 A3", "!TAKEN seat A3 of event 1 is booked" },
          { "move $x A2 A4", "!NOTFOUND A2 is not a seat of this order" },
-         { "move $x A1", "!BADARG seats come in pairs" },
-         { "move $x A1 A2 B2", "!BADARG seats come in pairs" },
-         { "move $x A1 FLOOR*2", "!BADARG A1 is 1 places and FLOOR is 2" },
+         { "move $x A1", "!BADARG seats must be given in pairs" },
+         { "move $x A1 A2 B2", "!BADARG seats must be given in pairs" },
+         { "move $x A1 FLOOR*2", "!BADARG A1 has 1 places but FLOOR has 2" },
          { "move $x A1 FLOOR*1", "{'seats':['*',{'seat':'FLOOR','count':1}]}" },
          { "move $x B2 2:B2", "{'seats':['*',{'event':'2','seat':'B2','type':'child'}]}" },
          { "y = hold 1 cid A1", "{}" }, { "move $y A1 A2", "{'status':'held'}" },
@@ -289,7 +290,7 @@ static void test_swap(void **state)
          { "swap $x A2 $y A1 --dry-run", "{'dry_run':true}" },
          { "cancel $x A2", "{'seats':[{'seat':'B1'}]}" },
          { "swap $x A1 $y B1", "!NOTFOUND A1 is not a seat of this order; its seats are: B1" },
-         { "swap $x B1 $x B1", "!BADARG both orders are the same" },
+         { "swap $x B1 $x B1", "!BADARG cannot swap an order with itself" },
          { "swap $x B1 nobody A1", "!NOTFOUND nobody" }, { "release $y", "{}" },
          { "swap $x B1 $y A1", "!CONFLICT the order was released" },
          { "swap $x B1", "!BADARG swap needs other" });
@@ -327,7 +328,7 @@ static void test_split(void **state)
          { "confirm $s2", "{'order':'$s2','status':'booked'}" },
          { "order $x", "{'status':'held'}" },
          { "split $x A2", "!NOTFOUND A2 is not a seat of this order" },
-         { "split $s2 A2 FLOOR*1", "!BADARG these are all its seats" }, { "release $x", "{}" },
+         { "split $s2 A2 FLOOR*1", "!BADARG cannot split off all seats" }, { "release $x", "{}" },
          { "split $x A1", "!CONFLICT the order was released" }, { "split nobody A1", "!NOTFOUND" },
          { "split $x", "!BADARG split needs seats" });
 }
@@ -387,8 +388,8 @@ static void test_orders(void **state)
          { "orders --limit 2 --after $y", "[{'order':'$z'}]" },
          { "orders --customer nobody", "[]" }, { "orders --event 9", "!NOTFOUND 9" },
          { "orders --status gone", "!BADARG --status: 'gone' is not one of" },
-         { "orders --limit 0", "!BADARG --limit is 1 to 1000" },
-         { "orders --limit 1001", "!BADARG --limit is 1 to 1000" });
+         { "orders --limit 0", "!BADARG --limit must be between 1 and 1000" },
+         { "orders --limit 1001", "!BADARG --limit must be between 1 and 1000" });
 }
 
 /* A list that is cut says how to go on, and going on gives the rest. */
@@ -461,8 +462,8 @@ static void test_values(void **state)
          { "get presale", "{'key':'presale','value':{'a':1,'b':[]},'index':'*'}" },
          { "set mode strict", "{'value':'strict'}" }, { "set n 5", "{'value':5}" },
          { "set off false", "{'value':false}" }, { "get off", "{'value':false}" },
-         { "set x {", "!BADARG value: JSON" }, { "set `` 5", "!BADARG a key has 1 to 512" },
-         { "get nothing", "!NOTFOUND nothing is kept under 'nothing'" },
+         { "set x {", "!BADARG value: JSON" }, { "set `` 5", "!BADARG a key must have 1 to 512" },
+         { "get nothing", "!NOTFOUND no value is stored under 'nothing'" },
          { "keys", "['mode','n','off','presale']" }, { "keys p", "['presale']" },
          { "keys --after n", "['off','presale']" }, { "set n", "{'key':'n','value':'(absent)'}" },
          { "get n", "!NOTFOUND" }, { "keys n", "[]" }, { "set", "!BADARG set needs key" },

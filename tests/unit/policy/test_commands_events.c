@@ -23,7 +23,7 @@ static void test_add_chart(void **state)
          { "add-chart", "!BADARG add-chart needs id" },
          { "add-chart x", "!BADARG add-chart needs plan" },
          { "add-chart x [", "!BADARG plan: JSON: the text ends too early" },
-         { "add-chart x @f.json", "!BADARG a file is read by the usher program" },
+         { "add-chart x @f.json", "!BADARG @FILE only works on the command line" },
          { "add-chart x []", "!BADARG the house is empty" },
          { "add-chart x [{'row':'A'}]", "!BADARG row A: seats is missing" },
          { "add-chart x [{'row':'A','seats':['A1','A1']}]", "!BADARG A1" },
@@ -58,7 +58,7 @@ static void test_charts(void **state)
     play(&p, "charts --after a", "[{'chart':'b'}]");
     play(&p, "charts --after aa", "[{'chart':'b'}]");
     play(&p, "charts --after b", "[]");
-    play(&p, "charts a", "!BADARG 'a' is one argument too many");
+    play(&p, "charts a", "!BADARG unexpected extra argument 'a'");
     for (int i = 0; i < 999; i++) {
         (void)snprintf(line, sizeof line, "add-chart c%03d [{'row':'A','seats':1}]", i);
         play(&p, line, "{}");
@@ -107,16 +107,18 @@ static void test_attributes(void **state)
     (void)state;
     PLAY(HOUSE,
          { "add-event 3 hall --attributes {'start':'tomorrow'}",
-           "!BADARG the attribute start is no time: 'tomorrow'" },
+           "!BADARG the attribute start is not a valid time: 'tomorrow'" },
          { "add-event 3 hall --attributes {'start':1777658400}",
-           "!BADARG the attribute start is no time" },
-         { "add-event 3 hall --attributes {'start':''}", "!BADARG the attribute start is no time" },
+           "!BADARG the attribute start is not a valid time" },
+         { "add-event 3 hall --attributes {'start':''}",
+           "!BADARG the attribute start is not a valid time" },
          { "add-event 3 hall --attributes {'title':'Dune','start':'2026-05-01T18:00:00.000Z'}",
            "{'event':'3'}" },
          { "set-event 3 --merge {'start':'2026-05-01T21:00+03:00'}",
            "{'attributes':{'start':'2026-05-01T21:00+03:00','title':'Dune'}}" },
-         { "set-event 3 --merge {'start':'late'}", "!BADARG the attribute start is no time" },
-         { "set-event 3 --merge {}", "!BADARG --merge changes nothing" },
+         { "set-event 3 --merge {'start':'late'}",
+           "!BADARG the attribute start is not a valid time" },
+         { "set-event 3 --merge {}", "!BADARG --merge is empty" },
          { "set-event 3 --merge {'a':1} --attributes {}", "!BADARG give one" },
          { "set-event 3 --attributes {'start':1777658400000}",
            "{'attributes':{'start':1777658400000}}" });
@@ -127,7 +129,7 @@ static void test_events(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE, { "add-event 1 hall", "!CONFLICT there is an event '1' already" },
+        HOUSE, { "add-event 1 hall", "!CONFLICT event '1' already exists" },
         { "add-event 3 nowhere", "!NOTFOUND there is no chart 'nowhere'" },
         { "add-event 3 [{'row':'A','seats':2}] --currency EUR --attributes {'title':'Dune'}",
           "{'event':'3','chart':'3','ruleset':null,'currency':'EUR','attributes':{'title':'Dune'},"
@@ -151,12 +153,12 @@ static void test_events(void **state)
         { "close-event 1", "{'status':'closed'}" }, { "hold 1 ann A1", "!DENIED closed" },
         { "open-event 1", "{'status':'open'}" }, { "hold 1 ann A1", "{'status':'held'}" },
         { "close-event 9", "!NOTFOUND 9" },
-        { "remove-event 1", "!CONFLICT event '1' has 1 live order; close-event" },
+        { "remove-event 1", "!CONFLICT event '1' has 1 active order; use --cancel-orders" },
         { "remove-event 2", "{'event':'2','removed':true,'cancelled':0}" },
         { "event 2", "!NOTFOUND 2" },
         { "events", "[{'event':'1','status':'open'},{'event':'3','attributes':{'title':'Dune'}}]" },
         { "events --after 1", "[{'event':'3'}]" },
-        { "events 1", "!BADARG '1' is one argument too many" },
+        { "events 1", "!BADARG unexpected extra argument '1'" },
         { "event 1", "{'event':'1','status':'open','chart':'hall','seats':10,"
                      "'counts':{'free':9,'held':1,'booked':0,'blocked':0},"
                      "'categories':['default','gold','standing'],'areas':[{'area':'FLOOR',"
@@ -241,7 +243,7 @@ static void test_rechart(void **state)
           "{'seats':{'kept':0,'moved':[],'renamed':[{'seat':'A1','to':'S-A1','customer':'ann','"
           "order':'*'},"
           "{'seat':'B2','to':'S-B2'}],'lost':[{'seat':'B1','customer':'bob'}]}}" },
-        { "set-event e --chart new", "!CONFLICT the new chart has no place for B1 (order " },
+        { "set-event e --chart new", "!CONFLICT the new chart has no seat for B1 (order " },
         { "cancel $y", "{}" },
         { "set-event e --chart new", "{'chart':'new','counts':{'free':2,'booked':2}}" },
         { "order $x", "{'seats':[{'seat':'S-A1'},{'seat':'S-B2'}]}" },

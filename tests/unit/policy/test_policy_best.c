@@ -350,7 +350,7 @@ static void test_split_only_if_asked(void **state)
     PLAY({ "add-event 1 [{'row':'A','seats':3},{'row':'B','seats':4}]", "{}" }, { POLICY(""), "" },
          { "find 1 5", "{'why':'~no 5 free seats next to each other'}" },
          { "find 1 5 --split", "{'o':'A1 A2 A3 B1 B2'}" },
-         { "best 1 ann 5", "!TAKEN next to each other; ask for fewer" },
+         { "best 1 ann 5", "!TAKEN next to each other; try fewer" },
          { "best 1 ann 5 --split", "{'seats':['*','*','*','*','*']}" });
 }
 

@@ -62,20 +62,20 @@ static void test_bundles(void **state)
       "run = type, " more " } } }" }
         { { "policy.lua" },
           COMMAND("kind = 'node'"),
-          "policy.lua:2: command hi: this place takes commands of kind 'transaction' only" },
+          "policy.lua:2: command hi: only commands of kind 'transaction' can be defined here" },
         { { "policy.lua" },
           COMMAND("argz = {}"),
           "policy.lua:2: command hi: unknown key 'argz', did you mean 'args'?" },
         { { "policy.lua" },
           COMMAND("args = { { 'n', 'int', hlp = 'x' } }"),
           "argument 'n': unknown key 'hlp', did you mean 'help'?" },
-        { { "policy.lua" }, COMMAND("args = { { 'n', 'int', 'x' } }"), "only names are keys" },
+        { { "policy.lua" }, COMMAND("args = { { 'n', 'int', 'x' } }"), "keys must be names" },
         { { "policy.lua" },
           COMMAND("args = { { 'n', 'int', complete = 'x' } }"),
           "argument 'n': 'complete' must be a function" },
         { { "policy.lua" },
           COMMAND("complete = function() end"),
-          "command hi: unknown key 'complete': an argument has it" },
+          "command hi: unknown key 'complete': it belongs to an argument" },
         { { "policy.lua" }, COMMAND("args = { n = 'int' }"), "args: unknown key 'n'" },
         { { "policy.lua" },
           COMMAND("options = { n = { 'int', defualt = 1 } }"),
@@ -223,7 +223,7 @@ static void test_rollback_steps(void **state)
     play(&p, "rollback-policy", "{'version':10,'restored':8}");
     play(&p, "rollback-policy", "{'version':11,'restored':1}");
     play(&p, "rollback-policy", "{'version':12,'restored':0}");
-    play(&p, "rollback-policy", "!NOTFOUND there is nothing before version 12");
+    play(&p, "rollback-policy", "!NOTFOUND there is no version before version 12");
     play(&p, "rollback-policy 4", "{'version':13,'restored':4}");
     play(&p, "rollback-policy", "{'version':14,'restored':3}");
     play(&p, "policies 13", "{'restored':4,'name':'pa'}");
@@ -231,7 +231,7 @@ static void test_rollback_steps(void **state)
     deploy_all(&p, "fghijklmnopqrst"); /* 15 to 29: the first that is kept is 14 */
     play(&p, "policies 14", "{'restored':3,'name':'pb'}");
     play(&p, "rollback-policy 14", "{'version':30,'restored':14}");
-    play(&p, "rollback-policy", "!NOTFOUND version 13 is not kept");
+    play(&p, "rollback-policy", "!NOTFOUND version 13 is not stored");
     play_close(&p);
 }
 
