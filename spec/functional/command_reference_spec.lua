@@ -89,7 +89,7 @@ describe("the examples of commands", function()
         ["remove-chart"] = function() must("add-chart", "studio", "A 1-4") end,
         get = function() must("set", "presale", "1") end,
         key = function() c:call(1, "key", "revoke", "shop") end,
-        backup = function() os.execute(("rm -f %s/monday.usher %s/*/backups/*"):format(c.dir, c.dir)) end,
+        backup = function() os.execute(("rm -f %s/monday.usher %s/*/*/backups/*"):format(c.dir, c.dir)) end,
         ["deploy-policy"] = function(words)
             words["expect 0"] = ("expect %d"):format((must("policies")[1] or { version = 0 }).version)
             words['"expect":0'] = words["expect 0"]:gsub("expect ", '"expect":')
@@ -224,7 +224,7 @@ describe("the examples of subcommands", function()
 
         local lost = cluster.new()
         for i = 1, 3 do lost:kill(i) end
-        must_run(line_of("recover"):gsub("data/default/%S+", lost.nodes[1].address), lost.dir, lost.nodes[1].address)
+        must_run(line_of("recover"):gsub("data/default/%S+", "*/" .. lost.nodes[1].address), lost.dir, lost.nodes[1].address)
         lost:close()
         for _, subcommand in ipairs(subcommands) do assert.is_true(ran[subcommand.name], subcommand.name) end
         os.execute(("rm -rf '%s'"):format(dir))

@@ -321,10 +321,9 @@ static int take_option(struct parse *p)
 static int missing_argument(struct parse *p)
 {
     const struct arg_def *def = p->positional;
-    error_set(p->e, ERR_BADARG, "%s needs the argument %s", p->def->name, def->name);
+    error_set(p->e, ERR_BADARG, "%s needs %s", p->def->name, def->name);
     if (def->help != NULL) {
-        error_set(p->e, ERR_BADARG, "%s needs the argument %s (%s)", p->def->name, def->name,
-                  def->help);
+        error_set(p->e, ERR_BADARG, "%s needs %s (%s)", p->def->name, def->name, def->help);
     }
     return add_usage(p, ERR_BADARG);
 }

@@ -491,7 +491,7 @@ static void test_seat_words(void **state)
     seat("A.1", "|A.1||0||");
     seat("Ä1", "|Ä1||0||");
     seat("", "'' is not a seat");
-    seat(":A1", "before the ':' is not an event");
+    seat(":A1", "before the ':' is not a valid event ID");
     seat("2:", "is not a seat");
     seat("A1=", "after the '=' is not a valid ticket type");
     seat("FLOOR*", "a count of 1 or more");
@@ -515,7 +515,7 @@ static void test_seat_json(void **state)
     seat("{\"data\":[1, [2]] , \"seat\":\"\\u0041\\u0031\", \"count\": 3}", "|A1||3||[1, [2]]");
     seat("{\"event\":\"\\u0032\",\"seat\":\"\\u0041\"}", "2|A||0||");
     seat("{}", "needs \"seat\"");
-    seat("{\"seat\":5}", "are strings");
+    seat("{\"seat\":5}", "must be strings");
     seat("{\"seat\":\"A1\",\"row\":1}", "no field \"row\"");
     seat("{\"seat\":\"A1\",\"count\":0}", "\"count\" must be an integer");
     seat("{\"seat\":\"A:1\"}", "is not a seat");
@@ -652,7 +652,7 @@ static void test_bad_definitions(void **state)
         { { "a", ARG_STRING, "o", 0, 0 }, { "b", ARG_INT, "", 0, 0 }, "cannot follow" },
         { { "a", ARG_STRING, "?", 0, 0 }, { "b", ARG_INT, "", 0, 0 }, "required after" },
         { { "a", ARG_STRING, "", 0, 0 }, { "a", ARG_INT, "", 0, 0 }, "two arguments" },
-        { { "a", ARG_STRING, "", 0, 0 }, { "local", ARG_BOOL, "o", 0, 0 }, "every command" },
+        { { "a", ARG_STRING, "", 0, 0 }, { "local", ARG_BOOL, "o", 0, 0 }, "is reserved" },
         { { "a", ARG_ONE_OF, "", 0, "" }, { "b", ARG_INT, "", 0, 0 }, "no choices" },
         { { "A", ARG_STRING, "", 0, 0 }, { "b", ARG_INT, "", 0, 0 }, "invalid argument name" },
         { { "a", ARG_STRING, "", 0, 0 }, { "b", ARG_INT, "", "x", 0 }, "the default of 'b'" },

@@ -119,7 +119,7 @@ static void test_attributes(void **state)
          { "set-event 3 --merge {'start':'late'}",
            "!BADARG the attribute start is not a valid time" },
          { "set-event 3 --merge {}", "!BADARG --merge is empty" },
-         { "set-event 3 --merge {'a':1} --attributes {}", "!BADARG give one" },
+         { "set-event 3 --merge {'a':1} --attributes {}", "!BADARG cannot be combined" },
          { "set-event 3 --attributes {'start':1777658400000}",
            "{'attributes':{'start':1777658400000}}" });
 }
