@@ -166,7 +166,7 @@ describe("policy deploy", function()
             ["deploy " .. dir .. " --expect x"] = "BADARG policy deploy: --expect takes a version's number",
             ["deploy " .. dir .. " --expect"] = "BADARG policy deploy: --expect takes a version's number",
             ["deploy " .. dir .. " --author"] = "BADARG policy deploy: --author takes a value",
-            ["rollback abc"] = "BADARG policy rollback takes a version number",
+            ["rollback abc"] = "BADARG policy rollback takes a version's number",
             ["rollback 1 2"] = "BADARG policy rollback takes at most a version",
             ["rollback --no-test"] = "BADARG policy rollback has no option --no-test",
         } do

@@ -80,14 +80,14 @@ describe("the walk-through", function()
         window:wait("interrupted: what had not begun is left", 10, true)
         local next_one = c.nodes[c:leader() == 2 and 3 or 2].address
         window:line("transfer-leader " .. next_one) -- the next change is taken at once
-        window:wait(next_one .. " leads now", 20, true)
+        window:wait(next_one .. " is now the leader", 20, true)
         assert.same(3, #members.voters(c, 1))
     end)
 
     it("refuses at once what cannot be done, before it asks", function()
         local window = console(1)
         window:line("remove-node localhost:1")
-        local screen = window:wait("NOTFOUND localhost:1 is no member", 20, true)
+        local screen = window:wait("NOTFOUND localhost:1 is not a member", 20, true)
         assert.is_nil(screen:find("Go on?", 1, true), screen)
     end)
 
@@ -123,7 +123,7 @@ describe("the walk-through", function()
         for n, change in ipairs(changes) do
             local to = c:leader() % 3 + 1
             local said = tostring(change(to))
-            assert.truthy(said:find(c.nodes[to].address .. " leads now", 1, true), n .. ": " .. said)
+            assert.truthy(said:find(c.nodes[to].address .. " is now the leader", 1, true), n .. ": " .. said)
             assert.equal(to, c:leader())
         end
         cluster.write(c.dir .. "/change.lua", [[

@@ -304,7 +304,7 @@ describe("following the cluster", function()
         for _, words in ipairs { { "watch" }, { "monitor" }, { "log", "--follow" } } do
             local reply, why = c:call(1, table.unpack(words))
             assert.is_nil(reply)
-            assert.truthy(why:find("^BADARG .*never end; "), why)
+            assert.truthy(why:find("^BADARG .*stream its output; "), why)
         end
     end)
 

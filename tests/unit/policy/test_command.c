@@ -661,8 +661,9 @@ static void test_bad_definitions(void **state)
         const struct arg args[] = { rows[i].a, rows[i].b };
         assert_int_equal(try_add(make("bad", COMMAND_NODE, 0, args, 2), rows[i].text), ERR_BADARG);
     }
-    assert_int_equal(try_add(make("Bad", COMMAND_NODE, 0, &rows[0].a, 1), "cannot be"), ERR_BADARG);
-    assert_int_equal(try_add(make("", COMMAND_NODE, 0, &rows[0].a, 1), "cannot be"), ERR_BADARG);
+    assert_int_equal(try_add(make("Bad", COMMAND_NODE, 0, &rows[0].a, 1), "not a valid"),
+                     ERR_BADARG);
+    assert_int_equal(try_add(make("", COMMAND_NODE, 0, &rows[0].a, 1), "not a valid"), ERR_BADARG);
 }
 
 /* A registry that cannot grow stays as it was. */
