@@ -23,14 +23,14 @@ end
 
 --- Exports a chart in the requested format.
 local function chart(tx, req)
-    local parsed = tx:chart_plan(req.chart)
+    local house = tx:chart_plan(req.chart)
     local write = require "engine.plan.write" -- Loaded on use, because older nodes lack this module.
-    if req.form == "csv" then return write.csv(parsed) end
+    if req.form == "csv" then return write.csv(house) end
     if req.form == "ranges" then
-        return write.ranges(parsed) or deny { code = "CONFLICT", message = "this chart cannot be written as ranges",
-            hint = "use --form csv instead" }
+        return write.ranges(house) or deny { code = "CONFLICT", message = "this chart cannot be written as ranges",
+            hint = "--form csv has everything" }
     end
-    return write.full(parsed)
+    return write.full(house)
 end
 
 return {
@@ -49,10 +49,10 @@ return {
         options = { { "full", "bool", help = "include every seat in the response" } },
         errors = { BADARG = "The plan cannot be read.", CONFLICT = "A chart with this ID already exists." },
         run = function(tx, req)
-            local parsed = plan.parse(req.plan)
-            tx:chart_put(req.id, parsed)
+            local house = plan.parse(req.plan)
+            tx:chart_put(req.id, house)
             local answer = summary_of(tx, req.id)
-            answer.notes = #parsed.notes > 0 and json.list(parsed.notes) or nil
+            answer.notes = #house.notes > 0 and json.list(house.notes) or nil
             answer.plan = req.full and seats_of(tx, req.id) or nil
             return answer
         end,
@@ -89,7 +89,7 @@ return {
             for _, event in ipairs(tx:events(nil, helpers.LIST_MAX)) do
                 if event.chart == req.chart then
                     deny { code = "CONFLICT", message = ("event '%s' uses the chart '%s'"):format(event.id, req.chart),
-                        hint = "run remove-event or set-event --chart first" }
+                        hint = "remove-event, or set-event --chart" }
                 end
             end
             tx:chart_remove(req.chart)

@@ -26,7 +26,7 @@ end
 local function get(tx, req)
     local value = tx:get(key_of(req.key))
     if value == nil then
-        deny { code = "NOTFOUND", message = ("nothing is kept under '%s'"):format(req.key) }
+        deny { code = "NOTFOUND", message = ("no value is stored under '%s'"):format(req.key) }
     end
     return { key = req.key, value = value }
 end
