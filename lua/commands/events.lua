@@ -42,7 +42,7 @@ local function resolve_start(attributes)
     local named = select(2, time_zone.split(start))
     if not written and named and named:find "/" then check_zone("start", named) end
     if not written then deny_start(start) end
-    attributes.zone = attributes.zone or written.zone or written.is_local and time_zone.venue() or nil
+    attributes.zone = attributes.zone or written.zone
     local zone = written.zone or written.is_local and attributes.zone
     if not zone then return end
     check_zone("zone", zone)
@@ -272,8 +272,7 @@ return {
             plan is stored as a new chart that is named after the event.
 
             Rules and pages read the event's start time from the attribute `start`, so it must be a valid time. A local
-            time is in the time zone that the attribute `zone` names, or else in the profile's `web.shop.time_zone`, or
-            else in UTC. An unknown zone is rejected.]],
+            time is in the time zone that the attribute `zone` names, or else in UTC. An unknown zone is rejected.]],
         args = {
             { "id", "string", help = "the new event's ID" },
             { "chart", "string", meta = "CHART|PLAN|@FILE",

@@ -67,7 +67,8 @@ local shop = types.with_short_form("boolean or table", types.record {
     { "name", types.string, help = "The venue's name, shown at the top of the shop." },
     { "logo", image, help = "The logo, as a path on this host (`\"/page/logo.svg\"`) or a `data:image/` URL." },
     { "imprint", types.string, help = "The URL of the venue's legal notice, linked from the shop." },
-    { "time_zone", types.string, help = "The IANA time zone of events that have no `zone` attribute." },
+    { "time_zone", types.string, help = "The IANA time zone in which events without a `zone` attribute are shown. It "
+        .. "does not change how their `start` is read." },
     { "languages", types.list(types.text("language tag", "^%l%l%l?[%w-]*$", "write en or pt-BR")),
         default_text = "all shipped languages", help = "The languages that the shop offers." },
 }, function(path, value)

@@ -2,8 +2,8 @@
 ---     usher run lua/scripts/import-cinema.lua @lua/scripts/cinema.json [Europe/Helsinki | 2026-05-01+03:00]
 --- A theater becomes the chart `theater-ID`, a showtime the event `ID`; seats that were paid for become
 --- booked orders of the customer `import`. Run again, it adds what is new. The time of a showtime becomes the
---- attribute `start`, from which rules count. A local time is in the given zone, or else in the profile's
---- `web.shop.time_zone`, or else in UTC. With a date and its offset all showtimes move
+--- attribute `start`, from which rules count. A local time is in the given zone, or else in UTC.
+--- With a date and its offset all showtimes move
 --- by whole days, so that the first evening is that one (the demo's is today).
 if not arg[1] then
     print("usage: usher run import-cinema.lua @cinema.json [ZONE | DATE+OFFSET]")
