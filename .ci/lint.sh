@@ -49,12 +49,8 @@ lint_page() { # the page's modules, with the types in their comments
         build/page/node_modules/.bin/eslint -c .ci/eslint.config.mjs "${list[@]}"
 }
 lint_includes() { lua5.4 .ci/check-includes.lua; }
-<<<<<<< ours
-lint_docs() { lua5.4 .ci/docs.lua --check; }
-=======
 lint_messages() { lua5.4 .ci/check-messages.lua; }
-lint_docs() { lua5.4 .ci/docs.lua --check; } # docs/rules.md is made from annotations
->>>>>>> theirs
+lint_docs() { lua5.4 .ci/docs.lua --check; }
 lint_text() { # no stray white space, no tab, nothing built or otherwise binary, no file over 1 MB
     some "$(git ls-files | wc -l)" text &&
         ! git grep -nIP '[ \t]+$|\t' -- '*.c' '*.h' '*.lua' '*.md' '*.txt' '*.cmake' dev .ci &&
