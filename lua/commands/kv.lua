@@ -103,7 +103,8 @@ return {
         since = "0.1.0", response = "(string|More)[]",
         summary = "List the keys in the policy's key-value store",
         example = "keys pre",
-        description = [[Lists the keys that start with a prefix, in sorted order.]],
+        description = [[Lists the keys that start with a prefix, in sorted order. Usher's own keys for waiting lists
+            and webhooks are omitted, unless the prefix starts with `wait:`, `waitc:` or `webhooks/`.]],
         args = { { "prefix", "string", default = "", help = "only keys that start with this text" } },
         options = { { "after", "string", meta = "KEY", help = "continue the list after this key" } },
         run = keys,
