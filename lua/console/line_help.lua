@@ -337,8 +337,8 @@ local CHANGES = { ["add-node"] = true, ["remove-node"] = true, ["replace-node"] 
 --- Returns the message for Ctrl-C during a membership change, whose outcome would otherwise be unclear.
 function M.interrupted_words(words)
     if not CHANGES[words[1] and words[1]:lower()] or has(words, "--dry-run") then return nil end
-    return "interrupted: what had not begun is left, what had begun is undone or ended by the leader within "
-        .. "seconds; `nodes` shows the members"
+    return "interrupted: the leader finishes or undoes the current step within seconds and skips the "
+        .. "rest; `nodes` shows the members"
 end
 
 --- Like M.interrupted_words, for a line.

@@ -138,7 +138,7 @@ function M.frame(render, kind, text, value, columns, context)
         if context.format == "csv" then return render.render(text, value, columns, context) .. "\n" end
         if context.piped or not value.rows then return render.render(text, value, columns, context) .. "\n" end
         state.map, state.seats = value, find_seats(value)
-        state.note = "watching; Ctrl-C ends it"
+        state.note = "watching; press Ctrl-C to stop"
         return redraw(context)
     end
     if context.format == "csv" then return csv_changes(render, value) end

@@ -3,7 +3,7 @@ local M = {}
 
 local EXAMPLES = 3
 
-local DIFFERENT = { { "refused_now", "refused now" }, { "granted_now", "now accepted" },
+local DIFFERENT = { { "refused_now", "now rejected" }, { "granted_now", "now accepted" },
     { "other_seats", "with different seats" }, { "other_price", "with a different price" },
     { "other_hold", "held for a different time" } }
 
@@ -24,9 +24,9 @@ function M.lines(report)
     local requests = report.requests or 0
     if requests == 0 then return "there are no recorded requests to rehearse yet", "" end
     if report.same == requests then
-        return ("rehearsed: the last %s would be answered as before"):format(counted(requests, "request")), ""
+        return ("rehearsed: the last %s would get the same result"):format(counted(requests, "request")), ""
     end
-    local lines = { ("rehearsed: of the last %s %d would be answered as before"):format(
+    local lines = { ("rehearsed: of the last %s, %d would get the same result"):format(
         counted(requests, "request"), report.same) }
     for _, kind in ipairs(DIFFERENT) do
         local tally = report[kind[1]] or {}
@@ -37,10 +37,10 @@ function M.lines(report)
     end
     for i = 1, math.min(EXAMPLES, #(report.examples or {})) do
         local one = report.examples[i]
-        lines[#lines + 1] = ("  such as `%s`%s"):format(one.command or "?",
+        lines[#lines + 1] = ("  for example `%s`%s"):format(one.command or "?",
             one.message and ": " .. one.message or "")
     end
-    lines[#lines + 1] = "`usher policy rehearse PATH` shows all of it"
+    lines[#lines + 1] = "`usher policy rehearse PATH` shows the full report"
     local refused = report.refused_now and report.refused_now.count or 0
     return table.concat(lines, "\n"), refused > 0 and tostring(refused) or ""
 end

@@ -24,7 +24,7 @@ end
 function M.forgotten(line)
     local name, value = line:match "^%s*local%s+([%a_][%w_]*)%s*=(.+)$"
     if name and load("return " .. value, "=line", "t") then
-        return ("`%s` has ended with its line; without `local` it stays"):format(name)
+        return ("`%s` is local to that line; omit `local` to keep it"):format(name)
     end
 end
 

@@ -109,7 +109,7 @@ describe("policy deploy", function()
         cluster.write(c.dir .. "/worse.lua",
             "return policy { rules = { function() return nil, 'sold to nobody' end } }")
         err = select(3, c:run("policy", "deploy", c.dir .. "/worse.lua"))
-        has(err, "refused now: ")
+        has(err, "now rejected: ")
         has(err, "`book 1 max B1..B4`: sold to nobody")
         everywhere(2)
         has(select(3, c:run("book", "1", "nina", "B5")), "sold to nobody")

@@ -410,7 +410,7 @@ describe("the console in a terminal", function()
         t:press "Enter"
         t:wait(function(now) return now:find "\none%s+tab!\n" or now:find "\none%?tab!\n" end)
         run "local gone = 1"
-        assert.truthy(t:screen():find("`gone` has ended with its line", 1, true), t:screen())
+        assert.truthy(t:screen():find("`gone` is local to that line", 1, true), t:screen())
     end)
 
     it("moves by word, to the ends and through earlier lines; keys that it does not know do nothing", function()
@@ -522,7 +522,7 @@ describe("the console in a terminal", function()
     it("draws a watched map in place and leaves it on Ctrl-C", function()
         open { width = 60, height = 40 }
         t:line("watch matinee")
-        t:wait("watching; Ctrl-C ends it")
+        t:wait("watching; press Ctrl-C to stop")
         local order = c:must(2, "book", "matinee", "ann", "A1", "A2").order
         t:wait("A  X X")
         t:wait("booked 2")

@@ -77,7 +77,7 @@ describe("the walk-through", function()
         window:wait("now 3 voters, quorum 2, 1 may fail; then 4 voters", 20, true)
         window:wait("waiting for " .. address, 20, true)
         window:press("C-c")
-        window:wait("interrupted: what had not begun is left", 10, true)
+        window:wait("interrupted: the leader finishes or undoes", 10, true)
         local next_one = c.nodes[c:leader() == 2 and 3 or 2].address
         window:line("transfer-leader " .. next_one) -- the next change is taken at once
         window:wait(next_one .. " is now the leader", 20, true)
