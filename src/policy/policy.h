@@ -1,10 +1,9 @@
-/* The policy VM: runs transaction commands, written in Lua, over `tx`.
+/* The policy VM runs transaction commands, which are written in Lua against the `tx` object.
  *
- * One Lua state per node, sandboxed, with an instruction
- * budget per transaction and a memory cap. Only text chunks, an allow-list of
- * globals, ordered pairs, seeded random. A transaction never yields to anybody:
- * it ends with an answer, a refusal or an error, and on anything but an answer
- * its effects are undone. */
+ * Each node has one sandboxed Lua state with a memory limit and an instruction budget per
+ * transaction. The sandbox loads only source text, allows a fixed list of globals, iterates tables
+ * in a fixed order and uses seeded random numbers. A transaction runs without interruption. It ends
+ * in success, a rejection or an error, and its effects are undone unless it succeeds. */
 #ifndef USHER_POLICY_H
 #define USHER_POLICY_H
 
@@ -17,105 +16,120 @@
 struct policy;
 
 struct policy_options {
-    uint64_t seed[2];          /* randomness of order ids and tx:random: unguessable */
-    uint64_t instructions_max; /* per transaction; 0: default 10,000,000 */
-    uint64_t operator_ms_max;  /* CPU time of an operator's command; 0: SANDBOX_CPU_MS_MAX */
-    size_t memory_max;         /* bytes; 0: default 256 MiB */
-    const char *lua_dir;       /* overrides of compiled-in files, NULL for none */
-    const char *venue_zone; /* time zone of events that name none, or NULL; must outlive the VM */
+    uint64_t seed[2];          /* Seeds order IDs and tx:random. It must be unpredictable. */
+    uint64_t instructions_max; /* Budget per transaction, or 0 for 10,000,000. */
+    /* CPU time limit of an operator command, or 0 for SANDBOX_CPU_MS_MAX. */
+    uint64_t operator_ms_max;
+    size_t memory_max;   /* Memory limit in bytes, or 0 for 256 MiB. */
+    const char *lua_dir; /* Folder of Lua files that override compiled-in ones, or NULL. */
+    /* Time zone of events that do not specify one, or NULL. The string must outlive the VM. */
+    const char *venue_zone;
 };
 
-/* Builds the VM with the compiled-in commands and the default policy and adds
- * their definitions to `registry` (which must outlive it). */
+/* Creates a VM with the compiled-in commands and the default policy, and adds the command
+ * definitions to `registry`, which must outlive the VM. */
 int policy_new(const struct policy_options *o, struct registry *registry, struct policy **out,
                struct error *e);
 void policy_free(struct policy *p);
-const char *policy_venue_zone(const struct policy *p); /* as in policy_options */
-/* Begins the VM's randomness anew: the same seed and calls give the same ids (tests). */
+/* Returns the `venue_zone` from the VM's options. */
+const char *policy_venue_zone(const struct policy *p);
+/* Resets the random number generator. Tests use this to get the same order IDs from the same seed
+ * and calls. */
 void policy_reseed(struct policy *p, const uint64_t seed[2]);
 
-/* Calls `busy` every few milliseconds while Lua computes; it must not call the policy. */
+/* Registers `busy` to be called every few milliseconds while Lua code runs. The callback must not
+ * call into the policy. */
 void policy_when_busy(struct policy *p, void (*busy)(void *arg), void *arg);
 
-/* Compiles a bundle (policy_bundle_* below) beside the active one and swaps it in,
- * commands included; on error nothing changes and e says file and line. */
+/* Loads a bundle (see policy_bundle_begin()) and makes it the active policy, including its
+ * commands. On error, the previous policy stays active and `e` gives the file and line. */
 int policy_load(struct policy *p, uint32_t version, struct span bundle, struct error *e);
-uint32_t policy_version(const struct policy *p); /* 0: the compiled-in default */
-/* Its own name, "" without one; valid until the next policy_load. */
+/* Returns the active policy's version, or 0 for the compiled-in default. */
+uint32_t policy_version(const struct policy *p);
+/* Returns the active policy's name, or "" if it has none. The string is valid until the next
+ * policy_load(). */
 const char *policy_name(const struct policy *p);
-/* Whether the active bundle has filled the VM's memory with what it keeps (a table that
- * grows with every request). Tells so once: load the bundle again, which gives it all up. */
+/* Returns true, once, if the active policy has filled the VM's memory with live data, such as a
+ * table that grows with every request. The caller should then reload the bundle to free that
+ * data. */
 bool policy_exhausted(struct policy *p);
 
-/* Zeroed before its first use; may be used again for the next call, which keeps its memory.
- * Spans point into the VM and live until its next call. */
+/* The response to one call. Zero it before first use. It can be reused for later calls, which keeps
+ * its buffers allocated. Its spans point into the VM and are valid until the VM's next call. */
 struct policy_answer {
-    int code; /* 0, or the refusal/error (then `error` is set) */
+    int code; /* 0 on success, otherwise the code of `error`. */
     struct error error;
-    struct buf fields; /* refusal: extra JSON members `"rule":"x","seat":"A1"` without braces */
-    struct buf json;   /* code 0: the answer as JSON text */
-    struct buf facts;  /* about `json` or `fields` (command/answer_facts.h) */
-    uint64_t index;    /* code 0: the log index of the state that it shows */
-    struct span order, order2; /* order ids of the answer, for the result; may be empty */
-    bool wrote;                /* effects were recorded */
+    /* Extra JSON members of a rejection, without braces: `"rule":"x","seat":"A1"`. */
+    struct buf fields;
+    struct buf json;  /* On success, the response as JSON text. */
+    struct buf facts; /* Structured facts about `json` or `fields` (see command/answer_facts.h). */
+    uint64_t index;   /* On success, the log index of the state that the response shows. */
+    /* IDs of the orders in the response, for the stored result of the request. They may be
+     * empty. */
+    struct span order, order2;
+    bool wrote; /* True if the call recorded effects. */
 };
 void policy_answer_free(struct policy_answer *a);
 
-/* Evaluates one call against the store. Must run inside store_tx_begin(); leaves
- * the effects in the open transaction when code is 0 (and not dry_run), undoes
- * them otherwise. Never fails: every error becomes a code. For reads (def->read)
- * no transaction is needed and any effect is refused. */
+/* Evaluates one call against the store and fills `out`, which also reports any error.
+ *
+ * A write must run after store_tx_begin(). Its effects stay in the open transaction if it succeeds
+ * and is not a dry run, and are undone otherwise. A read (def->read) needs no transaction and fails
+ * if it attempts an effect. */
 void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
                      const struct policy_user *user, uint64_t now_ms, uint64_t index,
                      struct policy_answer *out);
-/* Brings into the cache what the calls that are evaluated next will look up, best so many at once.
- * It changes no decision. */
+/* policy_look_ahead() prefetches the data that the next calls will look up into the CPU cache. It
+ * works best on batches of POLICY_LOOK_AHEAD calls, and never affects their outcome. */
 #define POLICY_LOOK_AHEAD 16
 void policy_look_ahead(struct policy *p, const struct store *s, const struct call *const *calls,
                        size_t count);
-/* The answer of an earlier request rendered again from its result. */
+/* Rebuilds the response to an earlier request from its stored result `r`. */
 void policy_answer_again(struct policy *p, struct store *s, const struct call *call,
                          const struct result *r, uint64_t index, struct policy_answer *out);
-/* What a transaction of policy_expire() is called in the log. */
+/* The command names under which the transactions of policy_expire() are logged. */
 #define POLICY_EXPIRE "expire"
 #define POLICY_SERVE  "serve-waiting"
 typedef bool policy_expire_cb(void *arg, const char *command, struct span effects);
 
-/* Expires every held order whose time has come (hook `expire`, then the effect), at
- * most `most`, and goes on with one waiting list that was too long for the transaction that
- * freed seats; returns how many transactions of the open group that made: the callback
- * gets the name and the effects of each to log and says whether there is time for another
- * one. Expiry always happens, whatever the hook does. None although something was due:
- * there is no memory, the caller tries again later. */
+/* Expires up to `most` holds that are due, and continues one waiting list that was too long to
+ * serve in the transaction that freed its seats. A hold expires even if its `expire` hook fails.
+ *
+ * Each step is a transaction in the open group. `cb` receives its command name and effects for the
+ * log, and returns whether there is time for another. Returns the number of transactions. A result
+ * of 0 although work was due means that memory ran out, and the caller should retry later. */
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                      size_t most, policy_expire_cb *cb, void *arg);
-/* What time alone may open: once a minute the hook `tick` runs, and free seats are offered to those
- * who wait. `begin`: a new minute, else it goes on where the last call has stopped. Each becomes a
- * transaction of the open group, as for policy_expire(). Returns whether it has done all. */
+/* policy_tick() does the once-a-minute work: it runs the `tick` hook and offers free seats to
+ * waiting lists. Pass `begin` at the start of a minute; otherwise it resumes where the last call
+ * stopped. Transactions are reported as in policy_expire(). Returns true when the minute's work is
+ * complete. */
 #define POLICY_TICK_MS 60000
 #define POLICY_TICK    "tick"
 bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index, bool begin,
                  policy_expire_cb *cb, void *arg);
-/* Whether there is anything to do for it. */
+/* Returns whether policy_tick() has anything to do. */
 bool policy_wants_tick(const struct policy *p, const struct store *s);
 
-/* The last that failed without an answer to tell it: a hook, what serves a waiting list.
- * False: nothing since this was asked last. */
+/* Retrieves and clears the last error that had no client to report to, such as a failure in a hook
+ * or while serving a waiting list. Returns false if there was none since the previous call. */
 bool policy_failed(struct policy *p, struct error *e);
 
-/* A waiting list was too long for one transaction: policy_expire() goes on with it. */
+/* Returns whether a partly served waiting list needs policy_expire() to continue it. */
 bool policy_waiting_due(const struct store *s);
 
-/* Keys among the policy's data that are the program's own begin so: lists leave them out. */
+/* Prefix of the keys that Usher itself stores in the policy's key-value data. Key listings omit
+ * them. */
 #define POLICY_OWN_PREFIX     "\1"
-/* Where what an order keeps lies; it is to go with the order. Points into `out`. */
+/* policy_note_key() returns the key of an order's note, the JSON object with its charges, codes and
+ * refunds. The note must be deleted with the order. The result points into `out`. */
 #define POLICY_NOTE_KEY_BYTES (ID_BYTES_MAX + 8)
 struct span policy_note_key(struct span order, char out[POLICY_NOTE_KEY_BYTES]);
 
-/* Bundles: a set of named Lua files as bytes: what EFFECT_POLICY_PUT carries. */
+/* These functions write and read a bundle: a set of named Lua files, serialized as the payload of
+ * EFFECT_POLICY_PUT. policy_bundle_next() returns 0, or -1 at the end. */
 void policy_bundle_begin(struct buf *out);
 void policy_bundle_add(struct buf *out, struct span name, struct span text);
-int policy_bundle_next(struct reader *r, struct span *name,
-                       struct span *text); /* 0, or -1 at the end */
+int policy_bundle_next(struct reader *r, struct span *name, struct span *text);
 
 #endif

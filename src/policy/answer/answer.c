@@ -1,4 +1,4 @@
-/* See answer.h. */
+/* Converts a command's return value into the JSON response and its facts. */
 #include "policy/answer/answer.h"
 
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* Keeps the id of an order that the answer names. */
+/* Copies the ID of an order in the response into the VM's storage, and points `*to` at the copy. */
 static void note_order(struct policy *p, struct span *to, int slot, struct span id)
 {
     memcpy(p->answer_ids[slot], id.data, id.len);
@@ -71,8 +71,8 @@ static bool ends_with_index(lua_State *L, int index, uint64_t shown)
                          object_test(L, index, OBJECT_EVENT) != NULL);
 }
 
-/* Notes the orders of a table: its `order`, or the first two of its `orders`. The request's
- * remembered result will name them. */
+/* Records the table's `order`, or the first two of its `orders`, for the stored result of the
+ * request. */
 static void note_members(lua_State *L, int index, struct policy_answer *out)
 {
     struct policy *p = vm_of(L);
@@ -83,7 +83,8 @@ static void note_members(lua_State *L, int index, struct policy_answer *out)
         note_order(p, &out->order, 0, span_make(o->id, o->id_len));
     } else if (lua_type(L, -1) == LUA_TSTRING && lua_rawlen(L, -1) <= ID_BYTES_MAX) {
         note_order(p, &out->order, 0,
-                   vm_to_span(L, -1)); /* {"order": id, ...} made by the command */
+                   /* The command built a table of the form {order = id, ...}. */
+                   vm_to_span(L, -1));
         put_named_order_facts(p, out->order);
     }
     lua_pop(L, 1);
@@ -101,7 +102,7 @@ static void note_members(lua_State *L, int index, struct policy_answer *out)
     lua_pop(L, 1);
 }
 
-/* Takes the last brace away, so that members can be added. */
+/* Removes the closing brace of a JSON object so that members can be appended. */
 static void reopen_object(struct buf *out)
 {
     if (out->len > 0 && out->data[out->len - 1] == '}') {
@@ -109,8 +110,8 @@ static void reopen_object(struct buf *out)
     }
 }
 
-/* Whether a command's table names an index of its own. One that has not come becomes the newest,
- * for the next read of a session waits until there is an entry of the index it was told. */
+/* Returns whether the command's result table sets `index` itself. A future index is lowered to
+ * `newest`, because the session's next read would wait until the log reaches it. */
 static bool has_own_index(lua_State *L, int index, uint64_t newest)
 {
     lua_pushliteral(L, "index");
@@ -125,12 +126,13 @@ static bool has_own_index(lua_State *L, int index, uint64_t newest)
     return has;
 }
 
-/* Adds what the rules said in a dry run. */
+/* Adds the dry-run trace to the response. `object` specifies whether the response is a JSON
+ * object. */
 static void add_trace(lua_State *L, struct buf *json, bool object)
 {
     if (object) {
         reopen_object(json);
-    } else { /* a list or plain value becomes a member */
+    } else { /* Wrap a list or scalar in an object. */
         struct buf whole = BUF_INIT;
         buf_put(&whole, "{\"answer\":", 10);
         buf_put(&whole, json->data, json->len);

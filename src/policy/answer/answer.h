@@ -1,4 +1,4 @@
-/* The answer of the running call. */
+/* Writes the response to a successful call. */
 #ifndef USHER_POLICY_ANSWER_H
 #define USHER_POLICY_ANSWER_H
 
@@ -8,12 +8,12 @@
 
 struct order;
 
-/* Writes the value at `index`, which the command returned, as the answer's JSON text, and notes the
- * orders that it names. [-0, +0] */
+/* Encodes the command's return value at `index` as the JSON response, and records which orders it
+ * names. [-0, +0] */
 void answer_put(lua_State *L, int index);
-/* The same for the order of that id, in a call that is no dry run. [-0, +0] */
+/* Writes the order with this ID as the response. The call must not be a dry run. [-0, +0] */
 void answer_put_order(lua_State *L, struct span id);
-/* Appends the facts of a response that is this order. */
+/* Appends the facts for a response that consists of this order. */
 void answer_put_order_facts(struct buf *facts, const struct order *o);
 
 #endif

@@ -1,7 +1,8 @@
-/* Answers as JSON text, written straight from the store: an order of a booking is rendered
- * once per request on the measured path, so no Lua table is made for it
- * (docs/reference/responses.md fixes the fields). Other answers go through the json library, which
- * calls render_object() for the objects inside them. */
+/* Renders orders, events and places as JSON directly from the store, with the fields specified in
+ * docs/reference/responses.md.
+ *
+ * Every booking renders an order, so no Lua table is created for it. Other responses go through the
+ * json library, which calls render_object() for the objects inside them. */
 #include "policy/answer/answer_json.h"
 
 #include <string.h>
@@ -14,18 +15,18 @@
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
 
-/* ---- Writing fast --------------------------------------------------------------------
+/* Fast output
  *
- * An order is rendered for every booking. The generic functions of base/json.h look at each
- * key and at the byte before it; here keys are literals with their commas, copied as they are,
- * and room is made once for each place, each line, and what stands before and behind them.
+ * The generic functions in base/json.h inspect every key and the preceding byte. Here, keys are
+ * literals that include their commas, and buffer space is reserved once for each part of the order:
+ * the head, each place, each line and the tail.
  *
- * `to` is where the next byte goes, behind b->len; NULL once there is no memory. */
+ * `to` is the write position, at or after b->len. It becomes NULL when memory runs out. */
 
 #define LIT(to, text)    ((uint8_t *)memcpy(to, text, sizeof(text) - 1) + sizeof(text) - 1)
-/* Each byte of a text becomes six at most: \u00xx. */
+/* Worst-case size of a string in JSON, where one byte can become six (\u00xx). */
 #define TEXT_ROOM(bytes) (6 * (bytes))
-/* Keys, quotes and numbers of one part; the longest has some 160 bytes. */
+/* Space for the keys, quotes and numbers of one part. The longest needs about 160 bytes. */
 #define PART_ROOM        256
 
 static uint8_t *make_room(struct buf *b, uint8_t *to, size_t more)
@@ -39,7 +40,8 @@ static inline uint8_t *ensure_room(struct buf *b, uint8_t *to, size_t more)
     return (size_t)(b->data + b->cap - to) >= more ? to : make_room(b, to, more);
 }
 
-/* At c - ' ': the characters that stand in a JSON string as they are; 0 for all others. */
+/* Indexed by c - ' '. Holds the character if it needs no escaping in a JSON string, and 0
+ * otherwise. */
 static const char plain_json[256] = " !\0#$%&'()*+,-./0123456789:;<=>?"
                                     "@ABCDEFGHIJKLMNOPQRSTUVWXYZ[\0]^_"
                                     "`abcdefghijklmnopqrstuvwxyz{|}~";
@@ -52,7 +54,7 @@ static uint8_t *put_escaped(uint8_t *to, struct span s)
     return to + room.len;
 }
 
-/* A JSON string; one that needs escapes takes the general way. */
+/* Writes a JSON string, falling back to the generic encoder if it needs escaping. */
 static inline uint8_t *put_text(uint8_t *to, struct span s)
 {
     uint8_t *at = to;
@@ -84,7 +86,7 @@ static inline uint8_t *put_text_or_null(uint8_t *to, struct span s)
     return s.len > 0 ? put_text(to, s) : LIT(to, "null");
 }
 
-/* {"event":..,"seat":..[,"count":..][,"type":..]} */
+/* Writes {"event":..,"seat":..[,"count":..][,"type":..]}. */
 static uint8_t *put_place(struct buf *out, uint8_t *to, const struct event *ev, uint32_t number,
                           uint32_t count, struct span type)
 {
@@ -110,8 +112,8 @@ static uint8_t *put_place(struct buf *out, uint8_t *to, const struct event *ev, 
     return LIT(to, "}");
 }
 
-/* {"event":..,"category":..[,"type":..],"count":..,"price":..,"total":..}, or "text" in place of
- * category and type, and then perhaps "included" and "refundable". */
+/* Writes {"event":..,"category":..[,"type":..],"count":..,"price":..,"total":..}. A charge has
+ * "text" instead of the category and type, and may have "included" and "refundable". */
 static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s, const struct order_line *l)
 {
     const struct event *ev = store_event_number(s, l->event);
@@ -160,7 +162,7 @@ static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s, const st
     return LIT(to, "}");
 }
 
-/* A comma before each but the first: the part before it has left room. */
+/* Writes the order's price lines. The space reserved for the previous part covers each comma. */
 static uint8_t *put_lines(struct buf *out, uint8_t *to, struct store *s, const struct order *o)
 {
     struct order_lines lines;
@@ -187,7 +189,7 @@ static uint8_t *put_seats(struct buf *out, uint8_t *to, struct store *s, const s
     return to;
 }
 
-/* {"order":..,"status":..,"customer":..,"expires_at":..,"seats":[ */
+/* Writes the start of an order: {"order":..,"status":..,"customer":..,"expires_at":..,"seats":[ */
 static uint8_t *put_head(struct buf *out, const struct order *o)
 {
     struct span id = order_id(o), customer = order_customer(o);
@@ -206,7 +208,8 @@ static uint8_t *put_head(struct buf *out, const struct order *o)
     return LIT(to, ",\"seats\":[");
 }
 
-/* ],"price":..,"currency":..,"metadata":..[,"booked_at":..][,"refunds":[..]][,"index":..]} */
+/* Writes the rest of an order without the closing brace:
+ * ],"price":..,"currency":..,"metadata":..[,"booked_at":..][,"refunds":[..]][,"index":..] */
 static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, const struct order *o,
                          uint64_t index)
 {
@@ -272,7 +275,8 @@ static void field_or_null(struct buf *out, const char *key, struct span text)
     }
 }
 
-/* What all areas have together. What one has sold beyond its capacity is no other's place. */
+/* Writes the totals over all areas. An overbooked area counts as 0 free places, so it does not
+ * reduce the free places of the others. */
 static void put_area_counts(struct buf *out, struct store *s, const struct event *ev)
 {
     uint32_t n = chart_areas(ev->chart);
@@ -336,7 +340,7 @@ void render_event(struct buf *out, struct store *s, const struct event *ev, cons
     buf_put(out, "}", 1);
 }
 
-/* ---- Objects inside answers ---------------------------------------------------------- */
+/* ---- Objects inside responses ---------------------------------------------------------------- */
 
 static struct span place_type(lua_State *L, int index)
 {
@@ -344,7 +348,7 @@ static struct span place_type(lua_State *L, int index)
     if (lua_getiuservalue(L, index, 1) == LUA_TSTRING) {
         type = vm_to_span(L, -1);
     }
-    lua_pop(L, 1); /* the text lives on in the object */
+    lua_pop(L, 1); /* The object keeps the string alive. */
     return type;
 }
 

@@ -1,7 +1,7 @@
-/* Orders, events and places as JSON text.
+/* Renders orders, events and places as JSON.
  *
- * The fields are those of the protocol: clients read them. `index` 0: none is shown. A buffer
- * without memory has `failed` set. */
+ * The fields are part of the public protocol. A log `index` of 0 is omitted from the output. If
+ * memory runs out, the buffer's `failed` flag is set. */
 #ifndef USHER_POLICY_ANSWER_JSON_H
 #define USHER_POLICY_ANSWER_JSON_H
 
@@ -12,10 +12,10 @@ void render_order(struct buf *out, struct store *s, const struct order *o, uint6
 void render_order_unclosed(struct buf *out, struct store *s, const struct order *o, uint64_t index);
 void render_event(struct buf *out, struct store *s, const struct event *ev, const char *venue_zone,
                   uint64_t index);
-/* Appends the object at `index` of the stack; false when it has no JSON form. A
+/* Appends the object at stack index `index`. Returns false if it has no JSON form. This is a
  * lua_json_other_cb. [-0, +0] */
 bool render_object(lua_State *L, int index, struct buf *out);
-/* The same; an order or event shows this index of the log. */
+/* Like render_object(), but an order or event also gets `log_index` as its "index" field. */
 bool render_object_at(lua_State *L, int index, struct buf *out, uint64_t log_index);
 
 #endif

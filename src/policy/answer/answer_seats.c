@@ -1,5 +1,6 @@
-/* tx:seats_view(event[, full[, own]]): the answer of `seats`, built in C because it speaks of every
- * seat of a house: 20,000 of them as Lua tables would take milliseconds of the leader's loop. */
+/* Implements tx:seats_view, which builds the response of the `seats` command. It is written in C
+ * because creating Lua tables for 20,000 seats would block the leader's event loop for
+ * milliseconds. */
 #include "policy/answer/answer_seats.h"
 
 #include <lauxlib.h>
@@ -19,7 +20,7 @@ static void put_counts(struct buf *out, const struct event *ev)
     buf_put(out, "}", 1);
 }
 
-/* "taken":{"A1":"booked",...}: every seat that is not free. */
+/* Writes "taken":{"A1":"booked",...}, which lists every seat that is not free. */
 static void put_taken(struct buf *out, struct store *s, const struct event *ev)
 {
     uint32_t n = chart_seats(ev->chart);
@@ -125,7 +126,7 @@ int tx_seats_view(lua_State *L)
     struct store *s = vm_store(L);
     const struct event *ev = vm_check_event(L, 2);
     bool full = lua_toboolean(L, 3);
-    struct span own; /* JSON text of a list of labels */
+    struct span own; /* A JSON array of seat labels. */
     struct error e;
     own.data = luaL_optlstring(L, 4, "", &own.len);
     luaL_argcheck(L, own.len == 0 || json_check(own, &e) == 0, 4, "JSON is wanted");

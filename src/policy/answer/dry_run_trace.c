@@ -1,4 +1,4 @@
-/* See dry_run_trace.h. */
+/* Reports the result of each rule that was evaluated during a dry run. */
 #include "policy/answer/dry_run_trace.h"
 
 #include <string.h>
@@ -27,7 +27,7 @@ void trace_put(lua_State *L, struct buf *out)
     lua_pop(L, 1);
 }
 
-/* Appends as much as there is room for. Returns the new length. */
+/* Appends as much of `text` as fits to the string of length `n`, and returns the new length. */
 static size_t append_text(char *out, size_t cap, size_t n, struct span text)
 {
     size_t len = text.len < cap - 1 - n ? text.len : cap - 1 - n;

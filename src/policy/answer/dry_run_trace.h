@@ -1,4 +1,4 @@
-/* What each rule said during a dry run. */
+/* The dry-run trace records the result of each rule that was evaluated. */
 #ifndef USHER_POLICY_DRY_RUN_TRACE_H
 #define USHER_POLICY_DRY_RUN_TRACE_H
 
@@ -6,12 +6,12 @@
 
 #include "base/buf.h"
 
-/* Forgets what rules said before. A lua_CFunction. [-0, +0] */
+/* Starts an empty trace. This is a lua_CFunction. [-0, +0] */
 int trace_begin(lua_State *L);
-/* Adds the members "dry_run" and "rules" to a JSON object. [-0, +0] */
+/* Appends the members "dry_run" and "rules" to an open JSON object. [-0, +0] */
 void trace_put(lua_State *L, struct buf *out);
-/* The same on one line, "dry run: one ok, two no", cut at `cap` bytes. Returns its length, 0 when
- * no rule was asked. [-0, +0] */
+/* Formats the trace as one line, such as "dry run: one ok, two no", truncated to `cap` bytes.
+ * Returns its length, or 0 if no rule was evaluated. [-0, +0] */
 size_t trace_text(lua_State *L, char *out, size_t cap);
 
 #endif

@@ -1,8 +1,8 @@
-/* From an error value to the answer.
+/* Converts a Lua error value into a response.
  *
- * A refusal is a table; its `code`, `message` and `hint` become the error, the rest fields of the
- * answer. Any other error value is a mistake in Lua code: INTERNAL, with file and line as Lua
- * reports them. */
+ * A table is a rejection: its `code`, `message` and `hint` become the error, and its other members
+ * become fields of the response. Any other value is a bug in Lua code and is reported as INTERNAL,
+ * with the file and line that Lua gives. */
 #include "policy/answer/refusal.h"
 
 #include <ctype.h>
@@ -18,7 +18,8 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* A member of the refusal at 1 as text; empty: there is none. [-0, +1] */
+/* Pushes a member of the rejection at index 1 and returns it as text. The result is empty unless
+ * the member is a string or number. [-0, +1] */
 static struct span push_text(lua_State *L, const char *name)
 {
     lua_pushstring(L, name);
@@ -31,7 +32,7 @@ static struct span push_text(lua_State *L, const char *name)
     return span_make(s, len);
 }
 
-/* The label of the refusal's seat, which may be given as an object. [-0, +1] */
+/* Pushes the rejection's `seat`, which is a label or an object, and returns the label. [-0, +1] */
 static struct span push_seat(lua_State *L)
 {
     lua_pushliteral(L, "seat");
@@ -52,14 +53,14 @@ static bool is_word_byte(const struct span *s, size_t i)
     return i < s->len && (isalnum((unsigned char)s->data[i]) || s->data[i] == '_');
 }
 
-/* Whether the word SEAT stands at s[i]. */
+/* Returns whether the whole word SEAT starts at offset `i`. */
 static bool is_seat(const struct span *s, size_t i)
 {
     return s->len - i >= 4 && memcmp(s->data + i, "SEAT", 4) == 0 && !is_word_byte(s, i + 4) &&
            (i == 0 || !is_word_byte(s, i - 1));
 }
 
-/* Sets the message, with the seat in place of the word SEAT. */
+/* Sets the error message, replacing the placeholder SEAT with the seat's label. */
 static void set_message(struct error *e, int code, struct span message, struct span seat)
 {
     char text[ERROR_MESSAGE_BYTES];
@@ -80,7 +81,7 @@ static void set_message(struct error *e, int code, struct span message, struct s
     (void)error_set(e, code, "%.*s", (int)n, text);
 }
 
-/* [-0, +1] */
+/* Pushes table[name] without invoking metamethods, and returns its type. [-0, +1] */
 static int push_member(lua_State *L, int table, const char *name)
 {
     lua_pushstring(L, name);
@@ -133,7 +134,7 @@ static void put_fields(lua_State *L, struct policy_answer *out, struct span seat
     }
 }
 
-/* Adds to the hint. Where both are too long the old one is cut. */
+/* Appends `more` to the hint, truncating the existing text if both do not fit. */
 static void add_hint(struct error *e, const char *more)
 {
     char old[ERROR_HINT_BYTES];
@@ -143,8 +144,8 @@ static void add_hint(struct error *e, const char *more)
                more);
 }
 
-/* One line is all that RESP has for a refusal: it names the rule and the policy's version, and in
- * a dry run what every rule said. */
+/* Adds the rule's name and the policy version to the hint, and in a dry run each rule's result.
+ * RESP clients get only one line for a rejection, so they cannot read these from its fields. */
 static void name_rules(lua_State *L, struct error *e)
 {
     char text[ERROR_HINT_BYTES / 2];

@@ -1,12 +1,12 @@
-/* The measured path. For a few free seats, the built-in `book` and `hold` (lua/commands/book.lua)
- * only hand their arguments to tx:take. The tables, strings and objects on that way, and their
- * collection, cost more than the booking. So such a call goes to tx:take's C from here. Rules,
- * prices and hooks run as ever.
+/* The fast path for bookings. For a few free seats, the built-in `book` and `hold`
+ * (lua/commands/book.lua) only pass their arguments to tx:take. Creating and collecting the Lua
+ * tables, strings and objects for that costs more than the booking itself, so this file calls the C
+ * code of tx:take directly. Rules, price functions and hooks run as usual.
  *
- * The Lua stays the definition: it runs for every other call, and wherever it may have been
- * changed.
+ * The Lua code remains the definition. It handles every other call, and all calls if the command
+ * may have been overridden.
  *
- *   DT1 answer and effects are those of the Lua command (test_direct_take.c) */
+ * DT1: The response and effects equal those of the Lua command (see test_direct_take.c). */
 #include "policy/engine/direct_take.h"
 
 #include <string.h>
@@ -23,7 +23,8 @@ struct direct_call {
     struct places_room room;
 };
 
-/* False: it is no single seat, not free, or named twice. */
+/* Adds a seat argument to the order. Returns false if it is not a plain label, is not free, is a
+ * duplicate, or exceeds PLACES_FEW. */
 static bool add_seat(struct store *s, struct direct_call *d, const struct call_value *v)
 {
     struct places *list = &d->room.places;
@@ -43,7 +44,7 @@ static bool add_seat(struct store *s, struct direct_call *d, const struct call_v
     return true;
 }
 
-/* Each argument of the two commands has a type of its own. False: it needs more than copying. */
+/* Copies one argument into `d`. Returns false if it needs the Lua command. */
 static bool read_value(struct store *s, struct direct_call *d, const struct call_value *v)
 {
     switch (v->def->type) {
@@ -57,7 +58,7 @@ static bool read_value(struct store *s, struct direct_call *d, const struct call
     case ARG_JSON:
         d->order.metadata = v->text;
         return v->text.len <= JSON_TEXT_BYTES_MAX && v->text.data[0] == '{';
-    case ARG_STRING: return true; /* codes: tx:take finds them in the call */
+    case ARG_STRING: return true; /* tx:take reads codes directly from the call. */
     default: return false;
     }
 }
@@ -82,7 +83,7 @@ static bool read_call(lua_State *L, struct direct_call *d)
     return d->room.places.count > 0;
 }
 
-/* [1] a struct new_order */
+/* Creates the order and writes the response. Stack index 1 points to a struct new_order. */
 static int take_and_answer(lua_State *L)
 {
     char id[ORDER_ID_BYTES];
@@ -91,7 +92,7 @@ static int take_and_answer(lua_State *L)
     return 0;
 }
 
-/* Of the error value on top. [-0, +0] */
+/* Returns whether the error value on top of the stack is a TAKEN rejection. [-0, +0] */
 static bool is_taken(lua_State *L)
 {
     int top = lua_gettop(L);
@@ -117,7 +118,8 @@ bool direct_take(lua_State *L)
     if (!is_taken(L)) {
         lua_error(L);
     }
-    /* A rule or a hook said so. The command looks for other seats then. */
+    /* A rule or hook raised TAKEN. Let the Lua command handle it, because it suggests other
+     * seats. */
     lua_pop(L, 1);
     store_tx_undo_to(s, mark);
     return false;

@@ -1,12 +1,13 @@
-/* The usual `book` and `hold`, without the Lua of the commands. */
+/* A fast path that executes simple `book` and `hold` calls without running the commands' Lua
+ * code. */
 #ifndef USHER_POLICY_DIRECT_TAKE_H
 #define USHER_POLICY_DIRECT_TAKE_H
 
 #include <lua.h>
 #include <stdbool.h>
 
-/* Carries out the running call and writes its answer, or raises its refusal. False: the call is for
- * its command's `run`, and the store is as it was. [-0, +0] */
+/* Executes the current call and writes its response, or raises its rejection. Returns false, with
+ * the store unchanged, if the command's Lua `run` function must handle the call. [-0, +0] */
 bool direct_take(lua_State *L);
 
 #endif

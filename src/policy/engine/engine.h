@@ -1,35 +1,36 @@
-/* What loading, running and evaluating policies need beside the state that all rooms share. */
+/* The private state and functions that the engine uses to load policies and run their code. */
 #ifndef USHER_POLICY_ENGINE_H
 #define USHER_POLICY_ENGINE_H
 
 #include "policy/vm/vm.h"
 
 struct policy_engine {
-    struct policy vm;          /* first: engine_of() relies on it */
-    struct registry *registry; /* where the commands' definitions go; not ours */
-    char *lua_dir;             /* overrides of compiled-in files; NULL: none */
-    uint64_t budget;           /* instructions of one call */
-    uint64_t operator_ms_max;  /* as in policy_options */
-    lua_State *co;             /* the coroutine that all Lua runs in; NULL: make a new one */
+    struct policy vm;          /* Must be the first member, because engine_of() casts to it. */
+    struct registry *registry; /* Receives the command definitions. Not owned. */
+    char *lua_dir;             /* Folder of overrides for compiled-in files, or NULL. */
+    uint64_t budget;           /* Instructions allowed per call. */
+    uint64_t operator_ms_max;  /* See policy_options. */
+    lua_State *co; /* The coroutine that runs all Lua code, or NULL if one must be created. */
     int co_ref;
 
-    /* References. */
-    int modules;          /* {name = what the compiled-in module returned} */
-    int builtin_commands; /* {name = command's table} */
-    int serve;            /* function of engine/waiting_list.lua */
+    /* Lua registry references. */
+    int modules;          /* Loaded compiled-in modules, by name. */
+    int builtin_commands; /* Tables of the built-in commands, by name. */
+    int serve;            /* The function serve() of engine/waiting_list.lua. */
 
-    struct loading *loading;    /* policy_load() is running */
-    struct loaded_policy tried; /* a bundle that bundle_try() looks at */
-    bool no_memory;             /* the cap was hit since policy_exhausted() was asked */
-    struct error untold;        /* for policy_failed() */
+    struct loading *loading;    /* Set while policy_load() is running. */
+    struct loaded_policy tried; /* The bundle that bundle_try() is validating. */
+    bool no_memory;             /* The memory limit was hit since the last policy_exhausted(). */
+    struct error untold;        /* The error that policy_failed() will return. */
 
-    const struct result *again;  /* the remembered result that is shown; NULL: the command runs */
-    bool found_again;            /* the command has a function `again` */
-    char expiring[ID_BYTES_MAX]; /* id of the order that expires */
+    /* The stored result whose response is being rebuilt, or NULL for a new request. */
+    const struct result *again;
+    bool found_again;            /* The command defines an `again` function. */
+    char expiring[ID_BYTES_MAX]; /* ID of the order being expired. */
     size_t expiring_len;
-    char round[KV_KEY_BYTES_MAX]; /* key of the round that went on last (waiting_list.c) */
+    char round[KV_KEY_BYTES_MAX]; /* Key of the waiting list round that was continued last. */
     size_t round_len;
-    char ticked[KV_KEY_BYTES_MAX]; /* behind which key policy_tick() goes on (tick.c) */
+    char ticked[KV_KEY_BYTES_MAX]; /* The key after which policy_tick() resumes. */
     size_t ticked_len;
 };
 
@@ -38,18 +39,21 @@ static inline struct policy_engine *engine_of(struct policy *p)
     return (struct policy_engine *)p;
 }
 
-/* Runs a C function in the VM's coroutine under a budget of instructions. Returns 0, or an error
- * that says what went wrong; refusals of the function itself go into the answer. Never raises. */
+/* Runs `f` in the VM's coroutine with a budget of instructions. Returns 0, or an error code and
+ * details in `e`. A rejection caught by engine_answer() goes into the response instead. Never
+ * raises. */
 int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error *e);
 
-/* Begins a call: objects of the last one are dead. Nothing is read-only or a dry run yet. `call`
- * and `user` may be NULL. Everything given must stay valid until engine_end(). Do not raise. */
+/* Begins a call, which invalidates the objects of the previous one and clears the read-only and
+ * dry-run flags. `call` and `user` may be NULL. All arguments must stay valid until engine_end().
+ * Neither function raises. */
 void engine_begin(struct policy *p, struct store *s, const struct call *call,
                   const struct policy_user *user, uint64_t now_ms, uint64_t index,
                   struct policy_answer *out);
 void engine_end(struct policy *p);
-/* Calls f without arguments. What it raises becomes the answer. To be returned by the function that
- * engine_run() runs: after a yield across it Lua does not come back here. */
+/* Calls `f` without arguments and turns any error that it raises into the response. Use it only as
+ * `return engine_answer(L, f)` in the function passed to engine_run(), because Lua does not return
+ * to the caller after a yield. */
 int engine_answer(lua_State *L, lua_CFunction f);
 
 #endif

@@ -1,14 +1,14 @@
-/* Evaluation of calls: policy_evaluate() and policy_answer_again().
+/* Evaluates calls, and rebuilds the responses to repeated requests.
  *
- *   policy_evaluate    marks the store, begins the call, runs Lua's coroutine
- *     evaluate_entry   its C function: calls run_command, and makes an answer of an error
- *       run_command    builds req, calls the command's run(tx, req), writes its answer
- *                      (the usual booking needs no req: direct_take.c)
- *   policy_evaluate    undoes the effects unless the call was granted and is no dry run
+ * policy_evaluate() marks the store and runs evaluate_entry() in the Lua coroutine. That calls
+ * run_command() and turns any error into a response. run_command() builds `req`, calls the
+ * command's run(tx, req) and writes the response; simple bookings take the fast path in
+ * direct_take.c instead. Finally, policy_evaluate() undoes the effects if the call failed or was a
+ * dry run.
  *
- * V1 Whatever a script does, policy_evaluate() returns and has an answer.
- * V2 After a refusal, an error or a dry run the store is as it was at the mark.
- * V3 No C resource is held across a call into Lua: buffers belong to the answer or the VM. */
+ * V1: Whatever a script does, policy_evaluate() returns with a response.
+ * V2: After a rejection, an error or a dry run, the store is as it was at the mark.
+ * V3: No C resource is held across a call into Lua. Buffers belong to the response or the VM. */
 #include <lauxlib.h>
 
 #include "base/json.h"
@@ -23,7 +23,8 @@
 #include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
-/* The command returned nil, message[, code]: its three results are on top. Never returns. */
+/* Raises the rejection for a command that returned nil, message[, code]. Its three results are on
+ * top of the stack. Never returns. */
 static int refuse_text(lua_State *L)
 {
     struct span code = lua_type(L, -1) == LUA_TSTRING ? vm_to_span(L, -1) : span_of("DENIED");
@@ -39,20 +40,22 @@ static int refuse_text(lua_State *L)
     return lua_error(L);
 }
 
-/* The end of run_command, with the three results of `run` on top. A continuation: when a pcall of
- * the script has caught an error, Lua has unwound the C stack and goes on here. */
+/* Handles the three results of the command's `run`, which are on top of the stack. This is a Lua
+ * continuation: if a pcall in the script has caught an error, the C frame of run_command() is gone
+ * and Lua resumes here. */
 static int take_results(lua_State *L, int status, lua_KContext k)
 {
     (void)status;
     (void)k;
     if (lua_isnil(L, -3) && lua_istable(L, -2)) {
-        lua_pop(L, 1); /* return nil, {code=, message=} */
+        lua_pop(L, 1); /* The command returned nil, {code=, message=}. */
         return lua_error(L);
     }
     if (lua_isnil(L, -3) && lua_type(L, -2) == LUA_TSTRING) {
         return refuse_text(L);
     }
-    if (lua_isnil(L, -3) && !lua_isnil(L, -2)) { /* meant as a refusal: no effect may stay */
+    /* The command meant to reject the request, so its effects must not stay. */
+    if (lua_isnil(L, -3) && !lua_isnil(L, -2)) {
         return luaL_error(L, "command '%s' refused with a %s: return nil, message[, code]",
                           vm_of(L)->call->def->name, luaL_typename(L, -2));
     }
@@ -64,7 +67,8 @@ static int take_results(lua_State *L, int status, lua_KContext k)
 static int run_command(lua_State *L)
 {
     struct policy *p = vm_of(L);
-    if (p->call->def->kind != COMMAND_TRANSACTION) { /* sent on by a node without that script */
+    /* The request was forwarded by a node on which the command is not defined by a script. */
+    if (p->call->def->kind != COMMAND_TRANSACTION) {
         return vm_refusef(L, ERR_CONFLICT, "on the leader '%s' is a script's command",
                           p->call->def->name);
     }
@@ -83,13 +87,13 @@ static int run_command(lua_State *L)
 
 static int evaluate_entry(lua_State *L) { return engine_answer(L, run_command); }
 
-/* A long request may cost more than a short one. */
+/* Returns the instruction budget of a call, which grows with the size of the request. */
 static uint64_t budget_for(struct policy *p, const struct call *call)
 {
     return engine_of(p)->budget + call->argv.len * POLICY_INSTRUCTIONS_PER_BYTE;
 }
 
-/* An answer may have been used before: its memory is kept. */
+/* Resets a response for reuse without freeing its buffers. */
 static void clear_answer(struct policy_answer *out)
 {
     out->code = 0;
@@ -148,9 +152,9 @@ void policy_answer_free(struct policy_answer *a)
     buf_free(&a->facts);
 }
 
-/* ---- A remembered answer ---- */
+/* ---- Responses to repeated requests ---------------------------------------------------------- */
 
-/* The orders that the result names, as they are now. */
+/* Writes a response from the current state of the orders that the stored result names. */
 static void put_result(const struct policy *p, struct store *s, const struct result *r,
                        struct policy_answer *out)
 {
@@ -179,7 +183,7 @@ static void put_result(const struct policy *p, struct store *s, const struct res
     }
 }
 
-/* Whether the command has a function `again` that shows its old answers. */
+/* Records whether the command defines `again`, the function that rebuilds its earlier responses. */
 static int find_again(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -205,8 +209,8 @@ void policy_answer_again(struct policy *p, struct store *s, const struct call *c
     struct error e;
     error_clear(&e);
     bool shown = false;
-    /* A result that names one order is shown as this order: the command is not asked. Of a longer
-     * list it names the first two. */
+    /* If the result names exactly one order, that order is the response and `again` is not called.
+     * For a longer list of orders, the result stores only the first two. */
     if ((r->order.len == 0 || r->order2.len > 0) &&
         engine_run(p, find_again, engine->budget, &e) == 0 && engine->found_again) {
         shown = engine_run(p, evaluate_entry, budget_for(p, call), &e) == 0 && out->code == 0;

@@ -1,4 +1,4 @@
-/* Time that runs out: policy_expire(). */
+/* Expires holds whose deadline has passed (policy_expire()). */
 #include <string.h>
 
 #include "policy/engine/waiting_list.h"
@@ -10,7 +10,7 @@ static struct span expiring_id(struct policy *p)
     return span_make(engine_of(p)->expiring, engine_of(p)->expiring_len);
 }
 
-/* Runs the hook `expire` of the order that expires. */
+/* Runs the `expire` hook for the order that is being expired. */
 static int run_expire_hook(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -34,7 +34,8 @@ static bool has_expire_hook(const struct policy *p)
     return false;
 }
 
-/* The hook, whose effects are undone when it fails. */
+/* Runs the `expire` hook. If it fails, undoes its effects and saves the error for
+ * policy_failed(). */
 static void call_expire_hook(struct policy *p, struct policy_answer *out)
 {
     struct policy_engine *engine = engine_of(p);
@@ -52,7 +53,7 @@ static void call_expire_hook(struct policy *p, struct policy_answer *out)
     }
 }
 
-/* The order has expired: its hook runs, and its seats go to those who wait. */
+/* Runs the hook of an order that has just expired, then offers its seats to the waiting lists. */
 static void finish_expiry(struct policy *p, struct store *s, bool hooked, uint64_t now_ms,
                           uint64_t index)
 {
@@ -71,7 +72,8 @@ static void finish_expiry(struct policy *p, struct store *s, bool hooked, uint64
     policy_answer_free(&out);
 }
 
-/* One more transaction for a waiting list that was too long for the last. Returns how many. */
+/* Continues an unfinished waiting list round in a new transaction. Returns the number of
+ * transactions, 0 or 1. */
 static size_t serve_round(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
                           policy_expire_cb *cb, void *arg)
 {
@@ -86,7 +88,7 @@ static size_t serve_round(struct policy *p, struct store *s, uint64_t now_ms, ui
     engine_end(p);
     policy_answer_free(&out);
     if (store_tx_effects(s).len == 0) {
-        store_tx_undo(s); /* out of memory: the next turn tries again */
+        store_tx_undo(s); /* Memory ran out, so the next event loop iteration retries. */
         return 0;
     }
     (void)cb(arg, POLICY_SERVE, store_tx_effects(s));
@@ -114,7 +116,7 @@ size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_
         store_tx_begin(s);
         if (store_do(s, &f, &e) != 0) {
             store_tx_undo(s);
-            break; /* out of memory: the next turn tries again */
+            break; /* Memory ran out, so the next event loop iteration retries. */
         }
         finish_expiry(p, s, hooked, now_ms, index);
         more = cb(arg, POLICY_EXPIRE, store_tx_effects(s));

@@ -1,14 +1,16 @@
-/* What the next calls will look up. In a large store a booking waits for memory three times: for
- * its seat's label, its customer, and the id of its order. The first two stand in the call. The id
- * is random, so it can be drawn before it is needed. Under a policy with charges the order's
- * note is a fourth wait, and the longest. */
+/* Prefetches the data that the next calls will look up.
+ *
+ * In a large store, a booking has three cache misses: the seat label, the customer and the order
+ * ID. The first two are arguments of the call. The ID is random, so it can be generated in advance.
+ * Under a policy with charges, the order's note is a fourth and even slower miss. */
 #include "base/prefetch.h"
 #include "policy/vm/vm.h"
 
-/* Of a call: a long list of seats would push the other calls' out of the cache. */
+/* Arguments prefetched per call. A long list of seats would evict the data of the other calls. */
 #define VALUES_MAX 8
 
-/* `ev` is the event named last, by this call or one before: most are for the same. */
+/* Adds the lookups for one call's arguments to `list`. `*ev` caches the most recently named event,
+ * because most calls are for the same one. */
 static void add_values(const struct store *s, const struct call *call, const struct event **ev,
                        struct prefetch *list)
 {
@@ -26,7 +28,8 @@ static void add_values(const struct store *s, const struct call *call, const str
     }
 }
 
-/* A policy's charges are kept in a note by the order's id. The compiled-in one has none. */
+/* Prefetches the notes of the pregenerated order IDs from `first` on. Notes store an order's
+ * charges, so the default policy, which has none, skips this. */
 static void prefetch_notes(const struct policy *p, const struct store *s, size_t first)
 {
     char texts[POLICY_LOOK_AHEAD][POLICY_NOTE_KEY_BYTES];

@@ -1,8 +1,8 @@
-/* The life of a policy VM, and which policy is active.
+/* Creates and frees a policy VM, and replaces its active policy.
  *
- * Loading a bundle first makes a struct loaded_policy and the definitions of all commands, then
- * puts both in place of the old ones. When the registry refuses a definition, because its name is a
- * node command's, the old ones are put back. */
+ * Loading a bundle first builds a struct loaded_policy and the definitions of all commands, and
+ * then swaps both in. If the registry rejects a definition because a node command has that name,
+ * the old definitions are restored. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -17,12 +17,12 @@
 
 /* ---- Loading ---- */
 
-/* What a load works on. It lives in the frame of policy_load() and is found through the VM. */
+/* The state of one load. It lives on the C stack of policy_load(), and the engine points to it. */
 struct loading {
     struct span bundle;
     struct loaded_policy active;
     struct load_defs defs;
-    struct error error; /* code 0: fine */
+    struct error error; /* The code is 0 unless the load failed. */
 };
 
 static int read_bundle(lua_State *L)
@@ -35,8 +35,8 @@ static int read_bundle(lua_State *L)
     return 0;
 }
 
-/* Pushes the `message` of the error value at 1; false, with something else on top, when it has
- * none. */
+/* Pushes the `message` field of the error value at index 1. Returns false if there is none, in
+ * which case another value may have been pushed. */
 static bool push_message(lua_State *L)
 {
     if (lua_type(L, 1) != LUA_TTABLE) {
@@ -46,8 +46,8 @@ static bool push_message(lua_State *L)
     return lua_rawget(L, 1) == LUA_TSTRING;
 }
 
-/* The message handler of a load. A refusal, unlike an error with a text, does not say where it was
- * raised; that is known here only. [error value] -> text */
+/* The Lua message handler for a load. It converts the error value to a string with a source
+ * location. Rejection tables carry no location, and the stack is still intact only here. */
 static int add_place(lua_State *L)
 {
     lua_settop(L, 1);
@@ -65,7 +65,7 @@ static int add_place(lua_State *L)
     return 1;
 }
 
-/* Keeps the outcome of a load, with the error value on top if there is one. */
+/* Records the outcome of a load. If it failed, the error value is on top of the stack. */
 static int keep_outcome(lua_State *L, int status, lua_KContext k)
 {
     (void)k;
@@ -98,8 +98,8 @@ static void drop_defs(struct load_defs *defs, size_t first)
     defs->count = 0;
 }
 
-/* Puts the definitions in place of those in the registry, and empties `defs`. After an error some
- * of them are there. */
+/* Replaces the registry's transaction commands with `defs`, and empties `defs`. After an error, the
+ * registry contains only some of them. */
 static int replace_defs(struct registry *registry, struct load_defs *defs, struct error *e)
 {
     registry_remove_kind(registry, COMMAND_TRANSACTION);
@@ -110,11 +110,11 @@ static int replace_defs(struct registry *registry, struct load_defs *defs, struc
             return rc;
         }
     }
-    defs->count = 0; /* the registry has them */
+    defs->count = 0; /* The registry owns them now. */
     return 0;
 }
 
-/* Reads the commands of the policy that stays active. */
+/* Reads the command definitions of the active policy, to restore them after a failed load. */
 static int read_old_defs(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -133,7 +133,7 @@ static void restore_defs(struct policy *p, struct load_defs *defs)
     }
 }
 
-/* Loads what l->bundle says into l->active and the registry. */
+/* Loads l->bundle into l->active and registers its commands. */
 static int load_all(struct policy *p, struct loading *l, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);
@@ -157,7 +157,8 @@ static int load_all(struct policy *p, struct loading *l, struct error *e)
     return rc;
 }
 
-/* A new bundle must load even when the old one has filled the memory. */
+/* Extra memory allowed during a load, so that a new bundle loads even if the old one has filled the
+ * VM. */
 #define LOAD_ROOM_BYTES POLICY_LOADED_BYTES_MAX
 
 int policy_load(struct policy *p, uint32_t version, struct span bundle, struct error *e)
@@ -178,7 +179,7 @@ int policy_load(struct policy *p, uint32_t version, struct span bundle, struct e
     return rc;
 }
 
-/* ---- Questions ---- */
+/* ---- Accessors ------------------------------------------------------------------------------- */
 
 uint32_t policy_version(const struct policy *p) { return p->active.version; }
 
@@ -194,7 +195,8 @@ bool policy_exhausted(struct policy *p)
         return false;
     }
     engine->no_memory = false;
-    (void)lua_gc(p->sb.L, LUA_GCCOLLECT); /* one greedy request leaves only garbage */
+    /* A single large request leaves only garbage, which must not count. */
+    (void)lua_gc(p->sb.L, LUA_GCCOLLECT);
     return p->sb.memory_bytes > p->sb.memory_max / 2;
 }
 
@@ -206,10 +208,10 @@ bool policy_failed(struct policy *p, struct error *e)
     return e->code != 0;
 }
 
-/* ---- Life ---- */
+/* ---- Creating and freeing the VM ------------------------------------------------------------- */
 
-/* Where math.random gets its numbers. Outside of a call there are none: what a policy makes of them
- * while it is loaded would differ from node to node. */
+/* Supplies math.random. It fails outside a call, because anything a policy computed from random
+ * numbers while loading would differ between nodes. */
 static int next_random(lua_State *L, uint64_t *out)
 {
     struct policy *p = vm_of(L);
@@ -230,9 +232,9 @@ static int open_vm(lua_State *L)
     modules_open(L);
     builtins_open(L);
     sandbox_strict(L);
-    /* Nearly all that a call makes is dead after it. The generational collector gives the same
-     * few hundred kilobytes out again and again, while the processor still has them in its cache;
-     * the incremental one walks through as much memory as the loaded policy has. */
+    /* Almost everything that a call allocates is garbage afterwards. The generational collector
+     * reuses the same few hundred kilobytes while they are still in the CPU cache, whereas the
+     * incremental collector cycles through as much memory as the loaded policy occupies. */
     (void)lua_gc(L, LUA_GCGEN, 0, 0);
     return 0;
 }
@@ -243,7 +245,7 @@ static int open_entry(lua_State *L)
     return keep_outcome(L, lua_pcallk(L, 0, 0, 0, 0, keep_outcome), 0);
 }
 
-/* Fills a VM that has its sandbox, and loads the default policy. */
+/* Installs the libraries into the VM's open sandbox and loads the default policy. */
 static int set_up(struct policy *p, struct error *e)
 {
     struct loading l;

@@ -1,12 +1,10 @@
-/* Running Lua for one call after the other.
+/* Runs Lua code for one call at a time.
  *
- * All Lua code runs in one coroutine that is used again and again. A call can end in three ways:
+ * All Lua code runs in a single reusable coroutine. A run can end in three ways:
  *
- * - The coroutine's C function returns, and the coroutine waits for the next one.
- * - The budget hook suspends the coroutine in the middle of a script. It is never resumed: a new
- * one takes its place.
- * - An error leaves the coroutine, because there is no memory or no C stack. It is dead, and a new
- * one takes its place. */
+ * - The C function returns, and the coroutine is ready for the next run.
+ * - The budget hook suspends the coroutine in the middle of a script. It is replaced, not resumed.
+ * - An error escapes because memory or C stack ran out. The coroutine is dead and is replaced. */
 #include <lauxlib.h>
 
 #include "policy/answer/dry_run_trace.h"
@@ -15,7 +13,7 @@
 
 /* ---- The coroutine ---- */
 
-/* The old coroutine, if any, is left to the collector. */
+/* Creates the VM's coroutine. The garbage collector frees the previous one. */
 static int make_coroutine(lua_State *L)
 {
     struct policy_engine *engine = engine_of(vm_of(L));
@@ -40,7 +38,8 @@ static int renew_coroutine(struct policy_engine *engine, struct error *e)
     return 0;
 }
 
-/* What clients may ask for must not stop the node for long; operators bring whole houses. */
+/* Returns the CPU time limit of the current call. Client requests get a short limit so that they
+ * cannot stall the node. Operators get more, because they upload entire seating charts. */
 static uint64_t cpu_ms_max(struct policy *p)
 {
     bool operators = p->call != NULL && p->call->def->access > ACCESS_CLIENT;
@@ -89,7 +88,7 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
     return ERR_INTERNAL;
 }
 
-/* ---- A call ---- */
+/* ---- Beginning and ending a call ------------------------------------------------------------- */
 
 void engine_begin(struct policy *p, struct store *s, const struct call *call,
                   const struct policy_user *user, uint64_t now_ms, uint64_t index,
@@ -120,7 +119,8 @@ void engine_end(struct policy *p)
     engine_of(p)->again = NULL;
 }
 
-/* The end of engine_answer, with the error value on top if there is one. */
+/* The continuation of engine_answer(). If the function failed, it converts the error value on top
+ * of the stack into the response. */
 static int take_outcome(lua_State *L, int status, lua_KContext k)
 {
     (void)k;

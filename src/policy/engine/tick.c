@@ -1,16 +1,17 @@
-/* What time alone opens: policy_tick().
+/* The policy's once-a-minute work (policy_tick()).
  *
- * The hook `tick` runs first. Then each event with a waiting list and free places is served: a
- * window may have opened, a cooldown may be over, or a new policy may grant what the last one
- * refused. Both are decided by the state, so it does no harm when a new leader ticks once more in
- * the same minute. */
+ * The `tick` hook runs first. Then the waiting list of each event with free places is served,
+ * because a sales window may have opened, a cooldown may have ended, or a new policy may allow what
+ * the old one rejected. Both steps depend only on the state, so it is harmless if a new leader
+ * repeats them within the same minute. */
 #include <string.h>
 
 #include "policy/engine/waiting_list.h"
 #include "policy/rules/rules.h"
 
 #define WAITS      "wait:"
-/* Waiting lists asked in one call: nobody else is served meanwhile. */
+/* Maximum number of waiting lists served per call, because client requests are delayed
+ * meanwhile. */
 #define SERVED_MAX 8
 
 static int hook_of(const struct policy *p)
@@ -44,7 +45,7 @@ static void call_hook(struct policy *p)
     }
 }
 
-/* One call of policy_tick(). */
+/* The arguments of one policy_tick() call. */
 struct ticking {
     struct store *store;
     uint64_t now_ms, index;
@@ -52,7 +53,8 @@ struct ticking {
     void *arg;
 };
 
-/* The hook, or with an event its waiting list, as a transaction. Returns what the callback says. */
+/* Runs one transaction: the `tick` hook if `ev` is NULL, otherwise that event's waiting list.
+ * Returns whether there is time for another. */
 static bool run_alone(struct policy *p, const struct ticking *t, const struct event *ev)
 {
     struct policy_answer out;
@@ -76,7 +78,7 @@ static bool run_alone(struct policy *p, const struct ticking *t, const struct ev
     return more;
 }
 
-/* ---- Events that somebody waits for ---- */
+/* ---- Events with a waiting list -------------------------------------------------------------- */
 
 static bool keep_key(void *arg, const struct kv *kv)
 {
@@ -86,7 +88,8 @@ static bool keep_key(void *arg, const struct kv *kv)
     return false;
 }
 
-/* The event of the next waiting list, and moves behind all of that list. False: there is none. */
+/* Finds the event of the next waiting list and advances the cursor past all keys of that list.
+ * Returns false if there are no more lists. */
 static bool next_list(struct policy_engine *engine, const struct store *s, struct span *event)
 {
     const size_t skip = sizeof(WAITS) - 1;
@@ -102,13 +105,14 @@ static bool next_list(struct policy_engine *engine, const struct store *s, struc
     *event = span_make(NULL, 0);
     if (end != NULL) {
         *event = span_make(engine->ticked + skip, (size_t)(end - engine->ticked) - skip);
-        *end = ':' + 1; /* behind every key that begins so */
+        *end = ':' + 1; /* This sorts after every key with the list's prefix. */
         engine->ticked_len = (size_t)(end - engine->ticked) + 1;
     }
     return true;
 }
 
-/* Whether somebody may be served: an event whose round is not over is served anyway. */
+/* Returns whether the event is open and may have places for its waiting list. An event with an
+ * unfinished round is skipped, because policy_expire() serves it. */
 static bool has_room(const struct store *s, const struct event *ev)
 {
     char key[KV_KEY_BYTES_MAX] = WAITS ":";

@@ -1,17 +1,20 @@
-/* Waiting lists: what a transaction gives back goes to those who wait, before anybody else.
+/* Offers released seats to waiting lists before any other request can take them.
  *
- * A list is the keys "wait:EVENT:NUMBER" of the policy's own data. lua/engine/waiting_list.lua
- * decides who fits and what they get. A list is served in the transaction that freed seats, after
- * its command has answered, so nobody can come between.
+ * A list consists of the keys "wait:EVENT:NUMBER" in the policy's key-value data.
+ * lua/engine/waiting_list.lua decides which entries get which seats. The list is served in the
+ * transaction that released the seats, after its command has produced the response, so no other
+ * request can come in between.
  *
- * A list may be longer than one transaction can ask the rules about. How far the round of an event
- * has come is then kept beside the list. Any leader can go on with it from policy_expire(), one
- * transaction at a time.
+ * A round (one pass over a list) may exceed the budget of a transaction. Its position is then
+ * stored next to the list, and any leader continues it from policy_expire(), one transaction at a
+ * time.
  *
- * W1 A booking costs nothing here, for its effect gives nothing back.
- * W2 Serving that fails leaves the transaction as it was. A single wait that fails, because its
- * rules raise or cost too much, is undone by itself and passed over as if it had been refused. W3 A
- * round ends: each transaction gets past one wait at least, or drops the round. */
+ * W1: Bookings cost nothing here, because they release no seats.
+ * W2: If serving fails, the rest of the transaction is unaffected. If a single entry fails because
+ * its rules raise an error or exceed the budget, only that entry is undone, and it is skipped as if
+ * rejected.
+ * W3: Every round ends, because each transaction either advances by at least one entry or drops the
+ * round. */
 #include "policy/engine/waiting_list.h"
 
 #include <stdio.h>
@@ -20,7 +23,7 @@
 #include "policy/objects/object.h"
 #include "policy/tx/tx.h"
 
-/* Where a round stands that is longer than one transaction: the key "wait::EVENT". */
+/* The key "wait::EVENT" stores the position of a round that spans several transactions. */
 #define ROUNDS "wait::"
 
 static bool note_any(void *arg, const struct kv *kv)
@@ -39,14 +42,15 @@ static bool anybody_waits(const struct policy *p, const struct event *ev)
     return any;
 }
 
-/* Whether a list is to be served; NULL: the event has been removed. */
+/* Returns whether the event is open and has a waiting list. `ev` is NULL if the event was
+ * removed. */
 static bool to_serve(const struct policy *p, const struct event *ev)
 {
     return ev != NULL && ev->open && anybody_waits(p, ev);
 }
 
-/* Calls serve(tx, event) for each event noted so far. What serving frees waits for the next call.
- */
+/* Calls serve(tx, event) for each event at which seats have been released. Events that are added
+ * while serving are left for a later call. */
 static int serve_entry(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -81,7 +85,7 @@ void waiting_serve(struct policy *p)
     }
     struct error e;
     error_clear(&e);
-    p->call = NULL; /* its codes and its user are not those of the people who wait */
+    p->call = NULL; /* The request's codes and user must not apply to the waiting customers. */
     p->user = NULL;
     tx_forget_user(p);
     size_t mark = store_tx_mark(p->store);
@@ -108,7 +112,8 @@ static bool keep_round(void *arg, const struct kv *kv)
     return false;
 }
 
-/* Takes the round behind the one that went on last: a long list must not keep others waiting. */
+/* Picks the round after the one that was continued last, so that a long list cannot starve
+ * others. */
 bool waiting_find_round(struct policy *p, const struct store *s)
 {
     struct policy_engine *engine = engine_of(p);
@@ -160,7 +165,7 @@ void waiting_go_on(struct policy *p)
     if (e.code != 0) {
         keep_error(p, &e);
     }
-    /* W3. An event that opens again begins a new round. */
+    /* Drop the round (W3). If the event reopens, it starts a new one. */
     store_tx_undo_to(p->store, mark);
     struct effect f = { .kind = EFFECT_KV_SET, .id = round_key(p) };
     (void)store_do(p->store, &f, &e);

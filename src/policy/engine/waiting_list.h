@@ -1,15 +1,17 @@
-/* Waiting lists: what a transaction gives back goes to those who wait. Nothing here raises. */
+/* Offers the seats that a transaction releases to waiting lists. None of these functions raises. */
 #ifndef USHER_POLICY_WAITING_LIST_H
 #define USHER_POLICY_WAITING_LIST_H
 
 #include "policy/engine/engine.h"
 
-/* Gives what the call has freed to those who wait, in a run of its own: when it fails, its effects
- * are undone and the transaction stays as it was. */
+/* Serves the waiting lists of the events at which the current call released seats. This is a
+ * separate Lua run: if it fails, only its own effects are undone. */
 void waiting_serve(struct policy *p);
-/* Finds a round that one transaction did not end, each event's in its turn. */
+/* Selects an unfinished round (a pass over one waiting list), rotating among the events. Returns
+ * false if there is none. */
 bool waiting_find_round(struct policy *p, const struct store *s);
-/* Goes on with what was found; ends it when that is not possible. */
+/* Continues the round that waiting_find_round() selected, or drops it if it cannot make
+ * progress. */
 void waiting_go_on(struct policy *p);
 
 #endif

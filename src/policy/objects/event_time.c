@@ -7,13 +7,13 @@
 
 #include "base/json_read.h"
 
-#define START_MIN_MS (-62167219200000.0) /* the years 0 to 9999 */
+#define START_MIN_MS (-62167219200000.0) /* Start times are limited to the years 0 to 9999. */
 #define START_MAX_MS 253402300799999.0
 
 struct time_attributes {
-    char start[128]; /* "" unless `start` is a string */
+    char start[128]; /* "" unless the attribute `start` is a string. */
     char zone[TIME_ZONE_NAME_BYTES];
-    bool numeric; /* `start` is a whole number within the limits */
+    bool numeric; /* The attribute `start` is an integer within the limits. */
     int64_t start_ms;
 };
 

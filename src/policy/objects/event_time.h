@@ -7,9 +7,10 @@
 
 struct event_time {
     bool known;       /* The event has a valid `start`. The other fields are set only then. */
-    int64_t start_ms; /* since 1970 */
-    char zone[TIME_ZONE_NAME_BYTES]; /* the event's zone; "" if it has none that can be loaded */
-    int32_t offset_s;                /* of `zone` at the start, east of UTC */
+    int64_t start_ms; /* Milliseconds since 1970. */
+    /* The event's time zone, or "" if it has none that can be loaded. */
+    char zone[TIME_ZONE_NAME_BYTES];
+    int32_t offset_s; /* The zone's offset at the start, in seconds east of UTC. */
 };
 
 /* `attributes` is a JSON object or empty. The event's zone is the attribute `zone`, or else the

@@ -1,9 +1,9 @@
-/* Making and checking the objects that scripts see.
+/* Creates and validates the objects that scripts see.
  *
- * An object is a name (kind, event number, seat number or order id) and the epoch of the call that
- * made it. There is one object of a name in each call, so `==` works and objects can be keys of a
- * table. Places and orders are made anew for each mention: they are compared by value and are no
- * keys. */
+ * An object consists of an identity (kind, event number, and seat number or order ID) and the epoch
+ * of the call that created it. Events, rows, seats and areas are interned per call, so `==` works
+ * and they can be table keys. Places and orders are created on each use, so they are compared by
+ * value and cannot be keys. */
 #include "policy/objects/object.h"
 
 #include <lauxlib.h>
@@ -12,7 +12,7 @@
 #include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
-/* A cache that has grown beyond this is not carried over into the next call. */
+/* The object cache is discarded between calls once it has more entries than this. */
 #define OBJECTS_KEPT 4096
 
 static const char *const kind_names[OBJECT_KINDS] = { "tx",   "event", "row",   "seat",
@@ -20,9 +20,9 @@ static const char *const kind_names[OBJECT_KINDS] = { "tx",   "event", "row",   
 
 const char *object_kind_name(int kind) { return kind_names[kind]; }
 
-/* ---- Making -------------------------------------------------------------------- */
+/* ---- Creating objects ------------------------------------------------------------------------ */
 
-/* `values` is the number of its user values. [-0, +1] */
+/* Pushes a new object with space for `id_len` ID bytes and `values` user values. [-0, +1] */
 static struct object *push_object(lua_State *L, enum object_kind kind, size_t id_len, int values)
 {
     struct policy *p = vm_of(L);
@@ -35,7 +35,8 @@ static struct object *push_object(lua_State *L, enum object_kind kind, size_t id
     return o;
 }
 
-/* Pushes the cache, and empties it before when it has grown too big. [-0, +1] */
+/* Pushes the object cache. At its first use in a call, an oversized cache is replaced with an empty
+ * one. [-0, +1] */
 static void push_cache(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -51,7 +52,7 @@ static void push_cache(lua_State *L)
     p->objects.epoch = p->epoch;
 }
 
-/* One object per (kind, event, number) and call. [-0, +1] */
+/* Pushes this call's unique object for (kind, event, number), creating it if necessary. [-0, +1] */
 static void push_named(lua_State *L, enum object_kind kind, uint32_t event, uint32_t number)
 {
     struct policy *p = vm_of(L);
@@ -117,7 +118,7 @@ void object_push_place(lua_State *L, const struct place *place, struct span type
     }
 }
 
-/* Orders are not cached, for a booking makes a single one. */
+/* Orders are not interned, because a booking creates only one order object. */
 void object_push_order(lua_State *L, struct span id)
 {
     (void)vm_store(L);
@@ -135,7 +136,7 @@ void object_push_json(lua_State *L, const struct buf *text)
 
 void object_push_nameless(lua_State *L, enum object_kind kind) { (void)push_object(L, kind, 0, 0); }
 
-/* ---- Checking -------------------------------------------------------------------- */
+/* ---- Checking arguments ---------------------------------------------------------------------- */
 
 struct object *object_test(lua_State *L, int index, enum object_kind kind)
 {

@@ -1,10 +1,10 @@
-/* Objects that scripts see: events, rows, seats, areas, places, orders, and `tx` itself.
+/* The objects that scripts see: events, rows, seats, areas, places, orders and `tx` itself.
  *
- * An object only names something in the store and holds nothing of it: each access looks into the
- * store again. It is dead once the call that made it has ended, and raises on any use then. Every
- * full userdata that a script can get hold of is one of these.
+ * An object only identifies something in the store, and every access reads the store again. Using
+ * an object after the call that created it has ended raises an error. Every full userdata that a
+ * script can obtain is one of these objects.
  *
- * All object_push_ functions: [-0, +1]. */
+ * Each object_push_ function pushes one object. [-0, +1] */
 #ifndef USHER_POLICY_OBJECT_H
 #define USHER_POLICY_OBJECT_H
 
@@ -14,51 +14,54 @@
 #include "policy/vm/vm.h"
 
 struct object {
-    uint64_t epoch; /* of the call that made it */
-    uint8_t kind;   /* enum object_kind */
+    uint64_t epoch; /* Epoch of the call that created the object. */
+    uint8_t kind;   /* An enum object_kind. */
     uint8_t id_len;
-    uint32_t event;  /* event number */
-    uint32_t number; /* seat, row, or PLACE_AREA | area */
-    uint32_t count;  /* place */
-    int64_t price;   /* place */
-    char id[];       /* order */
+    uint32_t event;  /* The event's number. */
+    uint32_t number; /* The seat, row or area number. Places mark areas with PLACE_AREA. */
+    uint32_t count;  /* For a place, the number of tickets. */
+    int64_t price;   /* For a place, its total price. */
+    char id[];       /* For an order, its ID. */
 };
 
 void object_push_event(lua_State *L, const struct event *ev);
 void object_push_row(lua_State *L, uint32_t event, uint32_t row);
 void object_push_seat(lua_State *L, uint32_t event, uint32_t seat);
 void object_push_area(lua_State *L, uint32_t event, uint32_t area);
-/* type and data (JSON text) may be empty. */
+/* Pushes a place object. The ticket `type` and the JSON `data` may be empty. */
 void object_push_place(lua_State *L, const struct place *p, struct span type, struct span data);
 void object_push_order(lua_State *L, struct span id);
-/* JSON text that an answer shows as it is. */
+/* Pushes an object that wraps JSON text, which a response includes verbatim. */
 void object_push_json(lua_State *L, const struct buf *text);
 
-/* The object at `index`. Another kind of value raises, and so does a dead one. */
+/* Returns the object at `index`. Raises an error if it has another kind or its call has ended. */
 struct object *object_check(lua_State *L, int index, enum object_kind kind);
-/* Methods of `tx` have it as their first argument. */
+/* Checks that the first argument of a `tx` method is `tx`. */
 static inline void object_check_tx(lua_State *L) { (void)object_check(L, 1, OBJECT_TX); }
-/* The object at `index`, which may be dead, or NULL when it is none of this kind. Does not raise.
- */
+/* Returns the object at `index`, even if its call has ended, or NULL if the value is not an object
+ * of this kind. Does not raise. */
 struct object *object_test(lua_State *L, int index, enum object_kind kind);
-/* Raises when the call that the object was made in has ended. */
+/* Raises an error if the call that created the object has ended. */
 void object_check_alive(lua_State *L, const struct object *o);
 const char *object_kind_name(int kind);
 
-/* What the argument at `index` stands for. Refuses with NOTFOUND what is gone. Events and orders
- * may be given by their ids; object_event() wants the object. Valid until the next effect. */
+/* These functions return the event or order that the argument at `index` refers to, and raise
+ * NOTFOUND if it does not exist. All but object_event() also accept an ID. The pointer is valid
+ * until the next effect. */
 const struct event *object_event(lua_State *L, int index);
 const struct event *vm_check_event(lua_State *L, int index);
 const struct order *object_order(lua_State *L, int index);
-/* The event of that number, the order of that id. Refuse with NOTFOUND when it is not there. */
+/* These functions look up an event by number or an order by ID, and raise NOTFOUND if it is
+ * missing. */
 const struct event *vm_event(lua_State *L, uint32_t number);
 const struct order *vm_order(lua_State *L, struct span id);
-/* Event and number of a seat, an area (PLACE_AREA | area) or a place; false for anything else. */
+/* Gets the event and number of a seat, area (PLACE_AREA | area) or place object. Returns false for
+ * any other value. */
 bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number);
-/* The same for a seat, or for the seat of a place. */
+/* Like object_place(), but returns false for areas as well. */
 bool object_seat(lua_State *L, int index, uint32_t *event, uint32_t *seat);
 
-/* Makes the one object of a kind that has no name, such as `tx`. [-0, +1] */
+/* Pushes an object that identifies nothing in the store, such as `tx`. [-0, +1] */
 void object_push_nameless(lua_State *L, enum object_kind kind);
 
 #endif

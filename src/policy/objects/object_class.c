@@ -1,4 +1,5 @@
-/* The classes of objects: metatables that no script can reach or write to. */
+/* Defines the metatables of the objects that scripts see. Scripts can neither read nor modify
+ * them. */
 #include "policy/objects/object_class.h"
 
 #include <lauxlib.h>
@@ -7,7 +8,7 @@
 #include "policy/objects/places.h"
 #include "policy/vm/vm_values.h"
 
-/* Pushes the field of the object at 1, or returns false. */
+/* Pushes a field of the object at stack index 1, or returns false if the field is nil. */
 static bool push_field(lua_State *L, const struct object *o, int field)
 {
     switch (o->kind) {
@@ -29,7 +30,7 @@ int object_no_field(lua_State *L, int kind, int key)
     return luaL_error(L, "%s has no such field", object_kind_name(kind));
 }
 
-/* object[key]. Upvalue 1: {name = number of a field, or a method}. */
+/* The __index metamethod. Upvalue 1 maps each name to a field number or a method. */
 static int object_index(lua_State *L)
 {
     const struct object *o = lua_touserdata(L, 1);
@@ -60,8 +61,8 @@ static int object_newindex(lua_State *L)
     return luaL_error(L, "a %s is read-only", object_kind_name(o->kind));
 }
 
-/* Places are equal when they mean the same seats, and orders when they have the same id. Of all
- * others there is one per name. */
+/* The __eq metamethod. Places are equal if they denote the same seats, and orders if they have the
+ * same ID. Other objects are interned and do not need it. */
 static int object_eq(lua_State *L)
 {
     const struct object *a = lua_touserdata(L, 1), *b = lua_touserdata(L, 2);
@@ -140,7 +141,7 @@ void object_class_open(lua_State *L, enum object_kind kind)
     lua_setfield(L, -2, "__tostring");
     lua_pushstring(L, object_kind_name(kind));
     lua_setfield(L, -2, "__name");
-    lua_pushboolean(L, 0); /* what getmetatable() gives to a script */
+    lua_pushboolean(L, 0); /* This makes getmetatable() return false to scripts. */
     lua_setfield(L, -2, "__metatable");
     if (kind == OBJECT_PLACE || kind == OBJECT_ORDER) {
         lua_pushcfunction(L, object_eq);

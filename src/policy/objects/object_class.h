@@ -1,24 +1,25 @@
-/* What scripts can do with objects of each kind: their fields and methods. */
+/* Declares the fields and methods that scripts can use on each kind of object. */
 #ifndef USHER_POLICY_OBJECT_CLASS_H
 #define USHER_POLICY_OBJECT_CLASS_H
 
 #include "policy/objects/object.h"
 
-/* Makes the classes of all kinds but `tx`, which the room above opens. [-0, +0] */
+/* Creates the metatables of all kinds except `tx`, which tx_open() creates. [-0, +0] */
 void object_classes_open(lua_State *L);
 
-/* Makes the class of a kind; the value on top becomes its __index. [-1, +0] */
+/* Creates the metatable for one kind, popping the value to use as its __index. [-1, +0] */
 void object_class_open(lua_State *L, enum object_kind kind);
-/* Pushes {field's name = its number}, with all fields of all kinds. [-0, +1] */
+/* Pushes a table that maps the field names of all kinds to their numbers. [-0, +1] */
 void object_push_field_numbers(lua_State *L);
-/* Adds functions to the table on top; the list ends with a name that is NULL. [-0, +0] */
+/* Adds the NULL-terminated list of methods to the table on top. [-0, +0] */
 void object_add_methods(lua_State *L, const luaL_Reg *methods);
-/* Raises that objects of the kind have no field like the key at `key`. Never returns. */
+/* Raises an error because this kind of object has no field named by the value at index `key`. Never
+ * returns. */
 int object_no_field(lua_State *L, int kind, int key);
 
-/* Names of fields: one list for all kinds, so that asking a seat for an area's field gives nil
- * while a misspelt one raises. */
-/* The formatter would push each line further to the right. */
+/* All kinds share one list of field names. Reading an area's field from a seat therefore gives nil,
+ * while a misspelled name raises an error. */
+/* clang-format would indent each line further than the previous one. */
 /* clang-format off */
 #define FIELD_MAP(X) \
     X(id) X(status) X(attributes) X(attributes_text) X(ruleset) X(currency) X(zone) X(counts) \
@@ -36,19 +37,19 @@ enum field {
 #undef X
 };
 
-/* The fields by kind. Each function pushes one value and returns true, or pushes nothing and
- * returns false: the field is nil. `field` is an enum field. */
+/* The field getters of each kind. Each pushes the value and returns true, or returns false if the
+ * field is nil. `field` is an enum field. */
 bool event_field(lua_State *L, const struct object *o, int field);
 bool row_field(lua_State *L, const struct object *o, int field);
 bool seat_field(lua_State *L, const struct object *o, int field);
 bool area_field(lua_State *L, const struct object *o, int field);
-/* `index` is where the place stands on the stack: type and data lie with it. */
+/* `index` is the place's stack index, which is needed to read its ticket type and data. */
 bool place_field(lua_State *L, int index, const struct object *o, int field);
 bool order_field(lua_State *L, const struct object *o, int field);
-/* row[i], for the row at 1 and the number at 2. [-0, +1] */
+/* Implements row[i], with the row at stack index 1 and i at index 2. [-0, +1] */
 int row_index(lua_State *L);
 
-/* Methods by kind; each list ends with a name that is NULL. */
+/* The methods of events and seats. Each list is terminated by a NULL name. */
 extern const luaL_Reg event_methods[], seat_methods[];
 int event_table(lua_State *L);    /* event:table(name) */
 int event_sections(lua_State *L); /* event:sections() */

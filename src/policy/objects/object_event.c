@@ -1,5 +1,5 @@
-/* Fields and methods of events, rows and areas. Everything is looked up in the
- * store at each access; what is built as a table is the script's own copy. */
+/* Implements the fields and methods of events, rows and areas. Every access reads the store, and
+ * any table returned is a copy that the script may modify. */
 #include <lauxlib.h>
 
 #include "policy/objects/event_time.h"
@@ -16,7 +16,7 @@ static void push_counts(lua_State *L, const struct event *ev)
     }
 }
 
-/* [-0, +1] the decoded attributes, {} when there are none. */
+/* Pushes the event's decoded attributes, or {} if it has none. [-0, +1] */
 static void push_attributes(lua_State *L, const struct event *ev)
 {
     if (ev->attributes.len == 0) {
@@ -67,7 +67,7 @@ bool event_field(lua_State *L, const struct object *o, int field)
     case FIELD_index: lua_pushinteger(L, (lua_Integer)ev->index); return true;
     case FIELD_seats_total: lua_pushinteger(L, chart_seats(ev->chart)); return true;
     case FIELD_event: object_push_event(L, ev); return true;
-    case FIELD_start: /* refuses when the event has none */
+    case FIELD_start: /* This raises a rejection if the event has no start time. */
         lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->event_start);
         object_push_event(L, ev);
         lua_call(L, 1, 1);
@@ -126,7 +126,7 @@ bool area_field(lua_State *L, const struct object *o, int field)
     }
 }
 
-/* ---- Methods of events ------------------------------------------------------------- */
+/* ---- Event methods --------------------------------------------------------------------------- */
 
 static int event_seat(lua_State *L)
 {
@@ -201,7 +201,7 @@ static int event_categories(lua_State *L)
     return 1;
 }
 
-/* Appends the run [first, end) to the list at index `list`. */
+/* Appends the seats [first, end) as one list to the list at index `list`. */
 static void add_run(lua_State *L, int list, const struct event *ev, uint32_t first, uint32_t end)
 {
     lua_createtable(L, (int)(end - first), 0);
@@ -212,7 +212,8 @@ static void add_run(lua_State *L, int list, const struct event *ev, uint32_t fir
     lua_rawseti(L, list, (lua_Integer)lua_rawlen(L, list) + 1);
 }
 
-/* event:runs{min=, category=}: lists of free neighbours, never across an aisle. */
+/* event:runs{min=, category=} returns the runs of adjacent free seats. A run never crosses an
+ * aisle. */
 static int event_runs(lua_State *L)
 {
     static const char *const names[] = { "min", "category", NULL };
@@ -229,7 +230,7 @@ static int event_runs(lua_State *L)
             } else {
                 category = chart_find_category(ev->chart, vm_check_span(L, -1, "category"));
                 if (category < 0) {
-                    category = INT64_MAX; /* no seat has it */
+                    category = INT64_MAX; /* An unknown category matches no seat. */
                 }
             }
         }

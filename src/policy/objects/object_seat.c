@@ -1,5 +1,5 @@
-/* Fields and methods of seats and of places (a seat or some places of an area, as a
- * request or an order mentions them: with ticket type, count, price). */
+/* Implements the fields and methods of seats and places. A place is a seat or a part of an area in
+ * a request or order, together with its ticket type, count and price. */
 #include <lauxlib.h>
 
 #include "policy/objects/object_class.h"
@@ -22,7 +22,7 @@ static bool push_flag(lua_State *L, const struct event *ev, uint32_t seat, int f
     return true;
 }
 
-/* The rarer fields, which need the whole seat. */
+/* Pushes one of the less common fields, which require decoding the whole seat record. */
 static bool layout_field(lua_State *L, const struct event *ev, uint32_t number, int field)
 {
     struct chart_seat seat;
@@ -82,7 +82,8 @@ bool seat_field(lua_State *L, const struct object *o, int field)
     }
 }
 
-/* seat:next(1|-1[, across]) */
+/* seat:next(1|-1[, across]) returns the adjacent seat in the row, or nil. It stops at an aisle
+ * unless `across` is true. */
 static int seat_next(lua_State *L)
 {
     uint32_t event, seat;
@@ -113,7 +114,8 @@ const luaL_Reg seat_methods[] = { { "next", seat_next }, { NULL, NULL } };
 bool place_field(lua_State *L, int index, const struct object *o, int field)
 {
     bool area = (o->number & PLACE_AREA) != 0;
-    struct object base = *o; /* the seat or area it means; no id follows */
+    /* A copy that stands in for the underlying seat or area. It needs no trailing ID. */
+    struct object base = *o;
     base.number = o->number & ~PLACE_AREA;
     switch (field) {
     case FIELD_seat:

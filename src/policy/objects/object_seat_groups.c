@@ -1,11 +1,11 @@
-/* Methods of events that sum seats up by what they belong to: a table, a section, a category. */
+/* Event methods that group seats by table, section or category. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "policy/objects/object_class.h"
 #include "policy/vm/vm_values.h"
 
-/* event:table(name) -> list of its seats in chart order, nil when there is no such table */
+/* event:table(name) returns the table's seats in chart order, or nil if there is no such table. */
 int event_table(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
@@ -30,7 +30,7 @@ int event_table(lua_State *L)
 
 struct table_use {
     uint32_t table, seats;
-    bool taken; /* at least one seat is not free */
+    bool taken; /* At least one seat is not free. */
 };
 
 static int by_size(const void *a, const void *b)
@@ -42,8 +42,9 @@ static int by_size(const void *a, const void *b)
     return x->table < y->table ? -1 : x->table > y->table;
 }
 
-/* Pushes one number for each table of the event: its place in the answer, 0 for none. They are of
- * the sandbox's memory, which outlives an error. `found` tells how many have a place. [-0, +2] */
+/* Returns an array with each table's position in the result of event:tables (from 1, smallest
+ * first), or 0 if it is filtered out. Sets `*found` to the number of matching tables. The memory is
+ * userdata, so an error cannot leak it. [-0, +2] */
 static uint32_t *place_tables(lua_State *L, const struct event *ev, bool free_only, lua_Integer min,
                               int *found)
 {
@@ -71,8 +72,8 @@ static uint32_t *place_tables(lua_State *L, const struct event *ev, bool free_on
     return places;
 }
 
-/* event:tables{free=, min=} -> the seats of each table, small tables first. With `free` only tables
- * that are free as a whole, with `min` only those with so many seats. */
+/* event:tables{free=, min=} returns the seats of each table, smallest table first. `free` selects
+ * completely free tables, and `min` those with at least that many seats. */
 int event_tables(lua_State *L)
 {
     static const char *const names[] = { "free", "min", NULL };
@@ -111,8 +112,8 @@ int event_tables(lua_State *L)
     return 1;
 }
 
-/* event:sections() -> list of {name=, first=seat, free=, held=, booked=, blocked=} in chart
- * order; a section without seats is left out. */
+/* event:sections() returns a list of {name=, first=seat, free=, held=, booked=, blocked=} in chart
+ * order. Sections without seats are omitted. */
 int event_sections(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
@@ -146,14 +147,15 @@ int event_sections(lua_State *L)
     return 1;
 }
 
-/* event:samples() -> a place of each category, in the chart's order of categories: the first free
- * seat, else the first one, else an area. */
+/* event:samples() returns one example place for each category, in chart order. It prefers the first
+ * free seat, then the first seat, then an area. */
 int event_samples(lua_State *L)
 {
     const struct event *ev = object_event(L, 1);
     const struct store *s = vm_store(L);
     uint32_t n = chart_categories(ev->chart), seats = chart_seats(ev->chart), free = 0;
-    uint32_t *first = lua_newuserdatauv(L, (n + 1) * sizeof(*first), 0); /* seat + 1 */
+    /* For each category, the seat number + 1, or 0 if none was found. */
+    uint32_t *first = lua_newuserdatauv(L, (n + 1) * sizeof(*first), 0);
     bool *is_free = lua_newuserdatauv(L, (n + 1) * sizeof(*is_free), 0);
     memset(first, 0, (n + 1) * sizeof(*first));
     memset(is_free, 0, (n + 1) * sizeof(*is_free));

@@ -1,8 +1,8 @@
-/* Places: from words and Lua values to (event, seat number, count) and back.
+/* Converts seat arguments and Lua values to places (event, seat number, count) and back.
  *
- * A word names a seat of the command's event, of another one (EVENT:A1), a range, an area
- * with a count, each with a ticket type. The hot path is the plain label: one look-up in
- * the chart, no parsing. Whatever cannot be found is NOTFOUND with the nearest label. */
+ * An argument names a seat of the command's event, a seat of another event (EVENT:A1), a range, or
+ * an area with a count, each with an optional ticket type. A plain label is the fast path and needs
+ * only one chart lookup. An unknown label raises NOTFOUND and suggests the closest one. */
 #include "policy/objects/places.h"
 
 #include <lauxlib.h>
@@ -57,7 +57,8 @@ int vm_refuse_category(lua_State *L, const struct event *ev, struct span name)
     return vm_refuse(L, &e);
 }
 
-/* The number of a seat or area; -1 when the event has neither. */
+/* Returns the number of the seat or area (PLACE_AREA | area) with this label, or -1 if there is
+ * none. */
 static int64_t find_number(const struct event *ev, struct span label)
 {
     int64_t n = chart_find(ev->chart, label);
@@ -68,13 +69,14 @@ static int64_t find_number(const struct event *ev, struct span label)
     return n < 0 ? -1 : n | PLACE_AREA;
 }
 
-/* A label among an order's own places: its event, when exactly one has it. */
+/* Looks up a label among an order's places. Returns its event and sets `*number`, or returns NULL
+ * if the order has no such place. Raises BADARG if the label matches at several events. */
 static const struct event *find_in_order(lua_State *L, const struct order *o, struct span label,
                                          uint32_t *number)
 {
     struct store *s = vm_store(L);
     const struct event *found = NULL, *ev = NULL;
-    int64_t n = -1; /* the label in ev */
+    int64_t n = -1; /* The label's number in `ev`. */
     for (uint32_t i = 0; i < o->places_count; i++) {
         if (ev == NULL || ev->number != o->places[i].event) {
             ev = store_event_number(s, o->places[i].event);
@@ -94,7 +96,7 @@ static const struct event *find_in_order(lua_State *L, const struct order *o, st
     return found;
 }
 
-/* The event of all of an order's places, NULL when there are several. */
+/* Returns the event that all of the order's places share, or NULL if there is no single event. */
 static const struct event *only_event(lua_State *L, const struct order *o)
 {
     for (uint32_t i = 1; i < o->places_count; i++) {
@@ -105,7 +107,8 @@ static const struct event *only_event(lua_State *L, const struct order *o)
     return o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
 }
 
-/* Finds event and number of a label; never returns without. */
+/* Resolves a label in `ev` or, if that is NULL, in the order `o`. Returns the event and sets
+ * `*number`. Raises an error if the label cannot be resolved. */
 static const struct event *find_place(lua_State *L, struct span label, const struct event *ev,
                                       const struct order *o, bool script, uint32_t *number)
 {
@@ -133,7 +136,7 @@ static const struct event *find_place(lua_State *L, struct span label, const str
     return ev;
 }
 
-/* ---- Words -> place objects --------------------------------------------------------- */
+/* ---- From seat arguments to place objects ---------------------------------------------------- */
 
 static void append_place(lua_State *L, struct place_list *list, const struct place *p,
                          struct span type, struct span data)
@@ -211,7 +214,7 @@ void places_resolve(lua_State *L, struct place_list *list, struct span word, boo
     append_word(L, list, &w, ev, o);
 }
 
-/* ---- Lua values -> places -------------------------------------------------------------- */
+/* ---- From Lua values to places --------------------------------------------------------------- */
 
 static struct places *places_init(struct places *p, uint32_t count, struct place *place,
                                   struct span *type)
@@ -230,8 +233,8 @@ struct places *places_new(lua_State *L, uint32_t count)
     return places_init(p, count, place, (struct span *)(place + count));
 }
 
-/* The table at `texts` that keeps what places point to alive, made for the first of it: a rule may
- * take an object out of the script's list. */
+/* Creates the table at index `texts` on first use. It keeps the strings that the places point to
+ * alive, because a rule could remove their objects from the script's list. */
 static void need_texts(lua_State *L, int texts)
 {
     if (lua_isnil(L, texts)) {
@@ -240,7 +243,7 @@ static void need_texts(lua_State *L, int texts)
     }
 }
 
-/* The text on top is the type of place i. [-1, +0] */
+/* Pops a string and makes it the ticket type of place `i`. [-1, +0] */
 static void keep_type(lua_State *L, struct places *out, uint32_t i, int texts)
 {
     need_texts(L, texts);
@@ -249,7 +252,8 @@ static void keep_type(lua_State *L, struct places *out, uint32_t i, int texts)
     lua_rawseti(L, texts, (lua_Integer)i + 1);
 }
 
-/* The text on top is the data of place i, which few have. [-1, +0] */
+/* Pops a string and makes it the data of place `i`. The array is allocated on first use, because
+ * few places have data. [-1, +0] */
 static void keep_data(lua_State *L, struct places *out, uint32_t i, int texts)
 {
     need_texts(L, texts);
@@ -262,7 +266,7 @@ static void keep_data(lua_State *L, struct places *out, uint32_t i, int texts)
     lua_rawseti(L, texts, -(lua_Integer)i - 1);
 }
 
-/* One place from the object on top. */
+/* Fills place `i` from the seat, area or place object on top of the stack. */
 static void place_of_object(lua_State *L, struct places *out, uint32_t i, int texts)
 {
     const struct object *o = lua_touserdata(L, -1);
@@ -291,7 +295,7 @@ static void place_of_object(lua_State *L, struct places *out, uint32_t i, int te
     lua_settop(L, top);
 }
 
-/* The value on top as JSON text, which stays there in its place. */
+/* Encodes the value on top of the stack as JSON and pushes the string. [-0, +1] */
 static struct span data_text(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -301,7 +305,7 @@ static struct span data_text(lua_State *L)
     return vm_to_span(L, -1);
 }
 
-/* Replaces the table {seat=|area=, event=, type=, count=, data=} on top by a place. */
+/* Replaces the table {seat=|area=, event=, type=, count=, data=} on top with a place object. */
 static void place_of_table(lua_State *L, const struct event *ev)
 {
     static const char *const names[] = { "seat", "area", "event", "type", "count", "data", NULL };
@@ -353,7 +357,7 @@ static void place_of_table(lua_State *L, const struct event *ev)
     lua_settop(L, table);
 }
 
-/* Turns a list with words and tables into a list of objects; `index` is replaced. */
+/* Replaces the list at `index`, which may contain labels and tables, with a list of objects. */
 static void resolve_words(lua_State *L, int index, const struct event *ev)
 {
     lua_newtable(L);
@@ -398,7 +402,7 @@ struct places *places_read_into(lua_State *L, int index, const struct event *ev,
     index = lua_absindex(L, index);
     int type = lua_type(L, index);
     if (type == LUA_TUSERDATA || type == LUA_TSTRING) {
-        lua_createtable(L, 1, 0); /* one seat is a list of one */
+        lua_createtable(L, 1, 0); /* Treat a single seat as a list of one. */
         lua_pushvalue(L, index);
         lua_rawseti(L, -2, 1);
         lua_replace(L, index);

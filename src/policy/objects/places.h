@@ -1,29 +1,32 @@
-/* Places: seats, and numbers of places in areas, as requests and orders mention them. */
+/* Lists of places. A place is one item of a request or order: either a numbered seat, or a number
+ * of standing places in an area. */
 #ifndef USHER_POLICY_PLACES_H
 #define USHER_POLICY_PLACES_H
 
 #include "policy/objects/object.h"
 
-/* `count` places. The memory belongs to a userdata on the Lua stack. */
+/* A list of `count` places. Its memory is owned by a userdata on the Lua stack. */
 struct places {
     uint32_t count;
-    bool typed; /* one of them has a ticket type */
+    bool typed; /* At least one place has a ticket type. */
     struct place *place;
-    struct span *type; /* point into strings that live as long as that userdata */
-    struct span *data; /* likewise: JSON text that came with a place; NULL: with none */
+    struct span *type; /* Each place's ticket type. The userdata keeps the strings alive. */
+    /* Each place's JSON data, kept alive likewise, or NULL if no place has any. */
+    struct span *data;
 };
 static inline struct span place_data(const struct places *p, uint32_t i)
 {
     return p->data != NULL ? p->data[i] : span_make(NULL, 0);
 }
 
-/* Without types. [-0, +1] */
+/* Allocates a list of `count` zeroed places without ticket types. [-0, +1] */
 struct places *places_new(lua_State *L, uint32_t count);
-/* Reads the seats argument at `index`, a list or one seat. Labels are looked up at `ev`, which may
- * be NULL. [-0, +1] */
+/* Reads the argument at `index`, which is one seat or a list of seats. Labels are looked up in
+ * `ev`, which may be NULL. [-0, +1] */
 struct places *places_read(lua_State *L, int index, const struct event *ev);
-/* The same for a caller that is done with them when it returns: few places lie in its own `room`,
- * so the path of a booking makes no userdata for them. [-0, +1] */
+/* places_read_into() is like places_read(), but stores up to PLACES_FEW places in the caller's
+ * struct, which saves an allocation per booking. The result must not outlive that struct. [-0,
+ * +1] */
 #define PLACES_FEW 8
 struct places_room {
     struct places places;
@@ -32,31 +35,36 @@ struct places_room {
 };
 struct places *places_read_into(lua_State *L, int index, const struct event *ev,
                                 struct places_room *room);
-struct places *places_of_order(lua_State *L, const struct order *o); /* [-0, +1] */
-/* What `all` has more of than `other`. Its types live as long as those of `all`. [-0, +1] */
+/* Returns a copy of the order's places. [-0, +1] */
+struct places *places_of_order(lua_State *L, const struct order *o);
+/* Returns the places in `all` that are not in `other`. The result borrows its ticket types from
+ * `all`. [-0, +1] */
 struct places *places_minus(lua_State *L, const struct places *all, const struct places *other);
 
-/* Push a list of place objects. [-0, +1] */
+/* These functions push a Lua list of place objects. [-0, +1] */
 void places_push(lua_State *L, const struct places *p);
 void places_push_order(lua_State *L, const struct order *o);
 
-/* A list of place objects that grows, on the stack. */
+/* A Lua list of place objects that is being built on the stack. */
 struct place_list {
-    int index; /* of its table */
+    int index; /* Stack index of the list. */
     uint32_t n;
-    bool rising;   /* each place stands behind the one before it: none is there twice */
-    uint64_t last; /* the last one's event and number */
-    bool script;   /* a script wrote the words: one without an event is its mistake */
+    bool rising;   /* The places are in strictly ascending order, so there are no duplicates. */
+    uint64_t last; /* The event and number of the last place, as one sort key. */
+    bool script;   /* The labels came from a script, so a missing event is a script error. */
 };
-/* Appends the places that a word means, looked up at an event or, when that is NULL, in an order.
- * `plain`: the word is nothing but a label. [-0, +0] */
+/* Appends the places that the seat argument `word` denotes. It is looked up in `ev` or, if that is
+ * NULL, in the order `o`. `plain` means that it is a bare label, which needs no parsing. [-0,
+ * +0] */
 void places_resolve(lua_State *L, struct place_list *list, struct span word, bool plain,
                     const struct event *ev, const struct order *o);
 
-/* Of a seat, or of an area (PLACE_AREA | area). Do not raise. */
+/* These return the label and category of a seat or an area (PLACE_AREA | area). They do not
+ * raise. */
 struct span place_label(const struct event *ev, uint32_t number);
 uint32_t place_category(const struct event *ev, uint32_t number);
-/* Refuses with NOTFOUND and names the categories that there are. Never returns. */
+/* Raises NOTFOUND for an unknown category, with a hint that lists the event's categories. Never
+ * returns. */
 int vm_refuse_category(lua_State *L, const struct event *ev, struct span name)
     __attribute__((cold));
 

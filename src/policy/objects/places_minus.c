@@ -1,8 +1,8 @@
-/* Which places one list has more of than another: what a move gains, and what it gives up.
+/* Subtracts one list of places from another, to find what a move adds and what it releases.
  *
- * A numbered seat is in a list or not; of an area a list has a count, in one entry for each ticket
- * type. Entries of the same type are set off first, then what is left of the area: a request
- * that only changes the type of a place neither gains nor gives up one. */
+ * A numbered seat is either in a list or not. An area has a count, in one entry per ticket type.
+ * Entries of the same type are subtracted first and the rest of the area afterwards, so a request
+ * that only changes a ticket type neither adds nor releases a place. */
 #include <string.h>
 
 #include "policy/objects/places.h"
@@ -17,7 +17,8 @@ static bool same_type(const struct places *a, uint32_t i, const struct places *b
     return span_eq(a->type[i], b->type[k]);
 }
 
-/* Takes from out[i] what `left` still has of it. */
+/* Subtracts the matching places of `other` from place `i` of `out`. left[k] is the count of other's
+ * place k that is still unmatched. If `typed`, the ticket types must match too. */
 static void set_off(struct places *out, uint32_t i, const struct places *other, uint32_t *left,
                     bool typed)
 {

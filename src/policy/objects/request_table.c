@@ -1,5 +1,6 @@
-/* The `req` table of a command: every argument resolved against the store, so that run(tx, req)
- * sees events, orders and places, and an unknown one is NOTFOUND before any policy runs. */
+/* Builds a command's `req` table. Each argument is resolved against the store, so run(tx, req)
+ * receives event, order and place objects, and unknown ones fail with NOTFOUND before any policy
+ * code runs. */
 #include "policy/objects/request_table.h"
 
 #include <lauxlib.h>
@@ -9,7 +10,7 @@
 #include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
-/* What a bare seat label refers to: the nearest event or order argument before it. */
+/* The most recent event or order argument, in which later seat labels are looked up. */
 struct context {
     const struct event *ev;
     const struct order *order;
@@ -26,7 +27,8 @@ static bool has_category(const struct event *ev, struct span name)
     return ev != NULL && chart_find_category(ev->chart, name) >= 0;
 }
 
-/* A category is one of the nearest event before it, or of the order's events. */
+/* Raises NOTFOUND unless the category exists in the preceding event argument, or in one of the
+ * events of the preceding order argument. */
 static void check_category(lua_State *L, struct span name, const struct context *c)
 {
     const struct event *ev = c->ev;
@@ -40,7 +42,7 @@ static void check_category(lua_State *L, struct span name, const struct context 
     }
 }
 
-/* [-0, +1] one resolved value. */
+/* Pushes one argument as a Lua value, resolving events and orders to objects. [-0, +1] */
 static void push_value(lua_State *L, const struct call_value *v, struct context *c)
 {
     struct store *s = vm_of(L)->store;
@@ -86,7 +88,7 @@ static void push_value(lua_State *L, const struct call_value *v, struct context 
     }
 }
 
-/* Whether two places of the list are of one ticket type. */
+/* Returns whether places `i` and `k` (from 0) of the Lua list have the same ticket type. */
 static bool same_type(lua_State *L, int list, uint32_t i, uint32_t k)
 {
     const uint32_t at[] = { i, k };
@@ -111,10 +113,10 @@ static void refuse_twice(lua_State *L, const struct object *o)
     vm_refuse_seat(L, &e, label);
 }
 
-/* The same seat twice is a slip of the caller, not a conflict with somebody. An area may be there
- * once for each ticket type. In pairs FROM TO a seat may be one's TO and another's FROM, and an
- * area is counted as often as it is named. `list` holds n places, which keeps the objects alive
- * while they are compared. */
+/* Raises BADARG if the Lua list of `n` places contains a seat twice, because that is the caller's
+ * mistake and not a conflict with another customer. An area may appear once per ticket type. If the
+ * list consists of FROM TO `pairs`, a seat may appear once on each side, and an area any number of
+ * times. */
 static void check_twice(lua_State *L, int list, uint32_t n, bool pairs)
 {
     const struct object *few[16];
@@ -138,7 +140,8 @@ static void check_twice(lua_State *L, int list, uint32_t n, bool pairs)
     lua_settop(L, list);
 }
 
-/* Seats: values [i, end) of one argument. [-0, +1]: a list, or the one place. */
+/* Resolves the values [i, end) of one seat argument. Pushes a list of places, or a single place if
+ * the argument does not repeat. [-0, +1] */
 static void push_seats(lua_State *L, const struct call *call, size_t i, size_t end,
                        const struct context *c)
 {
@@ -161,7 +164,7 @@ static void push_seats(lua_State *L, const struct call *call, size_t i, size_t e
     }
 }
 
-/* The argument's name in Lua: hyphens are underscores there. */
+/* Pushes an argument's name with hyphens replaced by underscores. */
 static void push_name(lua_State *L, const char *name)
 {
     if (strchr(name, '-') == NULL) {
@@ -171,7 +174,7 @@ static void push_name(lua_State *L, const char *name)
     luaL_gsub(L, name, "-", "_");
 }
 
-/* A repeating argument that was not given at all is an empty list. It is the last one. */
+/* Sets the last positional argument to an empty list if it is repeatable and was omitted. */
 static void push_empty_lists(lua_State *L, const struct call *call)
 {
     const struct arg_def *many = NULL;
@@ -190,7 +193,7 @@ static void push_empty_lists(lua_State *L, const struct call *call)
     }
 }
 
-/* How many names the request will have: a table of the right size is made once. */
+/* Returns the number of fields that `req` will have, so that the table is allocated only once. */
 static int count_names(const struct call *call)
 {
     int n = 0;
@@ -200,7 +203,6 @@ static int count_names(const struct call *call)
     return n;
 }
 
-/* [-0, +1] the req table. */
 void request_table_push(lua_State *L)
 {
     const struct policy *p = vm_of(L);

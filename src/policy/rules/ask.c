@@ -1,9 +1,9 @@
-/* See ask.h. */
+/* Builds the Lua table `ask`, which describes a request to rules and price functions. */
 #include "policy/rules/ask.h"
 
 #include "policy/vm/vm_values.h"
 
-/* Whether all places are at the same event, as those of most requests are. */
+/* Returns whether there are places and all belong to one event, which is the usual case. */
 static bool at_one_event(const struct places *p)
 {
     for (uint32_t i = 1; i < p->count; i++) {
@@ -14,7 +14,7 @@ static bool at_one_event(const struct places *p)
     return p->count > 0;
 }
 
-/* The events of the places, each once, in order of appearance. */
+/* Pushes the list of the distinct events of the ask's places, in order of appearance. */
 static void push_events(lua_State *L, const struct ask *ask)
 {
     lua_newtable(L);
@@ -33,7 +33,8 @@ static void push_events(lua_State *L, const struct ask *ask)
     }
 }
 
-/* Members `event` and `size` (places, areas by heads), or `events` when there are several. */
+/* Sets `event` and `size` (the number of people) in the table on top, or `events` if the request
+ * spans several events. */
 static void set_events(lua_State *L, const struct ask *ask)
 {
     lua_Integer size = ask->size;
@@ -56,7 +57,7 @@ static void set_places(lua_State *L, const struct places *p, const char *name)
     if (p != NULL && p->count > 0) {
         places_push(L, p);
         lua_setfield(L, -2, name);
-    } /* else the ask makes an empty list when somebody looks */
+    } /* Otherwise, the ask creates an empty list when the field is first read. */
 }
 
 void rules_push_ask(lua_State *L, const struct ask *ask)

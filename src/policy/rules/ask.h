@@ -1,4 +1,4 @@
-/* The ask: what rules, price functions and scores are told about a request. */
+/* An ask is the description of a request that rules, price functions and scores receive. */
 #ifndef USHER_POLICY_ASK_H
 #define USHER_POLICY_ASK_H
 
@@ -6,20 +6,22 @@
 
 struct ask {
     enum verb verb;
-    const char *after; /* what its seats will be: "held", "booked"; NULL: as the order is */
+    /* The resulting status, "held" or "booked", or NULL if the status does not change. */
+    const char *after;
     struct span customer, metadata;
-    int order;                   /* stack index of the order, 0: none yet */
-    const struct places *seats;  /* all places after the request */
-    const struct places *gains;  /* those that are new */
-    const struct places *leaves; /* those given up, NULL: none */
-    uint64_t until_ms;           /* a take that holds: until when */
-    uint32_t count;              /* best, before there are seats: the party's size */
-    const struct event *waits;   /* VERB_WAIT: at this event, for `size` places yet to come */
+    int order;                   /* Stack index of the order, or 0 if there is none yet. */
+    const struct places *seats;  /* All places of the order after the request. */
+    const struct places *gains;  /* The places that the request adds. */
+    const struct places *leaves; /* The places that the request releases, or NULL. */
+    uint64_t until_ms;           /* The expiry time if the request is for a hold, or 0. */
+    uint32_t count;              /* The party size while tx:best has not chosen seats yet. */
+    const struct event *waits;   /* For VERB_WAIT, the event at which `size` places are wanted. */
     lua_Integer size;
-    bool exchange; /* a swap, judged after it was done: all seats stay taken */
+    /* The request is a swap that has already been applied, so no seat becomes free. */
+    bool exchange;
 };
 
-/* Pushes the ask table. [-0, +1] */
+/* Pushes the Lua table for `ask`. [-0, +1] */
 void rules_push_ask(lua_State *L, const struct ask *ask);
 
 #endif

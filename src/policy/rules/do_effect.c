@@ -1,4 +1,4 @@
-/* See do_effect.h. */
+/* Applies effects to the store and converts the store's errors into rejections. */
 #include "policy/rules/do_effect.h"
 
 #include <lauxlib.h>
@@ -12,7 +12,8 @@ static bool is_order(const struct order *o, struct span id)
     return o != NULL && span_eq(order_id(o), id);
 }
 
-/* The label of the first seat of a take or reseat that somebody else has; empty: there is none. */
+/* Returns the label of the first seat in a take or reseat that is neither free nor the order's own,
+ * or an empty span if there is none. */
 static struct span find_taken(struct store *s, const struct effect *f)
 {
     for (uint32_t i = 0; i < f->places_count; i++) {
@@ -39,7 +40,7 @@ void do_effect(lua_State *L, const struct effect *f)
     struct error e;
     error_clear(&e);
     sandbox_charge(L, POLICY_INSTRUCTIONS_PER_EFFECT + f->text.len / 16);
-    if (f->kind != EFFECT_TAKE) { /* a booking gives nothing back */
+    if (f->kind != EFFECT_TAKE) { /* A take never releases seats. */
         freed_note_effect(p, f);
     }
     if (store_do(s, f, &e) == 0) {

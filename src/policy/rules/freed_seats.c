@@ -1,4 +1,4 @@
-/* See freed_seats.h. */
+/* Tracks the events at which the current call has released seats. */
 #include "policy/rules/freed_seats.h"
 
 #include "policy/objects/places.h"

@@ -1,14 +1,14 @@
-/* Events at which the running call has given seats back, for those who wait there. Nothing here
- * raises. */
+/* Tracks the events at which the current call has released seats, so that their waiting lists can
+ * be served. None of these functions raises. */
 #ifndef USHER_POLICY_FREED_SEATS_H
 #define USHER_POLICY_FREED_SEATS_H
 
 #include "policy/vm/vm.h"
 
-/* Notes the events whose seats the effect will give back. To be called before it is carried out: a
- * move leaves no trace of where it was. */
+/* Records the events at which the effect will release seats. Call it before applying the effect,
+ * because afterwards a moved order no longer shows its old seats. */
 void freed_note_effect(struct policy *p, const struct effect *f);
-/* Notes all events of the order. */
+/* Records all events of the order as having released seats. */
 void freed_note_order(struct policy *p, const struct order *o);
 
 #endif

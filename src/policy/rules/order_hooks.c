@@ -1,12 +1,13 @@
-/* See order_hooks.h. Hooks that make effects run hooks again, at most POLICY_HOOK_DEPTH_MAX deep.
- */
+/* Runs order hooks. A hook's effects can trigger further hooks, up to POLICY_HOOK_DEPTH_MAX
+ * deep. */
 #include "policy/rules/order_hooks.h"
 
 #include <lauxlib.h>
 
 #include "policy/rules/rules.h"
 
-/* An order may be for more events than that, but they rarely have as many rulesets. */
+/* Maximum number of rulesets whose hook runs for one order. An order may span more events than
+ * this, but they rarely have that many different rulesets. */
 #define ORDER_HOOKS_MAX 8
 
 int hooks_atomic(lua_State *L, lua_CFunction f)
@@ -25,7 +26,7 @@ int hooks_atomic(lua_State *L, lua_CFunction f)
     return lua_gettop(L);
 }
 
-/* The list of places that the order has lost. [-0, +1] */
+/* Pushes the list of places that the order has lost. [-0, +1] */
 static void push_gone(lua_State *L, int order, const struct places *gone)
 {
     const struct order *o = object_order(L, order);
@@ -65,7 +66,7 @@ static bool has_set(const struct ruleset *const *list, size_t n, const struct ru
     return false;
 }
 
-/* The rulesets with this hook that the order touches. Returns how many. */
+/* Collects the order's distinct rulesets that define `hook`, and returns their number. */
 static size_t list_sets(lua_State *L, enum hook hook, const struct order *o,
                         const struct ruleset *out[ORDER_HOOKS_MAX])
 {
@@ -89,7 +90,7 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *gon
         return;
     }
     order = lua_absindex(L, order);
-    /* The order may change or go while hooks run, so the list is made first. */
+    /* Collect the rulesets first, because a hook may change or delete the order. */
     const struct ruleset *sets[ORDER_HOOKS_MAX];
     size_t n = list_sets(L, hook, object_order(L, order), sets);
     if (n == 0) {

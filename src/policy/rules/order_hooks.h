@@ -1,19 +1,18 @@
-/* Hooks: functions of a policy that run after an effect on an order. */
+/* Runs order hooks, the policy functions that are called after an order changes. */
 #ifndef USHER_POLICY_ORDER_HOOKS_H
 #define USHER_POLICY_ORDER_HOOKS_H
 
 #include "policy/objects/places.h"
 
-/* Runs the hook of each ruleset that the order at stack index `order` touches. What it raises goes
- * on. [-0, +0]
+/* Runs `hook` for each ruleset that applies to the order at stack index `order`. Errors propagate.
  *
- * gone   the places that the order has lost; NULL: none, or all of them where it has ended
- * other  stack index of a last argument: the order that a split has made, who gave an order away;
- *        0: none */
+ * `gone` lists the places that the order lost. NULL means none, or all of them if the order has
+ * ended. `other` is the stack index of an extra argument (the new order of a split, or the previous
+ * customer of a transferred order), or 0. [-0, +0] */
 void hooks_run(lua_State *L, enum hook hook, int order, const struct places *gone, int other);
-/* Runs the body of a `tx` method. With hooks it may be several effects: if it raises, all of them
- * are undone, also when the script catches the error. Returns its results as a lua_CFunction does.
- */
+/* Calls `f`, the body of a `tx` method, and returns its result count. Hooks can add effects to the
+ * method's own. If an error is raised, all of these effects are undone, even if the script catches
+ * it. */
 int hooks_atomic(lua_State *L, lua_CFunction f);
 
 #endif

@@ -1,5 +1,5 @@
-/* See party_charges.h. A list is read when the policy is loaded; a function is asked for each
- * party, through engine/rule_runner.lua. */
+/* Determines the charges (fees, taxes and discounts) for a request. A fixed list is read when the
+ * policy loads. A function is called for each request, through engine/rule_runner.lua. */
 #include "policy/rules/party_charges.h"
 
 #include <string.h>
@@ -86,7 +86,7 @@ bool charges_wanted(lua_State *L, const struct places *seats)
     return any;
 }
 
-/* The ruleset of all of them, NULL when there are several. */
+/* Returns the ruleset that all places share, or NULL if they use several. */
 static const struct ruleset *only_set(lua_State *L, const struct places *seats)
 {
     const struct ruleset *first = set_at(L, seats, 0);
@@ -98,7 +98,8 @@ static const struct ruleset *only_set(lua_State *L, const struct places *seats)
     return first;
 }
 
-/* Asks a ruleset's function. `event` 0: for the whole order. */
+/* Calls the ruleset's `charges` function and appends the result to `out`. `event` is 0 if the
+ * charges apply to the whole order. */
 static void ask_function(lua_State *L, const struct ask *ask, const struct ruleset *set,
                          uint32_t event, struct charges *out)
 {
@@ -136,7 +137,7 @@ static void add_charges(lua_State *L, const struct ask *ask, const struct rulese
     }
 }
 
-/* Whether the place is the first one of its event. */
+/* Returns whether place `i` is the first one of its event in the list. */
 static bool is_first(const struct places *seats, uint32_t i)
 {
     uint32_t k = 0;
@@ -165,7 +166,8 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
     }
 }
 
-/* charges_find() for the ask at 1, into what is at 2: light userdata both. */
+/* Calls charges_find() for use with pcall. Stack indexes 1 and 2 point to the ask and the
+ * output. */
 static int find_entry(lua_State *L)
 {
     charges_find(L, lua_touserdata(L, 1), lua_touserdata(L, 2));
@@ -179,13 +181,14 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out)
     lua_pushcfunction(L, find_entry);
     lua_pushlightuserdata(L, &copy);
     lua_pushlightuserdata(L, out);
-    if (ask->order != 0) { /* a stack index, which means another value in there */
+    if (ask->order != 0) { /* The order's stack index is different inside the protected call. */
         lua_pushvalue(L, ask->order);
         copy.order = 3;
     }
     if (lua_pcall(L, lua_gettop(L) - top - 1, 0, 0) == LUA_OK) {
         lua_pushnil(L);
-    } else if (lua_type(L, -1) != LUA_TTABLE) { /* a mistake, or the end of the budget */
+        /* This is not a rejection, but a script error or an exhausted budget. */
+    } else if (lua_type(L, -1) != LUA_TTABLE) {
         lua_error(L);
     }
 }

@@ -1,23 +1,24 @@
-/* The charges that a policy asks of a party. */
+/* Determines which charges (fees, taxes and discounts) a policy applies to a request. */
 #ifndef USHER_POLICY_PARTY_CHARGES_H
 #define USHER_POLICY_PARTY_CHARGES_H
 
 #include "policy/objects/orders/charges.h"
 #include "policy/rules/ask.h"
 
-/* Appends the list at `index` in the form that engine/charges.lua gives it. [-0, +0] */
+/* Appends to `out` the Lua list at `index`, which engine/charges.lua has normalized. [-0, +0] */
 void charges_read(lua_State *L, int index, uint32_t event, struct charges *out);
 
-/* The same list. [-0, +1] */
+/* Pushes the charges as a Lua list in the form that charges_read() accepts. [-0, +1] */
 void charges_push(lua_State *L, const struct charges *c);
 
-/* Whether one of the places is at an event with charges. */
+/* Returns whether any of the places belongs to an event with charges. */
 bool charges_wanted(lua_State *L, const struct places *seats);
-/* What the rulesets of the ask's events charge; its seats have their prices. Those of one ruleset
- * are for the whole order. Where there are several each event has its own, as if it were an order
- * of its own: so no seat of another event makes a party cheaper. A function may refuse. [-0, +0] */
+/* Finds the charges for an ask whose seats are already priced. If all events share a ruleset, its
+ * charges apply to the whole order. Otherwise each event is charged like a separate order, so that
+ * a seat at one event cannot earn a discount at another. A `charges` function may raise a
+ * rejection. [-0, +0] */
 void charges_find(lua_State *L, const struct ask *ask, struct charges *out);
-/* The same for a party that is only thought of. [-0, +1]: the denial, or nil */
+/* Like charges_find(), but pushes the rejection, or nil, instead of raising it. [-0, +1] */
 void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
 
 #endif

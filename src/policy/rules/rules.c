@@ -1,17 +1,18 @@
-/* Judging and pricing. The rules themselves run in Lua (lua/engine/rule_runner.lua); what must
- * hold whatever they do is enforced here:
+/* Evaluates rules and price functions. The rules run in Lua (lua/engine/rule_runner.lua), and this
+ * file enforces the following invariants regardless of what they do:
  *
- * J1 Rules, price functions and scores change nothing: do_effect() raises while judging.depth is
- *    not 0.
- * J2 Rules that ask rules (tx:best, tx:judge) do so at most POLICY_JUDGE_DEPTH_MAX deep.
- * J3 The depth is right again after an error, also when a script catches it. */
+ * J1: Rules, price functions and scores cannot change the state. do_effect() raises an error while
+ * they run.
+ * J2: Rules that trigger further rules (tx:best, tx:judge) nest at most POLICY_JUDGE_DEPTH_MAX
+ * deep.
+ * J3: The depth counter is restored after an error, even if a script catches it. */
 #include "policy/rules/rules.h"
 
 #include <lauxlib.h>
 
 #include "policy/vm/vm_values.h"
 
-/* A reference to a function of the table on top. [-0, +0] */
+/* Returns a registry reference to the function `name` in the table on top. [-0, +0] */
 static int keep_function(lua_State *L, const char *name)
 {
     if (lua_getfield(L, -1, name) != LUA_TFUNCTION) {
@@ -83,7 +84,7 @@ bool rules_overbook(lua_State *L, const struct places *seats)
     return any;
 }
 
-/* ---- Judging ---- */
+/* ---- Evaluating rules ------------------------------------------------------------------------ */
 
 void rules_try(lua_State *L, int ask, bool traced)
 {
@@ -128,7 +129,8 @@ void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat)
     rules_call(L, 3, 2);
 }
 
-/* The value on top, which the ruleset's price function returned, is no price. Never returns. */
+/* Raises an error because the price function returned the invalid value on top of the stack. Never
+ * returns. */
 static void refuse_price(lua_State *L, const struct ruleset *set)
 {
     char where[SANDBOX_WHERE_BYTES];
@@ -142,7 +144,7 @@ static void refuse_price(lua_State *L, const struct ruleset *set)
                where, text ? "the text '" : "", value, text ? "'" : "");
 }
 
-/* What place i costs, for all of its count. */
+/* Calls the price function for place `i` and returns the price multiplied by the place's count. */
 static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
                            const struct places *all, uint32_t i)
 {
@@ -152,7 +154,8 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
     lua_pushvalue(L, ask);
     object_push_place(L, &all->place[i], all->type[i], place_data(all, i));
     rules_call(L, 3, 1);
-    int exact = lua_type(L, -1) == LUA_TNUMBER; /* "5" is no price: prices are not parsed */
+    /* Numeric strings such as "5" are not accepted as prices. */
+    int exact = lua_type(L, -1) == LUA_TNUMBER;
     lua_Integer each = exact ? lua_tointegerx(L, -1, &exact) : 0;
     if (!exact || each < 0 || each > INT64_MAX / 1000000) {
         refuse_price(L, set);
@@ -161,7 +164,7 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
     return each * all->place[i].count;
 }
 
-/* Gives the ask its methods. The first judgement has done so where there are rules. */
+/* Adds the methods to an ask table, unless evaluating rules has already done so. */
 static void complete_ask(lua_State *L, int ask)
 {
     struct policy *p = vm_of(L);
@@ -193,7 +196,8 @@ int64_t rules_price(lua_State *L, int ask, struct places *seats)
     return total;
 }
 
-/* rules_price() for the ask at 1 and the places at 2. */
+/* Calls rules_price() with the ask at stack index 1 and the places at index 2, for use with
+ * pcall. */
 static int price_entry(lua_State *L)
 {
     (void)rules_price(L, 1, lua_touserdata(L, 2));
@@ -208,7 +212,8 @@ void rules_try_price(lua_State *L, int ask, struct places *seats)
     lua_pushlightuserdata(L, seats);
     if (lua_pcall(L, 2, 0, 0) == LUA_OK) {
         lua_pushnil(L);
-    } else if (lua_type(L, -1) != LUA_TTABLE) { /* a mistake, or the end of the budget */
+        /* This is not a rejection, but a script error or an exhausted budget. */
+    } else if (lua_type(L, -1) != LUA_TTABLE) {
         lua_error(L);
     }
 }

@@ -1,26 +1,28 @@
-/* tx:best: the best free seats for a party.
+/* Implements tx:best, which finds the best free seats for a party.
  *
- * Rows are tried front to back (chart order), blocks within a row from its middle outwards, in
- * four tiers, each over the whole house before the next:
+ * Rows are tried from front to back (chart order), and blocks within a row from the middle
+ * outwards. There are four tiers, and each is searched in the whole chart before the next:
  *
- *   1 one block of neighbours that leaves no single free seat beside it
- *   2 one block, single seats left over allowed (where there are rules: at aisles and row ends
- *     first, since they may allow it there only)
- *   3 parts in several rows of one section, nobody alone: only with `split`
- *   4 parts over several sections, nobody alone: likewise
+ * 1. One block of adjacent seats that leaves no single free seat next to it.
+ * 2. One block that leaves a single seat. If there are rules, blocks that leave it at an aisle or
+ *    row end come first, because the rules may allow only those.
+ * 3. With `split`: groups of at least two people in several rows of one section.
+ * 4. With `split`: such groups in several sections.
  *
- * (`orphans`: false leaves out tier 2, true makes tiers 1 and 2 one.)
- * This is what seats.io does (the oracle is in tests/unit/policy/test_policy_best.c). Seats for
- * wheelchair users and their companions come only when nothing else is left. What a policy's
- * `seat` rules refuse is never part of a block; each block is judged by all the rules, and has to
- * have a price, before it is returned: at most BEST_CANDIDATES_MAX of them; then the rule that
- * refused most is named.
- * With `order`, or seats that it gives up, the rules judge the reseat of that order to the block.
- * With a `score` of best_order.c all blocks of a tier are tried in that order; with a function
- * they are collected and tried by their score, highest first, BEST_CANDIDATES_MAX in all tiers.
+ * `orphans = false` skips tier 2, and `orphans = true` merges tiers 1 and 2. This matches seats.io
+ * (see the oracle in tests/unit/policy/test_policy_best.c). Wheelchair and companion seats are used
+ * only as a last resort.
  *
- * Cost: one byte per seat is copied from the store, then rows are scanned until the first block
- * that passes. Rules are asked about a seat only when a row has room for a block there. */
+ * A block never contains a seat that the `seat` rules reject, and it must pass all rules and price
+ * functions. After BEST_CANDIDATES_MAX blocks, the search fails and names the rule that rejected
+ * the most. With `order` or `leaves`, the rules evaluate a reseat of that order instead of a take.
+ *
+ * If `score` is a built-in ranking (best_order.c), the blocks of each tier are tried in that order.
+ * If it is a function, up to BEST_CANDIDATES_MAX blocks in total are scored, and each tier is tried
+ * from the highest score down.
+ *
+ * The search copies one byte per seat from the store and then scans rows until a block passes.
+ * `seat` rules run only for seats in a run that is long enough for the party. */
 #include "policy/search/best.h"
 
 #include <lauxlib.h>
@@ -32,7 +34,7 @@
 #include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
-/* With few tries few seats are put before the rules, too. */
+/* The `tries` option also limits the `seat` rules, to this many seats per try. */
 #define BEST_SEATS_PER_TRY 32
 
 static void add_event(struct search *s, int index)
@@ -71,7 +73,8 @@ static void read_events(struct search *s, int index)
     s->shown = s->events;
 }
 
-/* Which seats are free at all events (or given up), and of the category. */
+/* Initializes s->seat. A seat is open if it is free, or released by the request, at all events. It
+ * is eligible if it also has the requested category. [-0, +1] */
 static void read_seats(struct search *s, int64_t category)
 {
     lua_State *L = s->L;
@@ -89,7 +92,8 @@ static void read_seats(struct search *s, int64_t category)
                 status[p->number] = SEAT_FREE;
             }
         }
-        for (uint32_t i = 0; i < n; i++) { /* no branch: which seats are free is not foreseen */
+        /* Avoid a branch here, because it would be unpredictable. */
+        for (uint32_t i = 0; i < n; i++) {
             const uint8_t mask = status[i] == SEAT_FREE ? UINT8_MAX : 0;
             s->seat[i] &= mask;
         }
@@ -101,7 +105,7 @@ static void read_seats(struct search *s, int64_t category)
     }
 }
 
-/* The rules that blocks have to pass, and an ask for those that look at single seats. */
+/* Determines which kinds of rules apply, and pushes the ask for `seat` rules if there are any. */
 static void read_rules(struct search *s)
 {
     lua_State *L = s->L;
@@ -136,7 +140,7 @@ enum best_field {
     BEST_TYPES
 };
 
-/* How much a search may cost that is but a courtesy. */
+/* Applies the `tries` option, which limits the cost of optional searches such as suggestions. */
 static void read_tries(struct search *s, lua_Integer tries)
 {
     if (tries < 1 || tries > BEST_CANDIDATES_MAX) {
@@ -146,8 +150,8 @@ static void read_tries(struct search *s, lua_Integer tries)
     s->asks = s->most * BEST_SEATS_PER_TRY;
 }
 
-/* The ticket types at 10, one for each of the party, "" for none. What they point to is kept there:
- * a rule may empty the list. */
+/* Reads the list of ticket types at stack index 10, one per person and "" for none. Replaces it
+ * with a private copy, because a rule could modify the list. */
 static void read_types(struct search *s)
 {
     lua_State *L = s->L;
@@ -169,8 +173,9 @@ static void read_types(struct search *s)
     s->types = types;
 }
 
-/* Reads the table [2] into the search; [3] event(s), [4] leaves, [5] score, [6] category,
- * [7] also, [8] customer, [9] order: rules may empty the table. */
+/* Reads the argument table at stack index 2 into the search, and returns `orphans` (-1 if unset). A
+ * rule could modify the table, so its values are copied to the stack: 3 events, 4 leaves, 5 score,
+ * 6 category, 7 also, 8 customer, 9 order and 10 types. */
 static int read_arguments(struct search *s)
 {
     static const char *const names[] = { "event", "customer", "count", "category", "leaves",
@@ -231,7 +236,7 @@ static int read_arguments(struct search *s)
     return orphans;
 }
 
-/* The order that has one of the numbered places given up; NULL: none does. */
+/* Returns the order that owns one of the seats in `leaves`, or NULL if there is none. */
 static const struct order *order_of_leaves(const struct search *s)
 {
     struct store *store = vm_store(s->L);
@@ -245,8 +250,9 @@ static const struct order *order_of_leaves(const struct search *s)
     return o;
 }
 
-/* Places that are given up are an order's: then this is no take but its reseat, and what it keeps
- * is judged with the block. Leaves the order at 9 and its customer at 8. */
+/* Determines whether the search is a take or a reseat. In a reseat, the places that the order keeps
+ * are evaluated together with each block. Stores the order at stack index 9 and its customer at
+ * 8. */
 static void read_order(struct search *s)
 {
     lua_State *L = s->L;
@@ -265,7 +271,8 @@ static void read_order(struct search *s)
     s->stays = s->leaves != NULL ? places_minus(L, s->before, s->leaves) : s->before;
 }
 
-/* The name that was counted most often, and how often; 0: none was. [-0, +1] name */
+/* Pushes the name with the highest count in the table {name = count}, and returns that count, or 0
+ * if the table is empty. [-0, +1] */
 static lua_Integer push_most(lua_State *L, int table)
 {
     lua_Integer most = 0;
@@ -282,8 +289,8 @@ static lua_Integer push_most(lua_State *L, int table)
     return most;
 }
 
-/* The rule that refused most blocks. Rules that look at single seats have counted those: they are
- * named only when nothing else refused a block. [-0, +1] name */
+/* Pushes the name of the rule that rejected the most blocks, and returns its count. If no block was
+ * rejected, it uses the rule that rejected the most individual seats. [-0, +1] */
 static lua_Integer push_strictest(const struct search *s)
 {
     lua_Integer most = push_most(s->L, s->refusals);
@@ -294,8 +301,9 @@ static lua_Integer push_strictest(const struct search *s)
     return most;
 }
 
-/* -> nil, reason[, {rule=, refused=, tried=[, denial=]}]: the table when rules were in the way,
- * with the first denial when all blocks were refused by the same one. */
+/* Pushes the results of a failed search: nil, reason[, {rule=, refused=, tried=[, denial=]}]. The
+ * table is present if rules caused the failure. `denial` is the first rejection, and is set only if
+ * one rule rejected every block. */
 static int say_why(const struct search *s, int orphans)
 {
     lua_State *L = s->L;

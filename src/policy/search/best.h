@@ -1,65 +1,70 @@
-/* Inside of tx:best: the search's state, shared by best.c (the call), best_search.c (which blocks
- * there are, in which order) and best_judge.c (what rules say to them). */
+/* The search state of tx:best, shared by best.c (arguments and results), best_search.c (enumerating
+ * blocks) and best_judge.c (evaluating them). */
 #ifndef USHER_POLICY_BEST_H
 #define USHER_POLICY_BEST_H
 
 #include "policy/rules/ask.h"
 #include "policy/search/best_order.h"
 
-#define BEST_EVENTS_MAX 32 /* legs of a journey: the same seats on all */
+/* Events in one search, such as the legs of a journey, which all get the same seats. */
+#define BEST_EVENTS_MAX 32
 
-enum { SEAT_OK = 1, SEAT_OPEN = 2, SEAT_ASKED = 4 }; /* eligible; free at all; rules asked */
+/* Flags per seat: it is eligible, it is free, and the `seat` rules have checked it. */
+enum { SEAT_OK = 1, SEAT_OPEN = 2, SEAT_ASKED = 4 };
 
 struct search {
     lua_State *L;
     const struct chart *chart;
     const struct event *event[BEST_EVENTS_MAX];
     uint32_t events, count;
-    uint32_t shown;    /* events whose seats are returned: 1, or all when given as a list */
-    uint8_t *seat;     /* flags above */
-    bool seat_rules;   /* the ruleset has `seat` functions */
-    bool judged;       /* there are rules at all */
-    bool priced;       /* there is a price function, which may deny */
-    bool special;      /* this pass takes wheelchair and companion seats too */
-    bool special_seen; /* there were some */
-    bool split;        /* the party may be parted */
-    bool single_seen;  /* a block was left out that would leave a single seat */
-    int ask;           /* stack index of the ask for seat rules */
-    int score, scored; /* stack indices: function, list of {score, bytes of a block}; 0: none */
+    uint32_t shown; /* Number of events whose seats are returned, which excludes those in `also`. */
+    uint8_t *seat;  /* The SEAT_ flags of each seat. */
+    bool seat_rules;   /* Some ruleset has `seat` functions. */
+    bool judged;       /* Some ruleset has rules for `verb`. */
+    bool priced;       /* Some ruleset has a price function, which may reject a block. */
+    bool special;      /* This pass includes wheelchair and companion seats. */
+    bool special_seen; /* A wheelchair or companion seat was skipped. */
+    bool split;        /* The party may be split into groups. */
+    bool single_seen;  /* Some block would have left a single seat. */
+    int ask;           /* Stack index of the ask for the `seat` rules. */
+    /* Stack indexes of the score function and of the list of {score, block bytes}, or 0 if there is
+     * no function. */
+    int score, scored;
     struct span customer;
-    uint64_t until_ms;           /* a hold's end; 0: the seats are for a booking */
-    enum verb verb;              /* what the rules judge: a take, or the reseat of an order */
-    int whose;                   /* stack index of the order that is reseated; 0: none known */
-    const struct span *types;    /* the party's tickets, `count` of them; NULL: not known yet */
-    const struct places *leaves; /* what it gives up; NULL: nothing */
-    const struct places *before; /* what it has; NULL: no order is known */
-    const struct places *stays;  /* what it keeps beside the block; NULL: nothing */
-    unsigned tried, most;        /* blocks: so far, and at most */
-    unsigned asked, asks;        /* seats put before `seat` rules: so far, and at most */
-    uint32_t *block;             /* the candidate: `count` seats */
+    uint64_t until_ms;           /* The hold's expiry time, or 0 for a booking. */
+    enum verb verb;              /* VERB_TAKE or VERB_RESEAT. */
+    int whose;                   /* Stack index of the order being reseated, or 0. */
+    const struct span *types;    /* The party's `count` ticket types, or NULL if unknown. */
+    const struct places *leaves; /* The places that the order releases, or NULL. */
+    const struct places *before; /* The order's current places, or NULL if there is no order. */
+    const struct places *stays;  /* The places that the order keeps, or NULL. */
+    unsigned tried, most;        /* Number of blocks tried, and its limit. */
+    unsigned asked, asks;        /* Number of seats checked by `seat` rules, and its limit. */
+    uint32_t *block;             /* The current candidate's `count` seat numbers. */
     bool found;
     bool limit;
-    int refusals;            /* stack index: {rule name = how many blocks it refused} */
-    int seat_refusals;       /* likewise, of rules that look at single seats: how many of those */
-    int denial;              /* stack index: of the first block that was refused */
-    unsigned refused;        /* blocks */
-    struct best_order order; /* BEST_FRONT: rows are looked at one by one */
-    struct best_block *heap; /* of the other kinds: the blocks of one tier */
+    int refusals;            /* Stack index of {rule name = number of blocks rejected}. */
+    int seat_refusals;       /* Stack index of {rule name = number of seats rejected}. */
+    int denial;              /* Stack index of the first block's rejection. */
+    unsigned refused;        /* Number of blocks rejected. */
+    struct best_order order; /* The ranking. BEST_FRONT scans row by row and needs no heap. */
+    struct best_block *heap; /* The blocks of the current tier, for the other rankings. */
 };
 
-/* What tx:take or tx:reseat will ask for with these seats. */
+/* Returns the ask that tx:take or tx:reseat would evaluate for these seats. */
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains);
-/* Pushes the candidate as a list of seats. [-0, +1] */
+/* Pushes the current candidate as a list of seats. [-0, +1] */
 void best_push_block(const struct search *s);
-/* Puts the candidate s->block before the rules, or the score function; true ends the search. */
+/* Evaluates the candidate s->block, or only scores it if there is a score function. Returns true if
+ * the search is over. */
 bool best_try(struct search *s);
-/* At the end of a tier, which `ended` the search or not: with a score function its candidates are
- * judged now, the highest first. True ends the search. */
+/* Finishes a tier. With a score function, this evaluates the collected candidates from the highest
+ * score down. Returns true if a block was found or the search had already `ended`. */
 bool best_settle(struct search *s, bool ended);
-/* Counts a seat that the rule refused whose name is on top. [-0, +0] */
+/* Counts one rejected seat for the rule whose name is on top of the stack. [-0, +0] */
 void best_count_seat(const struct search *s);
-/* Goes through the tiers until a candidate ends the search. orphans: -1 avoid single seats while
- * possible, 0 never leave one, 1 do not mind. */
+/* Searches the tiers in order, and returns true if a block was found or the limit was reached.
+ * `orphans` is -1 to avoid single seats if possible, 0 to forbid them, or 1 to ignore them. */
 bool best_search(struct search *s, int orphans);
 
 #endif

@@ -1,4 +1,4 @@
-/* Blocks of seats before the rules, price functions and scores (best.h). */
+/* Evaluates the candidate blocks of tx:best with the rules, price functions and score function. */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -6,7 +6,7 @@
 #include "policy/search/best.h"
 #include "policy/vm/vm_values.h"
 
-/* The candidate's seats at all events as places. [-0, +1] */
+/* Returns the candidate's seats at all events as a list of places. [-0, +1] */
 static struct places *push_places(const struct search *s)
 {
     struct places *p = places_new(s->L, s->count * s->events);
@@ -25,7 +25,7 @@ static struct places *push_places(const struct search *s)
     return p;
 }
 
-/* The block, and the places that the order keeps beside it. [-0, +1 or 0] */
+/* Returns the places that the order keeps, followed by `block`. [-0, +1 or 0] */
 static struct places *add_stays(const struct search *s, struct places *block)
 {
     uint32_t kept = s->stays != NULL ? s->stays->count : 0;
@@ -57,7 +57,8 @@ struct ask best_ask(const struct search *s, const struct places *seats, const st
     return ask;
 }
 
-/* Adds one to the number of the name on top; nothing for another value. [-0, +0] */
+/* If the value on top is a string, increments its counter in the table at index `table`. [-0,
+ * +0] */
 static void count_name(lua_State *L, int table)
 {
     if (lua_type(L, -1) == LUA_TSTRING) {
@@ -73,14 +74,15 @@ static void count_name(lua_State *L, int table)
 
 void best_count_seat(const struct search *s) { count_name(s->L, s->seat_refusals); }
 
-/* A member of the denial on top. [-0, +1] */
+/* Pushes a member of the rejection on top of the stack. [-0, +1] */
 static void push_member(lua_State *L, const char *name)
 {
     lua_pushstring(L, name);
     lua_rawget(L, -2);
 }
 
-/* Counts the denial on top, and keeps the first. */
+/* Counts the rejection on top of the stack under its rule's name, and saves it if it is the
+ * first. */
 static void count_denial(struct search *s)
 {
     lua_State *L = s->L;
@@ -89,14 +91,15 @@ static void count_denial(struct search *s)
         lua_replace(L, s->denial);
     }
     push_member(L, "rule");
-    if (lua_isnil(L, -1)) { /* rules always say which one they are */
+    /* Rules always give their name, so this came from the price function. */
+    if (lua_isnil(L, -1)) {
         lua_pushliteral(L, "price");
     }
     count_name(L, s->refusals);
 }
 
-/* Whether the denial on top says that there is no such ticket. Seats without types may still be
- * given some by the command. */
+/* Returns whether the rejection on top is about an invalid ticket type (BADARG). That does not
+ * disqualify untyped seats, because the command may still assign types. */
 static bool is_about_type(lua_State *L)
 {
     push_member(L, "code");
@@ -105,7 +108,8 @@ static bool is_about_type(lua_State *L)
     return type;
 }
 
-/* What rules and prices have against the places of the ask on top. [-0, +1]: a denial, or nil */
+/* Runs the rules and price functions on the ask on top of the stack, and pushes the rejection or
+ * nil. [-0, +1] */
 static void push_denial(const struct search *s, struct places *seats)
 {
     lua_State *L = s->L;
@@ -134,7 +138,7 @@ static bool judge_block(struct search *s)
     struct places *block = push_places(s);
     struct places *seats = add_stays(s, block);
     struct ask ask = best_ask(s, seats, block);
-    if (s->before != NULL) { /* a block may have seats that the order gives up */
+    if (s->before != NULL) { /* The block may include seats that the order already has. */
         ask.gains = places_minus(L, seats, s->before);
         ask.leaves = places_minus(L, s->before, seats);
     }
@@ -160,8 +164,9 @@ void best_push_block(const struct search *s)
     }
 }
 
-/* Keeps the candidate with its score for later: as bytes, for the list of seats is the function's,
- * which may have changed it. The function only looks, as rules do. */
+/* Calls the score function and saves the candidate with its score. The seats are saved as a byte
+ * string, because the function may modify the list that it receives. Like rules, it cannot have
+ * effects. */
 static void score_block(struct search *s)
 {
     lua_State *L = s->L;
@@ -175,7 +180,8 @@ static void score_block(struct search *s)
         vm_where_defined(L, s->score, where);
         lua_pushfstring(L, "tx:best: a score must return a number, that of %s returned %s", where,
                         luaL_typename(L, -1));
-        lua_error(L); /* without the line of tx:best, which is mostly in a built-in command */
+        /* Omit the location of the tx:best call, which is usually in a built-in command. */
+        lua_error(L);
     }
     lua_rawseti(L, -3, 1);
     lua_rawseti(L, -2, 2);
@@ -198,7 +204,7 @@ bool best_try(struct search *s)
     return s->found;
 }
 
-/* Highest score first. Equal ones stay in the order of the search, for the sort is stable. */
+/* Orders candidates by descending score. The sort is stable, so ties stay in search order. */
 static int by_score(lua_State *L)
 {
     lua_rawgeti(L, 1, 1);
@@ -207,7 +213,7 @@ static int by_score(lua_State *L)
     return 1;
 }
 
-/* Takes the seats of the scored candidate on top into s->block. */
+/* Copies the seats of the scored candidate on top of the stack into s->block. */
 static void read_block(const struct search *s)
 {
     lua_State *L = s->L;
@@ -233,7 +239,7 @@ bool best_settle(struct search *s, bool ended)
         lua_pop(L, 1);
     }
     lua_settop(L, top);
-    lua_newtable(L); /* the next tier's */
+    lua_newtable(L); /* Start an empty list for the next tier. */
     lua_replace(L, s->scored);
     return s->found || ended;
 }

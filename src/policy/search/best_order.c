@@ -1,4 +1,4 @@
-/* The shipped orders of tx:best, and a heap that gives blocks in such an order. */
+/* Implements the built-in rankings of tx:best, and the heap that yields blocks in ranked order. */
 #include "policy/search/best_order.h"
 
 #include <lauxlib.h>
@@ -7,7 +7,8 @@
 
 uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
 {
-    int64_t middle = (int64_t)row->count - 1; /* twice */
+    /* Twice the middle position, so that it is an integer. */
+    int64_t middle = (int64_t)row->count - 1;
     uint64_t sum = 0, nearest = UINT64_MAX;
     uint32_t at = 0;
     for (uint32_t i = 0; i < n; i++) {
@@ -32,7 +33,7 @@ void seat_where(const struct chart *c, uint32_t number, double *x, double *y)
     *y = given ? (double)seat.y : (double)seat.row + 1;
 }
 
-/* The sum of the squared distances to the point. */
+/* Returns the sum of the squared distances from the block's seats to the focal point. */
 static double focal_key(const struct best_order *o, const struct chart *c, uint32_t r,
                         uint32_t start, uint32_t n)
 {

@@ -1,5 +1,5 @@
-/* In which order tx:best looks at blocks of seats: the shipped scorers (lua/usher/scores.lua),
- * in C because they look at every block of the house. */
+/* The built-in rankings of candidate blocks for tx:best (see lua/usher/scores.lua). They are
+ * written in C because they score every block in the chart. */
 #ifndef USHER_POLICY_BEST_ORDER_H
 #define USHER_POLICY_BEST_ORDER_H
 
@@ -8,39 +8,42 @@
 #include "store/charts/chart.h"
 
 enum best_by {
-    BEST_FRONT, /* rows from the front, blocks from the row's middle: the default */
-    BEST_BACK,  /* rows from the back */
-    BEST_FOCAL, /* nearest to a point */
-    BEST_TIGHT  /* in the run where the fewest seats are left over */
+    BEST_FRONT, /* Front rows first, from the middle outwards. This is the default. */
+    BEST_BACK,  /* Back rows first. */
+    BEST_FOCAL, /* Closest to a focal point first. */
+    BEST_TIGHT  /* The runs with the fewest seats left over first. */
 };
 
 struct best_order {
     enum best_by by;
     double x, y;
-    bool any_x; /* focal: the middle of each row */
+    bool any_x; /* For BEST_FOCAL, use the middle of each row instead of `x`. */
 };
 
-/* A candidate; lower keys come first. */
+/* A candidate block that starts at `seat`. Blocks are sorted by their keys in ascending order. */
 struct best_block {
     double key;
     uint64_t then;
     uint32_t seat;
 };
 
-/* Order of blocks within a row, lower is better: sum of the distances to the row's middle; then
- * which has the seat nearest to it, the left one first; then the one further right. */
+/* Returns the rank of a block within its row, where lower is better. Blocks are compared by their
+ * total distance from the row's middle, then by the position of their most central seat (left
+ * first), and finally the block further right wins. */
 uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n);
-/* Key of the block of n seats from `start` in row number `r`, in a run of `room` free seats. */
+/* Computes the sort keys for the block of `n` seats that begins at `start` in row `r`. The block
+ * lies in a run of `run_len` free seats. */
 void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uint32_t start,
               uint32_t n, uint32_t room, struct best_block *out);
-/* A heap of n blocks; pop gives the first one's seat and shrinks it. */
+/* best_heapify() turns `n` blocks into a min-heap. best_pop() removes the best block and returns
+ * its first seat. */
 void best_heapify(struct best_block *h, size_t n);
 uint32_t best_pop(struct best_block *h, size_t *n);
-/* Reads {by = "front|back|focal|tight", x =, y =} at `index`; MAY_RAISE. */
+/* Reads {by = "front|back|focal|tight", x =, y =} from the table at `index`. MAY_RAISE */
 void best_order_read(lua_State *L, int index, struct best_order *out);
 
-/* Where a seat stands: its own coordinates; in a chart without any, its position in the
- * row and the number of its row, both from 1. */
+/* Gets a seat's coordinates. If the chart has none, x is the position in the row and y is the row
+ * number, both counted from 1. */
 void seat_where(const struct chart *c, uint32_t number, double *x, double *y);
 
 #endif

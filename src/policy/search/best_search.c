@@ -1,9 +1,9 @@
-/* The blocks of seats that tx:best looks at, tier by tier (best.c has the picture). */
+/* Enumerates the candidate blocks of tx:best, tier by tier. See best.c for an overview. */
 #include "policy/rules/rules.h"
 #include "policy/search/best.h"
 #include "policy/search/lone_seats.h"
 
-/* ---- Which seats are eligible ------------------------------------------------------------- */
+/* ---- Eligible seats -------------------------------------------------------------------------- */
 
 static bool is_usable(struct search *s, uint32_t i)
 {
@@ -17,7 +17,8 @@ static bool is_usable(struct search *s, uint32_t i)
     return true;
 }
 
-/* Asks the `seat` rules about [first, end), each seat once. True when all may be taken. */
+/* Evaluates the `seat` rules for the seats [first, end) that have not been checked yet. Returns
+ * true if all of them are allowed. */
 static bool ask_seats(struct search *s, uint32_t first, uint32_t end)
 {
     lua_State *L = s->L;
@@ -45,8 +46,8 @@ static bool ask_seats(struct search *s, uint32_t first, uint32_t end)
     return all;
 }
 
-/* The next run of usable neighbours of the row at or after *at with at least `min` seats;
- * its end is returned through *end. */
+/* Finds the next run of at least `min` adjacent usable seats in the row, starting at `*at`. Sets
+ * [*at, *end) to the run, or returns false if there is none. */
 static bool next_run(struct search *s, const struct chart_row *row, uint32_t min, uint32_t *at,
                      uint32_t *end)
 {
@@ -66,7 +67,7 @@ static bool next_run(struct search *s, const struct chart_row *row, uint32_t min
             continue;
         }
         if (s->seat_rules && !ask_seats(s, i, k)) {
-            continue; /* look again at what is left of it */
+            continue; /* The rules rejected some seats, so scan this part of the row again. */
         }
         *at = i;
         *end = k;
@@ -75,17 +76,18 @@ static bool next_run(struct search *s, const struct chart_row *row, uint32_t min
     return false;
 }
 
-/* ---- Tiers 1 and 2: one block ---- */
+/* ---- Tiers 1 and 2: one contiguous block ----------------------------------------------------- */
 
 static bool is_open(const void *arg, uint32_t seat)
 {
     return (((const struct search *)arg)->seat[seat] & SEAT_OPEN) != 0;
 }
 
-/* What blocks may leave single free seats behind, and where. */
+/* Selects blocks by the single free seats that they leave. SINGLES_ANYWHERE requires such a seat,
+ * and SINGLES_EITHER accepts every block. */
 enum singles { SINGLES_NEVER, SINGLES_AT_ENDS, SINGLES_INSIDE, SINGLES_ANYWHERE, SINGLES_EITHER };
 
-/* Does the block [a, b) belong to this tier? */
+/* Returns whether the block [a, b) matches the tier's filter for single seats. */
 static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t a, uint32_t b,
                        enum singles singles)
 {
@@ -102,7 +104,8 @@ static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t a
     }
 }
 
-/* The best block of the row whose key is above *after; false: no more. */
+/* Finds the row's best block with a key above `*after`, and updates `*after` to its key. Returns
+ * false if there are no more. */
 static bool next_block(struct search *s, const struct chart_row *row, enum singles singles,
                        uint64_t *after, uint32_t *best)
 {
@@ -133,7 +136,8 @@ static bool try_block_at(struct search *s, uint32_t first)
     return best_try(s);
 }
 
-/* With an order of its own: all blocks of the tier in the whole house, the best first. */
+/* Collects all blocks of the tier in the whole chart and tries them in the order of s->order.
+ * Returns true if the search is over. */
 static bool try_ordered_blocks(struct search *s, enum singles singles)
 {
     size_t n = 0;
@@ -182,16 +186,17 @@ static bool try_blocks(struct search *s, enum singles singles)
     return false;
 }
 
-/* ---- Tiers 3 and 4: parts ---- */
+/* ---- Tiers 3 and 4: a split party ------------------------------------------------------------ */
 
-/* The part of `n` seats of the run [at, end) nearest to the row's middle, at one of its ends so
- * that what is left of it stays together. */
+/* Returns the first seat for a group of `n` in the run [at, end). It uses the end of the run that
+ * is nearer to the row's middle, so that the remaining seats stay together. */
 static uint32_t part_start(const struct chart_row *row, uint32_t at, uint32_t end, uint32_t n)
 {
     return best_row_key(row, at, n) <= best_row_key(row, end - n, n) ? at : end - n;
 }
 
-/* How many of `left` people to seat in a run of `room`: nobody alone, and (tidy) no seat alone. */
+/* Returns how many of the `left` remaining people to put into a run of free seats. No person may
+ * end up sitting alone and, if `tidy`, no single seat may remain. */
 static uint32_t part_size(uint32_t room, uint32_t left, bool tidy)
 {
     uint32_t n = room < left ? room : left;
@@ -201,7 +206,7 @@ static uint32_t part_size(uint32_t room, uint32_t left, bool tidy)
     return n >= 2 ? n : 0;
 }
 
-/* Takes parts of the row; returns how many of the party are seated afterwards. */
+/* Seats groups of the party in this row, and returns the total number of people seated so far. */
 static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t seated, bool tidy)
 {
     uint32_t at = row->first, end;
@@ -229,7 +234,7 @@ static bool try_parts(struct search *s, bool sections, bool tidy)
             sandbox_charge(s->L, row.count / 8 + 1);
             seated = fill_row(s, &row, seated, tidy);
             if (r == first && seated == 0) {
-                break; /* the next start finds the same, or better */
+                break; /* Starting at the next row finds the same seats or better ones. */
             }
         }
         if (seated == s->count && best_try(s)) {
@@ -250,8 +255,8 @@ static bool try_all_parts(struct search *s, int orphans)
     return false;
 }
 
-/* Blocks that leave a single seat. Rules may allow it at ends only: those come first then, so
- * that a house full of refused ones in front does not hide them. */
+/* Tries the blocks that leave a single seat. Rules may allow single seats only at ends, so those
+ * blocks come first. Otherwise rejected blocks could use up the limit on tries. */
 static bool try_with_singles(struct search *s)
 {
     if (!s->judged) {

@@ -1,11 +1,12 @@
-/* What rules ask about a seat's surroundings, answered in C because a rule asks it for every
+/* Queries about a seat's surroundings. They are written in C because rules run them for every
  * booking:
  *
- *   tx:single(ask[, aisles])              the free seat that a request would leave alone, or nil
- *   tx:within(seat, distance[, same_row]) taken seats nearer than `distance`
+ * - tx:single(ask[, aisles]) finds a free seat that the request would isolate.
+ * - tx:within(seat, distance[, same_row]) finds the taken seats closer than `distance`.
  *
- * Both look at the house as it is; an ask's `gains` are the seats that the request newly takes,
- * its `leaves` those it gives up (in an exchange to the other order: they are not free). */
+ * Both read the current state. An ask's `gains` are the seats that the request takes, and its
+ * `leaves` are those it releases. In a swap, the `leaves` go to the other order and do not become
+ * free. */
 #include "policy/search/lone_seats.h"
 
 #include <float.h>
@@ -22,7 +23,8 @@
 struct view {
     const struct store *store;
     const struct event *ev;
-    const struct places *gains, *leaves; /* sorted by event and number; leaves may be NULL */
+    /* Sorted by event and number if longer than 16. `leaves` may be NULL. */
+    const struct places *gains, *leaves;
 };
 
 static int compare_places(const void *a, const void *b)
@@ -34,8 +36,8 @@ static int compare_places(const void *a, const void *b)
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-/* Whether the list has the seat. Most parties are small, and a scan is faster than a search then.
- */
+/* Returns whether the list contains the seat. Short lists are scanned, which is faster than a
+ * binary search. */
 static bool is_listed(const struct places *p, uint32_t event, uint32_t seat)
 {
     struct place key = { .event = event, .number = seat };
@@ -70,8 +72,8 @@ static bool is_alone(const struct view *v, const struct chart_row *row, uint32_t
     return single == SINGLE_INSIDE || (single == SINGLE_AT_END && !aisles);
 }
 
-/* The free seat that the request leaves alone: beside a seat that is gained, or the given-up seat
- * itself. -1: there is none. */
+/* Returns the free seat that the request isolates, or -1. For a `gained` seat it checks the
+ * neighbors, and for a released seat it checks the seat itself. */
 static int64_t find_alone_beside(const struct view *v, uint32_t seat, bool gained, bool aisles)
 {
     const struct chart *c = v->ev->chart;
@@ -105,7 +107,8 @@ static int64_t find_alone(lua_State *L, struct view *v, const struct places *lis
     return -1;
 }
 
-/* A list of the ask at index 2, sorted; NULL when it is empty. [-0, +1 or 2] */
+/* Reads the list `name` from the ask at index 2, sorting it if it is long. Returns NULL if it is
+ * empty. [-0, +1 or 2] */
 static struct places *read_list(lua_State *L, const char *name)
 {
     lua_pushstring(L, name);
@@ -119,7 +122,8 @@ static struct places *read_list(lua_State *L, const char *name)
     return p;
 }
 
-/* tx:single(ask[, aisles]) -> seat | nil */
+/* tx:single(ask[, aisles]) returns a free seat that the request would isolate, or nil. With
+ * `aisles`, seats at an aisle or the end of a row do not count. */
 int tx_single(lua_State *L)
 {
     static const struct places none = { 0 };
@@ -148,16 +152,16 @@ int tx_single(lua_State *L)
 
 /* ---- tx:within -------------------------------------------------------------------------- */
 
-/* A little more than the distance of two points. Coordinates are kept as float, so 0.55 and 1.65
- * would seem nearer than 1.1, and a rule that asks for 1.1 would refuse them. */
+/* Returns the distance between two points, rounded up slightly. Coordinates are stored as floats,
+ * so 0.55 and 1.65 would otherwise be less than 1.1 apart and fail a rule that requires 1.1. */
 static double measure_distance(double x, double y, double ox, double oy)
 {
     double most = fabs(x) + fabs(y) + fabs(ox) + fabs(oy);
     return hypot(ox - x, oy - y) + most * (double)FLT_EPSILON;
 }
 
-/* tx:within(seat, distance[, same_row]) -> the taken seats that are nearer than that. Blocked seats
- * do not count, for they have no order. With same_row the distance is a number of seats. */
+/* tx:within(seat, distance[, same_row]) returns the held or booked seats closer than `distance`.
+ * With `same_row`, it searches only the seat's row and measures the distance in seats. */
 int tx_within(lua_State *L)
 {
     uint32_t event, seat;

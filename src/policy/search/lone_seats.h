@@ -1,8 +1,8 @@
-/* Single free seats: the one definition that the orphan rule, tx:near and tx:best share.
+/* Defines single (orphan) seats for the orphan rule, tx:near and tx:best.
  *
- * A free seat is single when nobody else could sit beside it: on either side there is a seat
- * that is not free, an aisle or the row's end. Single between two seats is worse than single
- * at an end, which some houses allow. */
+ * A free seat is single if both of its sides have an unavailable seat, an aisle or the end of the
+ * row. A single seat between two other seats is worse than one at an end, which some venues
+ * allow. */
 #ifndef USHER_POLICY_LONE_SEATS_H
 #define USHER_POLICY_LONE_SEATS_H
 
@@ -10,7 +10,7 @@
 
 enum single { SINGLE_NOT, SINGLE_AT_END, SINGLE_INSIDE };
 
-/* Is this seat of the row free, once the request is granted? */
+/* Returns whether the seat would be free after the request is granted. */
 typedef bool (*single_open)(const void *arg, uint32_t seat);
 
 static inline bool single_aisle(const struct chart *c, uint32_t left)
@@ -18,7 +18,7 @@ static inline bool single_aisle(const struct chart *c, uint32_t left)
     return (chart_seat_flags(c, left) & CHART_AISLE_AFTER) != 0;
 }
 
-/* Of a seat that is free. */
+/* Classifies a free seat by whether, and where, it is single. */
 static inline enum single single_seat(const struct chart *c, const struct chart_row *row,
                                       uint32_t seat, single_open open, const void *arg)
 {
@@ -35,7 +35,7 @@ static inline enum single single_unless(bool has_company)
     return has_company ? SINGLE_NOT : SINGLE_INSIDE;
 }
 
-/* The worse of what the block [a, b) of one row would leave on its two sides. */
+/* Returns the worst kind of single seat that taking the block [a, b) would leave on either side. */
 static inline enum single single_beside(const struct chart *c, const struct chart_row *row,
                                         uint32_t a, uint32_t b, single_open open, const void *arg)
 {

@@ -1,13 +1,14 @@
-/* tx:near(seat, count[, most | options]): free blocks of neighbours close to a seat, for a
- * refusal's alternative, and for "is there another choice of that size".
+/* Implements tx:near(seat, count[, most | options]), which finds blocks of adjacent free seats
+ * close to a seat. It is used to suggest alternatives and to check whether a party has another
+ * choice.
  *
- * Hot path of a sold-out sale: nearly every request is refused, and each refusal asks for an
- * alternative. So it is looked for in C, over the store's seats, in the seat's own row from the
- * seat outwards, then in the rows before and behind it, and given up after NEAR_SEATS_MAX seats
- * (unless `far`: then the whole house is looked through). Objects are made for what is found
- * only. A block never crosses an aisle or a row's end, keeps to the seat's category (unless
- * `any`), and leaves wheelchair and companion places alone unless the seat was one. Of an area it
- * finds other areas, as many looked at as seats would be. */
+ * When an event is nearly sold out, almost every request is rejected and needs an alternative, so
+ * this search is written in C and creates objects only for its results. It starts in the seat's row
+ * and moves outwards, giving up after NEAR_SEATS_MAX seats unless `far` is set.
+ *
+ * A block never crosses an aisle or the end of a row. It has the seat's category unless `any` is
+ * set, and includes wheelchair or companion seats only if the original seat is one. Given an area,
+ * the search finds other areas, with the same limit. */
 #include <lauxlib.h>
 
 #include "policy/objects/places.h"
@@ -15,20 +16,20 @@
 #include "policy/search/search.h"
 #include "policy/vm/vm_values.h"
 
-/* Seats looked at before giving up: a few rows of a large house, some microseconds. */
+/* Seats examined before giving up. This covers a few rows of a large venue in microseconds. */
 #define NEAR_SEATS_MAX  400
 #define NEAR_BLOCKS_MAX 16
 
 struct near {
     const struct store *store;
     const struct event *ev;
-    const struct places *leaves; /* count as free, or NULL */
+    const struct places *leaves; /* Places to treat as free, or NULL. */
     uint32_t count, category, looked, section;
     lua_Integer most;
     bool any, far, one_section;
-    enum single worst;               /* what a block may leave beside it */
-    uint8_t special;                 /* flags that a seat may have */
-    uint32_t first[NEAR_BLOCKS_MAX]; /* found blocks by their first seat */
+    enum single worst;               /* The worst kind of single seat that a block may leave. */
+    uint8_t special;                 /* The wheelchair and companion flags that a seat may have. */
+    uint32_t first[NEAR_BLOCKS_MAX]; /* The first seat of each block found. */
     uint32_t found;
 };
 
@@ -49,14 +50,14 @@ static bool is_open(const void *arg, uint32_t seat)
 static bool is_eligible(const struct near *n, uint32_t seat)
 {
     const struct chart *c = n->ev->chart;
-    if (!is_open(n, seat)) { /* asked first, for most seats are taken */
+    if (!is_open(n, seat)) { /* Check this first, because most seats are taken. */
         return false;
     }
     uint8_t flags = chart_seat_flags(c, seat) & (CHART_ACCESSIBLE | CHART_COMPANION);
     return (flags & ~n->special) == 0 && (n->any || chart_seat_category(c, seat) == n->category);
 }
 
-/* A block of n->count seats from `seat` on, all within the row. */
+/* Returns whether the n->count seats starting at `seat` form an acceptable block within the row. */
 static bool is_block(const struct near *n, const struct chart_row *row, uint32_t seat)
 {
     if (row->first + row->count - seat < n->count) {
@@ -72,7 +73,7 @@ static bool is_block(const struct near *n, const struct chart_row *row, uint32_t
            single_beside(n->ev->chart, row, seat, seat + n->count, is_open, n) <= n->worst;
 }
 
-/* Blocks of one row, nearest to position `at` first. */
+/* Collects the blocks of one row, starting with those closest to position `at`. */
 static void look_in_row(struct near *n, uint32_t number, uint32_t at)
 {
     struct chart_row row = chart_row(n->ev->chart, number);
@@ -93,7 +94,7 @@ static void look_in_row(struct near *n, uint32_t number, uint32_t at)
     n->looked += row.count;
 }
 
-/* The seat's row, then the rows before and behind it by turns. */
+/* Searches the seat's row, and then alternately the rows in front of and behind it. */
 static void look_around(struct near *n, uint32_t seat)
 {
     const struct chart *c = n->ev->chart;
@@ -113,7 +114,8 @@ static void look_around(struct near *n, uint32_t seat)
     }
 }
 
-/* "never": no single seat may be left beside the block; "ends": only at aisles and row ends. */
+/* Parses the `singles` option on top of the stack. "never" forbids leaving a single seat next to
+ * the block, and "ends" allows one only at an aisle or the end of a row. */
 static enum single check_singles(lua_State *L)
 {
     struct span word = vm_check_span(L, -1, "singles");
@@ -126,8 +128,8 @@ static enum single check_singles(lua_State *L)
     return SINGLE_AT_END;
 }
 
-/* Reads the options at `index`; a number there is `most`. [-0, +0 or 1: the memory of the leaves]
- */
+/* Reads the options at `index`, where a plain number means `most`. May push values that keep
+ * n->leaves alive. */
 static void read_options(lua_State *L, int index, struct near *n)
 {
     static const char *const names[] = {
@@ -141,7 +143,7 @@ static void read_options(lua_State *L, int index, struct near *n)
         return;
     }
     luaL_checktype(L, index, LUA_TTABLE);
-    lua_settop(L, index + 1); /* index + 1: leaves */
+    lua_settop(L, index + 1); /* Reserve the slot index + 1 for `leaves`. */
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, index, names, "tx:near")) >= 0; lua_pop(L, 1)) {
         switch (i) {
@@ -160,7 +162,7 @@ static void read_options(lua_State *L, int index, struct near *n)
 
 /* ---- Areas ------------------------------------------------------------------------------- */
 
-/* Areas with room: those of the wanted one's category, and others. */
+/* Collects areas with enough free places, separated by whether they have the requested category. */
 struct near_areas {
     const struct store *store;
     const struct event *ev;
@@ -183,8 +185,8 @@ static void look_at_area(struct near_areas *n, uint32_t number)
     }
 }
 
-/* Goes from the wanted area outwards, in the order of the chart: a chart does not tell where areas
- * are. Returns how many were looked at. */
+/* Searches outwards from the requested area in chart order, because areas have no coordinates.
+ * Returns the number of areas examined. */
 static uint32_t look_at_areas(struct near_areas *n, uint32_t wanted)
 {
     uint32_t areas = chart_areas(n->ev->chart), looked = 0;
@@ -204,7 +206,7 @@ static uint32_t look_at_areas(struct near_areas *n, uint32_t wanted)
     return looked;
 }
 
-/* tx:near(area, count[, most]) -> list of other areas with as many free places */
+/* tx:near(area, count[, most]) returns other areas that have at least `count` free places. */
 static int near_areas(lua_State *L, const struct object *area)
 {
     lua_Integer count = luaL_checkinteger(L, 3);
@@ -225,7 +227,7 @@ static int near_areas(lua_State *L, const struct object *area)
     return 1;
 }
 
-/* tx:near(seat, count[, options]) -> list of lists of seats */
+/* tx:near(seat, count[, options]) returns a list of blocks, each a list of seats. */
 int tx_near(lua_State *L)
 {
     uint32_t event, seat;

@@ -1,8 +1,9 @@
-/* See house.h. The host is an ordinary Lua state with all its libraries; the policy runs in
- * its own sandboxed state, exactly as on a node, over an ordinary store.
+/* Implements the test fixture library for policy specs. The host is an ordinary Lua state with all
+ * standard libraries. The policy runs in its own sandboxed state on a real store, exactly as on a
+ * node.
  *
- * Everything that must outlive an error of the host's Lua (a longjmp) belongs to a userdata
- * with __gc. Between store_group_begin and store_group_commit nothing of the host is called. */
+ * Every C resource belongs to a userdata with __gc, so an error in the host cannot leak it. The
+ * host is never called between store_group_begin() and store_group_commit(). */
 #include "policy/trial/house.h"
 
 #include <lauxlib.h>
@@ -146,7 +147,8 @@ static int store_gc(lua_State *L)
     return 0;
 }
 
-/* The list of words at `index` as spans; they live as long as the list. [-0, +1] */
+/* Converts the list of strings at `index` to spans, which are valid as long as the list. [-0,
+ * +1] */
 static struct span *check_words(lua_State *L, int index, size_t *count)
 {
     luaL_checktype(L, index, LUA_TTABLE);
@@ -171,7 +173,8 @@ struct user_box {
     const char *roles[ROLES_MAX + 1];
 };
 
-/* {name=, access=, roles=} at `index`; strings live as long as the table. [-0, +1] */
+/* Reads the user {name=, access=, roles=} at `index`. Its strings are valid as long as the table.
+ * [-0, +1] */
 static struct policy_user *check_user(lua_State *L, int index)
 {
     struct user_box *u = lua_newuserdatauv(L, sizeof *u, 0);
@@ -217,7 +220,7 @@ static void end_entry(struct store_box *b)
     store_group_commit(b->store);
 }
 
-/* One effect as a transaction of the open entry. */
+/* Applies one effect as its own transaction in the open log entry. */
 static int do_alone(struct store_box *b, const struct effect *f, struct error *e)
 {
     store_tx_begin(b->store);
@@ -230,7 +233,7 @@ static int do_alone(struct store_box *b, const struct effect *f, struct error *e
     return rc;
 }
 
-/* What the programs of the cluster can read; without a level all nodes run this program. */
+/* Sets the cluster's feature level, which determines the effects that may be written. */
 static void set_level(struct store_box *b, lua_Integer level)
 {
     const char bytes[4] = { (char)level, 0, 0, 0 };
@@ -242,7 +245,7 @@ static void set_level(struct store_box *b, lua_Integer level)
     end_entry(b);
 }
 
-/* store([level]) */
+/* store([level]) returns an empty store. By default, all features are enabled. */
 static int core_store(lua_State *L)
 {
     lua_Integer level = luaL_optinteger(L, 1, UINT8_MAX);
@@ -258,7 +261,7 @@ static int core_store(lua_State *L)
     return 1;
 }
 
-/* As the service carries one request out, in an entry of its own. */
+/* Runs b->call as the service would, using a separate log entry if it is a write. */
 static void run_request(struct store_box *b, struct policy *p, const struct policy_user *user,
                         uint64_t now_ms)
 {
@@ -339,7 +342,7 @@ static int store_expire(lua_State *L)
         begin_entry(b, now_ms);
         some = policy_expire(vm->policy, b->store, now_ms, b->index, 256, keep_expired, b);
         end_entry(b);
-    } while (some > 0); /* a hook may have made holds that are over already */
+    } while (some > 0); /* A hook may have created holds that are already due. */
     for (bool begin = true; !done; begin = false) {
         begin_entry(b, now_ms);
         done = policy_tick(vm->policy, b->store, now_ms, b->index, begin, keep_expired, b);
@@ -409,7 +412,7 @@ static int store_check_all(lua_State *L)
     return 1;
 }
 
-/* ---- Looking ------------------------------------------------------------------------------- */
+/* ---- Inspecting the store -------------------------------------------------------------------- */
 
 static const struct event *check_event(lua_State *L, const struct store_box *b)
 {
@@ -512,7 +515,8 @@ static void push_rows(lua_State *L, const struct event *ev)
     }
 }
 
-/* {number=, rows={ {name, section, [i]={label, ...}} }, areas={ {label, category, capacity} }} */
+/* store:plan(event_id) returns {number=, rows={{name=, section=, [i]={label=, ...}}},
+ * areas={{label=, category=, capacity=}}}. */
 static int store_plan(lua_State *L)
 {
     const struct store_box *b = store_check_box(L);
@@ -558,7 +562,8 @@ static int core_bundle(lua_State *L)
     const char *path = luaL_checkstring(L, 1);
     struct error e;
     error_clear(&e);
-    struct store_box *owner = lua_newuserdatauv(L, sizeof *owner, 0); /* frees the bytes */
+    /* This userdata only owns the buffer, so that it is freed even after an error. */
+    struct store_box *owner = lua_newuserdatauv(L, sizeof *owner, 0);
     memset(owner, 0, sizeof *owner);
     luaL_setmetatable(L, STORE_NAME);
     if (policy_files_read(path, &owner->scratch, &e) != 0) {
@@ -568,7 +573,7 @@ static int core_bundle(lua_State *L)
     return 1;
 }
 
-/* One file's text as a bundle. */
+/* bundle_of(text) returns a bundle whose policy.lua is `text`. */
 static int core_bundle_of(lua_State *L)
 {
     struct span text = check_span(L, 1);

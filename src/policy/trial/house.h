@@ -1,25 +1,29 @@
-/* The policy VM and the store as a library of plain Lua: what lua/usher/test stands on.
+/* A Lua library that exposes the policy VM and the store to policy specs. lua/usher/test is built
+ * on it. It is linked into `usher policy test`, and built as usher_house.so for plain busted.
  *
- *   local core = require "usher.house"
+ * Functions of `require "usher.house"`:
+ * - json is the json library that policies use.
+ * - bundle(path) returns a file or folder as a bundle, or nil, message, hint.
+ * - bundle_of(text) returns a bundle with this text as its policy.lua.
+ * - duration(text) returns a duration such as "15m" in milliseconds, or nothing.
+ * - vm() returns a policy VM with the default policy.
+ * - store([level]) returns an empty store with this feature level.
  *
- *   core.json                            the `json` of policies
- *   core.bundle(path) -> bytes           a file or folder as a bundle; nil, message, hint
- *   core.time(text) -> ms | nil          "2026-05-01 10:00", UTC
- *   core.vm() -> vm                      a policy VM with the default policy
- *   vm:load(bytes|nil, version) -> true  nil: the default policy; or nil, message
- *   vm:seed(n)                           randomness from here on
- *   core.store() -> store                an empty one
- *   store:run(vm, words, now_ms, user) -> true, json, order, order2
- *                                      | false, code, message, hint, fields
- *       one command as its own entry of the log; user {name=, access=, roles={...}}
- *   store:expire(vm, now_ms) -> n        every hold whose time has come
- *   store:record(bytes, version, now_ms, author)   as `policy deploy` leaves it
- *   store:emits() -> list of {name, json}          of the last command
- *   store:plan(event) -> plan | nil      rows of seats, areas; event numbers for status()
- *   store:status(event, seat) -> "free" ...        store:owner(event, seat) -> order, customer
- *   store:area(event, area) -> held, booked        store:check() -> true | nil, message
+ * Methods of a VM:
+ * - load(bundle, version) returns true, or nil, message. A nil bundle means the default policy.
+ * - seed(n) reseeds the random number generator.
  *
- * Hosted by the program (`usher policy test`), and built as usher_house.so for plain busted. */
+ * Methods of a store:
+ * - run(vm, args, now_ms, user) runs a command in its own log entry. The user is {name=, access=,
+ *   roles={...}}. It returns true, json, order, order2 or false, code, message, hint, fields.
+ * - expire(vm, now_ms) expires the holds that are due and returns their number.
+ * - record(bundle, version, now_ms, author, sha256) stores a policy as `policy deploy` does.
+ * - emits() returns the list of {name=, json=} that the last command emitted.
+ * - plan(event_id) returns the event's number, rows and areas, or nothing.
+ * - status(event, seat) returns "free", "held" and so on. Both arguments are numbers from plan().
+ * - owner(event, seat) returns the order and customer.
+ * - area(event, area) returns the numbers of held and booked places.
+ * - check() verifies the store's invariants and returns true, or nil, message. */
 #ifndef USHER_POLICY_HOUSE_H
 #define USHER_POLICY_HOUSE_H
 

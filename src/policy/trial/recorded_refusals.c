@@ -1,4 +1,4 @@
-/* See recorded_refusals.h. */
+/* Encodes and decodes the records of rejected requests. */
 #include "policy/trial/recorded_refusals.h"
 
 #include "base/error.h"

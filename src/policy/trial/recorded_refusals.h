@@ -1,10 +1,12 @@
-/* Refused requests that are not in the log (they came without a request id), as the leader
- * records them for rehearsals: which state each met, and what it was told.
+/* The format in which the leader records rejected requests for rehearsals. It covers those without
+ * a request ID, which are not in the log.
  *
- * A record: u32 length of the rest, u64 checksum (XXH3 of what follows it), then varints index,
- * position, time in ms, u64 digest, u8 code, and as length and bytes: user, argv as in
- * entry_tx. It met the state before transaction `position` of entry `index`; the digest of
- * that state tells whether a rebuilt one is the same. */
+ * A record consists of a u32 length of the rest, a u64 checksum (XXH3 of what follows), the varints
+ * index, position and time in ms, a u64 digest, a u8 error code, and the length-prefixed user and
+ * argv (as in entry_tx).
+ *
+ * The request saw the state before transaction `position` of log entry `index`. The digest verifies
+ * that a rebuilt state is the same. */
 #ifndef USHER_POLICY_RECORDED_REFUSALS_H
 #define USHER_POLICY_RECORDED_REFUSALS_H
 
@@ -18,7 +20,8 @@ struct refusal {
 };
 
 void refusal_put(struct buf *out, const struct refusal *r);
-/* False at the end, or where a record is cut or damaged: nothing behind it is read. */
+/* Reads the next record. Returns false at the end of the data or at a truncated or damaged record,
+ * after which the caller must stop reading. */
 bool refusal_next(struct reader *r, struct refusal *out);
 
 #endif

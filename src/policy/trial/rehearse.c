@@ -1,17 +1,15 @@
-/* See rehearse.h.
+/* Replays recorded requests against a candidate policy.
  *
- *   count what there is -> for each entry: begin its group -> before each transaction: judge
- *   the refusals that met this state, then the transaction's own request -> apply what was
- *   recorded -> next
+ * Before each transaction in the log, the candidate evaluates the rejected requests that saw this
+ * state, and then the transaction's own request. Its effects are always undone and the recorded
+ * effects applied instead, so every request sees the state that it originally saw.
  *
- * A judged request is always undone: the next one meets the state that it met when it was
- * recorded, whatever the candidate would have made of the one before. Refusals come from the
- * log when they carried a request id, else from the leader's file; a refusal of the file is
- * judged only when the digest of the state is that which it met, else it is counted as not
- * rebuilt.
+ * Rejections come from the log if they had a request ID, and otherwise from the leader's file. One
+ * from the file is evaluated only if the state's digest matches the recorded one. Otherwise it is
+ * counted as `not_rebuilt`.
  *
- * R1 after each entry the digest is what the next entry says it was
- * R2 a judged request leaves the digest as it was */
+ * R1: After each entry, the digest equals the one that the next entry expects.
+ * R2: Evaluating a request does not change the digest. */
 #include "policy/trial/rehearse.h"
 
 #include <stdlib.h>
@@ -33,19 +31,21 @@ struct rehearsal {
     struct call call;
     struct policy_answer answer;
     struct outcome_reader reader;
-    struct buf effects; /* of the request that was judged */
+    struct buf effects; /* The effects of the request that was just evaluated. */
     struct buf scratch;
     struct span *words;
-    struct refusal *refusals; /* by index and position */
+    struct refusal *refusals; /* Sorted by log index and position. */
     size_t refusals_count, refusals_at;
-    struct error lacks; /* why the candidate does not know the request; code 0: it does */
-    uint64_t skip;      /* requests still to pass over, for --last */
+    /* The error from parsing the request with the candidate's commands, or code 0. */
+    struct error lacks;
+    uint64_t skip; /* Number of requests still to skip for --last. */
     struct report report;
 };
 
 /* ---- Requests ------------------------------------------------------------------------ */
 
-/* Words of an encoded argv; 0 when it holds none (housekeeping) or makes no sense. */
+/* Decodes an encoded argument list into the rehearsal's array and returns its length. Returns 0 for
+ * a malformed list or an internal transaction without arguments. */
 static size_t split_words(struct rehearsal *h, struct span argv)
 {
     struct reader r;
@@ -60,8 +60,9 @@ static size_t split_words(struct rehearsal *h, struct span argv)
     return r.failed ? 0 : (size_t)n;
 }
 
-/* Whether an argv is a request that policies decide: parsed into h->call when it is. One that was
- * understood when it came, and is not by the candidate's commands, would be refused (h->lacks). */
+/* Returns whether `argv` is a request that policies decide, and if so parses it into h->call. If
+ * the candidate's commands cannot parse it, it still counts as a request and the error is saved as
+ * its outcome. */
 static bool is_request(struct rehearsal *h, struct span argv)
 {
     error_clear(&h->lacks);
@@ -94,7 +95,7 @@ static struct policy_user find_user(const struct rehearsal *h, struct span name)
     return user;
 }
 
-/* h->call under the candidate; the state is as before afterwards (R2). */
+/* Evaluates h->call under the candidate policy and then undoes its effects (R2). */
 static void judge_call(struct rehearsal *h, const struct policy_user *user, uint64_t time_ms,
                        uint64_t index, struct outcome *out)
 {
@@ -131,7 +132,7 @@ static void rehearse_one(struct rehearsal *h, struct span argv, struct span user
     report_decision(&h->report, argv, time_ms, index, was, &now);
 }
 
-/* ---- Refusals of the leaders' files -------------------------------------------------- */
+/* ---- Rejections from the leaders' files ------------------------------------------------------ */
 
 static int compare_refusals(const void *a, const void *b)
 {
@@ -206,8 +207,8 @@ static bool comes_before(const struct refusal *r, uint64_t index, uint32_t posit
     return r->index < index || (r->index == index && r->position <= position);
 }
 
-/* Inside the open group of entry `index`: those that met the state before transaction
- * `position`. */
+/* Replays the rejections that saw the state before transaction `position` of log entry `index`. The
+ * entry's group must be open. */
 static void judge_refusals_here(struct rehearsal *h, uint64_t index, uint32_t position)
 {
     while (h->refusals_at < h->refusals_count &&
@@ -216,7 +217,7 @@ static void judge_refusals_here(struct rehearsal *h, uint64_t index, uint32_t po
     }
 }
 
-/* Between entries: those that met the state before entry `index`. */
+/* Replays the rejections that precede log entry `index`. No group may be open. */
 static void judge_refusals_between(struct rehearsal *h, uint64_t index)
 {
     while (h->refusals_at < h->refusals_count && h->refusals[h->refusals_at].index < index) {
@@ -296,7 +297,7 @@ static int rehearse_entry(struct rehearsal *h, uint64_t index, struct span bytes
     return 0;
 }
 
-/* How many requests there are, so that --last knows where to begin. */
+/* Counts the requests to replay, so that --last can compute how many to skip. */
 static uint64_t count_requests(struct rehearsal *h, struct span entries)
 {
     struct reader all, r;
@@ -330,7 +331,7 @@ static int rehearse_entries(struct rehearsal *h, struct span entries, struct err
     int rc = 0;
     uint64_t from = store_index(h->s);
     reader_init(&r, entries.data, entries.len);
-    /* What met a state before the first that we have cannot be rebuilt. */
+    /* The state for rejections that precede the starting state cannot be rebuilt. */
     while (h->refusals_at < h->refusals_count && h->refusals[h->refusals_at].index <= from) {
         const struct refusal *f = &h->refusals[h->refusals_at++];
         h->report.not_rebuilt += is_request(h, f->argv) && is_wanted(h, f->time_ms) ? 1 : 0;
@@ -350,7 +351,7 @@ static int rehearse_entries(struct rehearsal *h, struct span entries, struct err
     return rc;
 }
 
-/* ---- The whole ----------------------------------------------------------------------- */
+/* ---- Running a rehearsal --------------------------------------------------------------------- */
 
 static int open_candidate(struct rehearsal *h, struct error *e)
 {

@@ -1,5 +1,5 @@
-/* Rehearsal: recorded requests judged again by a candidate policy, each from the state that
- * it met. Pure computation over a store of its own: for a worker thread. */
+/* A rehearsal replays recorded requests under a candidate policy, each against the state that it
+ * originally saw. It uses its own store and does no I/O, so it can run on a background thread. */
 #ifndef USHER_POLICY_REHEARSE_H
 #define USHER_POLICY_REHEARSE_H
 
@@ -7,10 +7,10 @@
 
 #include "policy/policy.h"
 
-#define REHEARSE_EXAMPLES 20 /* changed decisions that are shown one by one */
-#define REHEARSE_RULES    64 /* rules that are counted apart */
+#define REHEARSE_EXAMPLES 20 /* Maximum number of changed decisions listed individually. */
+#define REHEARSE_RULES    64 /* Maximum number of rules counted separately. */
 
-/* What a user may do, as the profile says today (the log keeps names only). */
+/* A user's permissions according to the current profile, because the log stores only names. */
 struct rehearse_user {
     struct span name;
     int access;
@@ -18,23 +18,25 @@ struct rehearse_user {
 };
 
 struct rehearse_options {
-    struct span bundle; /* the candidate */
-    uint64_t last;      /* judge only the last so many, 0: all */
-    uint64_t since_ms;  /* ... and only from then on */
+    struct span bundle; /* The candidate policy. */
+    uint64_t last;      /* Replay only this many of the newest requests, or all if 0. */
+    uint64_t since_ms;  /* Replay only requests from this time on. */
     const struct rehearse_user *users;
     size_t users_count;
-    int other_access;       /* of users that are not in the list */
-    struct span refusals;   /* records of recorded_refusals.h, in any order */
-    const char *venue_zone; /* as in policy_options */
+    int other_access;       /* Access level of users who are not in the list. */
+    struct span refusals;   /* Recorded rejections, in any order. */
+    const char *venue_zone; /* See policy_options. */
     const atomic_bool *stop;
-    void (*pace)(void *arg); /* NULL, or called before each request: may sleep */
+    void (*pace)(void *arg); /* Called before each request unless it is NULL. It may sleep. */
     void *arg;
 };
 
-/* `s` is the state before the first of `entries` (varint index, bytes each) and is moved
- * through them. Appends the report, a JSON object (docs/policy.md), to `json`. ERR_BADARG: the
- * candidate does not load, with file and line. ERR_CORRUPT: the entries do not fit the state.
- * ERR_CANCELED: stopped. */
+/* Runs a rehearsal and appends its report (see docs/guides/deploy-policy.md) to `json`. `entries`
+ * is a sequence of varint index and length-prefixed bytes. `s` must be the state before the first
+ * entry, and the entries are applied to it.
+ *
+ * Returns ERR_BADARG, with file and line, if the candidate does not load, ERR_CORRUPT if the
+ * entries do not match the state, and ERR_CANCELED if `stop` was set. */
 int rehearse(struct store *s, struct span entries, const struct rehearse_options *o,
              struct buf *json, struct error *e);
 

@@ -1,4 +1,4 @@
-/* See rehearse_outcome.h. */
+/* Computes the seats, money and hold time that a transaction's effects amount to. */
 #include "policy/trial/rehearse_outcome.h"
 
 #include <stdio.h>
@@ -25,8 +25,9 @@ static void add_shape(struct outcome *out, const struct effect *f)
     }
 }
 
-/* The newest is nearly always the one. An order that is live before the transaction begins with
- * what it has: o->s must be the state before. Valid until the next call. */
+/* Returns the running totals of an order, starting from its state before the transaction. The
+ * search runs backwards, because the newest entry almost always matches. The pointer is valid until
+ * the next call. */
 static struct bill *bill_of(struct outcome_reader *o, struct span id)
 {
     struct bill *bills = (void *)o->bills.data;
@@ -50,7 +51,7 @@ static struct bill *bill_of(struct outcome_reader *o, struct span id)
     return (struct bill *)(void *)(o->bills.data + o->bills.len - sizeof first);
 }
 
-/* An effect says what the whole order comes to from then on: the difference counts. */
+/* Sets an order's new totals and adds the difference from its previous totals to the outcome. */
 static void charge_order(struct outcome_reader *o, struct span id, int64_t seats, int64_t price,
                          struct outcome *out)
 {
@@ -61,7 +62,8 @@ static void charge_order(struct outcome_reader *o, struct span id, int64_t seats
     b->price = price;
 }
 
-/* A refused confirm loses the order: a confirm counts all of it. */
+/* Adds the whole order to the outcome. A confirmation counts in full, because rejecting it would
+ * lose the entire sale. */
 static void charge_whole(struct bill *b, struct outcome *out)
 {
     if (!b->counted) {
@@ -75,14 +77,14 @@ static void charge_places(struct outcome_reader *o, const struct effect *f, stru
 {
     int64_t before = bill_of(o, f->id)->price;
     charge_order(o, f->id, seats_of(f->places, f->places_count), f->price, out);
-    if (f->id2.len > 0) { /* an exchange keeps the sum of both */
+    if (f->id2.len > 0) { /* A swap preserves the combined price of both orders. */
         struct bill other = *bill_of(o, f->id2);
         charge_order(o, f->id2, other.seats, other.price + before - f->price, out);
     }
 }
 
-/* What is given back, or becomes an order of its own, does not count: only what a hook makes of the
- * price afterwards. */
+/* Updates the running totals for a release or split without changing the outcome. Only a price
+ * change that a hook makes afterwards counts. */
 static void give_back(struct outcome_reader *o, const struct effect *f)
 {
     struct bill *b = bill_of(o, f->id);

@@ -1,4 +1,4 @@
-/* What a decision amounts to: one that was recorded, or what a rehearsed request would be given. */
+/* Summarizes the outcome of a recorded or rehearsed request, so that the two can be compared. */
 #ifndef USHER_POLICY_REHEARSE_OUTCOME_H
 #define USHER_POLICY_REHEARSE_OUTCOME_H
 
@@ -10,35 +10,35 @@
 
 struct outcome {
     int code;
-    uint64_t shape;       /* hash of the places, without ids */
-    int64_t seats, money; /* what it adds to the orders it is about */
-    uint64_t hold_ms;     /* until when held, 0: not */
+    uint64_t shape;       /* A hash of the places involved, excluding order IDs. */
+    int64_t seats, money; /* The seats and money that the request adds to its orders. */
+    uint64_t hold_ms;     /* The hold's expiry time, or 0 if it is not a hold. */
     char rule[RULE_BYTES];
     char message[ERROR_MESSAGE_BYTES];
 };
 
-/* An order that the transaction which is read is about, and what it comes to so far. */
+/* The running totals of one order while a transaction's effects are read. */
 struct bill {
-    uint64_t order; /* hash of its id */
+    uint64_t order; /* A hash of the order's ID. */
     int64_t seats, price;
-    bool counted; /* the outcome has all of it, not only what was added */
+    bool counted; /* The outcome includes the whole order, not only what was added. */
 };
 
-/* Zeroed but for the store, then outcome_reader_free(). */
+/* Working memory for outcome_add(). Zero it, set `s`, and free it with outcome_reader_free(). */
 struct outcome_reader {
     const struct store *s;
     struct buf scratch;
-    struct buf bills;  /* of struct bill */
-    struct bill spare; /* in place of one for which there is no memory */
-    bool no_memory;    /* an outcome is not to be relied on */
+    struct buf bills;  /* An array of struct bill. */
+    struct bill spare; /* Used as a placeholder when memory runs out. */
+    bool no_memory;    /* Memory ran out, so the outcomes are unreliable. */
 };
 void outcome_reader_free(struct outcome_reader *o);
 
-/* Adds what the encoded effects of one transaction amount to, o->s being the state before it; ids,
- * which are random, do not count. */
+/* Adds the encoded effects of one transaction to `out`. o->s must be the state before the
+ * transaction. Order IDs are random, so they are ignored. */
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out);
 
-/* A refusal with its text and fields (the members of a JSON object, of which `rule` is kept). */
+/* Records a rejection in `out`. `message` must point to ERROR_MESSAGE_BYTES bytes. */
 void outcome_refuse(struct outcome *out, int code, const char *message, struct span rule);
 
 #endif

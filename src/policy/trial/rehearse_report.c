@@ -1,4 +1,4 @@
-/* See rehearse_report.h. */
+/* Compares recorded and rehearsed outcomes, and formats the totals as JSON. */
 #include "policy/trial/rehearse_report.h"
 
 #include <stdio.h>
@@ -32,7 +32,7 @@ static void count_rule(struct report *r, const struct outcome *now, const struct
     add_decision(&r->rules[i].t, was->seats, was->money);
 }
 
-/* The request as one would type it, cut where it is long. */
+/* Writes the field "command" with the request as it would be typed, truncated if it is long. */
 static void put_words(struct span argv, struct buf *out)
 {
     struct reader r;
@@ -80,7 +80,8 @@ static void put_example(struct report *r, struct span argv, uint64_t index,
     buf_put_u8(b, '}');
 }
 
-/* True when the decision is another one. */
+/* Adds a difference between the outcomes to the report's totals. Returns false if they are
+ * equal. */
 static bool compare_decisions(struct report *r, const struct outcome *was,
                               const struct outcome *now)
 {

@@ -1,4 +1,5 @@
-/* tx: charts, events, policies, forgetting: what operators' commands need. */
+/* The `tx` methods for operator commands: managing events, dropping orders and anonymizing
+ * customers. */
 #include <lauxlib.h>
 
 #include "policy/objects/object.h"
@@ -21,7 +22,8 @@ enum event_field {
 static const char *const event_names[] = { "id",       "chart", "attributes", "ruleset",
                                            "currency", "open",  NULL };
 
-/* Reads {id=, chart=, ...} at `index` into the effect, and which were given. */
+/* Reads the table {id=, chart=, ...} at `index` into the effect, and marks the given fields in
+ * f->set. */
 static void read_event(lua_State *L, int index, struct effect *f, const char *what)
 {
     luaL_checktype(L, index, LUA_TTABLE);
@@ -62,7 +64,8 @@ static void check_ruleset(lua_State *L, struct span name)
     }
 }
 
-/* The number the store expects for the next event: one more than the newest ever. */
+/* tx:event_put{id=, chart=, ...} creates an event with the next unused event number, and returns
+ * it. */
 static int tx_event_put(lua_State *L)
 {
     object_check_tx(L);
@@ -86,7 +89,7 @@ static int tx_event_set(lua_State *L)
     if (f.set & SET_RULESET) {
         check_ruleset(L, f.ruleset);
     }
-    vm_push_span(L, ev->id); /* the event moves in memory */
+    vm_push_span(L, ev->id); /* Copy the ID, because the effect can move the event in memory. */
     f.id = vm_to_span(L, -1);
     do_effect(L, &f);
     object_push_event(L, store_event(vm_store(L), f.id));
@@ -123,7 +126,8 @@ static bool count_one(void *arg, const struct order *o)
     return true;
 }
 
-/* tx:forget(customer[, replacement]) -> new id, number of orders */
+/* tx:forget(customer[, replacement]) anonymizes a customer. Returns the replacement ID and the
+ * number of orders affected. */
 static int tx_forget(lua_State *L)
 {
     object_check_tx(L);
@@ -145,7 +149,8 @@ static int tx_forget(lua_State *L)
     return 2;
 }
 
-/* tx:forget_kept(customer, replacement) -> whether the hook `forget` has found anything */
+/* tx:forget_kept(customer, replacement) runs the policy's `forget` hook, and returns whether it
+ * found any data. */
 static int tx_forget_kept(lua_State *L)
 {
     struct policy *p = vm_of(L);

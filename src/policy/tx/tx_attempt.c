@@ -1,11 +1,11 @@
-/* tx:attempt and tx:used: what a part of a command may cost. */
+/* Implements tx:attempt and tx:used, which let a command manage its budget. */
 #include <lauxlib.h>
 
 #include "policy/objects/object.h"
 #include "policy/tx/tx_methods.h"
 
-/* tx:attempt(f, ...) -> true, ... | false, error: calls f(...). When it fails, or would use up
- * the budget, its effects are undone and the command goes on. */
+/* tx:attempt(f, ...) calls f(...) and returns true and its results. If f fails or would exhaust the
+ * budget, its effects are undone, and this returns false and the error. */
 static int tx_attempt(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -27,7 +27,7 @@ static int tx_attempt(lua_State *L)
     return lua_gettop(L);
 }
 
-/* tx:used() -> how much of the budget is used, in percent */
+/* tx:used() returns the percentage of the budget that has been used. */
 static int tx_used(lua_State *L)
 {
     object_check_tx(L);

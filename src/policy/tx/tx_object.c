@@ -1,4 +1,4 @@
-/* The object `tx`: its class, its fields, and where its methods are. */
+/* Creates the `tx` object, implements its fields and registers its methods. */
 #include <lauxlib.h>
 
 #include "policy/answer/answer_seats.h"
@@ -9,7 +9,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* tx.user: {name=, access=, roles={"x", x=true}}, made once per call. [-0, +1] */
+/* Pushes tx.user, {name=, access=, roles={"x", x=true}}, which is built once per call. [-0, +1] */
 static void push_user(lua_State *L)
 {
     struct policy *p = vm_of(L);
@@ -17,7 +17,7 @@ static void push_user(lua_State *L)
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->user_table.ref);
         return;
     }
-    /* For somebody who waits the command acts as a client without a name. */
+    /* While acting for a waiting customer, the command runs as an anonymous client. */
     const struct policy_user *user = p->with_codes ? NULL : p->user;
     int nobody = p->with_codes ? ACCESS_CLIENT : ACCESS_ADMIN;
     lua_createtable(L, 0, 3);
@@ -38,7 +38,7 @@ static void push_user(lua_State *L)
     p->user_table.epoch = p->epoch;
 }
 
-/* tx.policy: {version=, name=, rules={names}} [-0, +1] */
+/* Pushes tx.policy, {version=, name=, rules={names}}. [-0, +1] */
 static void push_policy(lua_State *L)
 {
     const struct loaded_policy *a = &vm_of(L)->active;
@@ -76,7 +76,7 @@ static bool push_field(lua_State *L, int field)
     }
 }
 
-/* tx[key] where `key` is no method. Upvalue 1: {name of a field = its number}. */
+/* Implements tx[key] for keys that are not methods. Upvalue 1 maps field names to their numbers. */
 static int tx_index(lua_State *L)
 {
     lua_pushvalue(L, 2);
@@ -107,8 +107,8 @@ void tx_open(lua_State *L, const luaL_Reg *more)
                                       looking,
                                       more };
     struct policy *p = vm_of(L);
-    /* There is one tx, so its __index is a table, which Lua looks into without a call: every
-     * command asks for a method. */
+    /* Every command looks up methods, so __index is a table, which Lua searches without a function
+     * call. The fields can be that table's fallback because there is only one tx. */
     lua_newtable(L);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         object_add_methods(L, lists[i]);

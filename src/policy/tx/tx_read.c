@@ -1,4 +1,4 @@
-/* tx: reading the store, and the call itself. Lists stop at LIST_MAX. */
+/* The `tx` methods that read the store. Lists are limited to LIST_MAX entries. */
 #include <lauxlib.h>
 
 #include "policy/objects/object.h"
@@ -7,9 +7,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* ---- Fields ---------------------------------------------------------------------- */
-
-/* ---- One object --------------------------------------------------------------------- */
+/* ---- Single lookups -------------------------------------------------------------------------- */
 
 static int tx_event(lua_State *L)
 {
@@ -82,7 +80,8 @@ static int tx_rulesets(lua_State *L)
     return 1;
 }
 
-/* tx:count(event, customer[, category]) -> held, booked */
+/* tx:count(event, customer[, category]) returns the customer's numbers of held and booked
+ * places. */
 static int tx_count(lua_State *L)
 {
     object_check_tx(L);
@@ -104,7 +103,7 @@ static int tx_count(lua_State *L)
     return 2;
 }
 
-/* tx:tickets(event, type) -> held, booked */
+/* tx:tickets(event, type) returns the numbers of held and booked tickets of this type. */
 static int tx_tickets(lua_State *L)
 {
     object_check_tx(L);
@@ -116,7 +115,7 @@ static int tx_tickets(lua_State *L)
     return 2;
 }
 
-/* tx:random([m,] n), as math.random. */
+/* tx:random([m,] n) works like math.random. */
 static int tx_random(lua_State *L)
 {
     object_check_tx(L);
@@ -126,10 +125,10 @@ static int tx_random(lua_State *L)
 
 /* ---- Lists ---------------------------------------------------------------------------- */
 
-/* How many orders tx:each_order reads at a time. */
+/* The number of orders that tx:each_order reads at a time. */
 #define EACH_PAGE 250
 
-/* The optional argument `limit` of a list. */
+/* Returns the optional `limit` argument at `index`, clamped to the range 0 to LIST_MAX. */
 static lua_Integer check_limit(lua_State *L, int index)
 {
     if (lua_isnoneornil(L, index)) {
@@ -142,9 +141,9 @@ static lua_Integer check_limit(lua_State *L, int index)
     return n < LIST_MAX ? n : LIST_MAX;
 }
 
-/* Ids are collected as Lua strings first: the callback may not raise through the store. */
+/* Collects IDs in a C buffer, because a store callback must not raise a Lua error. */
 struct collect {
-    struct buf ids; /* varint length, bytes */
+    struct buf ids; /* Each ID is prefixed by its length as a varint. */
     lua_Integer left;
 };
 
@@ -162,7 +161,7 @@ static bool collect_order(void *arg, const struct order *o) { return collect_id(
 
 static bool collect_key(void *arg, const struct kv *kv) { return collect_id(arg, kv->key); }
 
-/* Uses the VM's scratch, so that an error half-way leaks nothing. */
+/* Starts collecting in the VM's scratch buffer, so that a Lua error cannot leak memory. */
 static void collect_begin(lua_State *L, struct collect *c, lua_Integer limit)
 {
     buf_clear(&vm_of(L)->scratch);
@@ -170,12 +169,13 @@ static void collect_begin(lua_State *L, struct collect *c, lua_Integer limit)
     c->left = limit;
 }
 
-/* [-0, +1] What was collected as a list, each id as `push` makes it. MAY_RAISE */
+/* Pushes the collected IDs as a list, converting each one with `push`. [-0, +1] MAY_RAISE */
 static void push_collected(lua_State *L, const struct collect *c,
                            void (*push)(lua_State *L, struct span id))
 {
     struct reader r;
-    vm_of(L)->scratch = c->ids; /* which frees it, whatever is raised below */
+    /* Return the buffer to the VM before anything can raise an error. */
+    vm_of(L)->scratch = c->ids;
     if (c->ids.failed) {
         vm_refusef(L, ERR_NOMEM, "no memory for a list");
     }
@@ -198,7 +198,8 @@ static int order_status_arg(lua_State *L)
     return status;
 }
 
-/* tx:orders{customer=, event=, status=, since=, after=, limit=} -> list[, true: there are more] */
+/* tx:orders{customer=, event=, status=, since=, after=, limit=} returns the matching orders,
+ * followed by true if there are more. */
 static int tx_orders(lua_State *L)
 {
     static const char *const names[] = { "customer", "event", "status", "since",
@@ -228,13 +229,14 @@ static int tx_orders(lua_State *L)
     if (n <= limit) {
         return 1;
     }
-    lua_pushnil(L); /* the one that tells of more */
+    lua_pushnil(L); /* Remove the extra order that was read to detect further results. */
     lua_rawseti(L, -2, n);
     lua_pushboolean(L, 1);
     return 2;
 }
 
-/* The next order of tx:each_order. Upvalues: tx, the filter, a page of orders, where in it. */
+/* The iterator of tx:each_order. Its upvalues are tx, the filter, the current page of orders and
+ * the position in that page. */
 static int next_order(lua_State *L)
 {
     lua_Integer at = lua_tointeger(L, lua_upvalueindex(4)) + 1;
@@ -256,13 +258,14 @@ static int next_order(lua_State *L)
     return 1;
 }
 
-/* for order in tx:each_order{customer=, event=, status=, since=}: all of them, however many. */
+/* tx:each_order{customer=, event=, status=, since=} returns an iterator over all matching orders,
+ * without a limit. */
 static int tx_each_order(lua_State *L)
 {
     object_check_tx(L);
     luaL_checktype(L, 2, LUA_TTABLE);
     lua_settop(L, 2);
-    lua_newtable(L); /* a copy: the caller may use the filter again */
+    lua_newtable(L); /* Copy the filter, because the caller may reuse it. */
     lua_pushnil(L);
     while (lua_next(L, 2)) {
         lua_pushvalue(L, -2);
@@ -281,7 +284,7 @@ static int tx_each_order(lua_State *L)
     return 1;
 }
 
-/* tx:keys(prefix[, after[, limit]]) -> list */
+/* tx:keys(prefix[, after[, limit]]) returns a list of keys from the policy's data. */
 static int tx_keys(lua_State *L)
 {
     object_check_tx(L);
@@ -299,7 +302,7 @@ static int tx_keys(lua_State *L)
     return 1;
 }
 
-/* tx:charts([after[, limit]]) -> list of ids */
+/* tx:charts([after[, limit]]) returns a list of chart IDs. */
 static int tx_charts(lua_State *L)
 {
     object_check_tx(L);
@@ -314,7 +317,7 @@ static int tx_charts(lua_State *L)
     return 1;
 }
 
-/* tx:events([after[, limit]]) -> list */
+/* tx:events([after[, limit]]) returns a list of events. */
 static int tx_events(lua_State *L)
 {
     object_check_tx(L);
@@ -332,9 +335,9 @@ static int tx_events(lua_State *L)
     return 1;
 }
 
-/* ---- Policies ---------------------------------------------------------------------------- */
+/* ---- Raw JSON -------------------------------------------------------------------------------- */
 
-/* tx:raw(text): JSON text to be part of an answer as it is. */
+/* tx:raw(text) wraps JSON text so that a response includes it verbatim. */
 static int tx_raw(lua_State *L)
 {
     object_check_tx(L);
@@ -343,7 +346,7 @@ static int tx_raw(lua_State *L)
     struct error e;
     error_clear(&e);
     if (text.len == 0) {
-        text = span_of("null"); /* attributes or metadata that were never given */
+        text = span_of("null"); /* Attributes or metadata that were never set are empty. */
     }
     if (lua_json_check(text, &e) != 0) {
         return vm_refuse(L, &e);

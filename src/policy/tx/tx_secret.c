@@ -1,5 +1,6 @@
-/* tx:new_secret() -> secret, its SHA-256: for what is told once and kept as a hash. The transaction
- * is not run again by anybody, so that the secret is in no log. */
+/* Implements tx:new_secret(), which returns a random secret and its SHA-256 hash. The secret is
+ * shown once and only the hash is stored. Other nodes apply effects instead of rerunning the
+ * command, so the secret never enters the log. */
 #include <lauxlib.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +10,7 @@
 #include "policy/tx/tx_methods.h"
 #include "policy/vm/refuse.h"
 
-#define SECRET_BYTES 24 /* nobody guesses 192 bits, so a quick hash is enough */
+#define SECRET_BYTES 24 /* 192 bits cannot be guessed, so a fast hash is sufficient. */
 
 static int tx_new_secret(lua_State *L)
 {

@@ -1,4 +1,4 @@
-/* See refuse.h. */
+/* Raises rejections as Lua error values. */
 #include "policy/vm/refuse.h"
 
 #include <stdarg.h>

@@ -1,8 +1,8 @@
-/* Refusals: how a request ends that is not granted.
+/* Raises rejections, which end a request that is not granted.
  *
- * Every refusal, whether a rule's, a command's or the store's, is one kind of Lua value: a table
- * with `code`, `message`, `hint` and what else it knows (seat, rule, alternative). Scripts may
- * catch it with pcall; answer/refusal.c makes the answer of one that nobody catches.
+ * Every rejection, whether from a rule, a command or the store, is a Lua table with `code`,
+ * `message`, `hint` and optional details (seat, rule, alternative). Scripts may catch it with
+ * pcall. An uncaught rejection becomes the response.
  *
  * None of these functions returns. */
 #ifndef USHER_POLICY_REFUSE_H
@@ -16,7 +16,7 @@
 int vm_refuse(lua_State *L, const struct error *e) __attribute__((cold));
 int vm_refusef(lua_State *L, int code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4), cold));
-/* The answer names the seat as well. */
+/* Raises a rejection whose response also names the seat. */
 int vm_refuse_seat(lua_State *L, const struct error *e, struct span seat) __attribute__((cold));
 
 #endif

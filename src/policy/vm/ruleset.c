@@ -1,4 +1,4 @@
-/* See ruleset.h. */
+/* Looks up rulesets in a loaded policy. */
 #include "policy/vm/ruleset.h"
 
 #include "policy/vm/refuse.h"

@@ -1,4 +1,4 @@
-/* A loaded policy, and its rulesets: what the rules of an event are. */
+/* The C representation of a loaded policy and its rulesets. Each event uses one ruleset. */
 #ifndef USHER_POLICY_RULESET_H
 #define USHER_POLICY_RULESET_H
 
@@ -8,7 +8,7 @@
 #include "base/buf.h"
 #include "store/store.h"
 
-/* What rules judge. */
+/* The kinds of request that rules can evaluate. */
 enum verb {
     VERB_TAKE,
     VERB_CONFIRM,
@@ -21,7 +21,7 @@ enum verb {
 };
 extern const char *const rule_verbs[VERBS];
 
-/* When a policy's own functions run. */
+/* The points at which a policy's hook functions run. */
 enum hook {
     HOOK_TAKE,
     HOOK_CONFIRM,
@@ -31,41 +31,42 @@ enum hook {
     HOOK_EXPIRE,
     HOOK_SPLIT,
     HOOK_GIVE,
-    HOOK_TICK, /* from here on of no order, and the policy's own alone: once a minute */
+    /* Runs once a minute. This and later hooks belong to the policy as a whole, not to an order. */
+    HOOK_TICK,
     HOOK_FORGET,
     HOOKS
 };
 
-struct charges; /* policy/objects/orders/charges.h */
+struct charges; /* Defined in policy/objects/orders/charges.h. */
 
-/* References are those of luaL_ref(); LUA_NOREF: there is none. */
+/* The `int` fields are Lua registry references, with LUA_NOREF meaning that there is none. */
 struct ruleset {
-    char *name;              /* "" for the policy's own */
-    int ref;                 /* its Lua table */
-    int hooks[HOOKS];        /* functions */
-    int price;               /* function */
-    int charges_of;          /* function that says what is charged beside the prices */
-    struct charges *charges; /* or a list of it, owned; NULL: there is none */
-    bool judges[VERBS];      /* it has rules for the verb */
-    bool seat_rules;         /* one of them has a `seat` function */
-    bool overbook;           /* one of them lets areas exceed their capacity, and says how far */
-    uint64_t hold_ttl_ms;    /* how long a hold lasts by itself */
-    uint64_t hold_max_ms;    /* how long it may last in all */
+    char *name;              /* "" for the policy's default ruleset. */
+    int ref;                 /* The ruleset's Lua table. */
+    int hooks[HOOKS];        /* The hook functions. */
+    int price;               /* The price function. */
+    int charges_of;          /* The function that computes an order's charges. */
+    struct charges *charges; /* Alternatively, a fixed list of charges (owned), or NULL. */
+    bool judges[VERBS];      /* For each verb, whether any rule applies to it. */
+    bool seat_rules;         /* Some rule has a `seat` function. */
+    bool overbook; /* Some rule lets areas exceed their capacity, and enforces its own limit. */
+    uint64_t hold_ttl_ms; /* Default duration of a hold. */
+    uint64_t hold_max_ms; /* Maximum total duration of a hold. */
 };
 
 struct loaded_policy {
     uint32_t version;
     char *name;
-    bool hooks;           /* one of its rulesets has a hook about orders */
-    int commands;         /* reference: {command's name = its table}, of the bundle alone */
-    bool any_command;     /* there are some */
-    struct ruleset *sets; /* the first is the policy's own */
-    size_t sets_count;    /* at least 1 */
+    bool hooks;   /* Some ruleset has an order hook. */
+    int commands; /* Registry reference to {name = command table} for the bundle's own commands. */
+    bool any_command;     /* The bundle defines at least one command. */
+    struct ruleset *sets; /* The first is the default ruleset. */
+    size_t sets_count;    /* At least 1. */
 };
 
-/* The ruleset of an event in the active policy. Raises CONFLICT when the policy lacks it. */
+/* Returns the event's ruleset in the active policy. Raises CONFLICT if the policy lacks it. */
 const struct ruleset *ruleset_of(lua_State *L, const struct event *ev);
-/* Whether the policy has a ruleset of that name; "" is its own. */
+/* Returns whether the policy has a ruleset with this name. "" names the default ruleset. */
 bool ruleset_exists(const struct loaded_policy *a, struct span name);
 
 #endif

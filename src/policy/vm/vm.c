@@ -1,4 +1,4 @@
-/* See vm.h. */
+/* Accessors for the state of the policy VM. */
 #include "policy/vm/vm.h"
 
 #include <lauxlib.h>

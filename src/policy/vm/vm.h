@@ -1,12 +1,13 @@
-/* The state of a policy VM that all rooms of this module share.
+/* The state of a policy VM, shared by all submodules of src/policy.
  *
- * What holds for every function of src/policy that takes a lua_State, unless it says otherwise:
+ * Unless its comment says otherwise, every function in src/policy that takes a lua_State follows
+ * these conventions:
  *
- * - It may raise. Raising leaves by longjmp, so no C resource is held across such a call: scratch
- *   memory is userdata on the Lua stack.
- * - It runs in the VM's coroutine, that is inside policy_load(), policy_evaluate() or
+ * - It may raise a Lua error. Errors unwind with longjmp, so callers must not hold C resources
+ *   across the call. Temporary memory is allocated as userdata on the Lua stack.
+ * - It runs in the VM's coroutine, that is, inside policy_load(), policy_evaluate() or
  *   policy_expire().
- * - [-a, +b] says how many values it takes from the stack, and how many it leaves there. */
+ * - [-a, +b] means that it pops a values from the Lua stack and pushes b values. */
 #ifndef USHER_POLICY_VM_H
 #define USHER_POLICY_VM_H
 
@@ -24,91 +25,95 @@ enum object_kind {
     OBJECT_AREA,
     OBJECT_PLACE,
     OBJECT_ORDER,
-    OBJECT_JSON, /* ready text, user value 1 */
+    OBJECT_JSON, /* Preformatted JSON text, stored in user value 1. */
     OBJECT_KINDS
 };
 
-/* What src/policy/objects keeps for itself. */
+/* Private state of src/policy/objects. */
 struct object_cache {
-    int classes[OBJECT_KINDS]; /* references: metatables */
-    int table;                 /* reference: one object for each name, most of them of this call */
+    int classes[OBJECT_KINDS]; /* Registry references to the metatable of each kind. */
+    /* Registry reference to the table that interns objects. Entries from earlier calls may
+     * remain. */
+    int table;
     size_t count;
-    uint64_t epoch; /* of the call that used it last */
+    uint64_t epoch; /* Epoch of the call that last used the cache. */
 };
 
-/* What src/policy/rules keeps for itself: functions of engine/rule_runner.lua (references), and
- * how deep rules and hooks are nested at the moment. */
+/* Private state of src/policy/rules: registry references to the functions of
+ * engine/rule_runner.lua, and the current nesting depths of rules and hooks. */
 struct judging {
     int judge, complete, filter, alternative, charges;
     int depth, hook_depth;
 };
 
-/* Events at which the call has given seats back (rules/freed_seats.h). Those beyond the last are
- * served when the next seat of theirs comes free. */
+/* The events at which the current call has released seats, whose waiting lists must be served. An
+ * event beyond this limit is served the next time one of its seats is released. */
 #define FREED_EVENTS_MAX 64
 struct freed_events {
     uint32_t event[FREED_EVENTS_MAX];
     uint32_t count;
 };
 
-/* The table tx.user, which src/policy/tx keeps for itself: made once per call. */
+/* The cached `tx.user` table, which src/policy/tx builds once per call. */
 struct user_table {
     int ref;
-    uint64_t epoch; /* of the call it was made for; 0: make it anew */
+    uint64_t epoch; /* Epoch of the call it was built for, or 0 to force a rebuild. */
 };
 
-/* Ids for the next orders, which policy_look_ahead() has drawn. */
+/* Order IDs that policy_look_ahead() has generated in advance. */
 struct drawn_ids {
     char ids[POLICY_LOOK_AHEAD][ORDER_ID_BYTES];
     size_t count;
 };
 
 struct policy {
-    struct sandbox sb;           /* first: vm_of() relies on it */
-    struct random random;        /* ids of orders, tx:random */
-    struct loaded_policy active; /* the policy that judges */
-    struct buf scratch;          /* for text of a single function: the next one overwrites it */
-    int tx;                      /* reference: the object that commands, rules and hooks get */
-    int event_start;             /* reference: the Lua function behind event.start */
-    const char *venue_zone;      /* as in policy_options */
-    char trace; /* its address is the registry's key for what rules said in a dry run */
+    struct sandbox sb;           /* Must be the first member, because vm_of() casts to it. */
+    struct random random;        /* Source of order IDs and tx:random. */
+    struct loaded_policy active; /* The policy that evaluates requests. */
+    struct buf scratch;          /* Temporary buffer that any function may overwrite. */
+    int tx;                      /* Registry reference to the `tx` object. */
+    int event_start;             /* Registry reference to the getter of event.start. */
+    const char *venue_zone;      /* See policy_options. */
+    char trace; /* Only the address is used, as the registry key of the dry-run trace. */
     struct object_cache objects;
     struct judging judging;
     struct drawn_ids drawn;
     struct user_table user_table;
 
-    /* The call being evaluated. */
-    uint64_t epoch;                 /* grows with every call: objects of older ones are dead */
-    struct store *store;            /* NULL: no call is running */
-    const struct call *call;        /* NULL: an order expires, or a waiting list is served */
-    const struct policy_user *user; /* who asks; NULL likewise */
-    uint64_t now_ms;                /* the entry's time, the same on every node */
-    uint64_t index;                 /* of the entry that the call may write */
+    /* The remaining fields describe the call being evaluated. */
+    uint64_t epoch;          /* Incremented for each call, which invalidates older objects. */
+    struct store *store;     /* NULL if no call is running. */
+    const struct call *call; /* NULL while expiring an order or serving a waiting list. */
+    const struct policy_user *user; /* The requesting user; NULL whenever `call` is. */
+    uint64_t now_ms;                /* The log entry's time, which is equal on all nodes. */
+    uint64_t index;                 /* Index of the log entry that the call may write. */
     struct policy_answer *out;
-    char answer_ids[2][ID_BYTES_MAX]; /* the orders that the answer names: `out` points here */
-    bool read_only;                   /* the command may not have effects */
-    bool dry_run;                     /* its effects will be undone */
-    bool wrote;                       /* it had some */
-    bool with_codes;                  /* tx:with_codes(): it acts for somebody who waits */
-    int64_t waiting_ms;               /* with_codes: since when they wait, -1: they do not */
+    char answer_ids[2][ID_BYTES_MAX]; /* Storage for out->order and out->order2. */
+    bool read_only;                   /* The command must not have effects. */
+    bool dry_run;                     /* The command's effects will be undone. */
+    bool wrote;                       /* The command has had effects. */
+    bool with_codes;    /* Set by tx:with_codes() while acting for a waiting customer. */
+    int64_t waiting_ms; /* If `with_codes`, the time at which the wait began, or -1. */
     struct freed_events freed;
 };
 
 static inline struct policy *vm_of(lua_State *L) { return (struct policy *)sandbox_of(L); }
 
-/* The store of the running call. Raises outside of one. */
+/* Returns the store of the current call. Raises an error if no call is running. */
 struct store *vm_store(lua_State *L);
 
-/* An id for a new order: 65 random bits. The store refuses a repetition. */
+/* Generates an ID of 65 random bits for a new order. The store rejects duplicates. */
 void vm_order_id(struct policy *p, char out[ORDER_ID_BYTES]);
 
-/* What the answer names as its index: an entry that is there, or that the call itself writes. */
+/* Returns the log index to report in the response: that of an existing entry, or of the entry that
+ * this call writes. */
 static inline uint64_t vm_index_shown(const struct policy *p)
 {
     return store_index_shown(p->store, p->dry_run);
 }
 
-/* "policy.lua:12", where the memory of a bundle ran out while it was loaded, as far as is known. */
+/* Returns the source location, such as "policy.lua:12", at which loading a bundle ran out of
+ * memory, or "policy.lua" if it is unknown. */
 const char *vm_place_of_memory(lua_State *L);
 
 #endif

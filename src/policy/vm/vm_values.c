@@ -1,10 +1,4 @@
-/* Refusals and plain values of the policy VM.
- *
- * Every refusal, whether a rule's, a command's or the store's, is one kind of Lua value: a
- * table with `code`, `message`, `hint` and what else the refusal knows (seat, rule,
- * alternative). Scripts may catch it with pcall; if none does, refusal_answer() turns
- * it into the answer. Any other error value is a bug in Lua code: INTERNAL, with file and
- * line as Lua reports them. */
+/* Converts and validates plain values that pass between C and the policy's Lua code. */
 #include "policy/vm/vm_values.h"
 
 #include <lauxlib.h>
@@ -16,12 +10,6 @@
 #include "base/text.h"
 #include "policy/vm/refuse.h"
 #include "sandbox/lua_json.h"
-
-/* ---- Raising ------------------------------------------------------------------ */
-
-/* ---- Error value -> answer ------------------------------------------------------ */
-
-/* ---- Values ----------------------------------------------------------------------- */
 
 int vm_misuse(lua_State *L, const char *fmt, ...)
 {

@@ -1,8 +1,8 @@
-/* Plain values between C and Lua: texts, numbers, durations, tables with named fields.
+/* Passes plain values between C and Lua: strings, numbers, durations and tables of named fields.
  *
- * The vm_check_ functions raise when a script gave something else; `what` names the value in the
- * error ("the label"). A span points into a string on the Lua stack and lives as long as it does.
- */
+ * The vm_check_ functions raise an error if a script passed the wrong kind of value. `what` names
+ * the value in the message, for example "the label". A returned span points into a Lua string and
+ * is valid as long as that string is reachable. */
 #ifndef USHER_POLICY_VM_VALUES_H
 #define USHER_POLICY_VM_VALUES_H
 
@@ -12,31 +12,32 @@
 #include "sandbox/sandbox.h"
 
 void vm_push_span(lua_State *L, struct span s); /* [-0, +1] */
-/* The string at `index`. A number there becomes a string in place. Does not raise. */
+/* Returns the string at `index`, converting a number in place. Does not raise. */
 struct span vm_to_span(lua_State *L, int index);
 
 struct span vm_check_span(lua_State *L, int index, const char *what);
 void vm_check_type(lua_State *L, int index, int type, const char *what);
 lua_Integer vm_check_integer(lua_State *L, int index, const char *what);
-/* In milliseconds, given as a whole number of them or as a text like "15m". */
+/* Returns a duration in milliseconds. The value may be an integer or a string such as "15m". */
 uint64_t vm_check_duration(lua_State *L, int index, const char *what);
-/* Valid JSON text of at most JSON_TEXT_BYTES_MAX; what is not is refused. */
+/* Returns the string at `index`. Raises a rejection unless it is empty or valid JSON of at most
+ * JSON_TEXT_BYTES_MAX bytes. */
 struct span vm_check_json(lua_State *L, int index, const char *what);
 
-/* The next field of a table argument: its place in `names`, which ends with NULL, or -1 at the end.
- * An unknown field raises and names the nearest. Use it like lua_next():
+/* Iterates over the fields of a table argument. Returns the position of the next field's name in
+ * the NULL-terminated list `names`, or -1 at the end. An unknown field raises an error that
+ * suggests the closest name. Use it like lua_next():
  *
  *     lua_pushnil(L);
  *     for (int i; (i = vm_fields_next(L, table, names, what)) >= 0; lua_pop(L, 1)) {
- *         the value is on top
- *     }
- */
+ *         the value is on top of the stack
+ *     } */
 int vm_fields_next(lua_State *L, int table, const char *const *names, const char *what);
 
-/* Raises a mistake of a script, as luaL_error() does, but names the innermost Lua function whatever
- * C functions are in between. Never returns. */
+/* Raises an error for a bug in a script. Unlike luaL_error(), it reports the location of the
+ * innermost Lua function even if C functions lie in between. Never returns. */
 int vm_misuse(lua_State *L, const char *fmt, ...) __attribute__((cold, format(printf, 2, 3)));
-/* Where the function at `index` is defined, "policy.lua:5". [-0, +0] */
+/* Writes where the function at `index` is defined, such as "policy.lua:5". [-0, +0] */
 void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES]);
 
 #endif

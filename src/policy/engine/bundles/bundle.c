@@ -1,4 +1,5 @@
-/* A bundle as bytes: for each file its name and text, both with a varint length before. */
+/* Serializes bundles. Each file is stored as its name and its text, both prefixed by a varint
+ * length. */
 #include "policy/policy.h"
 
 void policy_bundle_begin(struct buf *out) { buf_clear(out); }

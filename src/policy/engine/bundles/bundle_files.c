@@ -1,7 +1,7 @@
-/* See bundle_files.h. What is found is kept in one sorted list of names, then read.
+/* Reads a policy's files from disk and serializes them as a bundle, sorted by name.
  *
- * A lone file must not drag along whatever lies beside it (a config.lua with passwords): it
- * takes only the modules that it, or one of them, names in a `require "name"`. */
+ * A single file must not pull in unrelated neighbors, such as a config.lua with passwords. It
+ * includes only the modules that it names, directly or indirectly, in a `require "name"`. */
 #include "policy/engine/bundles/bundle_files.h"
 
 #include <ctype.h>
@@ -18,16 +18,16 @@
 #include "base/text_decode.h"
 #include "policy/policy.h"
 
-#define DEPTH_MAX 8 /* folders within folders; links may go in circles */
+#define DEPTH_MAX 8 /* Limits folder nesting, because symbolic links can form cycles. */
 
 struct bundle_file {
-    char *name; /* "seats/block.lua" */
+    char *name; /* Relative path, such as "seats/block.lua". */
     struct buf text;
 };
 
 struct files {
-    const char *path; /* as it was given: the folder, or a lone file */
-    const char *root; /* the folder all names are below */
+    const char *path; /* The folder or single file, as the user gave it. */
+    const char *root; /* The folder that the names are relative to. */
     struct bundle_file *list;
     size_t count;
 };
@@ -75,14 +75,14 @@ static bool ends_with(const char *name, const char *end)
     return a >= b && strcmp(name + a - b, end) == 0;
 }
 
-/* ---- A folder ----------------------------------------------------------------------- */
+/* ---- Reading a folder ------------------------------------------------------------------------ */
 
 static int is_wanted(const struct dirent *d)
 {
     return d->d_name[0] != '.' && !ends_with(d->d_name, "_spec.lua");
 }
 
-/* `prefix` is "" or ends with a slash. */
+/* Adds the Lua files under root/prefix, recursively. `prefix` is "" or ends with a slash. */
 static int add_folder(struct files *f, const char *prefix, int depth, struct error *e)
 {
     char folder[4096], path[4096], name[1024];
@@ -125,9 +125,10 @@ static int read_folder(struct files *f, struct error *e)
     return code;
 }
 
-/* ---- A file and what it requires ------------------------------------------------------ */
+/* ---- Reading a single file and its modules --------------------------------------------------- */
 
-/* The module named by a `require` that ends before `at`: its length, 0 when there is none. */
+/* Parses the quoted module name that follows the word `require`, starting at `at`. Returns its
+ * length, or 0 if there is none. */
 static size_t required_name(const char *at, const char *end, const char **name)
 {
     while (at < end && (isspace((unsigned char)*at) || *at == '(')) {
@@ -144,8 +145,8 @@ static size_t required_name(const char *at, const char *end, const char **name)
     return at < end && *at == quote ? (size_t)(at - *name) : 0;
 }
 
-/* Adds the module's file if there is one; a name that is none is told at the load, with the
- * line that asks for it. */
+/* Adds the module's file if it exists. A missing module is reported later, when the policy loads,
+ * with the line that requires it. */
 static int add_module(struct files *f, const char *module, size_t len, struct error *e)
 {
     char name[256], path[4096];
@@ -178,7 +179,8 @@ static int add_required(struct files *f, size_t i, struct error *e)
         at = memmem(at, (size_t)(end - at), "require", 7);
         if (at != NULL) {
             at += 7;
-            size_t len = required_name(at, end, &name); /* before `name` is read */
+            /* This must be a separate statement, because it sets `name`. */
+            size_t len = required_name(at, end, &name);
             code = add_module(f, name, len, e);
         }
     }
@@ -194,7 +196,7 @@ static int read_lone(struct files *f, const char *path, struct error *e)
     return code;
 }
 
-/* ---- Both ------------------------------------------------------------------------------- */
+/* ---- Building the bundle --------------------------------------------------------------------- */
 
 static int compare_names(const void *a, const void *b)
 {
@@ -224,7 +226,8 @@ static int make_bundle(struct files *f, struct buf *bundle, struct error *e)
     return 0;
 }
 
-/* An example of the program's own, for programs without their sources: "lua/policy/cinema". */
+/* Reads a compiled-in example such as "lua/policy/cinema", so that examples work without the source
+ * tree. Returns false if `path` names none. */
 static bool read_compiled_in(const char *path, struct buf *bundle)
 {
     char folder[256];

@@ -1,15 +1,15 @@
-/* A policy on disk (one .lua file, or a folder of them) as a bundle. Blocking: for start-up
- * and for the programs of a client, never for the loop. */
+/* Reads a policy (one .lua file or a folder) from disk as a bundle. This blocks, so use it only at
+ * startup and in client programs, never on the event loop. */
 #ifndef USHER_POLICY_BUNDLE_FILES_H
 #define USHER_POLICY_BUNDLE_FILES_H
 
 #include "base/buf.h"
 #include "base/error.h"
 
-/* A folder gives every .lua file in it and in its folders but the *_spec.lua; it must have a
- * policy.lua. A file gives itself, under the name policy.lua, and the modules beside it that
- * it requires. The same files make the same bytes everywhere. BADARG names the path and what
- * is wrong. */
+/* Reads the policy at `path` into `bundle`. A folder must contain policy.lua and contributes all
+ * .lua files below it except *_spec.lua. A single file is stored as policy.lua, together with the
+ * neighboring modules that it requires. The same files produce the same bytes on every machine. A
+ * BADARG error names the path and the problem. */
 int policy_files_read(const char *path, struct buf *bundle, struct error *e);
 
 #endif

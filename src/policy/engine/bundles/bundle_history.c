@@ -1,5 +1,5 @@
-/* See bundle_history.h. Whoever cannot read the record, or finds none, knows nothing of any
- * version. */
+/* Reads and writes the policy history record. A missing or unreadable record is treated as
+ * empty. */
 #include "policy/engine/bundles/bundle_history.h"
 
 #include "base/limits.h"

@@ -1,6 +1,9 @@
-/* What each kept version of the policy is: its name, and which version it brought back. The store
- * keeps a version's files and author only; this stands beside them in the cluster record
- * "policy-history" (docs/formats.md), so data of older programs reads as before and lacks it. */
+/* Records the name of each retained policy version and, for a rollback, the version that it
+ * restored.
+ *
+ * The store keeps only a version's files and author. These extra details live in the cluster record
+ * "policy-history" (docs/internals/storage-formats.md), so data written by older releases still
+ * opens and simply lacks them. */
 #ifndef USHER_POLICY_BUNDLE_HISTORY_H
 #define USHER_POLICY_BUNDLE_HISTORY_H
 
@@ -10,15 +13,16 @@
 
 struct history_entry {
     uint32_t version;
-    int64_t restored; /* the version whose files a rollback made active again; -1: deployed */
-    struct span name; /* the policy's own */
+    int64_t restored; /* The version that a rollback restored, or -1 for a normal deployment. */
+    struct span name; /* The name that the policy declares. */
 };
 
-/* False: nothing is known of this version. `out` points into the store. */
+/* Looks up a version. Returns false if it has no entry. out->name points into the store. */
 bool history_find(const struct store *s, uint32_t version, struct history_entry *out);
 
-/* The record's bytes with one more entry, without those of versions that are kept no longer.
- * A name that is no short text is left out. buf.failed when there is no memory. */
+/* Writes to `out` the history record with `add` appended and the versions that are no longer
+ * retained removed. A name that is too long or not UTF-8 is stored as empty. Sets out->failed if
+ * memory runs out. */
 void history_with(const struct store *s, const struct history_entry *add, struct buf *out);
 
 #endif

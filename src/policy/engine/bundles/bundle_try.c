@@ -1,4 +1,4 @@
-/* See bundle_try.h. */
+/* Validates a bundle before deployment by loading it next to the active policy. */
 #include "policy/engine/bundles/bundle_try.h"
 
 #include <lauxlib.h>
@@ -7,7 +7,8 @@
 #include "policy/engine/loading/load.h"
 #include "policy/vm/vm_values.h"
 
-/* Refuses now what registry_add() would refuse later, on every node. */
+/* Rejects, before deployment, command names that registry_add() would later reject on every
+ * node. */
 static void check_commands(lua_State *L, const struct loaded_policy *tried)
 {
     const struct registry *registry = engine_of(vm_of(L))->registry;
@@ -31,8 +32,8 @@ static void check_commands(lua_State *L, const struct loaded_policy *tried)
     lua_pop(L, 1);
 }
 
-/* Pushes the id of an event whose ruleset the bundle lacks, or nil. Such an event would answer
- * CONFLICT to whatever is asked of it. [-0, +1] */
+/* Pushes the ID of an event whose ruleset the bundle lacks, or nil. Every request for such an event
+ * would fail with CONFLICT. [-0, +1] */
 static void push_event_without_rules(lua_State *L, const struct loaded_policy *tried)
 {
     const struct event *ev = NULL;
@@ -50,7 +51,7 @@ void bundle_try(lua_State *L, struct span bundle)
 {
     struct policy *p = vm_of(L);
     struct loaded_policy *tried = &engine_of(p)->tried;
-    load_free(p, tried); /* what a run that was killed half-way has left */
+    load_free(p, tried); /* An earlier attempt may have been aborted before it could free this. */
     (void)lua_gc(L, LUA_GCCOLLECT);
     size_t before = p->sb.memory_bytes;
     load_bundle(L, bundle, tried);

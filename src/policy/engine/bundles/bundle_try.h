@@ -1,4 +1,4 @@
-/* Looking at a bundle before it is deployed. */
+/* Validates a bundle before it is deployed. */
 #ifndef USHER_POLICY_BUNDLE_TRY_H
 #define USHER_POLICY_BUNDLE_TRY_H
 
@@ -6,8 +6,8 @@
 
 #include "base/buf.h"
 
-/* Loads a bundle only to see whether it is right, and raises what is wrong. [-0, +2]: the id of an
- * event whose ruleset it lacks, or nil; the policy's name */
+/* Loads a bundle without activating it, and raises any error found. Pushes the ID of an event whose
+ * ruleset the bundle lacks (or nil), and then the policy's name. [-0, +2] */
 void bundle_try(lua_State *L, struct span bundle);
 
 #endif

@@ -1,4 +1,5 @@
-/* See duration_hints.h. It reads text, not Lua: `name = 123` outside of a comment is enough. */
+/* Finds durations that are probably in the wrong unit. It scans the source text for `name = 123`
+ * outside comments and does not parse Lua. */
 #include "policy/engine/bundles/duration_hints.h"
 
 #include <ctype.h>
@@ -9,8 +10,8 @@
 
 #define DIGITS_MAX 15
 
-/* A bare number is in `unit_ms`; one that is shorter than `least` or longer than `most` ms is
- * probably meant in the other unit. */
+/* The settings to check. A plain number counts units of `unit_ms` milliseconds. A duration outside
+ * [least, most] milliseconds was probably meant in the other unit. */
 static const struct setting {
     const char *name, *unit;
     uint64_t unit_ms, least, most;
@@ -31,7 +32,7 @@ static size_t skip_blanks(struct span line, size_t at)
     return at;
 }
 
-/* The whole number behind `name =` at `at`; false: there is something else. */
+/* Parses `= INTEGER` at offset `at`. Returns false if the line has anything else there. */
 static bool read_number(struct span line, size_t at, uint64_t *value)
 {
     at = skip_blanks(line, at);
@@ -46,7 +47,8 @@ static bool read_number(struct span line, size_t at, uint64_t *value)
         digits++;
     }
     size_t next = skip_blanks(line, at);
-    bool ends = next >= line.len || strchr(",;})-", line.data[next]) != NULL; /* 10 * 60 does not */
+    /* The number must be the whole expression, unlike in `10 * 60`. */
+    bool ends = next >= line.len || strchr(",;})-", line.data[next]) != NULL;
     return digits > 0 && ends && (at >= line.len || !is_name(line.data[at]));
 }
 

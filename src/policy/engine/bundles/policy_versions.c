@@ -1,4 +1,5 @@
-/* tx:policy_put, tx:policy_record, tx:policy_files, tx:policy_default: deployed policies. */
+/* Implements the `tx` methods for deployed policies: policy_put, policy_record, policy_files and
+ * policy_default. */
 #include "policy/engine/bundles/policy_versions.h"
 
 #include <lauxlib.h>
@@ -66,7 +67,8 @@ static int tx_policy_files(lua_State *L)
     return 1;
 }
 
-/* tx:policy_default() -> the default behaviour as a bundle: its policy.lua and the commands. */
+/* tx:policy_default() returns the default policy.lua and the built-in commands as {file name =
+ * text}. */
 static int tx_policy_default(lua_State *L)
 {
     static const char commands[] = "commands/";
@@ -88,7 +90,8 @@ static int tx_policy_default(lua_State *L)
     return 1;
 }
 
-/* Pushes the bundle's bytes, files in order of their names. [-0, +1] */
+/* Serializes the table {file name = text} at index `files` as a bundle, sorted by name, and pushes
+ * it as a string. [-0, +1] */
 static struct span push_bundle(lua_State *L, int files)
 {
     struct policy *p = vm_of(L);
@@ -124,7 +127,7 @@ static int try_bundle(lua_State *L)
     return 2;
 }
 
-/* The event would be left without its rules. */
+/* Rejects a deployment that would leave `event` without its ruleset. */
 static void refuse_for_event(lua_State *L, struct span event)
 {
     struct span set = store_event(vm_store(L), event)->ruleset;
@@ -150,8 +153,9 @@ static void note_history(lua_State *L, const struct history_entry *h)
     do_effect(L, &f);
 }
 
-/* tx:policy_put({["policy.lua"]=text, ...}[, author[, restored]]) -> version. The author is
- * the user who asks; the argument counts only when that is nobody. */
+/* tx:policy_put({["policy.lua"]=text, ...}[, author[, restored]]) deploys a policy and returns its
+ * version. The requesting user is recorded as the author; the `author` argument applies only if the
+ * user is anonymous. */
 static int tx_policy_put(lua_State *L)
 {
     object_check_tx(L);
@@ -178,7 +182,8 @@ static int tx_policy_put(lua_State *L)
     } else if (!lua_isnil(L, -2)) {
         refuse_for_event(L, vm_to_span(L, -2));
     }
-    h.name = lua_isstring(L, -1) ? vm_to_span(L, -1) : span_of(""); /* stays on the stack */
+    /* The string stays on the stack, so the span remains valid. */
+    h.name = lua_isstring(L, -1) ? vm_to_span(L, -1) : span_of("");
     char sha[SHA256_HEX_BYTES];
     hash_sha256_hex(f.text.data, f.text.len, sha);
     f.sha256 = span_make(sha, 64);

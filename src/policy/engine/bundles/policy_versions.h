@@ -1,9 +1,9 @@
-/* Methods of `tx` about the policies that the cluster keeps, version by version. */
+/* The `tx` methods that read and deploy the policy versions stored in the cluster. */
 #ifndef USHER_POLICY_POLICY_VERSIONS_H
 #define USHER_POLICY_POLICY_VERSIONS_H
 
 #include <lauxlib.h>
 
-extern const luaL_Reg policy_version_methods[]; /* ends with a name that is NULL */
+extern const luaL_Reg policy_version_methods[]; /* Terminated by a NULL name. */
 
 #endif

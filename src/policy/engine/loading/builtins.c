@@ -1,5 +1,5 @@
-/* What a policy finds when it is loaded: policy{...}, rule{...}, deny{...}, command{...}, and the
- * built-in commands. */
+/* Sets up what a policy can use when it loads: the globals policy{...}, rule{...}, deny{...} and
+ * command{...}, and the built-in commands. */
 #include "policy/engine/loading/builtins.h"
 
 #include <lauxlib.h>
@@ -12,7 +12,8 @@
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 
-/* command{...}: checks the definition at the line where it is written, and returns it. */
+/* Implements command{...}. It validates the definition immediately, so that errors point to its
+ * line, and returns it. */
 static int define_command(lua_State *L)
 {
     struct command_def *def = NULL;
@@ -34,9 +35,9 @@ static int define_command(lua_State *L)
     return 1;
 }
 
-/* policy{...}, rule{...} and deny{...}: calls the Lua function in upvalue 1, and adds the bundle's
- * line to the text of a mistake. In C because `return policy{...}` is a tail call: a Lua function
- * in its place would not know the line any more. */
+/* Wraps policy{...}, rule{...} and deny{...}. It calls the Lua function in upvalue 1 and prefixes
+ * any error message with the caller's line. This must be C: `return policy{...}` is a tail call, so
+ * a Lua wrapper would no longer see that line. */
 static int construct(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));
@@ -52,7 +53,8 @@ static int construct(lua_State *L)
     return lua_error(L);
 }
 
-/* `where` of engine/rule_runner.lua: f -> "policy.lua:5". */
+/* Implements where(f) for engine/rule_runner.lua. Returns where f is defined, such as
+ * "policy.lua:5". */
 static int tell_where(lua_State *L)
 {
     char where[SANDBOX_WHERE_BYTES];
@@ -62,7 +64,7 @@ static int tell_where(lua_State *L)
     return 1;
 }
 
-/* Runs every compiled-in commands/NAME.lua. */
+/* Runs every compiled-in commands/NAME.lua and stores the commands that they return. */
 static void open_commands(lua_State *L)
 {
     lua_newtable(L);
@@ -77,7 +79,7 @@ static void open_commands(lua_State *L)
     engine_of(vm_of(L))->builtin_commands = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* Pushes the table that one of our modules returns. [-0, +1] */
+/* Requires a compiled-in module and pushes it. [-0, +1] */
 static void push_module(lua_State *L, const char *name)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->sb.globals);
@@ -87,7 +89,7 @@ static void push_module(lua_State *L, const char *name)
     lua_call(L, 1, 1);
 }
 
-/* The globals that make a policy's tables. */
+/* Defines the globals `policy`, `rule`, `deny` and `command`. */
 static void open_constructors(lua_State *L)
 {
     static const char *const names[] = { "policy", "rule", "deny", NULL };

@@ -1,4 +1,4 @@
-/* See command_table.h. */
+/* Stores and looks up the Lua tables of transaction commands, and implements tx:completion. */
 #include "policy/engine/loading/command_table.h"
 
 #include <lauxlib.h>
@@ -36,7 +36,7 @@ bool command_is_compiled_in(lua_State *L, const char *name)
     return !own && engine_of(p)->lua_dir == NULL;
 }
 
-/* Adds the command on top to the table at `to`. [-1, +0] */
+/* Pops a command and adds it, under its name, to the table at index `to`. [-1, +0] */
 static void add_command(lua_State *L, int to, const char *from)
 {
     if (lua_type(L, -1) != LUA_TTABLE || lua_getfield(L, -1, "name") != LUA_TSTRING) {
@@ -65,15 +65,14 @@ void command_table_add(lua_State *L, int to, const char *from, int depth)
     lua_settop(L, list - 1);
 }
 
-/* Pushes the function `complete` of the argument `name`, or returns false. `list` holds the
- * arguments as
- * {{"name", ...}, ...}, or the options as {name = {...}}. */
+/* Pushes the `complete` function of the argument `name`, or returns false if it has none. The table
+ * at `list` has the form {{"name", ...}, ...} or {name = {...}}. */
 static bool push_completion(lua_State *L, int list, const char *name)
 {
     lua_pushnil(L);
     for (; lua_next(L, list); lua_pop(L, 1)) {
         if (lua_type(L, -1) != LUA_TTABLE) {
-            continue; /* note = "string" */
+            continue; /* The short form, such as note = "string", has no completion. */
         }
         bool named = lua_type(L, -2) == LUA_TSTRING;
         if (!named) {
@@ -88,8 +87,8 @@ static bool push_completion(lua_State *L, int list, const char *name)
     return false;
 }
 
-/* tx:completion(command, argument) -> its function complete(tx, prefix), or nil. NOPERM when the
- * user may not run the command. */
+/* tx:completion(command, argument) returns the argument's function complete(tx, prefix), or nil.
+ * Raises NOPERM if the user may not run the command. */
 int tx_completion(lua_State *L)
 {
     object_check_tx(L);

@@ -1,6 +1,6 @@
-/* See load.h. The bundle's policy.lua returns the table that policy{...} made; it is looked through
- * once, so that evaluating a request finds everything in C. Loading runs under the budget like
- * everything else: a bundle that loops at load time is refused, not waited for. */
+/* Loads a bundle. Its policy.lua returns the table built by policy{...}, which is copied into C
+ * structs once so that requests do not have to search it. Loading runs under the normal budget, so
+ * a bundle that loops forever is rejected. */
 #include "policy/engine/loading/load.h"
 
 #include <lauxlib.h>
@@ -33,7 +33,8 @@ static uint64_t get_ms(lua_State *L, int table, const char *name)
     return (uint64_t)ms;
 }
 
-/* A reference to the function in a field of the table on top; LUA_NOREF: there is none. [-0, +0] */
+/* Returns a registry reference to the function in field `name` of the table on top, or LUA_NOREF if
+ * there is none. [-0, +0] */
 static int keep_field(lua_State *L, const char *name)
 {
     if (lua_getfield(L, -1, name) != LUA_TFUNCTION) {
@@ -67,7 +68,7 @@ static void read_rules(lua_State *L, int table, struct ruleset *set)
     lua_pop(L, 2);
 }
 
-/* Its charges: a list, which is read now, or a function. [-0, +0] */
+/* Reads a ruleset's `charges`, which is either a fixed list or a function. [-0, +0] */
 static void read_charges(lua_State *L, int table, struct ruleset *set)
 {
     if (lua_getfield(L, table, "charges") == LUA_TFUNCTION) {
@@ -84,14 +85,14 @@ static void read_charges(lua_State *L, int table, struct ruleset *set)
     lua_pop(L, 1);
 }
 
-/* Fills a ruleset from the table on top, and keeps that. [-1, +0] */
+/* Pops a ruleset table, fills `set` from it and keeps a reference to it. [-1, +0] */
 static void read_ruleset(lua_State *L, struct ruleset *set, struct span name, bool *any_hook)
 {
     static const char *const hooks[HOOKS] = { "take",   "confirm", "reseat", "release", "cancel",
                                               "expire", "split",   "give",   "tick",    "forget" };
     int table = lua_gettop(L);
     set->ref = set->price = set->charges_of =
-        LUA_NOREF; /* load_free() may come at any time from here on */
+        LUA_NOREF; /* From here on, load_free() can safely clean up after an error. */
     for (int i = 0; i < HOOKS; i++) {
         set->hooks[i] = LUA_NOREF;
     }
@@ -123,8 +124,8 @@ static size_t count_keys(lua_State *L, int table)
     return n;
 }
 
-/* The policy's own ruleset, which is the policy table at `policy` itself, and those in its field
- * `rulesets`. */
+/* Reads the default ruleset, which is the policy table at index `policy` itself, and the named
+ * rulesets in its field `rulesets`. */
 static void read_rulesets(lua_State *L, int policy, struct loaded_policy *out)
 {
     lua_getfield(L, policy, "rulesets");
@@ -133,7 +134,7 @@ static void read_rulesets(lua_State *L, int policy, struct loaded_policy *out)
     out->sets = mem_zalloc((n + 1) * sizeof(*out->sets));
     if (out->sets == NULL) {
         luaL_error(L, "no memory for a policy");
-        return; /* never reached */
+        return; /* Unreachable. */
     }
     lua_pushvalue(L, policy);
     read_ruleset(L, &out->sets[out->sets_count++], span_of(""), &out->hooks);
@@ -166,7 +167,7 @@ static void read_commands(lua_State *L, int policy, struct loaded_policy *out)
     out->commands = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* Fills `out` from the policy table at `policy`. */
+/* Fills `out` from the policy table at index `policy`. */
 static void read_policy(lua_State *L, int policy, struct loaded_policy *out)
 {
     lua_getfield(L, policy, "name");
@@ -199,7 +200,7 @@ void load_free(struct policy *p, struct loaded_policy *a)
 
 /* ---- Bundles ---- */
 
-/* Pushes {file name = text}. [-0, +1] */
+/* Pushes the bundle's files as the table {file name = text}. [-0, +1] */
 static void push_files(lua_State *L, struct span bundle)
 {
     struct reader r;
@@ -216,7 +217,7 @@ static void push_files(lua_State *L, struct span bundle)
     }
 }
 
-/* Compiles policy.lua, or the only file there is. [-0, +1] */
+/* Compiles policy.lua, or the bundle's only file, and pushes the chunk. [-0, +1] */
 static void push_main_chunk(lua_State *L, int files)
 {
     const char *name = "policy.lua";
@@ -226,7 +227,7 @@ static void push_main_chunk(lua_State *L, int files)
         if (!lua_next(L, files)) {
             luaL_error(L, "the bundle is empty");
         }
-        name = lua_tostring(L, -2); /* stays alive in `files` */
+        name = lua_tostring(L, -2); /* The `files` table keeps this string alive. */
         lua_pushvalue(L, -2);
         if (lua_next(L, files)) {
             luaL_error(L, "the bundle has no policy.lua");
@@ -248,8 +249,8 @@ void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
         modules_push_builtin(L, "policy/default/policy");
         lua_pushliteral(L, "policy");
     } else {
-        push_files(L, bundle); /* top + 1 */
-        lua_newtable(L);       /* top + 2: its loaded modules */
+        push_files(L, bundle); /* Index top + 1. */
+        lua_newtable(L);       /* Index top + 2: the bundle's loaded modules. */
         push_main_chunk(L, top + 1);
         modules_push_require(L, top + 1, top + 2);
         sandbox_chunk_global(L, lua_gettop(L) - 1, "require");
@@ -264,7 +265,7 @@ void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
     lua_settop(L, top);
 }
 
-/* ---- Into the registry ---- */
+/* ---- Command definitions --------------------------------------------------------------------- */
 
 void load_defs(lua_State *L, int commands, struct load_defs *out)
 {

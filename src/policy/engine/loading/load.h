@@ -1,16 +1,17 @@
-/* Loading: from the bytes of a bundle to a struct loaded_policy. */
+/* Turns the bytes of a bundle into a struct loaded_policy. */
 #ifndef USHER_POLICY_LOAD_H
 #define USHER_POLICY_LOAD_H
 
 #include "policy/engine/engine.h"
 
-/* Compiles, runs and reads a bundle; one whose data is NULL means the default policy. `out` must be
- * empty. What it holds when this raises is the caller's to free. [-0, +0] */
+/* Compiles and runs a bundle and fills `out`, which must be empty. A bundle with NULL data means
+ * the default policy. The caller must free `out` even if this raises an error. [-0, +0] */
 void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out);
-void load_free(struct policy *p, struct loaded_policy *a); /* does not raise */
+/* Frees a loaded policy. Does not raise. */
+void load_free(struct policy *p, struct loaded_policy *a);
 
-/* Definitions of the commands in a table (a reference). The caller owns them, also after an error.
- * [-0, +0] */
+/* load_defs() appends the definitions of all commands in the table with the registry reference
+ * `commands`. The caller owns them, even after an error. [-0, +0] */
 #define LOAD_DEFS_MAX 256
 struct load_defs {
     struct command_def *def[LOAD_DEFS_MAX];

@@ -1,8 +1,9 @@
-/* `require`, for compiled-in files and for those of a bundle.
+/* Implements `require` for compiled-in modules and for the files of a bundle.
  *
- * "usher.x" is always a compiled-in file, or the file of lua_dir that takes its place. Any other
- * name is a file of the bundle that asks, or else, as in copies of built-in commands, our
- * "engine.x". Modules run once per bundle, ours once. */
+ * "usher.x" always means a compiled-in file or its override in lua_dir. Any other name means a file
+ * of the requiring bundle. If the bundle has no such file, "engine.x" falls back to the compiled-in
+ * module, which copies of built-in commands need. A bundle's modules run once per bundle, and
+ * compiled-in modules once per VM. */
 #include "policy/engine/loading/modules.h"
 
 #include <lauxlib.h>
@@ -16,7 +17,7 @@
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_time_zone.h"
 
-/* Appends the text of folder/name.lua; false when it cannot be read. */
+/* Appends the contents of folder/name.lua to `out`. Returns false if the file cannot be read. */
 static bool read_file(const char *folder, const char *name, struct buf *out)
 {
     struct buf path = BUF_INIT;
@@ -35,8 +36,8 @@ static bool read_file(const char *folder, const char *name, struct buf *out)
     return ok;
 }
 
-/* Appends what takes the place of the compiled-in file `name`: the file of lua_dir with that name,
- * or with the one it had in earlier releases. False when there is none. */
+/* Appends the file in lua_dir that overrides the compiled-in file `name`, looking under its current
+ * name and its name in earlier releases. Returns false if there is no override. */
 static bool read_override(struct policy *p, const char *name, struct buf *out)
 {
     const char *folder = engine_of(p)->lua_dir, *former = embed_former_name(name);
@@ -63,13 +64,13 @@ void modules_push_builtin(lua_State *L, const char *name)
     (void)snprintf(chunk, sizeof(chunk), "%s.lua", name);
     int rc = source.data == NULL ? error_set(&e, ERR_NOTFOUND, "module '%s' not found", name)
                                  : sandbox_compile(L, source, chunk, &e);
-    buf_free(&text); /* before anything can raise */
+    buf_free(&text); /* Free this before anything can raise an error. */
     if (rc != 0) {
         luaL_error(L, "%s", e.message);
     }
 }
 
-/* "usher.rules" -> "usher/rules". False when it is empty or too long. */
+/* Converts "usher.rules" to "usher/rules". Returns false if the name is empty or too long. */
 static bool make_path(struct span name, char *out, size_t cap)
 {
     if (name.len == 0 || name.len + 1 > cap) {
@@ -85,7 +86,7 @@ static bool make_path(struct span name, char *out, size_t cap)
     return true;
 }
 
-/* Refuses an unknown module of ours by the name that was asked for, with the nearest there is. */
+/* Raises an error that suggests the closest name if the compiled-in module does not exist. */
 static void check_module(lua_State *L, const char *name, const char *path)
 {
     struct buf text = BUF_INIT;
@@ -110,8 +111,9 @@ static void check_module(lua_State *L, const char *name, const char *path)
     luaL_error(L, "module '%s' not found: Usher has none of that name", name);
 }
 
-/* Whether `name` means one of our files. `files` are those of the bundle that asks, nil when one of
- * ours does. Outside of "usher." the bundle's own file goes before ours. */
+/* Returns whether `name` refers to a compiled-in module. `files` is the stack index of the
+ * requiring bundle's files, or of nil if the caller is itself compiled in. Except under "usher.",
+ * the bundle's own file takes precedence. */
 static bool is_ours(lua_State *L, int files, struct span name, const char *path)
 {
     if ((name.len > 6 && memcmp(name.data, "usher.", 6) == 0) || lua_isnil(L, files)) {
@@ -126,7 +128,7 @@ static bool is_ours(lua_State *L, int files, struct span name, const char *path)
     return !own;
 }
 
-/* Compiles a file of the bundle, which gets a `require` of its own. [-0, +1] */
+/* Compiles a file of the bundle and gives the chunk the bundle's `require`. [-0, +1] */
 static void push_bundle_chunk(lua_State *L, const char *name, const char *path, int files,
                               int loaded)
 {
@@ -150,8 +152,9 @@ static void push_bundle_chunk(lua_State *L, const char *name, const char *path, 
     lua_pop(L, 1);
 }
 
-/* Upvalues: 1 the bundle's files (nil for our own chunks), 2 its loaded modules. While a module is
- * being loaded, a light userdata stands in its place. */
+/* The Lua function require(name). Upvalue 1 is the bundle's files (nil for compiled-in code), and
+ * upvalue 2 its loaded modules. A light userdata marks a module that is still loading, to detect
+ * cycles. */
 static int require(lua_State *L)
 {
     char path[ID_BYTES_MAX];
@@ -163,12 +166,15 @@ static int require(lua_State *L)
     bool ours = is_ours(L, lua_upvalueindex(1), name, path);
     if (ours) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(vm_of(L))->modules);
-        lua_pushstring(L, embed_present_name(path)); /* one module, whatever it is called */
+        /* A module's former and current names share one instance. */
+        lua_pushstring(L, embed_present_name(path));
     } else {
         lua_pushvalue(L, lua_upvalueindex(2));
         lua_pushvalue(L, 1);
     }
-    lua_pushvalue(L, 3); /* 1 the name, 2 the loaded modules, 3 the key in them */
+    /* The stack holds the name (1), the table of loaded modules (2) and the module's key in it
+     * (3). */
+    lua_pushvalue(L, 3);
     int found = lua_rawget(L, 2);
     if (found == LUA_TLIGHTUSERDATA) {
         return luaL_error(L, "module '%s' requires itself", name.data);
@@ -210,8 +216,8 @@ void modules_push_require(lua_State *L, int files, int loaded)
     lua_pushcclosure(L, require, 2);
 }
 
-/* What `require "engine.text_distance"` gives: (a, b) -> how many letters differ, counted up to
- * TEXT_DISTANCE_MAX; two that changed places count once. For "did you mean". */
+/* The module "engine.text_distance": a function (a, b) that returns the edit distance of two
+ * strings, for "did you mean" hints. */
 static int distance(lua_State *L)
 {
     struct span a = vm_check_span(L, 1, "the first text"),

@@ -1,4 +1,4 @@
-/* See charges.h. */
+/* Computes, serializes and updates the charges of an order. */
 #include "policy/objects/orders/charges.h"
 
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "base/json_read.h"
 #include "policy/policy.h"
 
-#define WHOLE 100000 /* 100 %, as a rate */
+#define WHOLE 100000 /* The rate that means 100%. */
 
 uint32_t charge_tickets(const struct charge *c, const struct place *places, uint32_t count)
 {
@@ -18,7 +18,7 @@ uint32_t charge_tickets(const struct charge *c, const struct place *places, uint
     return n;
 }
 
-/* rate / whole of a price of 0 or more, halves rounded away from 0. */
+/* Returns price * rate / whole for a nonnegative price, rounding halves away from zero. */
 static int64_t share_of(int64_t price, int64_t rate, int64_t whole)
 {
     int64_t size = rate < 0 ? -rate : rate;
@@ -37,7 +37,7 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
             for (uint32_t k = 0; k < count; k++) {
                 base += one->event == 0 || places[k].event == one->event ? places[k].price : 0;
             }
-            base = base < 0 ? 0 : base; /* an older program could leave less */
+            base = base < 0 ? 0 : base; /* Older releases could leave negative prices. */
         }
         uint32_t tickets = charge_tickets(one, places, count);
         int64_t amount = one->price * (one->per_ticket ? tickets : tickets > 0);
@@ -54,7 +54,7 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
     return sum;
 }
 
-/* ---- As an order keeps them: {"charges":[["Booking fee",150,0,0,1]],...} ---- */
+/* ---- Storage format: {"charges":[["Booking fee",150,0,0,1]],...} ----------------------------- */
 
 enum charge_flag { PER_TICKET = 1, INCLUDED = 2, KEPT = 4 };
 
@@ -78,7 +78,7 @@ void charges_put(struct buf *out, const struct charges *c)
     buf_put(out, "]", 1);
 }
 
-/* What stands behind "[" of one charge. False: it is none. */
+/* Parses one stored charge after its opening bracket. Returns false if it is malformed. */
 static bool read_charge(struct json_scan *scan, struct charge *out)
 {
     int64_t numbers[4];
@@ -131,7 +131,7 @@ void charges_of_order(const struct store *s, const struct order *o, struct charg
     char key[POLICY_NOTE_KEY_BYTES];
     struct span note;
     out->count = 0;
-    /* The compiled-in policy has no charges, and its bookings are the measured path. */
+    /* The default policy has no charges, so its bookings skip the lookup. */
     if (o->policy != 0 && store_kv(s, policy_note_key(order_id(o), key), &note)) {
         struct json_scan scan;
         json_scan_init(&scan, note);
@@ -140,9 +140,10 @@ void charges_of_order(const struct store *s, const struct order *o, struct charg
     }
 }
 
-/* ---- When the party changes ---- */
+/* ---- Updating charges when the seats change -------------------------------------------------- */
 
-/* Which of them has that event and text; their count: none. */
+/* Returns the index of the charge with the same event and text as `like`, or c->count if there is
+ * none. */
 static uint32_t find_charge(const struct charges *c, const struct charge *like)
 {
     uint32_t i = 0;

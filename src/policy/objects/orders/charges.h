@@ -1,9 +1,10 @@
-/* Charges: what an order costs beside its places, such as a booking fee, a tax or a discount.
+/* Charges are amounts that an order costs in addition to its places, such as a booking fee, a tax
+ * or a discount.
  *
- * An order keeps how its charges are reckoned, not the amounts: those follow from the places that
- * it has. They lie in the note of the order (POLICY_OWN_PREFIX), so every version of the program
- * stores and replicates them, and older ones still know the price, which has them in it.
- * Nothing here raises. */
+ * An order stores how its charges are calculated, and the amounts are derived from its current
+ * places. The charges live in the order's note (see policy_note_key()), so every release stores and
+ * replicates them. Older releases still report the right total, because the order's price includes
+ * them. None of these functions raises. */
 #ifndef USHER_POLICY_CHARGES_H
 #define USHER_POLICY_CHARGES_H
 
@@ -11,12 +12,12 @@
 #include "store/store.h"
 
 struct charge {
-    int64_t price;  /* minor units, below 0: a discount; of a percentage 0 */
-    int32_t rate;   /* thousandths of a percent; 0: it is a price */
-    uint32_t event; /* number of the event whose places it is for; 0: all of them */
+    int64_t price;  /* In minor units; negative for a discount, 0 for a percentage. */
+    int32_t rate;   /* In thousandths of a percent; 0 for a fixed price. */
+    uint32_t event; /* Number of the event that it applies to, or 0 for all. */
     bool per_ticket;
-    bool included; /* it tells a part of the price and adds nothing */
-    bool kept;     /* a refund leaves it out */
+    bool included; /* It is already part of the price, like VAT, and adds nothing. */
+    bool kept;     /* It is not refundable. */
     uint8_t text_len;
     char text[CHARGE_TEXT_BYTES_MAX];
 };
@@ -26,20 +27,22 @@ struct charges {
     struct charge list[ORDER_CHARGES_MAX];
 };
 
-/* How many tickets of the places a charge is for. */
+/* Returns how many of the tickets in `places` the charge applies to. */
 uint32_t charge_tickets(const struct charge *c, const struct place *places, uint32_t count);
-/* What each charge makes of these places with their prices. A percentage is of the places and of
- * the charges before it, rounded to the nearest minor unit, halves away from 0; what is included is
- * a part of that. A discount ends where nothing is left to pay. Returns what they add together. */
+/* Computes the amount of each charge for these priced places, and returns the sum that they add.
+ *
+ * A percentage applies to the places plus the preceding charges. It is rounded to the nearest minor
+ * unit, with halves away from zero. An included charge is a share of that base and adds nothing. A
+ * discount is capped so that the total does not become negative. */
 int64_t charges_amounts(const struct charges *c, const struct place *places, uint32_t count,
                         int64_t out[ORDER_CHARGES_MAX]);
 
-/* Those that an order keeps. */
+/* Reads the charges stored for an order. */
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out);
-/* As JSON text, as they are kept. */
+/* Appends the charges as JSON in their storage format. */
 void charges_put(struct buf *out, const struct charges *c);
-/* Changes `own` as the party has changed: what `is` has more, less or otherwise than `was`. Returns
- * whether that is anything. */
+/* Applies the difference between the policy's charges before (`was`) and after (`is`) a change of
+ * seats to the order's charges `own`. Returns whether `own` changed. */
 bool charges_follow(struct charges *own, const struct charges *was, const struct charges *is);
 
 #endif

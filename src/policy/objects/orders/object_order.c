@@ -1,4 +1,4 @@
-/* Fields of orders. */
+/* Implements the fields of order objects. */
 #include "policy/objects/object_class.h"
 #include "policy/objects/orders/order_lines.h"
 #include "policy/objects/orders/order_purchase.h"
@@ -45,7 +45,8 @@ static void push_line(lua_State *L, const struct order_line *line)
     }
 }
 
-/* lines: places summed up by event, category, ticket type and price, then charges. */
+/* Pushes order.lines: the places grouped by event, category, ticket type and price, followed by the
+ * charges. */
 static void push_lines(lua_State *L, const struct order *order)
 {
     struct order_lines lines;
@@ -75,7 +76,7 @@ static bool push_ms(lua_State *L, uint64_t ms)
     return true;
 }
 
-/* [{at=, price=, kept=, seats=}], empty when nothing was given back. */
+/* Pushes order.refunds, a possibly empty list of {at=, price=, kept=, seats=}. */
 static void push_refunds(lua_State *L, const struct order *order)
 {
     struct purchase purchase;

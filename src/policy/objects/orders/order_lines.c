@@ -1,4 +1,4 @@
-/* What an order costs, line by line. */
+/* Breaks an order's price down into lines, as on a receipt. */
 #include "policy/objects/orders/order_lines.h"
 
 #include "policy/objects/places.h"
@@ -9,7 +9,7 @@ static bool same_line(const struct order_line *a, const struct order_line *b)
            a->each == b->each;
 }
 
-/* The event of all places; 0: there are several. */
+/* Returns the number of the event that all places share, or 0 if there is no single event. */
 static uint32_t only_event_number(const struct order *o)
 {
     uint32_t event = o->places_count > 0 ? o->places[0].event : 0;
@@ -19,7 +19,7 @@ static uint32_t only_event_number(const struct order *o)
     return event;
 }
 
-/* Adds the line to the one like it. */
+/* Merges `line` into a matching line, or appends it if there is none. */
 static void add_place(struct order_lines *out, const struct order_line *line)
 {
     uint32_t k = 0;
@@ -38,7 +38,7 @@ static void add_place(struct order_lines *out, const struct order_line *line)
     }
 }
 
-/* Returns what they add to the price. What adds nothing and tells nothing has no line. */
+/* Appends a line for each charge with a nonzero amount, and returns their total. */
 static int64_t add_charges(const struct store *s, const struct order *o, struct order_lines *out)
 {
     int64_t amounts[ORDER_CHARGES_MAX];

@@ -1,4 +1,4 @@
-/* What an order costs, line by line. Nothing here raises. */
+/* Breaks an order's price down into lines, as on a receipt. None of these functions raises. */
 #ifndef USHER_POLICY_ORDER_LINES_H
 #define USHER_POLICY_ORDER_LINES_H
 
@@ -9,23 +9,23 @@
 struct order_line {
     uint32_t event, category, type, count;
     int64_t each, total;
-    struct span text; /* what it is for, when it is for no places; its event may be 0 */
-    int64_t included; /* a part of the price that it tells of; its total is 0 then */
-    bool kept;        /* a refund leaves it out */
+    struct span text; /* The description of a charge or adjustment, whose `event` may be 0. */
+    int64_t included; /* The amount of an included charge, whose `total` is 0. */
+    bool kept;        /* The line is not refundable. */
 };
 struct order_lines {
     uint32_t count;
-    struct charges charges; /* the texts of their lines point here */
+    struct charges charges; /* Storage for the `text` of the charge lines. */
     struct order_line line[ORDER_LINES_MAX];
 };
-/* Places summed up by event, category, type and price each, in order of appearance. Those beyond
- * PLACE_LINES_MAX are added to the last one, and its `each` is 0 then. Charges follow. Where
- * tx:amend has set another price a last line has the difference, so the lines always add up to the
- * price. */
+/* Computes an order's lines. Places are grouped by event, category, ticket type and unit price, in
+ * order of appearance. Groups beyond PLACE_LINES_MAX are merged into the last line, whose `each`
+ * becomes 0. The charges follow. If tx:amend has changed the price, a final line holds the
+ * difference, so the lines always add up to the price. */
 void order_lines(const struct store *s, const struct order *o, struct order_lines *out);
-/* What goes back to the customer when the order, which was booked, is cancelled. */
+/* Returns the amount that the customer gets back if this booked order is cancelled. */
 int64_t order_refund(const struct store *s, const struct order *o);
-/* That of its first event; empty when that has none. */
+/* Returns the currency of the order's first event, or an empty span if it has none. */
 struct span order_currency(const struct store *s, const struct order *o);
 
 #endif

@@ -1,4 +1,4 @@
-/* See order_purchase.h. */
+/* Reads an order's booking time and refunds from its note. */
 #include "policy/objects/orders/order_purchase.h"
 
 #include <string.h>
@@ -13,7 +13,7 @@ static bool mentions(struct span note, const char *word)
 
 static void read_note(struct span note, struct purchase *out)
 {
-    /* Most notes hold charges alone. Every answer comes here, so those are not parsed. */
+    /* Most notes contain only charges. Skip parsing those, because this runs for every response. */
     if (!mentions(note, "booked_at") && !mentions(note, "refunds")) {
         return;
     }
@@ -44,7 +44,8 @@ void order_purchase(const struct store *s, const struct order *o, struct purchas
     if (o->status != ORDER_BOOKED && o->status != ORDER_CANCELLED) {
         return;
     }
-    /* The compiled-in policy keeps none with what it books at once: the measured path. */
+    /* Under the default policy, a directly booked and unchanged order has neither field in its
+     * note. Skipping the lookup speeds up bookings. */
     if ((o->policy != 0 || o->changed_ms != o->first_held_ms) &&
         store_kv(s, policy_note_key(order_id(o), key), &note)) {
         read_note(note, out);

@@ -1,7 +1,8 @@
-/* tx:chart_put: a layout as Lua tables -> the store's chart builder -> one effect.
+/* Implements tx:chart_put, which feeds a layout given as Lua tables to the store's chart builder
+ * and applies the result as one effect.
  *
- * The builder is C memory that must not be lost when a wrong field raises, so it is held by a
- * userdata whose finaliser frees it (the sandbox refuses __gc to scripts; C may use it). */
+ * The builder is C memory that must not leak when an invalid field raises an error, so a userdata
+ * with a finalizer owns it. The sandbox forbids __gc only to scripts. */
 #include <lauxlib.h>
 #include <stdio.h>
 #include <string.h>
@@ -28,7 +29,7 @@ static int box_gc(lua_State *L)
     return 0;
 }
 
-/* [-0, +1] */
+/* Pushes a userdata that owns a new chart builder. [-0, +1] */
 static struct chart_box *new_box(lua_State *L)
 {
     struct chart_box *box = lua_newuserdatauv(L, sizeof(*box), 0);
@@ -52,7 +53,8 @@ static uint32_t check_added(lua_State *L, int64_t number, const struct error *e)
     return (uint32_t)number;
 }
 
-/* A text field of the table on top; empty when absent. The string stays in the table. */
+/* Returns a string field of the table on top, or an empty span if it is absent. The table keeps the
+ * string alive. */
 static struct span text_field(lua_State *L, const char *name)
 {
     struct span s = { NULL, 0 };
@@ -82,8 +84,8 @@ static uint8_t flag_field(lua_State *L, const char *name, int flag)
     return (uint8_t)(on ? flag : 0);
 }
 
-/* A section or table is made when its name comes for the first time. `names` is a Lua table
- * name -> number. */
+/* Returns the number of a section or table, creating it with `add` on first use. The Lua table at
+ * index `names` maps known names to their numbers. */
 static uint32_t find_or_add(lua_State *L, struct chart_box *box, int names, struct span name,
                             int64_t (*add)(struct chart_builder *, struct span, struct error *))
 {
@@ -111,7 +113,7 @@ static uint32_t find_category(lua_State *L, struct chart_box *box, struct span n
         L, chart_add_category(box->builder, name.len > 0 ? name : span_of("default"), &e), &e);
 }
 
-/* The seat described by the table on top. */
+/* Adds the seat described by the table on top of the stack. */
 static void add_seat(lua_State *L, struct chart_box *box, int tables, uint32_t row)
 {
     struct chart_seat seat;
@@ -134,8 +136,9 @@ static void add_seat(lua_State *L, struct chart_box *box, int tables, uint32_t r
     (void)check_added(L, chart_add_seat(box->builder, &seat, &e), &e);
 }
 
-/* Short form: `count` seats labelled `name` and a number from `first` on; aisles = {4, 9} says
- * after which of them (counted from 1) one lies. The row's table is on top. */
+/* Adds `count` seats for the short form of a row, whose table is on top. Their labels are `name`
+ * followed by a number starting at `first`. aisles = {4, 9} puts aisles after the 4th and 9th
+ * seats. */
 static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, struct span name,
                          lua_Integer count)
 {
@@ -174,7 +177,7 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     lua_pop(L, 1);
 }
 
-/* The row described by the table on top: {name=, section=, seats={...} or a number}. */
+/* Adds the row described by the table on top: {name=, section=, seats=list or count}. */
 static void add_row(lua_State *L, struct chart_box *box, int sections, int tables)
 {
     struct error e;
@@ -223,7 +226,7 @@ static void add_area(lua_State *L, struct chart_box *box)
     (void)check_added(L, chart_add_area(box->builder, &area, &e), &e);
 }
 
-/* A chart that was built elsewhere, as `usher plan import` sends it: the store checks it. */
+/* Decodes a prebuilt chart in base64, as `usher plan import` sends it. The store validates it. */
 static struct span decode_chart(lua_State *L, struct chart_box *box, struct span text)
 {
     sandbox_charge(L, text.len / 16);
@@ -233,8 +236,8 @@ static struct span decode_chart(lua_State *L, struct chart_box *box, struct span
     return buf_span(&box->encoded);
 }
 
-/* tx:chart_put(id, {rows={...}, areas={...}} or {encoded=}). [1] tx, [2] id, [3] spec, [4] box,
- * [5] sections, [6] tables */
+/* tx:chart_put(id, {rows={...}, areas={...}} or {encoded=}) creates a chart. The stack holds tx
+ * (1), the ID (2), the layout (3), the builder (4), and the known sections (5) and tables (6). */
 int tx_chart_put(lua_State *L)
 {
     object_check_tx(L);

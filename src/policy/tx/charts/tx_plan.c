@@ -1,4 +1,4 @@
-/* tx:chart_plan: a chart as the table that tx:chart_put takes, to be written as a file again. */
+/* Implements tx:chart_plan, which exports a chart in the table format that tx:chart_put accepts. */
 #include <lauxlib.h>
 
 #include "policy/objects/object.h"
@@ -22,7 +22,7 @@ static void set_flag(lua_State *L, const char *name, bool on)
     }
 }
 
-/* [-0, +1] */
+/* Pushes a table that describes one seat. [-0, +1] */
 static void push_seat(lua_State *L, const struct chart *c, uint32_t number)
 {
     struct chart_seat seat;
@@ -46,7 +46,7 @@ static void push_seat(lua_State *L, const struct chart *c, uint32_t number)
     set_flag(L, "aisle_after", seat.flags & CHART_AISLE_AFTER);
 }
 
-/* tx:chart_plan(id) -> {rows=, areas=} or nil */
+/* tx:chart_plan(id) returns {rows=, areas=}, or nothing if the chart does not exist. */
 int tx_chart_plan(lua_State *L)
 {
     object_check_tx(L);

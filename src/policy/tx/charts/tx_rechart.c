@@ -1,13 +1,13 @@
-/* tx:event_rechart: another chart for an event whose seats are sold.
+/* Implements tx:event_rechart, which replaces the chart of an event that has sold seats.
  *
- * Which seat of the new chart is which of the old one is decided here, once, and the effect carries
- * the list. In this order:
+ * The leader maps old seats to new seats once, and the effect carries that mapping. Seats are
+ * matched by the first of these that applies:
  *
- *   1 the alias, where the seat has one and the new chart has any: labels may change as they like
- *   2 section, row and number as they are printed, where only one seat has them
- *   3 the label
+ * 1. The alias, if the seat has one and the new chart uses aliases. Labels can then change freely.
+ * 2. The printed position (section, row and number), if it is unique.
+ * 3. The label.
  *
- * Seats that somebody has and that find no place are told; then nothing is changed. */
+ * If an occupied seat has no match, it is reported and nothing changes. */
 #include <lauxlib.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,16 +19,16 @@
 #include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
-#define LEVEL    2        /* the feature level from which on the effects may be written */
-#define TOLD_MAX LIST_MAX /* seats of each list in the answer */
+#define LEVEL    2        /* The lowest feature level at which these effects may be written. */
+#define TOLD_MAX LIST_MAX /* Maximum number of seats in each list of the result. */
 
-/* A seat by what is printed of it. */
+/* A seat and the hash of its printed position (section, row and number). */
 struct printed {
     uint64_t key;
     uint32_t seat;
 };
 
-/* ---- Which seat is which ---- */
+/* ---- Matching old seats to new ones ---------------------------------------------------------- */
 
 static uint64_t printed_key(const struct chart *c, uint32_t seat)
 {
@@ -38,7 +38,7 @@ static uint64_t printed_key(const struct chart *c, uint32_t seat)
     while (at > 0 && label.data[at - 1] >= '0' && label.data[at - 1] <= '9') {
         at--;
     }
-    at = at == label.len ? 0 : at; /* no number: all of it */
+    at = at == label.len ? 0 : at; /* If the label does not end in a number, use all of it. */
     uint64_t key = hash64(section.data, section.len);
     key = hash64_seed(row.name.data, row.name.len, key);
     return hash64_seed(label.data + at, label.len - at, key);
@@ -50,7 +50,7 @@ static int compare_printed(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* The seats of the new chart, sorted by key. [-0, +1] a userdata that owns them */
+/* Returns the chart's seats sorted by key, and pushes the userdata that owns them. [-0, +1] */
 static struct printed *push_printed(lua_State *L, const struct chart *c)
 {
     uint32_t n = chart_seats(c);
@@ -62,7 +62,7 @@ static struct printed *push_printed(lua_State *L, const struct chart *c)
     return list;
 }
 
-/* The only seat with that key, -1 when there are none or several. */
+/* Returns the only seat with this key, or -1 if there are none or several. */
 static int64_t find_printed(const struct printed *list, uint32_t n, uint64_t key)
 {
     const struct printed wanted = { key, 0 };
@@ -103,7 +103,8 @@ static int64_t find_label(const struct chart *c, struct span label)
     return n >= 0 && span_eq(chart_label(c, (uint32_t)n), label) ? n : -1;
 }
 
-/* Of each old seat its new number + 1, or 0. [-0, +1] a userdata that owns them */
+/* Returns an array that maps each old seat to its new number + 1, or to 0 if it has no match.
+ * Pushes the userdata that owns the array. [-0, +1] */
 static uint32_t *push_pairs(lua_State *L, const struct chart *from, const struct chart *to)
 {
     uint32_t count = chart_seats(from), most = chart_seats(to);
@@ -128,7 +129,7 @@ static uint32_t *push_pairs(lua_State *L, const struct chart *from, const struct
     return pairs;
 }
 
-/* ---- What changes for whom ---- */
+/* ---- Reporting the changes ------------------------------------------------------------------- */
 
 static bool same_row(const struct chart *from, uint32_t a, const struct chart *to, uint32_t b)
 {
@@ -144,7 +145,7 @@ static void set_text(lua_State *L, const char *name, struct span text)
     lua_setfield(L, -2, name);
 }
 
-/* Adds a seat to the list `name` of the table on top. */
+/* Appends a seat, with its new label `to` and its order, to the list `name` in the table on top. */
 static void tell_seat(lua_State *L, const char *name, const struct event *ev, uint32_t seat,
                       struct span to)
 {
@@ -166,7 +167,8 @@ static void tell_seat(lua_State *L, const char *name, const struct event *ev, ui
     lua_pop(L, 1);
 }
 
-/* [-0, +1] {kept=, moved={...}, renamed={...}, lost={...}} of the seats that are not free. */
+/* Pushes {kept=, moved={...}, renamed={...}, lost={...}} for the seats that are not free, and
+ * returns the number of lost seats. [-0, +1] */
 static uint32_t push_changes(lua_State *L, const struct event *ev, const struct chart *to,
                              const uint32_t *pairs)
 {
@@ -200,8 +202,9 @@ static uint32_t push_changes(lua_State *L, const struct event *ev, const struct 
     return lost;
 }
 
-/* tx:event_rechart(event, chart) -> {kept=, moved=, renamed=, lost=}; done unless seats are lost.
- * Nil while a member of the cluster runs a program that cannot read it. */
+/* tx:event_rechart(event, chart) returns {kept=, moved=, renamed=, lost=}, and replaces the chart
+ * unless seats would be lost. It returns nil while any node runs a version that cannot read the
+ * effect. */
 int tx_event_rechart(lua_State *L)
 {
     object_check_tx(L);
@@ -221,7 +224,7 @@ int tx_event_rechart(lua_State *L)
     uint32_t lost = push_changes(L, ev, to, pairs);
     if (lost == 0) {
         luaL_Buffer text;
-        vm_push_span(L, ev->id); /* the event moves in memory */
+        vm_push_span(L, ev->id); /* Copy the ID, because the effect can move the event in memory. */
         f.id = vm_to_span(L, -1);
         uint8_t *bytes = (uint8_t *)luaL_buffinitsize(L, &text, (size_t)count * 5), *p = bytes;
         for (uint32_t i = 0; i < count; i++) {
@@ -239,7 +242,7 @@ int tx_event_rechart(lua_State *L)
     return 1;
 }
 
-/* tx:chart_remove(id) */
+/* tx:chart_remove(id) deletes a chart. */
 int tx_chart_remove(lua_State *L)
 {
     object_check_tx(L);

@@ -1,4 +1,4 @@
-/* See order_notes.h. */
+/* Reads and writes order notes in the policy's key-value data. */
 #include "policy/tx/orders/order_notes.h"
 
 #include <string.h>
@@ -51,7 +51,7 @@ void notes_write(lua_State *L, struct span id)
     lua_pop(L, 1);
 }
 
-/* Changes one member of what the order keeps; the rest goes through Lua. */
+/* Replaces `charges` in an existing note by decoding it into a Lua table and encoding it again. */
 static void replace_charges(lua_State *L, struct span id, const struct charges *c)
 {
     struct policy *p = vm_of(L);
@@ -73,7 +73,7 @@ void charges_keep(lua_State *L, struct span id, const struct charges *c)
     struct span old;
     if (store_kv(vm_store(L), policy_note_key(id, key), &old)) {
         replace_charges(L, id, c);
-    } else if (c->count > 0) { /* a new order, as nearly always */
+    } else if (c->count > 0) { /* In the usual case of a new order, write the JSON directly. */
         buf_clear(&p->scratch);
         buf_put(&p->scratch, "{\"charges\":", 11);
         charges_put(&p->scratch, c);
@@ -89,7 +89,7 @@ void notes_copy(lua_State *L, struct span from, struct span to)
         lua_pop(L, 1);
         return;
     }
-    lua_pushnil(L); /* what was given back stays with the order that it was given back of */
+    lua_pushnil(L); /* Refunds stay with the original order. */
     lua_setfield(L, -2, "refunds");
     notes_write(L, to);
 }

@@ -1,24 +1,26 @@
-/* What an order keeps beside its record: its charges, and the codes that it was bought with.
+/* Reads and writes an order's note, a JSON object with data that the order record lacks, such as
+ * its charges and the codes used to buy it.
  *
- * It lies among the policy's data, under a key that no command can name: so every version of the
- * program stores and replicates it. It goes when the order is dropped. */
+ * The note is stored in the policy's key-value data under a key that no command can name, so every
+ * release stores and replicates it. It is deleted when the order is dropped. */
 #ifndef USHER_POLICY_ORDER_NOTES_H
 #define USHER_POLICY_ORDER_NOTES_H
 
 #include "policy/objects/orders/charges.h"
 #include "policy/vm/vm.h"
 
-/* The table that is kept, or nil. [-0, +1] */
+/* Pushes the order's note as a table, or nil if it has none. [-0, +1] */
 void notes_push(lua_State *L, struct span id);
-/* Keeps the table on top. [-1, +0] */
+/* Pops a table and stores it as the order's note. [-1, +0] */
 void notes_write(lua_State *L, struct span id);
-/* For a part that becomes an order of its own: all but its refunds. [-0, +0] */
+/* Copies an order's note, except for the refunds, to an order that was split off it. [-0, +0] */
 void notes_copy(lua_State *L, struct span from, struct span to);
-void notes_drop(lua_State *L, struct span id); /* [-0, +0] */
+/* Deletes the order's note, if it has one. [-0, +0] */
+void notes_drop(lua_State *L, struct span id);
 
-/* Keeps these charges in place of those that the order has. [-0, +0] */
+/* Replaces the charges in the order's note. [-0, +0] */
 void charges_keep(lua_State *L, struct span id, const struct charges *c);
-/* Keeps the codes of the request with the order that it has made or changed. [-0, +0] */
+/* Adds the request's codes to the note of the order that it created or changed. [-0, +0] */
 void codes_keep(lua_State *L, struct span id);
 
 #endif

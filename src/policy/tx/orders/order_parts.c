@@ -1,13 +1,13 @@
-/* Some places of an order, by ticket type: what a partial finish and a split are about.
+/* Selects places of an order by ticket type, for a partial release or a split.
  *
- * Their effects name event, place and count but no ticket type, and the store takes an area's
- * places from the order's first entry on (effect_split.c); logs are read so for ever. So where
- * another type is meant than the first, the order's entries are put into a new sequence before:
- * those that go, one by one as they are named, then those that stay. That is a reseat which changes
- * nothing else, so it is neither judged nor priced, and every version of the program can read it.
+ * Those effects specify an event, place and count, but no ticket type. The store removes an area's
+ * places starting with the order's first entry (effect_split.c), and existing logs depend on that.
+ * To remove another type, this file first reorders the entries: the selected ones in the order
+ * requested, then the rest. That is a reseat which changes nothing else, so it needs no rules or
+ * pricing, and every release can read it.
  *
- * P1 a place without a type means the order's first ones of it, whatever their type.
- * P2 price and type of what goes are those that the order has for it. */
+ * P1: A place without a ticket type selects the order's first matching entries, of any type.
+ * P2: The removed places have the prices and types that the order recorded for them. */
 #include "policy/tx/orders/order_parts.h"
 
 #include "policy/rules/do_effect.h"
@@ -16,8 +16,9 @@
 struct division {
     const struct order *o;
     const struct places *want;
-    struct places *go, *stay; /* entries of the order, some of them parts of one */
-    bool other_first;         /* the store would take other entries than `go` */
+    /* The order's entries to remove and to keep. An entry may be divided between the two. */
+    struct places *go, *stay;
+    bool other_first; /* Without reordering, the store would remove the wrong entries. */
 };
 
 static bool type_fits(lua_State *L, const struct place *own, struct span type)
@@ -38,7 +39,8 @@ static void move_part(struct division *d, struct place *from, uint32_t count)
     from->price -= to->price;
 }
 
-/* Takes the k-th wanted place; how many of it the order does not have. */
+/* Selects the entries for the k-th requested place. Returns how many of its tickets the order
+ * lacks. */
 static uint32_t take_part(lua_State *L, struct division *d, uint32_t k)
 {
     const struct place *want = &d->want->place[k];
@@ -59,7 +61,8 @@ static uint32_t take_part(lua_State *L, struct division *d, uint32_t k)
     return left;
 }
 
-/* The store refuses what is not there, but it does not know of types. */
+/* Raises NOTFOUND for a ticket type that the order lacks. The store rejects missing places itself,
+ * but it ignores ticket types. */
 static void refuse_type(lua_State *L, const struct division *d, uint32_t k)
 {
     const struct place *want = &d->want->place[k];
@@ -115,7 +118,7 @@ int64_t parts_arrange(lua_State *L, struct span id, const struct places *want)
     int top = lua_gettop(L);
     const struct order *o = store_order(vm_store(L), id);
     if (o == NULL || !order_live(o)) {
-        return 0; /* the store refuses and says why */
+        return 0; /* The store will reject the effect with the proper error. */
     }
     struct division d = { .o = o, .want = want };
     d.go = places_new(L, want->count + 2u * o->places_count);

@@ -1,14 +1,14 @@
-/* Some places of an order, before a finish or a split of them. */
+/* Prepares some places of an order for a partial release or a split. */
 #ifndef USHER_POLICY_ORDER_PARTS_H
 #define USHER_POLICY_ORDER_PARTS_H
 
 #include "policy/objects/places.h"
 
-/* Puts the wanted places first among the entries of the order, where ticket types need that.
- * Returns what they cost. Refuses a type that the order does not have. [-0, +0] */
+/* Moves the places `want` to the front of the order's entries if their ticket types require it, and
+ * returns their total price. Raises NOTFOUND for a ticket type that the order lacks. [-0, +0] */
 int64_t parts_arrange(lua_State *L, struct span id, const struct places *want);
-/* Writes the order's own places anew, in another sequence or with other tickets and prices: a
- * reseat that is neither judged nor priced. `all` has the numbers of their types. [-0, +0] */
+/* Rewrites the order's places in a different order, or with different ticket types and prices, as a
+ * reseat without rules or pricing. The ticket types in `all` are given by number. [-0, +0] */
 void parts_put(lua_State *L, struct span id, const struct places *all, int64_t price);
 
 #endif

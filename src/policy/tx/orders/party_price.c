@@ -1,5 +1,5 @@
-/* See party_price.h. New prices are written by a reseat that changes nothing else, which every
- * version of the program can read. */
+/* Reprices an order after its seats change. New prices are written as a reseat that changes nothing
+ * else, which every release can read. */
 #include "policy/tx/orders/party_price.h"
 
 #include <string.h>
@@ -33,7 +33,8 @@ int64_t price_adjustment(lua_State *L, const struct order *o)
     return price_beside(o) - charges_amounts(&charges, o->places, o->places_count, amounts);
 }
 
-/* An old deploy may have left an event without its ruleset: seats are given back all the same. */
+/* Returns the event's ruleset, or NULL if the active policy lacks it. Older releases could deploy
+ * such a policy, and releasing seats must still work. */
 static const struct ruleset *known_ruleset(lua_State *L, uint32_t event)
 {
     const struct event *ev = store_event_number(vm_store(L), event);
@@ -72,7 +73,7 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
         return;
     }
     const struct order *o = object_order(L, order);
-    struct ask ask = { .verb = VERB_TAKE, /* what the party would pay if it came now */
+    struct ask ask = { .verb = VERB_TAKE, /* Price the places as if they were a new sale. */
                        .customer = order_customer(o),
                        .metadata = order_metadata(o),
                        .order = order,
@@ -88,7 +89,7 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
     quote->places = lua_isnil(L, -1) ? out : NULL;
 }
 
-/* What one place of this kind costs in a quote; -1: it has none. */
+/* Returns the quoted unit price for this place and ticket type, or -1 if the quote lacks it. */
 static int64_t unit_price(const struct places *quote, const struct place *p, struct span type)
 {
     for (uint32_t i = 0; i < quote->count; i++) {
@@ -106,7 +107,8 @@ static int refuse_negative(lua_State *L, struct span id, int64_t price)
                       (int)id.len, id.data, (long long)price);
 }
 
-/* The order's places as the new party pays for them; whether one has another price. [-0, +1] */
+/* Copies the order's places to `*out`, adjusting each price by the difference between the quotes
+ * `was` and `is`. Returns whether any price changed. [-0, +1] */
 static bool settle_places(lua_State *L, const struct order *o, const struct places *was,
                           const struct places *is, struct places **out)
 {
@@ -127,7 +129,8 @@ static bool settle_places(lua_State *L, const struct order *o, const struct plac
     return differs;
 }
 
-/* What the new party's charges add to its price. */
+/* Updates the order's charges by the difference between the quotes, and returns their total for the
+ * places `all`. */
 static int64_t settle_charges(lua_State *L, const struct order *o, const struct places *all,
                               const struct quote *was, const struct quote *is)
 {
@@ -166,10 +169,10 @@ void party_settle(lua_State *L, struct span id, const struct quote *was, const s
 struct shrinking {
     const struct places *before;
     int64_t by_hand;
-    bool quote; /* ask what the party would pay now */
+    bool quote; /* Whether to call the price functions for new quotes. */
 };
 
-/* The order at 1, a struct shrinking (light userdata) at 2. */
+/* Reprices the order at stack index 1, for use with pcall. Index 2 points to a struct shrinking. */
 static int shrunk_entry(lua_State *L)
 {
     const struct shrinking *s = lua_touserdata(L, 2);
@@ -198,14 +201,16 @@ void party_shrunk(lua_State *L, struct span id, struct places *before, int64_t b
         lua_pushcfunction(L, shrunk_entry);
         object_push_order(L, id);
         lua_pushlightuserdata(L, &s);
-        /* A mistake in a price function keeps nobody's seats, and no fee for those that went. */
+        /* A failing price function must not prevent releasing seats. Retry without quotes, so that
+         * the charges for the released seats are still removed. */
         done = lua_pcall(L, 2, 0, 0) == LUA_OK || !s.quote || own.count == 0;
         s.quote = false;
     }
     lua_settop(L, top);
 }
 
-/* Takes up to `count` places from an entry, with their share of its price. */
+/* Moves the price of up to `count` tickets from `from` to `to`, and removes those tickets from
+ * `from`. Returns how many were removed. */
 static uint32_t take_share(struct place *from, struct place *to, uint32_t count)
 {
     count = count < from->count ? count : from->count;
@@ -223,7 +228,8 @@ void party_keep_prices(lua_State *L, struct places *after, const struct places *
     struct places *left = places_new(L, before->count);
     uint32_t *open = lua_newuserdatauv(L, (after->count + 1) * sizeof(*open), 0);
     memcpy(left->place, before->place, before->count * sizeof(*left->place));
-    for (int same = 1; same >= 0; same--) { /* places that stay first, then the others in turn */
+    /* Match unchanged places first, and then the others in order. */
+    for (int same = 1; same >= 0; same--) {
         for (uint32_t i = 0; i < after->count; i++) {
             struct place *to = &after->place[i];
             if (same) {

@@ -1,4 +1,4 @@
-/* See purchase_notes.h. */
+/* Records an order's booking time and refunds in its note. */
 #include "policy/tx/orders/purchase_notes.h"
 
 #include "policy/objects/orders/order_lines.h"
@@ -6,8 +6,8 @@
 #include "policy/tx/orders/order_notes.h"
 #include "policy/vm/vm_values.h"
 
-/* More would not fit into one value, and giving back is never refused: seats beyond that are not
- * named, and refunds beyond that are added to the last one. */
+/* These limits keep the note within the maximum value size, because a cancellation must never fail.
+ * Further seats are not listed, and further refunds are merged into the last one. */
 #define SEATS_TOLD_MAX 100
 #define REFUNDS_MAX    200
 
@@ -23,7 +23,7 @@ static void set_text(lua_State *L, const char *name, struct span text)
     lua_setfield(L, -2, name);
 }
 
-/* The note on top is there, perhaps empty. [-0, +1] */
+/* Pushes the order's note, or an empty table if it has none. [-0, +1] */
 static void push_note(lua_State *L, struct span id)
 {
     notes_push(L, id);
@@ -59,7 +59,8 @@ struct refundable purchase_value(lua_State *L, const struct order *o)
                                 .refund = order_refund(vm_store(L), o) };
 }
 
-/* [{"event":..,"seat":..}], as answers name them. [-0, +1] */
+/* Pushes the places as a list of {event=, seat=, ...}, in the same form as in responses. [-0,
+ * +1] */
 static void push_seats(lua_State *L, const struct places *gone)
 {
     lua_createtable(L, (int)gone->count, 0);
@@ -87,7 +88,8 @@ static void add_number(lua_State *L, const char *name, int64_t value)
     set_number(L, name, value);
 }
 
-/* Begins a refund, or goes on with the last one of a list that is full. [-0, +1] */
+/* Appends and pushes a new refund, and returns true. If the list is full, pushes its last refund
+ * without the seats and returns false. [-0, +1] */
 static bool push_refund(lua_State *L, int list)
 {
     lua_Integer n = (lua_Integer)lua_rawlen(L, list);
@@ -103,7 +105,7 @@ static bool push_refund(lua_State *L, int list)
     return false;
 }
 
-/* How many seats the refunds of the list on top tell of. */
+/* Returns the total number of seats listed in the refunds on top of the stack. */
 static uint32_t count_told(lua_State *L)
 {
     uint32_t n = 0;

@@ -1,21 +1,22 @@
-/* What an order keeps of its purchase when it changes (objects/order_purchase.h). */
+/* Records an order's booking time and refunds when it changes. objects/orders/order_purchase.h
+ * reads them. */
 #ifndef USHER_POLICY_PURCHASE_NOTES_H
 #define USHER_POLICY_PURCHASE_NOTES_H
 
 #include "policy/objects/places.h"
 
-/* An order is about to change: keeps when it was booked, which is the time of its last change as
- * long as there was no other. [-0, +0] */
+/* Saves an order's booking time in its note. Call this before changing the order, because until
+ * then the booking time is the time of its last change. [-0, +0] */
 void purchase_keep_time(lua_State *L, struct span id);
 
-/* What could be given back of an order before some of it was cancelled. */
+/* An order's value before a cancellation, from which the refund is computed. */
 struct refundable {
-    uint64_t booked_ms; /* 0: it was not booked */
+    uint64_t booked_ms; /* The booking time, or 0 if the order was not booked. */
     int64_t price, refund;
 };
 struct refundable purchase_value(lua_State *L, const struct order *o);
-/* Keeps what a cancel gives back: what the order is worth less now. `gone` are the places that
- * went; NULL: all that there were. [-0, +0] */
+/* Records the refund of a cancellation, which is the drop in the order's value since `before`.
+ * `gone` lists the cancelled places, or is NULL if all were cancelled. [-0, +0] */
 void purchase_keep_refund(lua_State *L, struct span id, const struct refundable *before,
                           const struct places *gone);
 

@@ -1,4 +1,5 @@
-/* tx:codes and tx:with_codes: codes that came with a request, and those that an order keeps. */
+/* Implements tx:codes and tx:with_codes, which handle the presale and discount codes of requests
+ * and orders. */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -8,7 +9,7 @@
 #include "policy/tx/tx_methods.h"
 #include "policy/vm/vm_values.h"
 
-/* Its address is the registry's key for what tx:with_codes() has set. */
+/* Only the address is used, as the registry key of the codes set by tx:with_codes(). */
 static const char codes_key;
 
 static bool is_code(const struct call_value *v)
@@ -26,7 +27,7 @@ static bool came_with_codes(const struct policy *p)
     return any;
 }
 
-/* Adds the codes of the table on top to the one below it. [-1, +0] */
+/* Pops a table of codes and merges it into the table below it. [-1, +0] */
 static void add_codes(lua_State *L)
 {
     int from = lua_gettop(L);
@@ -39,7 +40,7 @@ static void add_codes(lua_State *L)
     lua_settop(L, from - 1);
 }
 
-/* The codes that came with the request, in a table of their own. [-0, +1] */
+/* Pushes the request's codes as a new table {code = true}. [-0, +1] */
 static void push_request_codes(lua_State *L)
 {
     const struct call *call = vm_of(L)->call;
@@ -59,7 +60,7 @@ static void push_request_codes(lua_State *L)
     }
 }
 
-/* Adds those that the order keeps to the table on top. [-0, +0] */
+/* Adds the codes stored in the order's note to the table on top of the stack. [-0, +0] */
 static void add_kept_codes(lua_State *L, struct span order)
 {
     notes_push(L, order);
@@ -81,7 +82,7 @@ void codes_keep(lua_State *L, struct span id)
     add_kept_codes(L, id);
     lua_pushnil(L);
     if (lua_next(L, -2) == 0) {
-        lua_pop(L, 1); /* somebody who waited without a code */
+        lua_pop(L, 1); /* The customer joined the waiting list without a code. */
         return;
     }
     lua_pop(L, 2);
@@ -95,8 +96,8 @@ void codes_keep(lua_State *L, struct span id)
     notes_write(L, id);
 }
 
-/* tx:codes([order]) -> {code = true}: those that came with the request, and those that the order
- * keeps. */
+/* tx:codes([order]) returns {code = true} for the request's codes and those stored with the
+ * order. */
 static int tx_codes(lua_State *L)
 {
     object_check_tx(L);
@@ -109,10 +110,10 @@ static int tx_codes(lua_State *L)
     return 1;
 }
 
-/* tx:with_codes(list|nil[, since]): from here on these codes count instead of the request's own.
- * For a request that waited and is carried out by somebody else's command. Rules are told since
- * when it waits. The user of that command does not count either, or the exemptions of a box office
- * would go to all who wait. */
+/* tx:with_codes(list|nil[, since]) replaces the request's codes until it is called with nil. It is
+ * used when one command fulfills another customer's waiting list entry, and `since` tells the rules
+ * when that wait began. It also hides the command's user, so that waiting customers do not inherit
+ * a box office's exemptions. */
 static int tx_with_codes(lua_State *L)
 {
     struct policy *p = vm_of(L);

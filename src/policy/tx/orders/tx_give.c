@@ -1,4 +1,5 @@
-/* tx:give: an order gets another customer, as it is: seats, price and the end of a hold stay. */
+/* Implements tx:give, which transfers an order to another customer. The order keeps its seats,
+ * price and expiry time. */
 #include <lauxlib.h>
 
 #include "base/text.h"
@@ -11,9 +12,10 @@
 #include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
-#define LEVEL 2 /* the feature level from which on the effect may be written */
+#define LEVEL 2 /* The lowest feature level at which EFFECT_GIVE may be written. */
 
-/* Asks the rules on "give" whether the customer at 3 may have the order at 2. */
+/* Evaluates the "give" rules for the order at stack index 2 and the new customer at index 3, and
+ * raises any rejection. */
 static void judge_giving(lua_State *L, const struct order *o)
 {
     bool judge, price;
@@ -36,7 +38,7 @@ static void judge_giving(lua_State *L, const struct order *o)
     lua_settop(L, top);
 }
 
-/* tx:give(o, customer[, {rules=}]) -> o */
+/* tx:give(order, customer[, {rules=}]) transfers the order and returns it. */
 static int do_give(lua_State *L)
 {
     bool rules = true;
@@ -56,9 +58,11 @@ static int do_give(lua_State *L)
         vm_refusef(L, ERR_BADARG, "the new customer is no id of at most %d bytes", ID_BYTES_MAX);
     }
     const struct order *o = object_order(L, 2);
-    object_push_order(L, order_id(o)); /* in place of an id, perhaps */
+    /* The argument may have been an ID, but rules need the object. */
+    object_push_order(L, order_id(o));
     lua_replace(L, 2);
-    vm_push_span(L, order_id(o)); /* effects move the order in memory */
+    /* Copy the strings, because effects can move the order in memory. */
+    vm_push_span(L, order_id(o));
     vm_push_span(L, order_customer(o));
     struct effect f = { .kind = EFFECT_GIVE, .id = vm_to_span(L, 5), .customer = customer };
     if (rules && order_live(o)) {

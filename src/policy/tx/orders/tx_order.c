@@ -1,4 +1,5 @@
-/* tx: what happens to an order after it was taken, blocks, and the policy's own data. */
+/* The `tx` methods that change existing orders, block seats, and access the policy's key-value
+ * data. */
 #include <lauxlib.h>
 #include <time.h>
 
@@ -15,7 +16,8 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-/* The order argument's id, kept where effects do not move it: in its object. */
+/* Looks up the order argument at `index` and returns its ID. The ID points into the Lua value, so
+ * effects do not invalidate it. */
 static struct span check_id(lua_State *L, int index, const struct order **o)
 {
     *o = object_order(L, index);
@@ -32,13 +34,13 @@ static int push_order(lua_State *L, struct span id)
     return 1;
 }
 
-/* Asks the rules on "extend", which few have, whether a live hold may last until then. */
+/* Evaluates the "extend" rules, if any, for extending a live hold to `until_ms`. */
 static void judge_extend(lua_State *L, struct span id, uint64_t until_ms)
 {
     const struct order *o = store_order(vm_store(L), id);
     bool judge, price;
     if (o->status != ORDER_HELD || o->expires_ms <= vm_of(L)->now_ms) {
-        return; /* the store says so */
+        return; /* The store will reject the effect with the proper error. */
     }
     const struct places *seats = places_of_order(L, o);
     rules_wanted(L, seats, VERB_EXTEND, &judge, &price);
@@ -72,7 +74,8 @@ static int refuse_longer(lua_State *L, uint64_t max_ms, uint64_t end_ms)
     return vm_refuse(L, &e);
 }
 
-/* tx:extend(o, until_ms) -> o. Judged by the rules on "extend". */
+/* tx:extend(order, until_ms) sets a hold's expiry time, subject to the "extend" rules, and returns
+ * the order. */
 static int tx_extend(lua_State *L)
 {
     object_check_tx(L);
@@ -93,8 +96,8 @@ static int tx_extend(lua_State *L)
     return push_order(L, id);
 }
 
-/* The store has subtracted what the places cost by the lines. Brings the price back up to the
- * lowest that is allowed. */
+/* Raises the order's price to the lowest allowed value if it fell below that when the store
+ * subtracted the prices of released places. */
 static void mend_price(lua_State *L, struct span id, int64_t before)
 {
     const struct order *o = store_order(vm_store(L), id);
@@ -115,7 +118,8 @@ static enum hook hook_of_end(int status)
     }
 }
 
-/* What the order has lost, for its hooks. [-0, +1 or 0] */
+/* Returns the places that the order had `before` and no longer has, or NULL if there are no hooks
+ * to pass them to. [-0, +1 or 0] */
 static const struct places *lost_places(lua_State *L, struct span id, const struct places *before)
 {
     if (!vm_of(L)->active.hooks) {
@@ -127,7 +131,8 @@ static const struct places *lost_places(lua_State *L, struct span id, const stru
     return lost;
 }
 
-/* tx:finish(o, "released"|"cancelled"|"expired"[, seats]) -> o */
+/* tx:finish(order, "released"|"cancelled"|"expired"[, seats]) ends the order, or removes only
+ * `seats` from it, and returns the order. */
 static int do_finish(lua_State *L)
 {
     object_check_tx(L);
@@ -167,8 +172,8 @@ static int do_finish(lua_State *L)
 
 static int tx_finish(lua_State *L) { return hooks_atomic(L, do_finish); }
 
-/* Asks the rules on "split", which few have, about one of the two orders. A denial is on top then.
- * [-0, +1 or 0] */
+/* Evaluates the "split" rules, if any, for one of the two resulting orders. If they reject it,
+ * pushes the rejection and returns true. [-0, +1 or 0] */
 static bool push_split_denial(lua_State *L, struct span id)
 {
     bool judge, price;
@@ -194,14 +199,15 @@ static bool push_split_denial(lua_State *L, struct span id)
     return false;
 }
 
-/* Makes the new order, with its id in `f`, and prices both. */
+/* Moves the places `p` into a new order with the ID f->id2, and reprices both orders. */
 static void divide_order(lua_State *L, struct effect *f, const struct places *p,
                          struct places *before)
 {
     purchase_keep_time(L, f->id);
     const struct order *o = store_order(vm_store(L), f->id);
     int64_t by_hand = price_adjustment(L, o);
-    int64_t whole = o->price - price_beside(o) + by_hand; /* without charges: both have their own */
+    /* Exclude the charges, because each order gets its own. */
+    int64_t whole = o->price - price_beside(o) + by_hand;
     int64_t most = whole - lowest_price(whole);
     int64_t price = parts_arrange(L, f->id, p);
     f->places = p->place;
@@ -213,7 +219,7 @@ static void divide_order(lua_State *L, struct effect *f, const struct places *p,
     party_shrunk(L, f->id2, before, f->price - price);
 }
 
-/* tx:split(o, seats[, {rules=, hook=}]) -> the new order */
+/* tx:split(order, seats[, {rules=, hook=}]) moves the seats into a new order and returns it. */
 static int do_split(lua_State *L)
 {
     static const char *const names[] = { "rules", "hook", NULL };
@@ -255,7 +261,7 @@ static int do_split(lua_State *L)
 
 static int tx_split(lua_State *L) { return hooks_atomic(L, do_split); }
 
-/* tx:amend(o, {metadata=, price=}) -> o */
+/* tx:amend(order, {metadata=, price=}) changes these fields and returns the order. */
 static int tx_amend(lua_State *L)
 {
     static const char *const names[] = { "metadata", "price", NULL };
@@ -301,10 +307,10 @@ static int do_block(lua_State *L, enum effect_kind kind)
 static int tx_block(lua_State *L) { return do_block(L, EFFECT_BLOCK); }
 static int tx_unblock(lua_State *L) { return do_block(L, EFFECT_UNBLOCK); }
 
-/* ---- The policy's own data ------------------------------------------------------------- */
+/* ---- The policy's key-value data ------------------------------------------------------------- */
 
-/* The value on top as JSON text on the Lua stack, so that nothing leaks if a later step
- * raises. [-1, +1] */
+/* Replaces the value on top of the stack with its JSON text and returns that. Lua owns the string,
+ * so a later error cannot leak it. [-1, +1] */
 static struct span encode_value(lua_State *L, const char *what)
 {
     struct policy *p = vm_of(L);
@@ -328,7 +334,7 @@ static struct span check_key(lua_State *L, int index)
     return key;
 }
 
-/* tx:set(key, value|nil) */
+/* tx:set(key, value) stores a value, or deletes the key if the value is nil. */
 static int tx_set(lua_State *L)
 {
     object_check_tx(L);
@@ -341,7 +347,7 @@ static int tx_set(lua_State *L)
     return 0;
 }
 
-/* tx:get(key) -> value | nil */
+/* tx:get(key) returns the stored value, or nil. */
 static int tx_get(lua_State *L)
 {
     object_check_tx(L);
@@ -354,7 +360,7 @@ static int tx_get(lua_State *L)
     return 1;
 }
 
-/* tx:emit(name, value) */
+/* tx:emit(name, value) publishes a custom change notification through the log. */
 static int tx_emit(lua_State *L)
 {
     object_check_tx(L);

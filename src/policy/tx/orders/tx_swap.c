@@ -1,13 +1,13 @@
-/* tx:swap(o1, seats1, o2, seats2): two orders exchange seats in one effect.
+/* Implements tx:swap(o1, seats1, o2, seats2), which exchanges seats between two orders atomically.
  *
- * The exchange is carried out first and judged afterwards, for both orders, with the seats as
- * they are then: judged one by one before it, each order would see the other's seats as
- * taken, or its own as left free. A denial takes the effects back before it is raised, so a
- * script that catches it sees the orders as they were.
+ * The swap is applied first, and the rules then evaluate both orders in the new state. Evaluated
+ * beforehand, each order would see the other's seats as taken, or its own as becoming free. A
+ * rejection undoes the effects before it is raised, so a script that catches it sees the orders
+ * unchanged.
  *
- * The effect of an exchange lets each seat keep its ticket and price, and logs are read so for
- * ever. The tickets belong to the orders, so a second effect gives them back, and prices the two
- * parties as they sit now. */
+ * The swap effect leaves the ticket type and price with each seat, and that cannot change because
+ * existing logs depend on it. Tickets belong to the orders, however, so further effects move them
+ * back and reprice both orders for their new seats. */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -22,19 +22,20 @@
 #include "policy/vm/refuse.h"
 
 struct side {
-    int order;             /* stack index */
-    char id[ID_BYTES_MAX]; /* copied: effects move orders in memory */
+    int order;             /* Stack index of the order. */
+    char id[ID_BYTES_MAX]; /* A copy of the ID, because effects can move orders in memory. */
     size_t id_len;
-    struct places *seats; /* what it gives, with their prices and types */
-    struct places *gains; /* what it gets, with the tickets of what it gives */
-    struct quote was;     /* what its party would pay for the old seats, named as the new ones */
-    int64_t beside;       /* what its price is beside that of its seats */
-    int64_t by_hand;      /* the part of that which tx:amend has made */
+    struct places *seats; /* The seats that the order gives up, with their prices and types. */
+    struct places *gains; /* The seats that it receives, with the ticket types of `seats`. */
+    struct quote was;     /* A quote for its seats before the swap. */
+    int64_t beside;       /* The order's price minus the prices of its places. */
+    int64_t by_hand;      /* The part of that difference which was set with tx:amend. */
 };
 
 static struct span side_id(const struct side *s) { return span_make(s->id, s->id_len); }
 
-/* The order's own place for one that was named: with the price and type it has there. */
+/* Returns the order's own entry for the seat `want`, including its price and ticket type. Raises
+ * NOTFOUND if the order does not have that seat. */
 static const struct place *own_place(lua_State *L, const struct order *o, const struct place *want)
 {
     for (uint32_t i = 0; i < o->places_count; i++) {
@@ -48,7 +49,7 @@ static const struct place *own_place(lua_State *L, const struct order *o, const 
     return NULL;
 }
 
-/* Reads one side; its places stay on the stack. [-0, +1] */
+/* Reads the order and seats of one side from the given stack indexes. [-0, +1] */
 static void read_side(lua_State *L, int order, int seats, struct side *side)
 {
     const struct order *o = object_order(L, order);
@@ -77,7 +78,7 @@ static void move_ticket(struct place *ticket, const struct place *seat)
     ticket->number = seat->number;
 }
 
-/* Which of the places is that seat; their count: none. */
+/* Returns the index of `seat` in the list, or list->count if it is absent. */
 static uint32_t find_seat(const struct places *list, const struct place *seat)
 {
     uint32_t i = 0;
@@ -88,7 +89,7 @@ static uint32_t find_seat(const struct places *list, const struct place *seat)
     return i;
 }
 
-/* Says what the side gets, and what its party would pay as it is. [-0, +2] */
+/* Determines the seats that `side` receives, and quotes its current seats. [-0, +2] */
 static void read_gains(lua_State *L, struct side *side, const struct side *from)
 {
     const struct places *gives = side->seats;
@@ -102,7 +103,7 @@ static void read_gains(lua_State *L, struct side *side, const struct side *from)
     party_quote(L, side->order, before, &side->was);
     if (side->was.places != NULL) {
         memcpy(before->place, side->was.places->place, before->count * sizeof(*before->place));
-    } /* else nothing tells what it would cost, and what it did cost stands for that */
+    } /* Without a quote, the prices that were paid are used instead. */
     lua_settop(L, top);
     side->was.places = before;
     for (uint32_t i = 0; i < gives->count; i++) {
@@ -123,8 +124,8 @@ static bool gives_place(const struct side *side, const struct place *p)
     return false;
 }
 
-/* hold_max counts from an order's first hold, which a swap leaves with the order: a seat of an
- * older hold would begin anew in a younger one, and nobody else could ever get it. */
+/* Rejects moving a seat from an older hold into a newer one. hold_max counts from an order's first
+ * hold, so repeated swaps could otherwise hold a seat forever. */
 static void check_age(lua_State *L, const struct side *to, const struct side *from)
 {
     const struct order *getter = object_order(L, to->order), *giver = object_order(L, from->order);
@@ -141,8 +142,8 @@ static void check_age(lua_State *L, const struct side *to, const struct side *fr
     }
 }
 
-/* The store lets no order fall below nothing by an exchange, as one may that a discount or tx:amend
- * has made cheaper than its seats: their own prices count until it is done. */
+/* Temporarily raises the order's price to the sum of its seats' prices if a discount or tx:amend
+ * has lowered it. The store rejects a swap that would make a price negative. */
 static void forget_amended(lua_State *L, const struct side *side)
 {
     if (side->beside < 0) {
@@ -154,7 +155,7 @@ static void forget_amended(lua_State *L, const struct side *side)
     }
 }
 
-/* Carries the exchange out. [-0, +1] */
+/* Applies the effect that exchanges the seats. [-0, +1] */
 static void do_exchange(lua_State *L, const struct side *one, const struct side *two, bool unjudged)
 {
     forget_amended(L, one);
@@ -185,7 +186,7 @@ static void do_exchange(lua_State *L, const struct side *one, const struct side 
     do_effect(L, &f);
 }
 
-/* Puts the order's own tickets onto the seats that it has got. [-0, +0] */
+/* Assigns the order's original ticket types and prices to the seats that it received. [-0, +0] */
 static void return_tickets(lua_State *L, const struct side *side)
 {
     int top = lua_gettop(L);
@@ -209,8 +210,8 @@ static void return_tickets(lua_State *L, const struct side *side)
     lua_settop(L, top);
 }
 
-/* What the new seats ask more for these tickets than the old ones did. Refused is what its price
- * function refuses. [-0, +0] */
+/* Adjusts the order's price by the difference between its new and old seats. Raises the price
+ * function's rejection, if any. [-0, +0] */
 static void price_exchanged(lua_State *L, const struct side *side)
 {
     int top = lua_gettop(L);
@@ -228,7 +229,8 @@ static void price_exchanged(lua_State *L, const struct side *side)
     lua_settop(L, top);
 }
 
-/* Judges one order as it is now; a denial is on top then. [-0, +1 or 0] */
+/* Evaluates the rules for one order after the swap. If they reject it, pushes the rejection and
+ * returns true. [-0, +1 or 0] */
 static bool push_denial(lua_State *L, const struct side *side)
 {
     bool judge, price;
@@ -256,7 +258,8 @@ static bool push_denial(lua_State *L, const struct side *side)
     return false;
 }
 
-/* What may refuse: the two sides (light userdata) at 5 and 6, whether rules judge at 7. */
+/* Performs the steps of the swap that can fail, for use with pcall. Stack indexes 5 and 6 point to
+ * the two sides, and index 7 specifies whether to evaluate rules. */
 static int exchange_entry(lua_State *L)
 {
     struct side *one = lua_touserdata(L, 5), *two = lua_touserdata(L, 6);
@@ -274,7 +277,8 @@ static int exchange_entry(lua_State *L)
     return 0;
 }
 
-/* All of it or nothing. The orders are where both functions expect them: at 2 and 4. */
+/* Performs the swap and undoes all of it on error. It passes on the first four arguments, so that
+ * the orders stay at stack indexes 2 and 4. */
 static void exchange(lua_State *L, struct side *one, struct side *two, bool rules)
 {
     size_t mark = store_tx_mark(vm_store(L));
@@ -291,7 +295,7 @@ static void exchange(lua_State *L, struct side *one, struct side *two, bool rule
     }
 }
 
-/* tx:swap(o1, seats1, o2, seats2[, {rules=}]) -> o1, o2 */
+/* tx:swap(o1, seats1, o2, seats2[, {rules=}]) exchanges the seats and returns both orders. */
 static int do_swap(lua_State *L)
 {
     struct side one = { 0 }, two = { 0 };
@@ -319,5 +323,6 @@ static int do_swap(lua_State *L)
     return 2;
 }
 
-/* A hook may deny what is done by then: all or nothing, also when the script catches it. */
+/* A hook may reject the swap after it was applied. All effects are then undone, even if the script
+ * catches the error. */
 int tx_swap(lua_State *L) { return hooks_atomic(L, do_swap); }

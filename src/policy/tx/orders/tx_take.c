@@ -1,12 +1,12 @@
-/* tx:take, tx:confirm, tx:reseat: the three that are judged.
+/* Implements tx:take, tx:confirm, tx:reseat and tx:judge.
  *
- * Order of events: places are collected; if all of them are free, the rules of every event
- * touched judge the request and the price function prices it; the effect is carried out (the
- * store has the last word: TAKEN, EXPIRED ...); the hook runs. With the default policy there
- * are no rules, no price and no hooks, and no Lua runs in here.
+ * A request first collects its places. If they are all free, the rules of every event involved
+ * evaluate it and the price function prices it. Then the effect is applied, which the store may
+ * still reject (TAKEN, EXPIRED and so on), and finally the hook runs. The default policy has no
+ * rules, prices or hooks, so no Lua code runs for it here.
  *
- * A seat that is taken is reported as TAKEN before any rule is asked: "B4 is booked" helps
- * more than "B5 would be left alone". */
+ * A taken seat is reported before any rule runs, because "B4 is booked" is more helpful than "B5
+ * would be left alone". */
 #include "policy/tx/orders/tx_take.h"
 
 #include <lauxlib.h>
@@ -25,7 +25,7 @@
 #include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
-/* One request on its way through judge, price, effect and hook. */
+/* The state of one request while it is evaluated, priced and applied. */
 struct seat_request {
     struct effect f;
     struct ask ask;
@@ -33,10 +33,10 @@ struct seat_request {
     bool rules, priced;
     char id[ORDER_ID_BYTES], old_id[ID_BYTES_MAX];
     struct places_room room;
-    struct charges charges; /* filled when `priced` */
+    struct charges charges; /* Valid only if `priced`. */
 };
 
-/* Every numbered seat is free, or given up by the same request. */
+/* Returns whether every numbered seat is free or belongs to the order `own`, which may be NULL. */
 static bool are_free(lua_State *L, const struct places *seats, const struct order *own)
 {
     struct store *s = vm_store(L);
@@ -57,7 +57,7 @@ static bool are_free(lua_State *L, const struct places *seats, const struct orde
     return true;
 }
 
-/* Judges and prices; fills f->price. Leaves the stack as it was. */
+/* Evaluates the rules and prices the request, setting t->f.price. Raises any rejection. [-0, +0] */
 static void judge_and_price(lua_State *L, struct seat_request *t)
 {
     bool judge, price;
@@ -83,7 +83,7 @@ static void judge_and_price(lua_State *L, struct seat_request *t)
     lua_settop(L, top);
 }
 
-/* What the order keeps of how it was priced, and the codes that it was bought with. */
+/* Stores the request's charges and codes in the order's note. */
 static void keep_notes(lua_State *L, const struct seat_request *t)
 {
     if (t->priced) {
@@ -104,7 +104,7 @@ static void set_places(lua_State *L, struct seat_request *t)
 
 /* ---- take --------------------------------------------------------------------------- */
 
-/* How long a hold lasts by itself, and at most: the shortest times of all its events. */
+/* Gets the default and maximum duration of a hold, each the shortest among the places' events. */
 static void hold_times(lua_State *L, const struct places *seats, uint64_t *ttl, uint64_t *max)
 {
     *ttl = *max = UINT64_MAX;
@@ -117,13 +117,14 @@ static void hold_times(lua_State *L, const struct places *seats, uint64_t *ttl, 
     }
 }
 
-/* How long the hold lasts, in ms: as `asked` for, or else as the events say. */
+/* Returns the duration of a new hold in milliseconds: `hold`, after validation, if the caller
+ * specified it, or else the events' default. */
 static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool asked, uint64_t hold)
 {
     uint64_t ttl, max;
     hold_times(L, t->places, &ttl, &max);
     if (!asked) {
-        return ttl; /* no ruleset's hold_max is less than its hold_ttl */
+        return ttl; /* Every ruleset's hold_max is at least its hold_ttl, so no check is needed. */
     }
     if (hold == 0) {
         vm_refusef(L, ERR_BADARG, "a hold lasts more than no time");
@@ -147,8 +148,8 @@ static void refuse_closed_events(lua_State *L, const struct places *seats)
     }
 }
 
-/* A late confirm: the expired order's own seats, under its own id, booked. An order that is
- * still held past its time expires first. Replaces the seats argument (index 3). */
+/* Prepares a late confirmation, which books an expired order's seats again under the same ID. A
+ * hold that is overdue is expired first. Replaces the seats argument at stack index 3. */
 static void read_late_order(lua_State *L, struct seat_request *t, int order)
 {
     const struct order *o = object_order(L, order);
@@ -167,7 +168,8 @@ static void read_late_order(lua_State *L, struct seat_request *t, int order)
     t->f.id = span_make(t->old_id, order_id(o).len);
     places_push_order(L, o);
     lua_replace(L, 3);
-    vm_push_span(L, order_customer(o)); /* the store's copy moves with the order */
+    /* Copy the string, because effects can move the order in memory. */
+    vm_push_span(L, order_customer(o));
     t->f.customer = vm_to_span(L, -1);
     if (t->f.text.len == 0) {
         vm_push_span(L, order_metadata(o));
@@ -186,7 +188,8 @@ enum take_field {
     TAKE_LATE
 };
 
-/* The table at 2. [-0, +0]: 3 seats, 4 event, 5 late, 6 customer, 7 metadata */
+/* Reads the argument table of tx:take at stack index 2, and copies values to the indexes 3 (seats),
+ * 4 (event), 5 (late), 6 (customer) and 7 (metadata). [-0, +0] */
 static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
 {
     static const char *const names[] = { "customer", "seats", "hold", "metadata", "rules",
@@ -216,7 +219,7 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
     }
 }
 
-/* [6] the customer, if one was given. */
+/* Raises an error unless a valid customer ID was given. The customer is at stack index 6. */
 static void check_customer(lua_State *L, const struct seat_request *t)
 {
     if (lua_isnil(L, 6)) {
@@ -242,7 +245,8 @@ static void set_hold(lua_State *L, struct seat_request *t, const struct hold *ho
     }
 }
 
-/* From the judgement to the notes. [5] the order of a late confirm. */
+/* Evaluates and prices a take, applies its effect and writes the order's note. For a late
+ * confirmation, the expired order is at stack index 5. */
 static void make_order(lua_State *L, struct seat_request *t)
 {
     if (!t->f.late) {
@@ -268,8 +272,8 @@ static void make_order(lua_State *L, struct seat_request *t)
     keep_notes(L, t);
 }
 
-/* The places, with the prices that they have until a price function is asked: those of a late
- * confirm are the order's own. */
+/* Reads the places and sets the prices that apply if there is no price function: the original
+ * prices for a late confirmation, and 0 otherwise. */
 static void read_places(lua_State *L, struct seat_request *t)
 {
     const struct event *ev = lua_isnil(L, 4) ? NULL : vm_check_event(L, 4);
@@ -284,8 +288,8 @@ static void read_places(lua_State *L, struct seat_request *t)
     }
 }
 
-/* tx:take{...} -> order. [1] tx, [2] the table, [3] and on: what read_take() copies, for a rule may
- * empty the table while its texts are still needed. */
+/* tx:take{...} creates an order and returns it. read_take() copies the arguments to the stack,
+ * because a rule could clear the table while its strings are still in use. */
 static int do_take(lua_State *L)
 {
     struct seat_request t;
@@ -328,8 +332,8 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
 
 /* ---- confirm and reseat ------------------------------------------------------------------ */
 
-/* Reads the optional last argument {rules=, metadata=, overbook=}. [-0, +1] what keeps the metadata
- * alive: a rule may empty the table. */
+/* Reads the optional last argument {rules=, metadata=, overbook=}. Pushes the metadata string or
+ * nil, to keep it alive in case a rule clears the table. [-0, +1] */
 static void read_options(lua_State *L, int index, struct seat_request *t, const char *what)
 {
     static const char *const names[] = { "rules", "metadata", "overbook", NULL };
@@ -353,14 +357,14 @@ static void read_options(lua_State *L, int index, struct seat_request *t, const 
     }
 }
 
-/* Copies the id, because effects move the order in memory. */
+/* Copies the order's ID into the request, because effects can move the order in memory. */
 static void keep_id(struct seat_request *t, const struct order *o)
 {
     memcpy(t->old_id, order_id(o).data, order_id(o).len);
     t->f.id = span_make(t->old_id, order_id(o).len);
 }
 
-/* tx:confirm(o[, {metadata=, rules=}]) -> o */
+/* tx:confirm(order[, {metadata=, rules=}]) turns a hold into a booking and returns it. */
 static int do_confirm(lua_State *L)
 {
     struct seat_request t;
@@ -410,8 +414,9 @@ static uint32_t count_at(const struct place *list, uint32_t n, uint32_t event)
     return count;
 }
 
-/* A closed event lets nobody new in, but its guests may still get other seats, at check-in for
- * example. The store cannot refuse it: older logs contain such reseats and must still replay. */
+/* Rejects a reseat that adds people to a closed event. Existing guests may still change seats, for
+ * example at check-in. The store cannot enforce this, because older logs contain such reseats and
+ * must still replay. */
 static void refuse_new_guests(lua_State *L, const struct places *after, const struct order *o)
 {
     for (uint32_t i = 0; i < after->count; i++) {
@@ -424,8 +429,9 @@ static void refuse_new_guests(lua_State *L, const struct places *after, const st
     }
 }
 
-/* What tx:amend has made of the price. An order whose lines were lost has none: its tickets cost
- * something today, and nothing by its lines. */
+/* Returns the manual price adjustment (tx:amend) to carry over a reseat. Returns 0 for an order
+ * that has lost its per-place prices, which shows as places recorded as free that the policy would
+ * charge for. */
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
     int64_t by_hand = price_adjustment(L, o), sum = 0;
@@ -442,7 +448,8 @@ static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const str
     return sum == 0 ? by_hand : 0;
 }
 
-/* The move has priced the order anew. A hook that has set a price itself is right. */
+/* Adds the manual adjustment back after a reseat has repriced the order, unless a hook has set a
+ * price of its own. */
 static void keep_adjustment(lua_State *L, const struct seat_request *t, int64_t by_hand)
 {
     const struct order *o = store_order(vm_store(L), t->f.id);
@@ -455,7 +462,8 @@ static void keep_adjustment(lua_State *L, const struct seat_request *t, int64_t 
     }
 }
 
-/* tx:reseat(o, seats[, {rules=, overbook=}]) -> o. `seats` are all its places afterwards. */
+/* tx:reseat(order, seats[, {rules=, overbook=}]) replaces all of the order's places with `seats`
+ * and returns the order. */
 static int do_reseat(lua_State *L)
 {
     struct seat_request t;
@@ -511,7 +519,8 @@ static enum verb check_verb(lua_State *L)
     return VERB_TAKE;
 }
 
-/* Checks the ask of somebody who waits, and who has no places yet. [-0, +1] */
+/* Validates and completes the ask for joining a waiting list, and returns its empty list of places.
+ * [-0, +1] */
 static struct places *read_waiting(lua_State *L, struct ask *ask, const struct event *ev)
 {
     if (ev == NULL || ask->size < 1) {
@@ -525,13 +534,14 @@ static struct places *read_waiting(lua_State *L, struct ask *ask, const struct e
     return places_new(L, 0);
 }
 
-/* What a tx:judge was given. */
+/* The parsed arguments of tx:judge. */
 struct judge_call {
     struct ask ask;
     bool rules, price, trace;
 };
 
-/* The table at 2. [-0, +4]: 3 seats, 4 leaves, 5 order, 6 event */
+/* Reads the argument table of tx:judge at stack index 2, and copies values to the indexes 3
+ * (seats), 4 (leaves), 5 (order) and 6 (event). [-0, +4] */
 static void read_judging(lua_State *L, struct judge_call *j)
 {
     static const char *const names[] = { "verb",     "customer", "seats", "leaves", "order",
@@ -560,7 +570,8 @@ static void read_judging(lua_State *L, struct judge_call *j)
     }
 }
 
-/* The places it is about, and what is new and given up by them. [-0, +n] */
+/* Sets the ask's `seats`, `gains` and `leaves` from the arguments of tx:judge, and returns the
+ * seats. [-0, +n] */
 static struct places *judged_places(lua_State *L, struct ask *ask)
 {
     const struct event *ev = lua_isnil(L, 6) ? NULL : vm_check_event(L, 6);
@@ -585,10 +596,12 @@ static struct places *judged_places(lua_State *L, struct ask *ask)
 }
 
 /* tx:judge{verb=, customer=, seats=, leaves=, order=, metadata=, event=, hold=, price=, count=,
- * trace=, rules=} -> true[, price, that of the tickets, charges] | nil, denial. With `hold` as
- * tx:take with the same, a take without it is a booking. With `price` the price functions are asked
- * as well, with `rules` = false they alone. A "wait" has a `count` and no seats. With `trace` it is
- * the request itself: a dry run shows what each rule says. */
+ * trace=, rules=} evaluates a hypothetical request without applying it. It returns true, or nil and
+ * the rejection.
+ *
+ * A take is a booking unless `hold` is given. `price` also runs the price functions and returns the
+ * total, the tickets' subtotal and the charges. `rules = false` skips the rules. The verb "wait"
+ * takes a `count` instead of seats. `trace` includes the rules' results in a dry run's trace. */
 static int tx_judge(lua_State *L)
 {
     struct judge_call j;
@@ -621,7 +634,8 @@ static int tx_judge(lua_State *L)
     }
     int64_t tickets = 0, amounts[ORDER_CHARGES_MAX];
     for (uint32_t i = 0; i < seats->count; i++) {
-        tickets += seats->place[i].price; /* rules_price() has refused what is too much */
+        /* This cannot overflow, because rules_price() has checked the sum. */
+        tickets += seats->place[i].price;
     }
     lua_pushinteger(L, tickets + charges_amounts(&charges, seats->place, seats->count, amounts));
     lua_pushinteger(L, tickets);
@@ -629,7 +643,8 @@ static int tx_judge(lua_State *L)
     return 4;
 }
 
-/* With hooks, one of these is several effects: all or none, also when the script catches. */
+/* Hooks can add effects to these methods. hooks_atomic() applies all or none of them, even if the
+ * script catches an error. */
 static int tx_take(lua_State *L) { return hooks_atomic(L, do_take); }
 static int tx_confirm(lua_State *L) { return hooks_atomic(L, do_confirm); }
 static int tx_reseat(lua_State *L) { return hooks_atomic(L, do_reseat); }
