@@ -1,10 +1,11 @@
-/* What the tests of the transaction commands share: a house, and the end of a list. */
+/* A fixture and an assertion that the tests of transaction commands share. */
 #ifndef USHER_TESTS_COMMANDS_H
 #define USHER_TESTS_COMMANDS_H
 
 #include "lib/play.h"
 
-/* Two rows of five, the second gold, and an area; event 1 there; event 2 in the same house. */
+/* Creates events 1 and 2 on one chart, which has two rows of five seats (row B is gold) and an
+ * area. */
 #define HOUSE                                                                                      \
     { "add-chart hall {'rows':[{'row':'A','seats':5},{'row':'B','seats':5,'category':'gold'}],"    \
       "'areas':[{'name':'FLOOR','capacity':10,'category':'standing'}]}",                           \
@@ -15,7 +16,7 @@
         "add-event 2 hall", "{'event':'2','counts':{'free':10,'held':0,'booked':0,'blocked':0}}"   \
     }
 
-/* The answer as text: what a list that was cut says at its end. */
+/* Runs a list command, and asserts that its truncated response ends with the text `end`. */
 void assert_ends(struct play *p, const struct span *words, size_t n, const char *end);
 
 #endif

@@ -1,10 +1,10 @@
-/* The house that tests of the policy VM play in, and a policy around one command's body. */
+/* Fixtures for the tests of the policy VM: an event, and a policy with a single test command. */
 #ifndef USHER_TESTS_UNIT_POLICY_HOUSE_H
 #define USHER_TESTS_UNIT_POLICY_HOUSE_H
 
 #include "lib/play.h"
 
-/* A policy with one command `t`, whose body is given; EXTRA goes into policy{...}. */
+/* A policy with one command `t` that runs `body`. `extra` is inserted into policy{...}. */
 #define DO(extra, body)                                                                            \
     "policy local kept return policy { name = 'p', " extra " commands = { command { name = 't', "  \
     "kind = 'transaction', group = 'g', summary = 's', example = 't', args = { { 'event', "        \

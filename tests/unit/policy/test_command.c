@@ -1,4 +1,4 @@
-/* Command definitions, the registry, and the argument grammar. */
+/* Tests command definitions, the registry and argument parsing. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,11 +14,11 @@
 #include "base/mem.h"
 #include "command/command.h"
 
-/* ---- Definitions made by hand (the VM makes them from Lua) --------------- */
+/* ---- Definitions built in C (the VM builds them from Lua) ------------------------------------ */
 
 static char *dup(const char *s) { return s == NULL ? NULL : mem_strndup(s, strlen(s)); }
 
-/* "a|b" -> { "a", "b", NULL } */
+/* Converts "a|b" to { "a", "b", NULL }. */
 static char **list(const char *words)
 {
     char **out = mem_zalloc(8 * sizeof *out);
@@ -34,7 +34,7 @@ static char **list(const char *words)
 struct arg {
     const char *name;
     int type;
-    const char *flags; /* o option, m many, ? optional */
+    const char *flags; /* 'o' for an option, 'm' for repeatable, '?' for optional. */
     const char *dflt, *choices;
 };
 
@@ -114,11 +114,11 @@ static int teardown(void **state)
     return 0;
 }
 
-/* ---- Parsing from one line ----------------------------------------------- */
+/* ---- Parsing a command line ------------------------------------------------------------------ */
 
 static struct span words[64];
 
-/* Splits at blanks; '_' inside a word stands for nothing special. */
+/* Splits a line at spaces into `words`, and returns their number. */
 static size_t split(const char *line)
 {
     size_t n = 0;
@@ -135,7 +135,7 @@ static int parse(const char *line, struct call *c, struct error *e)
     return call_parse(registry, split(line), words, c, e);
 }
 
-/* "event=1 customer=ann seats=A1" of what was parsed. */
+/* Formats the parsed arguments, for example as "event=1 customer=ann seats=A1". */
 static void show(const struct call *c, char *out, size_t cap)
 {
     size_t n = 0;
@@ -177,7 +177,8 @@ static void refused(const char *line, int code, const char *text)
     }
 }
 
-/* Positionals come in order, options in definition order, repeated ones as given. */
+/* Positional arguments keep their order, options follow in definition order, and repeated values
+ * keep the order in which they were given. */
 static void test_values(void **state)
 {
     (void)state;
@@ -194,7 +195,7 @@ static void test_values(void **state)
     parses("status localhost:6000", "node=localhost:6000");
 }
 
-/* Defaults stand where nothing was given, and are not part of the digest. */
+/* Defaults fill in omitted arguments and are not part of the digest. */
 static void test_defaults(void **state)
 {
     (void)state;
@@ -211,7 +212,7 @@ static void test_defaults(void **state)
     call_free(&d);
 }
 
-/* Values arrive as numbers where they are numbers. */
+/* Numeric arguments are converted to numbers. */
 static void test_numbers(void **state)
 {
     (void)state;
@@ -229,7 +230,7 @@ static void test_numbers(void **state)
     call_free(&c);
 }
 
-/* Times are ms since 1970 or a calendar date in UTC. */
+/* Times are accepted as Unix time, a calendar date or a duration before now. */
 static void test_times(void **state)
 {
     (void)state;
@@ -264,7 +265,7 @@ static void test_times(void **state)
     refused("types --time 2026-05-01T", ERR_BADARG, "not a time");
 }
 
-/* Each wrong request names the argument, says what is wrong and shows the usage. */
+/* The error for an invalid request names the argument and the problem, and shows the usage. */
 static void test_refusals(void **state)
 {
     (void)state;
@@ -304,7 +305,7 @@ static void test_refusals(void **state)
     refused("", ERR_NOTFOUND, "no command was given");
 }
 
-/* Options that every command has change how it runs, not what it is asked for. */
+/* Options that every command accepts affect how a request runs, but not its digest. */
 static void test_common_options(void **state)
 {
     (void)state;
@@ -326,7 +327,8 @@ static void test_common_options(void **state)
     call_free(&c);
 }
 
-/* The digest tells different requests apart and nothing else. */
+/* Different requests have different digests, and different spellings of one request have the
+ * same. */
 static void test_digest(void **state)
 {
     (void)state;
@@ -355,7 +357,7 @@ static void test_digest(void **state)
     call_free(&c);
 }
 
-/* argv, as it is forwarded and logged, parses to the same call. */
+/* The encoded arguments, which are forwarded and logged, parse to the same call. */
 static void test_argv(void **state)
 {
     (void)state;
@@ -391,7 +393,7 @@ static void test_argv(void **state)
     }
 }
 
-/* Limits hold before anything is allocated. */
+/* Requests over the size limits are rejected before anything is allocated. */
 static void test_limits(void **state)
 {
     (void)state;
@@ -417,7 +419,7 @@ static void test_limits(void **state)
     free(big);
 }
 
-/* A call that is used again allocates nothing and keeps nothing of the last one. */
+/* Reusing a struct call allocates nothing and keeps nothing from the previous request. */
 static void test_reuse(void **state)
 {
     (void)state;
@@ -437,7 +439,7 @@ static void test_reuse(void **state)
     call_free(&c);
 }
 
-/* Every allocation may fail: NOMEM, and nothing leaks. */
+/* Any failed allocation results in NOMEM and leaks nothing. */
 static void test_no_memory(void **state)
 {
     (void)state;
@@ -477,7 +479,7 @@ static void seat(const char *text, const char *want)
     }
 }
 
-/* Seats as words: event, label, end of a range, count, ticket type. */
+/* A seat argument is parsed into its event, label, range end, count and ticket type. */
 static void test_seat_words(void **state)
 {
     (void)state;
@@ -499,13 +501,13 @@ static void test_seat_words(void **state)
     seat("FLOOR*-1", "a count of 1 or more");
     seat("FLOOR*1001", "at most 1000 places");
     seat("FLOOR*99999999999999999999", "a count of 1 or more");
-    seat("A..B*2", "|"); /* "A..B" is the area's name then */
+    seat("A..B*2", "|"); /* With a count, "A..B" is the name of an area. */
     seat("a b", "is not a seat");
     seat("1:2:A1", "is not a seat");
     seat("-A", "is not a seat");
 }
 
-/* The same as JSON, with data; anything else in it is refused. */
+/* A seat can also be a JSON object, which may include data. Unknown fields are rejected. */
 static void test_seat_json(void **state)
 {
     (void)state;
@@ -526,7 +528,7 @@ static void test_seat_json(void **state)
     refused("hold 1 ann {\"seat\":7}", ERR_BADARG, "seats: a seat's \"seat\"");
 }
 
-/* A bare label is known as one, so that the VM need not look at it again. */
+/* The parser flags plain labels, so that the VM does not have to parse them again. */
 static void test_seat_plain(void **state)
 {
     (void)state;
@@ -560,7 +562,7 @@ static int try_add(struct command_def *def, const char *text)
     return rc;
 }
 
-/* Names are found ignoring case, listed sorted, and offered when misspelt. */
+/* The registry ignores case, lists commands in sorted order, and suggests names for typos. */
 static void test_registry(void **state)
 {
     (void)state;
@@ -612,7 +614,8 @@ static void test_copy_of_later_command_yields_and_stays_typed(void **state)
     assert_int_equal(registry_find(registry, span_of("refund"))->kind, COMMAND_NODE);
 }
 
-/* A definition is replaced by a later one of its kind, and never steals a name. */
+/* A later definition of the same kind replaces an earlier one, but cannot take another command's
+ * name. */
 static void test_registry_names(void **state)
 {
     (void)state;
@@ -621,7 +624,8 @@ static void test_registry_names(void **state)
     assert_int_equal(parse("seats 1", &c, NULL), 0);
     assert_int_equal(try_add(make("seats", COMMAND_TRANSACTION, READ_NONE, &none, 1), ""), 0);
     assert_int_equal(registry_count(registry), 4);
-    assert_string_equal(c.def->args[0].name, "event"); /* the call keeps the old one alive */
+    /* The call keeps the old definition alive. */
+    assert_string_equal(c.def->args[0].name, "event");
     call_free(&c);
     assert_int_equal(try_add(make("seats", COMMAND_NODE, READ_NONE, &none, 1),
                              "'seats' is a transaction command"),
@@ -640,7 +644,7 @@ static void test_registry_names(void **state)
     assert_int_equal(registry_count(registry), 4);
 }
 
-/* Definitions that make no sense are refused when they are added, not when used. */
+/* Invalid definitions are rejected when they are added, not when they are used. */
 static void test_bad_definitions(void **state)
 {
     (void)state;
@@ -666,7 +670,7 @@ static void test_bad_definitions(void **state)
     assert_int_equal(try_add(make("", COMMAND_NODE, 0, &rows[0].a, 1), "not a valid"), ERR_BADARG);
 }
 
-/* A registry that cannot grow stays as it was. */
+/* The registry is unchanged if memory runs out while adding a command. */
 static void test_registry_no_memory(void **state)
 {
     (void)state;
@@ -682,7 +686,7 @@ static void test_registry_no_memory(void **state)
 
 /* ---- Usage and JSON ------------------------------------------------------ */
 
-/* The usage shows what may be left out and what repeats. */
+/* The usage shows which arguments are optional and which can repeat. */
 static void test_usage(void **state)
 {
     (void)state;
@@ -696,7 +700,7 @@ static void test_usage(void **state)
     buf_free(&b);
 }
 
-/* Help, completion and OpenAPI read the definition as JSON. */
+/* A definition is rendered as the JSON that help, completion and OpenAPI use. */
 static void test_json(void **state)
 {
     (void)state;
@@ -719,7 +723,7 @@ static void test_json(void **state)
     assert_int_equal(access_parse(span_of("root")), -1);
 }
 
-/* The hot path: printed for the record; the bound only catches a blunder. */
+/* Prints the time to parse a booking. The generous bound catches only gross regressions. */
 static void test_speed(void **state)
 {
     (void)state;

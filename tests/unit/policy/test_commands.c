@@ -1,9 +1,9 @@
-/* The transaction commands of orders and values over the real VM and store, and the usage of all
- * commands: what they answer, what they refuse, what they do with wrong arguments. A case is one
- * line; see tests/lib/play.h for how to write one. */
+/* Tests the commands for orders and stored values on a real VM and store, including their responses
+ * and rejections, and checks the usage of all commands. tests/lib/play.h describes the one-line
+ * format of a case. */
 #include "unit/policy/commands.h"
 
-/* hold and book: what is granted, in every way of naming seats. */
+/* `hold` and `book` accept every way of naming seats. */
 static void test_take(void **state)
 {
     (void)state;
@@ -30,7 +30,7 @@ static void test_take(void **state)
         { "seats 2", "{'taken':{'A2':'(absent)'}}" });
 }
 
-/* Refusals name the seat and its state and never the other customer. */
+/* A rejection names the seat and its status, but never the customer who has it. */
 static void test_take_refusals(void **state)
 {
     (void)state;
@@ -60,9 +60,9 @@ static void test_take_refusals(void **state)
          { "order $x", "{'seats':['*','*']}" });
 }
 
-/* Alternatives are the nearest free neighbours of the same kind: in the row first, never across
- * an aisle, no wheelchair places for those who did not ask for one. Where there are none close by,
- * the nearest of the whole house, of any category. */
+/* Suggested alternatives are the nearest adjacent free seats of the same category, preferably in
+ * the same row. They never cross an aisle, and include wheelchair seats only if the request did. If
+ * there are none nearby, the nearest seats of any category are suggested. */
 static void test_alternatives(void **state)
 {
     (void)state;
@@ -85,7 +85,7 @@ static void test_alternatives(void **state)
          { "book 1 bob A1 A700", "!NOTFOUND" });
 }
 
-/* Asking again for what is one's own already is answered, not refused. */
+/* Requesting exactly the seats that the customer already has returns the existing order. */
 static void test_take_own(void **state)
 {
     (void)state;
@@ -103,7 +103,8 @@ static void test_take_own(void **state)
          { "hold 1 ann A1 A2", "!TAKEN has already booked exactly these seats" });
 }
 
-/* best picks seats together, of a category, the same on several events; else places of an area. */
+/* `best` picks adjacent seats, optionally by category or for several events, and falls back to an
+ * area. */
 static void test_best(void **state)
 {
     (void)state;
@@ -126,7 +127,8 @@ static void test_best(void **state)
         { "best 1 fay", "!BADARG best needs count" });
 }
 
-/* extend counts from now, never beyond hold_max after the first hold, and never shortens it. */
+/* `extend` counts from now, never goes beyond hold_max after the first hold, and never shortens a
+ * hold. */
 static void test_extend(void **state)
 {
     (void)state;
@@ -145,7 +147,7 @@ static void test_extend(void **state)
          { "z = hold 1 ann A3", "{}" }, { "pass 10m", "" }, { "extend $z", "!EXPIRED" });
 }
 
-/* confirm: once, in time; twice is fine; late only where the policy says so. */
+/* `confirm` books a live hold, succeeds when repeated, and rejects an expired hold. */
 static void test_confirm(void **state)
 {
     (void)state;
@@ -166,7 +168,8 @@ static void test_confirm(void **state)
          { "confirm nobody", "!NOTFOUND" }, { "confirm", "!BADARG confirm needs order" });
 }
 
-/* A hold whose time is over is over, even before its expiry has been carried out. */
+/* An overdue hold counts as expired even before its expiry is applied. Only `late_confirm` allows
+ * confirming it. */
 static void test_confirm_late(void **state)
 {
     (void)state;
@@ -191,7 +194,8 @@ static void test_confirm_late(void **state)
     play_close(&p);
 }
 
-/* release is for holds, cancel for both; all of an order or some of its seats. */
+/* `release` applies to holds and `cancel` to bookings too. Both accept a whole order or some
+ * seats. */
 static void test_give_back(void **state)
 {
     (void)state;
@@ -216,7 +220,7 @@ static void test_give_back(void **state)
         { "release", "!BADARG release needs order" });
 }
 
-/* Some seats of an order over two events: a bare label is the order's own seat. */
+/* In an order that spans two events, a plain label refers to the order's own seat. */
 static void test_two_events(void **state)
 {
     (void)state;
@@ -225,7 +229,7 @@ static void test_two_events(void **state)
          { "cancel $x 2:A1", "{'seats':[{'event':'1','seat':'A1'}]}" });
 }
 
-/* cancel-seat finds the order by its seat; without a customer only for operators. */
+/* `cancel-seat` finds the order by its seat. Only operators may omit the customer. */
 static void test_cancel_seat(void **state)
 {
     (void)state;
@@ -244,7 +248,7 @@ static void test_cancel_seat(void **state)
          { "cancel-seat 9 A1", "!NOTFOUND 9" }, { "cancel-seat 1", "!BADARG needs seat" });
 }
 
-/* move gives seats up and takes others in one step, and keeps ticket types. */
+/* `move` releases seats and takes others in one step, and keeps the ticket types. */
 static void test_move(void **state)
 {
     (void)state;
@@ -264,8 +268,8 @@ static void test_move(void **state)
          { "move nobody A1 A2", "!NOTFOUND" }, { "move $x", "!BADARG move needs seats" });
 }
 
-/* No seat gets into a hold that began after its own: swapped from hold to hold it would never come
- * free. What is booked may get any, and a hold what is younger than itself. */
+/* A seat cannot be swapped from a hold into a newer hold, or it could be held forever. A booking
+ * may receive any seat, and a hold may receive seats from newer holds. */
 static void test_swap_ages(void **state)
 {
     (void)state;
@@ -279,7 +283,7 @@ static void test_swap_ages(void **state)
          { "r = book 1 dan B3", "{}" }, { "swap $q B1 $r B3", "{}" });
 }
 
-/* swap exchanges one seat of each order. */
+/* `swap` exchanges one seat of each order. */
 static void test_swap(void **state)
 {
     (void)state;
@@ -296,8 +300,8 @@ static void test_swap(void **state)
          { "swap $x B1", "!BADARG swap needs other" });
 }
 
-/* A hook has made $x cheaper than its seat: neither order is left with less than nothing to pay,
- * whichever is named first, and what pays for itself is still exchanged. */
+/* A hook makes order $x cheaper than its seat. A swap that would make its price negative is
+ * rejected in either argument order, and other swaps still work. */
 static void test_swap_prices(void **state)
 {
     (void)state;
@@ -315,7 +319,7 @@ static void test_swap_prices(void **state)
          { "swap $y A1 $z B1", "{'orders':[{'price':5000},{'price':1000}],'index':'*'}" });
 }
 
-/* split makes some seats an order of their own, without freeing them. */
+/* `split` moves some seats into a new order without freeing them. */
 static void test_split(void **state)
 {
     (void)state;
@@ -333,7 +337,8 @@ static void test_split(void **state)
          { "split $x", "!BADARG split needs seats" });
 }
 
-/* Places of one area and of several ticket types: those that are named go, whichever came first. */
+/* If an order has several ticket types in one area, commands affect the named type regardless of
+ * its position. */
 static void test_types_of_area(void **state)
 {
     (void)state;
@@ -353,7 +358,7 @@ static void test_types_of_area(void **state)
                                 "'type':'day'}]}" });
 }
 
-/* block takes free seats out of the sale, unblock puts them back. */
+/* `block` withdraws free seats from sale, and `unblock` returns them. */
 static void test_block(void **state)
 {
     (void)state;
@@ -369,7 +374,7 @@ static void test_block(void **state)
          { "block 9 A1", "!NOTFOUND 9" }, { "unblock 1 A4", "!CONFLICT A4" });
 }
 
-/* order and orders: one by its id, many by a filter, oldest first. */
+/* `order` finds one order by ID, and `orders` lists those that match a filter, oldest first. */
 static void test_orders(void **state)
 {
     (void)state;
@@ -392,7 +397,7 @@ static void test_orders(void **state)
          { "orders --limit 1001", "!BADARG --limit must be between 1 and 1000" });
 }
 
-/* A list that is cut says how to go on, and going on gives the rest. */
+/* A truncated list ends with the command that returns the rest. */
 static void test_list_limit(void **state)
 {
     (void)state;
@@ -415,7 +420,7 @@ static void test_list_limit(void **state)
     play_close(&p);
 }
 
-/* explain tells which policy granted an order, and by which rules. */
+/* `explain` reports which policy granted an order and which rules apply. */
 static void test_explain(void **state)
 {
     (void)state;
@@ -442,7 +447,7 @@ static void test_explain(void **state)
          { "explain $z", "{'judged':false,'policy':{'version':2}}" });
 }
 
-/* forget replaces a customer everywhere and drops what was noted. */
+/* `forget` replaces a customer's ID everywhere and removes the orders' metadata. */
 static void test_forget(void **state)
 {
     (void)state;
@@ -453,7 +458,7 @@ static void test_forget(void **state)
          { "forget ann", "!NOTFOUND no order" }, { "forget", "!BADARG forget needs customer" });
 }
 
-/* get, set, keys: any JSON value, plain words as they are. */
+/* `set` stores any JSON value or plain text, and `get` and `keys` read them. */
 static void test_values(void **state)
 {
     (void)state;
@@ -470,7 +475,7 @@ static void test_values(void **state)
          { "set n null", "{'value':'(absent)'}" });
 }
 
-/* --dry-run evaluates and changes nothing, for commands of every kind. */
+/* With --dry-run, every kind of command is evaluated but changes nothing. */
 static void test_dry_run(void **state)
 {
     (void)state;
@@ -486,7 +491,7 @@ static void test_dry_run(void **state)
          { "order $x", "{'status':'held'}" });
 }
 
-/* Help shows what the design promises of every command. */
+/* Each command has the expected usage line, a summary, an example and a group. */
 static void test_usages(void **state)
 {
     (void)state;
@@ -549,7 +554,7 @@ static void test_usages(void **state)
     play_close(&p);
 }
 
-/* Every command has the access level and the kind of read that the design says. */
+/* Each command has the expected access level and read consistency. */
 static void test_levels(void **state)
 {
     (void)state;

@@ -1,8 +1,8 @@
-/* The transaction commands of charts, events and seat maps: what they answer and what they refuse.
- * A case is one line; see tests/lib/play.h for how to write one. */
+/* Tests the responses and rejections of the commands for charts, events and seat maps.
+ * tests/lib/play.h describes the one-line format of a case. */
 #include "unit/policy/commands.h"
 
-/* Charts come in three forms; what is wrong with one is said. */
+/* `add-chart` accepts several formats and explains what is wrong with an invalid chart. */
 static void test_add_chart(void **state)
 {
     (void)state;
@@ -41,7 +41,7 @@ static void test_add_chart(void **state)
          { "add-event e e", "!NOTFOUND there is no chart 'e'" });
 }
 
-/* All charts, also those that no event uses; what a list leaves out it says how to get. */
+/* `charts` lists all charts, including unused ones. A truncated list shows how to continue. */
 static void test_charts(void **state)
 {
     (void)state;
@@ -69,7 +69,7 @@ static void test_charts(void **state)
     play_close(&p);
 }
 
-/* A stadium in the short form costs no more than its rows. */
+/* A chart with a million seats in the short form loads within the budget. */
 static void test_big_chart(void **state)
 {
     (void)state;
@@ -100,8 +100,8 @@ static void test_big_chart(void **state)
     play_close(&p);
 }
 
-/* Rules count from `start`: what they could not read is refused at once. One attribute may change
- * alone. */
+/* Rules depend on the attribute `start`, so an invalid value is rejected immediately. --merge
+ * changes individual attributes. */
 static void test_attributes(void **state)
 {
     (void)state;
@@ -124,7 +124,7 @@ static void test_attributes(void **state)
            "{'attributes':{'start':1777658400000}}" });
 }
 
-/* Events: added, changed, opened, closed, removed. */
+/* Events can be added, changed, opened, closed and removed. */
 static void test_events(void **state)
 {
     (void)state;
@@ -167,7 +167,7 @@ static void test_events(void **state)
         { "event", "!BADARG event needs event" });
 }
 
-/* Places of areas are counted beside the seats, where there are any. */
+/* Events with areas report their standing places separately from their seats. */
 static void test_area_counts(void **state)
 {
     (void)state;
@@ -187,12 +187,13 @@ static void test_area_counts(void **state)
         { "policy local rules = require 'usher.rules' return policy { rules = { rules.overbook { "
           "FLOOR = 110 } } }",
           "" },
-        { "book f cid FLOOR*2", "{}" }, /* what is oversold takes no place of another area away */
+        /* An overbooked area does not reduce the free places of another. */
+        { "book f cid FLOOR*2", "{}" },
         { "events", "[{'event':'s'},{'event':'f','area_counts':{'free':3,'held':2,'booked':22}}]" },
         { "event f", "{'areas':[{'free':-2},{'free':3}],'area_counts':{'free':3}}" });
 }
 
-/* A chart may be changed under an event as long as every taken seat is in the new one. */
+/* An event's chart can be replaced if the new one contains every taken seat. */
 static void test_set_chart(void **state)
 {
     (void)state;
@@ -205,7 +206,7 @@ static void test_set_chart(void **state)
          { "order $x", "{'seats':[{'event':'1','seat':'A2'}]}" });
 }
 
-/* As on a cluster whose members all run this program. */
+/* Sets feature level 2, as in a cluster where all nodes are upgraded. */
 static void raise_level(struct play *p)
 {
     struct effect f = { .kind = EFFECT_RECORD_SET,
@@ -218,8 +219,8 @@ static void raise_level(struct play *p)
     play_end(p);
 }
 
-/* A balcony opens after the sale began and all labels change: bookings stay with their seats, by
- * alias or as row and number are printed. What somebody has is never taken away. */
+/* When a new chart changes all labels, bookings follow their seats by alias or by printed row and
+ * number. The change is rejected if a booked seat would be lost. */
 static void test_rechart(void **state)
 {
     (void)state;
@@ -262,7 +263,7 @@ static void test_rechart(void **state)
     play_close(&p);
 }
 
-/* Below feature level 2 no chart is removed: older members could not read that. */
+/* Charts cannot be removed below feature level 2, because older nodes could not read the effect. */
 static void test_remove_chart_waits(void **state)
 {
     (void)state;
@@ -270,7 +271,8 @@ static void test_remove_chart_waits(void **state)
          { "remove-chart a", "!CONFLICT a member of the cluster runs an older program" });
 }
 
-/* remove-event --cancel-orders ends what lives there and leaves other events alone. */
+/* `remove-event --cancel-orders` cancels the event's live orders but keeps their seats at other
+ * events. */
 static void test_remove_event(void **state)
 {
     (void)state;
@@ -282,7 +284,7 @@ static void test_remove_event(void **state)
          { "order $x", "{'status':'booked','seats':[{'event':'2','seat':'A1'}]}" });
 }
 
-/* Seat maps: what is taken, and every seat with --full. */
+/* `seats` lists the taken seats, or every seat with --full. */
 static void test_seats(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* `book` and `hold` give the same answers and effects whether their Lua runs or not. */
+/* Checks that the C fast path of `book` and `hold` gives the same responses and effects as their
+ * Lua code. */
 #include "base/hash.h"
 #include "lib/play.h"
 #include "policy/vm/vm.h"
@@ -33,7 +34,7 @@ static void add_event(struct twins *t, const char *id)
     play_both(t, line, "{}");
 }
 
-/* With a folder of overrides the commands' Lua always runs. */
+/* Opens two VMs. The second has an override folder, which disables the fast path. */
 static void open_twins(struct twins *t, const char *policy)
 {
     memset(t, 0, sizeof *t);
@@ -59,7 +60,7 @@ static void close_twins(struct twins *t)
 
 static uint64_t draw(struct twins *t, uint64_t below) { return hash_mix(++t->seed, 3) % below; }
 
-/* One of the words; the first is the usual one. */
+/* Picks a random entry of `words`, favoring the first. */
 static struct span draw_word(struct twins *t, const char *const *words, size_t count)
 {
     return span_of(words[draw(t, 3) > 0 ? 0 : draw(t, count)]);
@@ -81,7 +82,7 @@ static size_t draw_seats(struct twins *t, struct span *words)
     return count;
 }
 
-/* Every option that the command has, also one that it gets later. */
+/* Picks random options from the command's definition, so that future options are covered too. */
 static size_t draw_options(struct twins *t, const struct command_def *def, struct span *words)
 {
     static const char *const durations[] = { "5m", "0", "2h" };
@@ -116,7 +117,8 @@ static void call_both(struct twins *t, const struct span *words, size_t count)
 {
     const struct policy_answer *a = &t->answer[DIRECT], *b = &t->answer[IN_LUA];
     struct buf effects[2] = { BUF_INIT, BUF_INIT };
-    t->play[DIRECT].policy->random = t->play[IN_LUA].policy->random; /* the same next id */
+    /* Make both VMs generate the same order ID. */
+    t->play[DIRECT].policy->random = t->play[IN_LUA].policy->random;
     for (size_t i = 0; i < 2; i++) {
         struct call call = { 0 };
         struct error e = { 0 };
@@ -151,7 +153,8 @@ static void call_at_random(struct twins *t)
     t->refused += t->answer[DIRECT].code != 0;
 }
 
-/* The default policy needs no memory of Lua's for a direct take. */
+/* Runs a command and returns whether it took the fast path, which executes no Lua instructions
+ * under the default policy. */
 static bool is_direct(struct twins *t, const char *line)
 {
     struct play *p = &t->play[DIRECT];
@@ -190,7 +193,8 @@ static void test_rules_and_prices(void **state)
                   "charges = { { text = 'Fee', per = 'ticket', price = 50 } } }");
 }
 
-/* TAKEN gets the command's help, whoever says it; what a hook did before is taken back. */
+/* A TAKEN rejection from a rule or hook gets the Lua command's suggestions, and earlier effects of
+ * hooks are undone. */
 static void test_hooks_and_their_refusals(void **state)
 {
     (void)state;
@@ -203,7 +207,7 @@ static void test_hooks_and_their_refusals(void **state)
                   "    tx:take { customer = 'guide', event = '1', seats = { 'B12' } } end end } }");
 }
 
-/* The usual calls do take the short way. */
+/* Typical calls take the fast path. */
 static void test_usual_calls_run_no_lua(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* JSON text and the `json` library of Lua, compared with lua-cjson where the
- * two must agree. */
+/* Tests JSON validation and Lua's `json` library, using lua-cjson as a reference where the two must
+ * agree. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,7 +21,7 @@
 
 #define COUNT(a) (sizeof(a) / sizeof(a)[0])
 
-/* A userdata that renders as {"u":1}; any other does not. */
+/* Renders a userdata that holds 1 as {"u":1}, and rejects any other. */
 static bool other(lua_State *L, int index, struct buf *out)
 {
     if (*(int *)lua_touserdata(L, index) != 1) {
@@ -70,7 +70,7 @@ static void run(const char *code)
 
 /* ---- Text ---------------------------------------------------------------- */
 
-/* What RFC 8259 allows is accepted, nothing else. */
+/* Exactly the texts that RFC 8259 allows are accepted. */
 static void test_check(void **state)
 {
     (void)state;
@@ -162,7 +162,7 @@ static void test_check(void **state)
     assert_int_equal(json_check((struct span){ 0 }, &e), ERR_BADARG);
 }
 
-/* Depth is limited exactly at JSON_DEPTH_MAX, and 10,000 levels cost nothing. */
+/* Nesting is limited to exactly JSON_DEPTH_MAX, and 10,000 levels are rejected safely. */
 static void test_depth(void **state)
 {
     (void)state;
@@ -191,7 +191,8 @@ static void test_depth(void **state)
 
 /* ---- Lua ----------------------------------------------------------------- */
 
-/* Values keep their kind both ways: 6 is 6, 6.0 is 6.0, [] is a list, null is nil. */
+/* Values keep their type through decoding and encoding: 6 is an integer, 6.0 a float, [] a list and
+ * null is nil. */
 static void test_round_trip(void **state)
 {
     (void)state;
@@ -224,7 +225,7 @@ static void test_round_trip(void **state)
     run("local l = json.list{} l[1] = 5 assert(json.list(l) == l and json.encode(l) == '[5]')");
 }
 
-/* What cannot be told as JSON is refused, with its place. */
+/* A value that JSON cannot represent is rejected with its path. */
 static void test_encode_refusals(void **state)
 {
     (void)state;
@@ -251,7 +252,7 @@ static void test_encode_refusals(void **state)
         "assert(not pcall(json.encode, {deep}))");
 }
 
-/* Wrong text is a failure with code BADARG, not an error. */
+/* Decoding invalid text returns a BADARG failure instead of raising an error. */
 static void test_decode_failure(void **state)
 {
     (void)state;
@@ -268,7 +269,7 @@ static void test_decode_failure(void **state)
     buf_free(&out);
 }
 
-/* ---- Random values, and lua-cjson as the oracle --------------------------- */
+/* ---- Random values, compared with lua-cjson -------------------------------------------------- */
 
 static void random_value(struct rng *r, struct buf *b, int depth)
 {
@@ -281,7 +282,8 @@ static void random_value(struct rng *r, struct buf *b, int depth)
         return;
     }
     bool object = kind == 3;
-    uint32_t n = rng_below(r, 5) + 1; /* lua-cjson cannot tell [] from {} */
+    /* Avoid empty containers, because lua-cjson decodes [] and {} alike. */
+    uint32_t n = rng_below(r, 5) + 1;
     buf_put_str(b, object ? "{" : "[ ");
     for (uint32_t i = 0; i < n; i++) {
         buf_put_str(b, i > 0 ? " ," : "");
@@ -293,8 +295,8 @@ static void random_value(struct rng *r, struct buf *b, int depth)
     buf_put_str(b, object ? "}" : "]");
 }
 
-/* On text that lua-cjson understands fully, both decode to the same; encoding and
- * decoding again changes nothing; cutting or changing a byte never crashes. */
+/* Random texts decode to the same values as in lua-cjson and survive a round trip. Truncating them
+ * or changing a byte never crashes the parser. */
 static void test_random(void **state)
 {
     (void)state;
@@ -318,7 +320,8 @@ static void test_random(void **state)
             fail_msg("%s", lua_tostring(L, -1));
         }
         for (int k = 0; k < 5; k++) {
-            char *copy = malloc(b.len); /* exact size: ASan sees a read past the end */
+            /* Allocate the exact size so that ASan detects reads past the end. */
+            char *copy = malloc(b.len);
             memcpy(copy, b.data, b.len);
             copy[rng_below(&r, (uint32_t)b.len)] = (char)rng_next(&r);
             (void)json_check(span_make(copy, rng_below(&r, (uint32_t)b.len + 1)), NULL);

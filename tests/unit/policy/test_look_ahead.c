@@ -1,4 +1,5 @@
-/* Looking ahead at calls changes no decision, whatever they name. */
+/* Checks that prefetching for upcoming calls never changes an outcome, whatever their arguments
+ * are. */
 #include "lib/play.h"
 
 #define CALLS (4 * POLICY_LOOK_AHEAD)
@@ -19,7 +20,7 @@ static void look_at(struct play *p, const char *event, const char *seat, size_t 
     call_free(&call);
 }
 
-/* The store refuses an id that it has, so each grant shows a new one. */
+/* The store rejects duplicate IDs, so each successful booking proves that its ID was new. */
 static void test_ids_are_used_once(void **state)
 {
     (void)state;

@@ -1,12 +1,11 @@
-/* The policy VM over a real store: the evaluation protocol, objects, rules. What single commands
- * answer is tested in test_commands.c, the shipped rules in test_rules.c, hooks and expiries in
- * test_policy_hooks.c, the sandbox in test_sandbox.c, tx:best in test_policy_best.c, words and
- * texts in test_policy_texts.c, bundles and their deployment in test_policy_bundles.c. */
+/* Tests call evaluation, objects and rules in the policy VM on a real store. The other files in
+ * this folder test individual commands, the built-in rules, hooks, the sandbox, tx:best and
+ * bundles. */
 #include "base/mem.h"
 #include "house.h"
 #include "sandbox/random.h"
 
-/* Every field of docs/rules.md is there and tells the present. */
+/* The documented fields of events, seats, rows and areas exist and reflect the current state. */
 static void test_fields(void **state)
 {
     (void)state;
@@ -41,7 +40,7 @@ static void test_fields(void **state)
         { "t 1", "{'name':'FLOOR','cap':20,'free':18,'held':2,'booked':0,'cat':'default'}" });
 }
 
-/* The index of an answer is waited for by whoever reads next, so it is none of the future. */
+/* A response never reports a future log index, because the next read would wait for it. */
 static void test_index_of_answer(void **state)
 {
     (void)state;
@@ -51,7 +50,7 @@ static void test_index_of_answer(void **state)
          { "t 1", "{'n':3,'index':1}" });
 }
 
-/* An order shows its places, lines and times; a place is a seat with a type and a count. */
+/* An order exposes its places, lines and times. A place has a seat, a ticket type and a count. */
 static void test_order_fields(void **state)
 {
     (void)state;
@@ -70,7 +69,7 @@ static void test_order_fields(void **state)
            "true,'again':true,'none':true,'cur':'EUR'}" });
 }
 
-/* runs are free neighbours, never across an aisle. */
+/* event:runs returns adjacent free seats and never crosses an aisle. */
 static void test_runs(void **state)
 {
     (void)state;
@@ -87,7 +86,7 @@ static void test_runs(void **state)
          { "t 1", "{'n':2,'z':0}" });
 }
 
-/* An object of an earlier call, and tx itself outside of a call, raise on any use. */
+/* Using an object from an earlier call raises an error. */
 static void test_dead_objects(void **state)
 {
     (void)state;
@@ -107,7 +106,7 @@ static void test_dead_objects(void **state)
          { "t 1", "{}" }, { "t 1", "!INTERNAL after the call" });
 }
 
-/* Objects, tx and the request's parts cannot be written to; unknown fields raise. */
+/* Objects and tx cannot be modified, and reading an unknown field raises an error. */
 static void test_read_only(void **state)
 {
     (void)state;
@@ -129,7 +128,7 @@ static void test_read_only(void **state)
          { "t 1", "{}" });
 }
 
-/* A refusal or an error undoes every effect of its call (play checks the digest). */
+/* A rejection or an error undoes every effect of its call. play() verifies this with the digest. */
 static void test_undo(void **state)
 {
     (void)state;
@@ -148,7 +147,8 @@ static void test_undo(void **state)
         { "t 1 A1", "{}" }, { "t 1 A1", "!TAKEN A1 {'seat':'A1'}" });
 }
 
-/* What a script's pcall has caught is over: the rest goes on, effects before it stay. */
+/* After a script catches a rejection with pcall, the command continues and its earlier effects
+ * stay. */
 static void test_caught(void **state)
 {
     (void)state;
@@ -164,7 +164,7 @@ static void test_caught(void **state)
          { "seats 1", "{'taken':{'A1':'booked','A2':'booked'}}" });
 }
 
-/* Rules and price functions look, and change nothing; nor does a reading command. */
+/* Rules, price functions and read-only commands cannot have effects. */
 static void test_read_only_rules(void **state)
 {
     (void)state;
@@ -185,7 +185,8 @@ static void test_read_only_rules(void **state)
         { "r", "!INTERNAL only reads" });
 }
 
-/* A rule refuses with its name, the policy's version and the seat; roles and verbs exempt. */
+/* A rule's rejection includes its name, the policy version and the seat. Rules apply only to their
+ * verbs. */
 static void test_rules(void **state)
 {
     (void)state;
@@ -206,7 +207,7 @@ static void test_rules(void **state)
         { "book 1 zoe A1 A2", "!LIMIT not A1" });
 }
 
-/* What an ask tells: the party, codes, the user, statuses as if it had been granted. */
+/* An ask exposes the seats, codes and user, and the status that each seat would have afterwards. */
 static void test_ask(void **state)
 {
     (void)state;
@@ -224,7 +225,7 @@ static void test_ask(void **state)
          { "book 1 ann A1 A2", "!DENIED take book 2 0 ann test admin nil booked booked free -" });
 }
 
-/* On a move the ask has all places after it, the new ones and those given up. */
+/* For a move, the ask lists the resulting places, the added ones and the released ones. */
 static void test_reseat_ask(void **state)
 {
     (void)state;
@@ -239,7 +240,7 @@ static void test_reseat_ask(void **state)
         { "move $x A1 A3", "!DENIED $x 2 1 1 free booked booked" });
 }
 
-/* Rules run once for each event touched, each with its own places and ruleset. */
+/* Rules run once for each event in a request, with that event's places and ruleset. */
 static void test_two_events(void **state)
 {
     (void)state;
@@ -258,7 +259,7 @@ static void test_two_events(void **state)
          { "book 1 bob A4", "{}" });
 }
 
-/* rules=false is granted and recorded. */
+/* A take with rules = false skips the rules, and the order records that. */
 static void test_unjudged(void **state)
 {
     (void)state;
@@ -273,7 +274,7 @@ static void test_unjudged(void **state)
          { "t 1", "{'un':true,'policy':1}" });
 }
 
-/* Prices come per place, sum up, and must be whole numbers. */
+/* Prices are computed per place and summed, and must be nonnegative integers. */
 static void test_prices(void **state)
 {
     (void)state;
@@ -298,8 +299,8 @@ static void test_prices(void **state)
          { DO("price = function() end,", "return {}"), "" }, { "book 1 bob A1", "!INTERNAL nil" });
 }
 
-/* What is attempted may raise, loop or fill the memory: its effects go, the command stays. Several
- * that use up their part one after the other are no way around the budget. */
+/* If the function passed to tx:attempt raises an error, loops or exhausts memory, its effects are
+ * undone and the command continues. Repeated attempts cannot bypass the budget. */
 static void test_attempt(void **state)
 {
     (void)state;
@@ -333,7 +334,7 @@ static void test_attempt(void **state)
     play_instructions = play_memory = 0;
 }
 
-/* Hold times: the ruleset's longest is enforced for take and extend. */
+/* The ruleset's maximum hold duration is enforced for both take and extend. */
 static void test_hold_limits(void **state)
 {
     (void)state;
@@ -348,7 +349,7 @@ static void test_hold_limits(void **state)
         { "hold 1 ann A2", "{'expires_at':36000}" });
 }
 
-/* A late confirm takes the same seats again, if they are still free. */
+/* A late confirmation takes the same seats again if they are still free. */
 static void test_late(void **state)
 {
     (void)state;
@@ -365,7 +366,7 @@ static void test_late(void **state)
          { "pass 11s", "" }, { "book 1 zoe A3", "{}" }, { "late $y", "!TAKEN A3" });
 }
 
-/* A dry run changes nothing, and says what every rule said, also after the first refusal. */
+/* A dry run changes nothing and reports every rule's result, even after the first rejection. */
 static void test_dry_run(void **state)
 {
     (void)state;
@@ -388,8 +389,7 @@ static void test_dry_run(void **state)
         { "t 1 --dry-run", "{'answer':[1,2],'dry_run':true,'rules':[]}" });
 }
 
-/* What rules say of candidates, which nobody asked for, is not shown: only what they say of the
- * seats that are proposed. */
+/* A dry run reports the rules' results only for the chosen seats, not for other candidates. */
 static void test_dry_run_best(void **state)
 {
     (void)state;
@@ -405,7 +405,7 @@ static void test_dry_run_best(void **state)
         { "t 1 --dry-run", "{'dry_run':true,'rules':[]}" });
 }
 
-/* Who waits has no seats yet: the rules on "wait" are asked with a count, and nothing else is. */
+/* tx:judge with the verb "wait" takes a count instead of seats, and runs only the "wait" rules. */
 static void test_judge_wait(void **state)
 {
     (void)state;
@@ -427,7 +427,7 @@ static void test_judge_wait(void **state)
                   "'the seats say how many they are']" });
 }
 
-/* The policy's own data: any JSON value, sorted keys, sizes bounded. */
+/* The policy's key-value data accepts any JSON value, lists keys in order, and limits sizes. */
 static void test_values(void **state)
 {
     (void)state;
@@ -444,7 +444,8 @@ static void test_values(void **state)
          { DO("", "tx:set('', 1)"), "" }, { "t 1", "!BADARG a key has" });
 }
 
-/* tx:count is the customer's use; tx:orders filters; lists are lists. */
+/* tx:count counts a customer's places, tx:orders applies its filters, and lists are encoded as JSON
+ * arrays. */
 static void test_queries(void **state)
 {
     (void)state;
@@ -464,7 +465,8 @@ static void test_queries(void **state)
          { DO("", "tx:orders { status = 'odd' }"), "" }, { "t 1", "!BADARG odd" });
 }
 
-/* A swap that a hook denies leaves the seats where they were, also when the script catches it. */
+/* If a hook rejects a swap, the seats stay where they were, even if the script catches the
+ * error. */
 static void test_swap_is_atomic(void **state)
 {
     (void)state;
@@ -478,7 +480,7 @@ static void test_swap_is_atomic(void **state)
          { "t 1", "{'ok':false,'a':'A1','b':'B1','ran':true}" });
 }
 
-/* What comes with a place reaches the rules and the price function, in a take and in a move. */
+/* Data attached to a place reaches the rules and the price function, in both a take and a move. */
 static void test_data_of_places(void **state)
 {
     (void)state;
@@ -503,7 +505,7 @@ static void test_data_of_places(void **state)
         { "t 1", "{'status':'booked'}" });
 }
 
-/* Of an area a move gains what the order had not, and gives up what it no longer has. */
+/* In a move, `gains` and `leaves` contain only the net change of an area's places. */
 static void test_gains_of_areas(void **state)
 {
     (void)state;
@@ -519,11 +521,11 @@ static void test_gains_of_areas(void **state)
          { "move $o A1 A2", "!DENIED gains A2*1, leaves A1*1." },
          { "move $p FLOOR*1=child A2=child", "!DENIED gains A2*1child, leaves FLOOR*1child." },
          { "move $p FLOOR*1 FLOOR*1=child", "!DENIED gains , leaves ." },
-         { "move $p FLOOR*1=child FLOOR*1", "!DENIED gains , leaves ." }); /* nothing changes */
+         /* Only the ticket type changes. */
+         { "move $p FLOOR*1=child FLOOR*1", "!DENIED gains , leaves ." });
 }
 
-/* A swap is judged when it is done: what an order gave is the other's then, and nobody finds it
- * free. */
+/* Rules evaluate a swap after it is applied, so the seats that an order gave up are not free. */
 static void test_leaves_of_swap(void **state)
 {
     (void)state;
@@ -537,7 +539,8 @@ static void test_leaves_of_swap(void **state)
          { "swap $o A1 $p B2", "!DENIED A1 for B2, booked, nil" });
 }
 
-/* A remembered refusal, an answer with two orders, and one whose order is gone. */
+/* Responses are rebuilt for a stored rejection, for two orders, and for an order that no longer
+ * exists. */
 static void test_again(void **state)
 {
     (void)state;
@@ -566,7 +569,7 @@ static void test_again(void **state)
     play_close(&p);
 }
 
-/* Order ids are 13 digits of Crockford's base 32, all different. */
+/* Order IDs consist of 13 digits of Crockford's base 32, and are unique and evenly distributed. */
 static void test_order_ids(void **state)
 {
     (void)state;
@@ -586,11 +589,11 @@ static void test_order_ids(void **state)
         }
     }
     for (const char *c = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"; *c != 0; c++) {
-        assert_in_range(seen[(unsigned char)*c], 130, 280); /* 203 expected */
+        assert_in_range(seen[(unsigned char)*c], 130, 280); /* The expected count is 203. */
     }
 }
 
-/* Whichever allocation fails, the call ends with a code and the store is sound. */
+/* Whichever allocation fails, the call returns an error code and the store stays consistent. */
 static void test_out_of_memory(void **state)
 {
     (void)state;
@@ -628,7 +631,7 @@ static void test_out_of_memory(void **state)
     play_close(&p);
 }
 
-/* Making and loading fail cleanly too: no block is left, and the old policy stays. */
+/* Creating a VM fails cleanly when memory runs out, and leaks nothing. */
 static void test_out_of_memory_loading(void **state)
 {
     (void)state;
@@ -636,7 +639,7 @@ static void test_out_of_memory_loading(void **state)
     unsigned failed = 0;
     struct error e = { 0 };
     struct policy_options o = { .seed = { 1, 2 } };
-    /* Lua tries again after it has collected its garbage, so the first hundred fail seldom. */
+    /* Lua retries after collecting garbage, so many injected failures are absorbed. */
     for (uint64_t at = 1; at < 600; at += at < 10 ? 1 : 13) {
         struct registry *r = registry_new();
         struct policy *p = NULL;

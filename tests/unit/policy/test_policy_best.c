@@ -1,8 +1,8 @@
-/* tx:best against what seats.io is known to answer (docs: FIELD, "best available"), and its
- * edges: aisles, wheelchair seats, parts, rules, scores, several events. */
+/* Compares tx:best with the published "best available" results of seats.io, and tests aisles,
+ * wheelchair seats, split parties, rules, scores and several events. */
 #include "lib/play.h"
 
-/* A command that shows what tx:best finds, its table given as Lua text. */
+/* A policy with the given rules and a command `find`, which returns the result of tx:best. */
 #define POLICY(rules)                                                                              \
     "policy return policy { name = 'p', rules = { " rules                                          \
     " }, commands = { command { name = 'find', kind = 'transaction', "                             \
@@ -31,8 +31,8 @@
         "add-event 1 [{'row':'A','seats':8},{'row':'B','seats':8}]", "{}"                          \
     }
 
-/* The published oracle: A4..A6 of an empty house; with A4 and A5 sold, two go to B4 B5 rather
- * than leave a single seat, and to A2 A3 when that does not matter. */
+/* In the published examples, a party of three gets A4..A6 in an empty venue. With A4 and A5 sold, a
+ * pair gets B4 and B5 to avoid a single seat, or A2 and A3 if single seats are allowed. */
 static void test_oracle(void **state)
 {
     (void)state;
@@ -42,7 +42,7 @@ static void test_oracle(void **state)
          { "find 1 2 --orphans on", "{'o':'A2 A3'}" }, { "find 1 3", "{'o':'A1 A2 A3'}" });
 }
 
-/* Single seats are left over only when nothing else is free, and never when told so. */
+/* A single seat is left only if there is no other choice, and never with orphans = false. */
 static void test_orphans_last(void **state)
 {
     (void)state;
@@ -51,7 +51,7 @@ static void test_orphans_last(void **state)
          { "find 1 3 --orphans off", "{'o':'A1 A2 A3'}" });
 }
 
-/* An aisle ends a block, and a seat beside it is no orphan for being alone on the other side. */
+/* An aisle ends a block, and seats on its other side do not count as neighbors. */
 static void test_aisles(void **state)
 {
     (void)state;
@@ -61,7 +61,8 @@ static void test_aisles(void **state)
          { "book 1 bob A1 A2", "{}" }, { "find 1 1", "{'o':'A3'}" });
 }
 
-/* A party is split over rows of a section before sections, and nobody sits alone. */
+/* A party is split across the rows of one section before using several sections, and no one sits
+ * alone. */
 static void test_parts(void **state)
 {
     (void)state;
@@ -77,7 +78,7 @@ static void test_parts(void **state)
          { "find 1 1", "{'o':'A1'}" });
 }
 
-/* Places for wheelchair users come when nothing else is left. */
+/* Wheelchair seats are used only when nothing else is left. */
 static void test_accessible_last(void **state)
 {
     (void)state;
@@ -88,7 +89,7 @@ static void test_accessible_last(void **state)
          { "book 1 ann B1 B2", "{}" }, { "find 1 1", "{'o':'A3'}" }, { "find 1 2", "{'o':'*'}" });
 }
 
-/* Only seats of the category; an unknown one is said to be unknown. */
+/* The search is limited to the requested category, and an unknown category is reported. */
 static void test_category(void **state)
 {
     (void)state;
@@ -100,7 +101,7 @@ static void test_category(void **state)
          { "find 1 5 --category gold", "{'why':'~no 5 free'}" });
 }
 
-/* `seat` rules take seats out of the search; other rules judge whole blocks. */
+/* `seat` rules exclude seats from the search, and other rules evaluate whole blocks. */
 static void test_rules(void **state)
 {
     (void)state;
@@ -120,7 +121,7 @@ static void test_rules(void **state)
          { "find 1 2", "!INTERNAL broken" });
 }
 
-/* The rules that look at single seats are asked about a seat once, and not about all seats. */
+/* `seat` rules run once per examined seat, and not for the whole chart. */
 static void test_rules_are_lazy(void **state)
 {
     (void)state;
@@ -131,10 +132,11 @@ static void test_rules_are_lazy(void **state)
            "'event' } }, run = function(tx, req) n = 0 local s = tx:best { event = req.event, "
            "customer = 'c', count = 2 } return { asked = n } end } } }",
            "" },
-         { "find 1", "{'asked':52}" }); /* row A once, and the two seats that were judged */
+         /* That is each seat of row A, plus the two seats of the chosen block. */
+         { "find 1", "{'asked':52}" });
 }
 
-/* With a score function the highest score wins. */
+/* With a score function, the block with the highest score wins. */
 static void test_score(void **state)
 {
     (void)state;
@@ -144,8 +146,8 @@ static void test_score(void **state)
          { "find 1 2 --score last", "{'o':'A4 A5'}" });
 }
 
-/* The seats that a score function is shown are its own: what it does to the list changes no
- * candidate. It only looks, as rules do. */
+/* Modifying the list that a score function receives does not change the candidate. Like a rule, the
+ * function cannot have effects. */
 static void test_score_is_kept_apart(void **state)
 {
     (void)state;
@@ -161,8 +163,8 @@ static void test_score_is_kept_apart(void **state)
          { "best 1 ann 2", "!INTERNAL rules, prices and scores only look" });
 }
 
-/* A score function, too, chooses among blocks that leave no single seat before it sees others, and
- * among whole blocks before parts; what rules refuse in one tier does not end the search. */
+/* A score function ranks blocks only within a tier: those that leave no single seat come first, and
+ * whole blocks come before split ones. If the rules reject a whole tier, the search continues. */
 static void test_score_by_tiers(void **state)
 {
     (void)state;
@@ -175,7 +177,8 @@ static void test_score_by_tiers(void **state)
         { "find 1 7 --score second --split", "{'o':'~A1 A2 A3 A4 A5 B'}" });
 }
 
-/* The same seats are free on all events; events of other houses are refused. */
+/* With several events, the seats must be free at all of them. Events with different charts are
+ * rejected. */
 static void test_events(void **state)
 {
     (void)state;
@@ -186,7 +189,7 @@ static void test_events(void **state)
          { "find 1 2 --also 2", "{'o':'B4 B5'}" }, { "find 1 2 --also 3", "!BADARG different" });
 }
 
-/* Seats that the request gives up count as free. */
+/* Seats that the request releases count as free. */
 static void test_leaves(void **state)
 {
     (void)state;
@@ -195,7 +198,7 @@ static void test_leaves(void **state)
          { "find 1 2 --leaves A1", "{'o':'A1 A2'}" });
 }
 
-/* What an order gives up makes this its reseat, not a take: the rules see what it will have. */
+/* If an order releases seats, the rules evaluate a reseat with all of its resulting places. */
 static void test_leaves_are_a_reseat(void **state)
 {
     (void)state;
@@ -216,7 +219,8 @@ static void test_leaves_are_a_reseat(void **state)
          { seen, "" }, { "find 1 1 --leaves A1", "{'o':'A3'}" });
 }
 
-/* Places of an area do not tell whose they are: `order` does, and whom the seats are for. */
+/* An area's places do not identify their order, so the `order` argument supplies it and its
+ * customer. */
 static void test_order_is_reseated(void **state)
 {
     (void)state;
@@ -235,7 +239,7 @@ static void test_order_is_reseated(void **state)
         { "seat $o 2", "{'seats':[{'seat':'A1'},{'seat':'A2'},{'seat':'FLOOR','count':1}]}" });
 }
 
-/* Party sizes out of range are refused. */
+/* Party sizes out of range are rejected. */
 static void test_counts(void **state)
 {
     (void)state;
@@ -243,8 +247,7 @@ static void test_counts(void **state)
          { "find 1 -3", "!BADARG" }, { "find 1 1001", "!BADARG 1 to 1000" });
 }
 
-/* The shipped orders: from the back, around a point, in the tightest run; each still before the
- * rules and the single seats. */
+/* The built-in rankings "back", "focal" and "tight" still respect rules and avoid single seats. */
 static void test_shipped_orders(void **state)
 {
     (void)state;
@@ -261,7 +264,7 @@ static void test_shipped_orders(void **state)
         { "find 1 2 --score back", "{'o':'A4 A5'}" });
 }
 
-/* The seat at the origin is there, and not where its number in the row says. */
+/* A seat at (0, 0) is treated as having coordinates, not as positioned by its number. */
 static void test_focal_at_origin(void **state)
 {
     (void)state;
@@ -280,8 +283,8 @@ static void test_focal_at_origin(void **state)
     }
 #define PRICED(price) POLICY("}, price = " price ", rulesets = {")
 
-/* A block that the price function denies is none: the next one is tried. What else it raises is a
- * mistake. */
+/* If the price function rejects a block, the next one is tried. Any other error from it fails the
+ * request. */
 static void test_prices(void **state)
 {
     (void)state;
@@ -301,8 +304,8 @@ static void test_prices(void **state)
          { "find 1 2", "!INTERNAL broken" });
 }
 
-/* Also what a move gains; but a command may give the seats ticket types, if only
- * those have prices. */
+/* A move also skips seats without a price. Seats that have prices only for specific ticket types
+ * are offered, because the command may still assign a type. */
 static void test_prices_of_moves_and_types(void **state)
 {
     (void)state;
@@ -314,8 +317,8 @@ static void test_prices_of_moves_and_types(void **state)
          { "find 1 2", "{'o':'A1 A2'}" }, { "best 1 ann 2", "!BADARG no ticket '' for A1" });
 }
 
-/* A house where the first 1,000 choices are refused: the search ends, says so, and names the rule
- * that refused most of them. */
+/* If the first 1,000 blocks are rejected, the search stops and names the rule that rejected the
+ * most. */
 static void test_limit(void **state)
 {
     (void)state;
@@ -329,7 +332,8 @@ static void test_limit(void **state)
         { "best 1 ann 1", "!DENIED never {'rule':'never'}" });
 }
 
-/* Rules that allow a single seat at a row's end only do not drown in refused choices in front. */
+/* If the rules allow single seats only at the end of a row, other rejected blocks do not hide
+ * those. */
 static void test_ends_first(void **state)
 {
     (void)state;
@@ -342,8 +346,7 @@ static void test_ends_first(void **state)
          { "best 1 bob 3", "{'seats':[{'seat':'A2'},{'seat':'A3'},{'seat':'A4'}]}" });
 }
 
-/* A party is parted only if asked to, and (where there is a choice) so that no seat is left
- * alone. */
+/* A party is split only on request, and if possible without leaving a single seat. */
 static void test_split_only_if_asked(void **state)
 {
     (void)state;

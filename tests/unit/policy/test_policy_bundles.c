@@ -1,8 +1,8 @@
-/* Bundles of a policy's files, the commands in them, and their deployment (tx:policy_put). */
+/* Tests loading bundles, the commands that they define, and deploying them with tx:policy_put. */
 #include "base/mem.h"
 #include "house.h"
 
-/* A bundle: modules, one instance each; what is wrong with it is said with file and line. */
+/* Each module of a bundle is loaded once, and errors are reported with their file and line. */
 static void test_bundles(void **state)
 {
     (void)state;
@@ -105,7 +105,7 @@ static void test_bundles(void **state)
     play_close(&p);
 }
 
-/* A bundle's commands come and go with it; one may replace a compiled-in command. */
+/* A bundle's commands exist only while it is active, and may replace built-in commands. */
 static void test_bundle_commands(void **state)
 {
     (void)state;
@@ -122,7 +122,8 @@ static void test_bundle_commands(void **state)
          { "book 1 ann A1", "{'status':'booked'}" });
 }
 
-/* tx:policy_put stores what compiles, versions go up by one, files come back. */
+/* tx:policy_put stores only valid bundles, numbers the versions consecutively, and keeps their
+ * files. */
 static void test_policy_put(void **state)
 {
     (void)state;
@@ -137,8 +138,8 @@ static void test_policy_put(void **state)
          { "t 1", "{'v':3}" });
 }
 
-/* An event keeps its rules: what lacks them is not deployed, and where it is active nevertheless,
- * from before that was asked, explain still answers. */
+/* A policy that lacks a ruleset in use cannot be deployed. If an older release has deployed one
+ * anyway, `explain` still works. */
 static void test_policy_put_keeps_rulesets(void **state)
 {
     (void)state;
@@ -158,14 +159,14 @@ static void test_policy_put_keeps_rulesets(void **state)
          { "deploy-policy `return policy{}`", "{'version':2}" });
 }
 
-/* The line was granted, and others have been since: what does it answer when it comes again? */
+/* Repeats an earlier successful request `line`, and checks the rebuilt response. */
 static void again(struct play *p, const char *line, const char *want)
 {
     snprintf(p->last_line, sizeof p->last_line, "%s", line);
     play(p, "again", want);
 }
 
-/* A repeated deploy or rollback tells its own version, not the newest, which may be another's. */
+/* A repeated deployment or rollback reports the version that it created, not the newest one. */
 static void test_policy_again(void **state)
 {
     (void)state;
@@ -187,7 +188,7 @@ static void test_policy_again(void **state)
     play_close(&p);
 }
 
-/* What versions did is not known: written by a program that kept no such record. */
+/* Deletes the policy history, to simulate data written by a release that did not keep it. */
 static void forget_history(struct play *p)
 {
     struct error e = { 0 };
@@ -208,14 +209,15 @@ static void deploy_all(struct play *p, const char *names)
     }
 }
 
-/* Rollbacks in a row undo step by step, whatever content came twice; a deploy between them is a
- * step of its own, and so is what stands before the version that somebody chose. */
+/* Consecutive rollbacks go back one step each, even if the same content was deployed twice. A
+ * deployment in between is a step of its own. After a rollback to a chosen version, the next goes
+ * to its predecessor. */
 static void test_rollback_steps(void **state)
 {
     (void)state;
     struct play p;
     play_open(&p);
-    deploy_all(&p, "dabac"); /* 1 to 5 */
+    deploy_all(&p, "dabac"); /* This creates versions 1 to 5. */
     play(&p, "rollback-policy", "{'version':6,'restored':4,'before':5}");
     play(&p, "rollback-policy", "{'version':7,'restored':3}");
     play(&p, "rollback-policy", "{'version':8,'restored':2}");
@@ -228,14 +230,16 @@ static void test_rollback_steps(void **state)
     play(&p, "rollback-policy", "{'version':14,'restored':3}");
     play(&p, "policies 13", "{'restored':4,'name':'pa'}");
     play(&p, "policies 5", "{'restored':'(absent)','name':'pc'}");
-    deploy_all(&p, "fghijklmnopqrst"); /* 15 to 29: the first that is kept is 14 */
+    /* This creates versions 15 to 29, so the oldest retained one is 14. */
+    deploy_all(&p, "fghijklmnopqrst");
     play(&p, "policies 14", "{'restored':3,'name':'pb'}");
     play(&p, "rollback-policy 14", "{'version':30,'restored':14}");
     play(&p, "rollback-policy", "!NOTFOUND version 13 is not stored");
     play_close(&p);
 }
 
-/* Versions without a record: what is there again counts as restored from the newest that had it. */
+/* Without history, a version whose content appeared earlier counts as a rollback to the newest such
+ * version. */
 static void test_rollback_of_older_data(void **state)
 {
     (void)state;
@@ -245,7 +249,8 @@ static void test_rollback_of_older_data(void **state)
     play(&p, "rollback-policy 4", "{'version':6}");
     forget_history(&p);
     play(&p, "policies 6", "{'restored':'(absent)','name':'(absent)'}");
-    play(&p, "rollback-policy", "{'version':7,'restored':1}"); /* 4 may have restored 2 */
+    /* Version 4 counts as a rollback to version 2. */
+    play(&p, "rollback-policy", "{'version':7,'restored':1}");
     play_close(&p);
     play_open(&p);
     deploy_all(&p, "dabc");
@@ -256,7 +261,7 @@ static void test_rollback_of_older_data(void **state)
     play_close(&p);
 }
 
-/* A command needs no group: its bundle can be deployed again over itself, and is listed. */
+/* A bundle whose command has no group can be deployed over itself. */
 static void test_policy_put_again(void **state)
 {
     (void)state;
@@ -267,7 +272,7 @@ static void test_policy_put_again(void **state)
     PLAY({ bundle, "" }, { "two", "{'v':1}" }, { bundle, "" }, { "two", "{'v':2}" });
 }
 
-/* What says that a command is the node's is not for bundles to say. */
+/* A bundle cannot put a command into the group `policy`, which is reserved for the node. */
 static void test_policy_put_group(void **state)
 {
     (void)state;

@@ -1,8 +1,8 @@
-/* Hooks of a policy: when they run, what becomes of an operation whose hook fails, and expiries,
- * which happen whatever a hook does. */
+/* Tests when a policy's hooks run, what happens if they fail, and that holds expire regardless of
+ * hooks. */
 #include "house.h"
 
-/* Hooks run after the effect and may add to it; one that fails refuses the command. */
+/* Hooks run after the effect and may add effects. A failing hook rejects the command. */
 static void test_hooks(void **state)
 {
     (void)state;
@@ -25,7 +25,7 @@ static void test_hooks(void **state)
          { "get expire", "{'value':'expired'}" });
 }
 
-/* An operation whose hook fails has no effect, also when the script goes on. */
+/* An operation whose hook fails has no effect, even if the script catches the error. */
 static void test_hook_caught(void **state)
 {
     (void)state;
@@ -41,7 +41,7 @@ static void test_hook_caught(void **state)
         { "seats 1", "{'taken':{}}" });
 }
 
-/* Expiry always happens: a hook that fails, loops or denies loses its own effects only. */
+/* Holds always expire. A hook that fails, loops or rejects loses only its own effects. */
 static void test_expire_hook_fails(void **state)
 {
     (void)state;
@@ -68,7 +68,7 @@ static bool not_another(void *arg, const char *command, struct span effects)
     return false;
 }
 
-/* Whoever runs expiries says after each whether there is time for another. */
+/* policy_expire() stops when its callback returns false, and the next call continues. */
 static void test_expire_in_parts(void **state)
 {
     (void)state;
@@ -88,7 +88,7 @@ static void test_expire_in_parts(void **state)
     play_close(&p);
 }
 
-/* Hooks that make effects run hooks, but not for ever. */
+/* A hook's effects trigger further hooks, up to a depth limit. */
 static void test_hook_depth(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* Mistakes of those who write policies: each is refused loudly, at the author's line, and none
- * grants what was to be refused. (Those found when a bundle is loaded: test_policy_bundles.c.) */
+/* Checks that mistakes in a policy are reported with their source line and never grant a request by
+ * accident. test_policy_bundles.c covers mistakes that are found while loading. */
 #include "house.h"
 
 #define RULES(text)                                                                                \
@@ -8,8 +8,8 @@
     }
 #define CHECK(body) RULES("rule { name = 'x', check = function(tx, ask) " body " end }")
 
-/* A check that says nothing grants nothing: it fell off its end, or its refusal has no nil before
- * it. What is true grants, nil alone refuses. */
+/* A check that returns nothing, or a rejection without the leading nil, is an error. true or a
+ * number allows the request, and nil or false rejects it. */
 static void test_check_says_nothing(void **state)
 {
     (void)state;
@@ -31,8 +31,8 @@ static void test_check_says_nothing(void **state)
          CHECK("return ask.size"), { "book 1 ann A1", "{}" });
 }
 
-/* The members of a denial have their kinds, whoever wrote it and however it is raised; what is
- * raised and says nothing is no denial. */
+/* The members of a rejection are type-checked whether it is returned or raised. A raised table
+ * without a message is an error. */
 static void test_denials(void **state)
 {
     (void)state;
@@ -61,7 +61,8 @@ static void test_denials(void **state)
            "!INTERNAL the seat of the rule 'x' (policy.lua:2) raised a table without a message" });
 }
 
-/* A rule that asks the rules is asked by them again: that ends with the line that does it. */
+/* A rule that triggers the rules again hits the depth limit, and the error gives the offending
+ * line. */
 static void test_rules_ask_rules(void **state)
 {
     (void)state;
@@ -77,7 +78,7 @@ static void test_rules_ask_rules(void **state)
          { "book 1 ann A1", "{}" });
 }
 
-/* What is refused for a seat is about that seat, though its author does not say so. */
+/* A rejection from a `seat` rule refers to that seat unless it names another. */
 static void test_seat_of_denial(void **state)
 {
     (void)state;
@@ -90,7 +91,7 @@ static void test_seat_of_denial(void **state)
          { "book 1 ann B1", "!DENIED A4 is kept {'seat':'A4'}" });
 }
 
-/* The seats that a rule proposes may be labels: they are named when all rules would grant them. */
+/* A rule may suggest alternatives as labels. They are shown only if all rules would allow them. */
 static void test_alternatives_as_labels(void **state)
 {
     (void)state;
@@ -103,7 +104,7 @@ static void test_alternatives_as_labels(void **state)
 #undef ONLY
 }
 
-/* An ask has the fields that it has, and no others; those that it may lack are nil. */
+/* Reading an unknown field of an ask raises an error, while absent optional fields are nil. */
 static void test_ask_is_strict(void **state)
 {
     (void)state;
@@ -119,7 +120,7 @@ static void test_ask_is_strict(void **state)
          { "book 1 ann A2", "!INTERNAL policy.lua:1: ask has no field 'sise'" });
 }
 
-/* Prices are whole numbers; no text is one, whatever it says. */
+/* Prices must be integers, and numeric strings are not converted. */
 static void test_prices(void **state)
 {
     (void)state;
@@ -135,7 +136,8 @@ static void test_prices(void **state)
 #undef PRICE
 }
 
-/* SEAT in a message is the label of what it is about, an area's too; else it is some seat. */
+/* SEAT in a message is replaced by the label of the seat or area, or by "a seat" if there is
+ * none. */
 static void test_seat_in_messages(void **state)
 {
     (void)state;
@@ -162,7 +164,8 @@ static void test_seat_in_messages(void **state)
             ""                                                                                     \
     }
 
-/* A category is looked up at the event before it, or at the order's. */
+/* A category argument is looked up in the preceding event, or in the events of the preceding
+ * order. */
 static void test_category_argument(void **state)
 {
     (void)state;
@@ -179,7 +182,7 @@ static void test_category_argument(void **state)
         { "c golf", "{'is':'golf'}" });
 }
 
-/* A command may refuse as one on a node does: nil, message, code. Nothing stays of what it did. */
+/* A command can reject a request by returning nil, message, code, which undoes its effects. */
 static void test_command_refuses(void **state)
 {
     (void)state;
@@ -194,7 +197,8 @@ static void test_command_refuses(void **state)
          { "get k", "!NOTFOUND" });
 }
 
-/* What a command forgets is its own mistake and not the client's. */
+/* If a command omits a required argument of a tx method, the error is INTERNAL and does not blame
+ * the client. */
 static void test_command_forgets(void **state)
 {
     (void)state;
@@ -213,7 +217,7 @@ static void test_command_forgets(void **state)
                            "returned nil" });
 }
 
-/* What fills the memory is told with its line, and as well what does so while it is loaded. */
+/* An out-of-memory error gives the source line, both in a request and while loading. */
 static void test_memory_has_a_line(void **state)
 {
     (void)state;
@@ -226,7 +230,7 @@ static void test_memory_has_a_line(void **state)
            "!policy.lua:2: it ran out of memory while it was loaded" });
 }
 
-/* Of a request a command sees its arguments, whatever they are called. */
+/* An argument may have any name, including `command`. */
 static void test_argument_called_command(void **state)
 {
     (void)state;

@@ -1,8 +1,9 @@
-/* What a request names and says: words for seats, texts with escapes, and texts that a rule takes
- * out of the script's tables while they are still needed. */
+/* Tests the strings in a request: seat arguments, text that needs escaping, and strings that a rule
+ * removes from a script's table while they are still in use. */
 #include "house.h"
 
-/* Seats as words: ranges, areas, types, other events, JSON; each mistake is named. */
+/* Seat arguments can be ranges, areas, typed, at other events or JSON. Each mistake gets a specific
+ * error. */
 static void test_words(void **state)
 {
     (void)state;
@@ -27,12 +28,12 @@ static void test_words(void **state)
          { "t 9 A1", "!NOTFOUND event '9'" }, { "book 1 ann A1..A4 FLOOR*21", "!TAKEN FLOOR" });
 }
 
-/* Texts that need escapes, in every part of an order's answer, as long as they may be. */
+/* Strings of maximum length are escaped correctly in every part of an order's response. */
 static void test_escapes(void **state)
 {
     (void)state;
 #define QUOTES "''''''''''''''''''''''''''''''''''''''''"
-#define LONG   QUOTES QUOTES QUOTES "''''''''" /* 128 bytes */
+#define LONG   QUOTES QUOTES QUOTES "''''''''" /* This is 128 bytes long. */
     PLAY(HOUSE, { "book 1 " LONG " A1=" QUOTES " A2=" QUOTES " FLOOR*12=" QUOTES, "{}" },
          { "add-event " LONG " [{'row':'A','seats':9,'category':'stalls'}]", "{}" },
          { "book 1 ''' A3=''", "{'customer':'\\'\\'\\'','seats':[{'event':'1','seat':'A3',"
@@ -40,8 +41,8 @@ static void test_escapes(void **state)
          { "book " LONG " ann A1", "{'seats':[{'seat':'A1'}]}" });
 }
 
-/* A rule that empties the script's own list, and garbage enough for what was in it to be used
- * again: the ticket types are still those that were asked for. */
+/* The ticket types survive if a rule empties the script's list of seats and then allocates enough
+ * to reuse the freed memory. */
 static void test_list_emptied_by_rule(void **state)
 {
     (void)state;
@@ -56,7 +57,7 @@ static void test_list_emptied_by_rule(void **state)
          { "t 1 A1=" TYPE " A2", "{'seats':[{'seat':'A1','type':'" TYPE "'},{'seat':'A2'}]}" });
 }
 
-/* The same for the texts of the script's own table. */
+/* The customer and metadata survive if a rule removes them from the script's argument table. */
 static void test_table_emptied_by_rule(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* Order ids: the cipher gives what is published for it, and from one seed the same ids again. */
+/* Tests the generator of order IDs against a published test vector, and checks that it is
+ * reproducible. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,8 +10,8 @@
 
 #include "sandbox/random.h"
 
-/* ChaCha with 12 rounds, 256-bit key and nonce all zero, the first block: Internet-Draft
- * draft-strombergson-chacha-test-vectors-01, TC1. */
+/* Checks the first block of ChaCha with 12 rounds and an all-zero 256-bit key and nonce, against
+ * TC1 of the Internet-Draft draft-strombergson-chacha-test-vectors-01. */
 static void test_published(void **state)
 {
     (void)state;
@@ -27,8 +28,8 @@ static void test_published(void **state)
     assert_int_equal(r.counter, 1);
 }
 
-/* Two hundred ids take forty blocks: none twice, all of the alphabet, the same from the same seed.
- */
+/* Two hundred IDs, which span forty cipher blocks, are unique, use only valid digits, and depend
+ * only on the seed. */
 static void test_ids(void **state)
 {
     (void)state;

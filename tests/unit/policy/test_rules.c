@@ -1,8 +1,9 @@
-/* The shipped rules (lua/usher/rules.lua) over the real VM and store: what each grants, what
- * it refuses, which seat and which alternative it names. Lines as in tests/lib/play.h. */
+/* Tests the built-in rules (lua/usher/rules.lua) on a real VM and store: what each allows and
+ * rejects, and which seat and alternative it reports. tests/lib/play.h describes the format of a
+ * case. */
 #include "lib/play.h"
 
-/* A: 4 seats, an aisle, 6 seats; B: 10 seats, gold. */
+/* Row A has 4 seats, an aisle and 6 more seats. Row B has 10 gold seats. */
 #define HOUSE                                                                                      \
     { "add-chart hall {'sections':[{'name':'stalls','rows':[{'name':'A','seats':10,"               \
       "'aisles':[4]}]},{'name':'circle','rows':[{'name':'B','seats':10,'category':'gold'}]}],"     \
@@ -17,7 +18,7 @@
         "policy local rules = require 'usher.rules' return policy { rules = { " text " } }", ""    \
     }
 
-/* Limits count holds and bookings, areas by heads, and each event by itself. */
+/* The limit counts holds and bookings, counts each person in an area, and applies per event. */
 static void test_max_per_customer(void **state)
 {
     (void)state;
@@ -33,7 +34,7 @@ static void test_max_per_customer(void **state)
          { "book 1,2 cid A1", "!BADARG" }, { "book 1 cid A1 2:A5", "{}" });
 }
 
-/* Party sizes are judged when seats are taken and not when an order is moved. */
+/* The party size is checked when seats are taken, but not when an order is moved. */
 static void test_party(void **state)
 {
     (void)state;
@@ -45,7 +46,7 @@ static void test_party(void **state)
          { "book 1 ann FLOOR*6", "{}" }, { "book 1 bob A3 A4 2:A1", "!DENIED a party of 1" });
 }
 
-/* A late confirm is judged as a take: what opened the sale then opens it now. */
+/* A late confirmation is evaluated as a new sale, so it needs the code again. */
 static void test_late_confirm_with_code(void **state)
 {
     (void)state;
@@ -58,7 +59,8 @@ static void test_late_confirm_with_code(void **state)
          { "confirm $x --code KEY", "{'status':'booked'}" });
 }
 
-/* What a booking is told to take instead is judged as a booking, for a hold as a hold. */
+/* An alternative is evaluated as a booking if the request was a booking, and as a hold if it was a
+ * hold. */
 static void test_alternative_to_a_booking(void **state)
 {
     (void)state;
@@ -69,8 +71,8 @@ static void test_alternative_to_a_booking(void **state)
          { "book 1 bob A2 A3", "!TAKEN {'alternative':['A3','A4']}" });
 }
 
-/* A chart has coordinates or not: a seat at the origin has, like any other; and exactly the
- * distance is enough, though the coordinates are kept as float. */
+/* A seat at the origin has coordinates like any other. Exactly the required distance is enough,
+ * although coordinates are stored as floats. */
 static void test_distance(void **state)
 {
     (void)state;
@@ -99,7 +101,7 @@ static void test_distance(void **state)
 #undef ROW
 }
 
-/* A party sits in one block of neighbours; an aisle parts neighbours. */
+/* A party must sit in one block of adjacent seats, and an aisle separates blocks. */
 static void test_adjacent(void **state)
 {
     (void)state;
@@ -114,7 +116,7 @@ static void test_adjacent(void **state)
          { "book 1 bob A3 A8 B1", "!DENIED in more than 2 blocks: B1 is apart" });
 }
 
-/* No free seat is left alone between taken ones; with aisles, one at an end may be. */
+/* No single free seat may remain between taken ones. With `aisles`, one may remain at an end. */
 static void test_no_orphans(void **state)
 {
     (void)state;
@@ -135,7 +137,7 @@ static void test_no_orphans(void **state)
          { "book 2 eve A6 A9", "{}" });
 }
 
-/* Without aisles a seat at a row's end or beside an aisle counts too. */
+/* Without `aisles`, a single seat at an aisle or the end of a row is rejected too. */
 static void test_no_orphans_strict(void **state)
 {
     (void)state;
@@ -150,7 +152,8 @@ static void test_no_orphans_strict(void **state)
          { "move $x B2 B10", "{}" });
 }
 
-/* Feasible: an orphan is allowed when nothing else of that size and category is possible. */
+/* With `feasible`, a single seat is allowed if no other block of that size and category is
+ * possible. */
 static void test_no_orphans_feasible(void **state)
 {
     (void)state;
@@ -167,7 +170,7 @@ static void test_no_orphans_feasible(void **state)
          { "book 1 ann A1 A2", "!DENIED A3 alone {'alternative':['B1','B2']}" });
 }
 
-/* A swap is judged for both orders as the seats are afterwards; refused, it changes nothing. */
+/* The rules evaluate both orders as they are after a swap. A rejected swap changes nothing. */
 static void test_swap(void **state)
 {
     (void)state;
@@ -181,7 +184,8 @@ static void test_swap(void **state)
          { "y = book 1 bob A3 A4", "{}" }, { "swap $x A2 $y A3", "{}" });
 }
 
-/* A repeated request gets the order when the wait was served, at once or later, else its place. */
+/* A repeated `wait` returns the order if the wait has been served, and otherwise the position in
+ * the list. */
 static void test_wait_again(void **state)
 {
     (void)state;
@@ -189,14 +193,14 @@ static void test_wait_again(void **state)
          { "wait 1 ann 2", "{'status':'held','customer':'ann'}" },
          { "again", "{'status':'held','customer':'ann'}" }, { "wait 1 bob 1", "{'place':1}" },
          { "again", "{'place':1,'customer':'bob','order':'(absent)'}" },
-         { "pass 15m", "" }, /* ann's hold runs out, the seat is bob's */
+         { "pass 15m", "" }, /* Ann's hold expires, and Bob gets the seat. */
          { "again", "{'event':'1','customer':'bob','waiting':false,'order':'*','status':'held',"
                     "'seats':[{'event':'1','seat':'A1'}]}" },
          { "pass 1h", "" },
          { "again", "{'customer':'bob','waiting':false,'order':'*','status':'expired'}" });
 }
 
-/* The same rule judges `best`: it never picks what it would refuse. */
+/* `best` never picks seats that the rules would reject. */
 static void test_best_obeys(void **state)
 {
     (void)state;
@@ -206,7 +210,7 @@ static void test_best_obeys(void **state)
          { "best 1 bob 2 --category default", "{}" }, { "best 1 bob 4 --category gold", "{}" });
 }
 
-/* A rule can exempt a role, and a policy's own rule judges like a shipped one. */
+/* A policy's own rules work like the built-in ones. */
 static void test_own_rules(void **state)
 {
     (void)state;
@@ -221,7 +225,7 @@ static void test_own_rules(void **state)
         { "book 1 bob A2 --dry-run", "!DENIED not you" });
 }
 
-/* A presale asks for a code; the time is the entry's. */
+/* A presale requires a code, and the time comes from the log entry. */
 static void test_window(void **state)
 {
     (void)state;
@@ -234,7 +238,7 @@ static void test_window(void **state)
          { "book 1 ann A2", "{}" });
 }
 
-/* Prices by category and ticket type; rulesets have their own. */
+/* Prices depend on the category and ticket type, and each ruleset has its own. */
 static void test_prices(void **state)
 {
     (void)state;
@@ -253,7 +257,7 @@ static void test_prices(void **state)
          { "book 3 ann A1", "!DENIED A1 has no price" });
 }
 
-/* Rules judge the whole request, on every event it touches. */
+/* A request must pass the rules of every event that it involves. */
 static void test_two_events(void **state)
 {
     (void)state;
@@ -266,7 +270,7 @@ static void test_two_events(void **state)
         { "best 1,3 bob 1", "{}" }, { "best 1,3 bob 1", "!LIMIT max_per_customer" });
 }
 
-/* What is wrong with a policy is said when it is loaded, and changes nothing. */
+/* An invalid policy is rejected when it is loaded, and the active policy stays. */
 static void test_wrong_policies(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* What a script may try to get out of the sandbox or to stop the node (docs/engine.md lists it).
- * The node answers with one error and works on. */
+/* Tests the ways in which a script could try to escape the sandbox or stall the node. Each must
+ * produce one error and leave the VM working. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -61,7 +61,7 @@ static int load_text(struct vm *vm, struct span text, struct error *e)
     return rc;
 }
 
-/* Loads a policy whose command `t` has this body, and evaluates it. */
+/* Loads a policy whose command `t` has this body, and runs the command. */
 static void run(struct vm *vm, const char *body)
 {
     static char text[20000];
@@ -85,7 +85,8 @@ static void run(struct vm *vm, const char *body)
     call_free(&call);
 }
 
-/* The script must be refused with this code and text; afterwards the VM works. */
+/* Asserts that the script fails with this code and message fragment, and that the VM still
+ * works. */
 static void refused(struct vm *vm, const char *body, const char *code, const char *text)
 {
     run(vm, body);
@@ -101,7 +102,7 @@ static void refused(struct vm *vm, const char *body, const char *code, const cha
     assert_int_equal(vm->answer.code, 0);
 }
 
-/* The script must be granted with exactly this answer. */
+/* Asserts that the script succeeds with exactly this response. */
 static void granted(struct vm *vm, const char *body, const char *json)
 {
     run(vm, body);
@@ -115,7 +116,7 @@ static void granted(struct vm *vm, const char *body, const char *json)
 
 #define OVER "ran over its budget"
 
-/* The script must end for its budget without much more computing than the 250 ms of a request. */
+/* Asserts that the script is stopped for its budget soon after a request's 250 ms of CPU time. */
 static void refused_soon(struct vm *vm, const char *body)
 {
     clock_t start = clock();
@@ -133,7 +134,7 @@ static int put_bytes(lua_State *L, const void *data, size_t len, void *arg)
     return 0;
 }
 
-/* A bundle as Lua's own compiler would write it: well formed, and still not taken. */
+/* Even valid bytecode from Lua's own compiler is rejected. */
 static void test_whole_bytecode(void **state)
 {
     (void)state;
@@ -154,7 +155,7 @@ static void test_whole_bytecode(void **state)
     close_vm(&vm);
 }
 
-/* Bytecode is never loaded: neither a bundle nor anything a script could call takes it. */
+/* Neither a bundle nor any function available to scripts can load bytecode. */
 static void test_bytecode(void **state)
 {
     (void)state;
@@ -170,7 +171,7 @@ static void test_bytecode(void **state)
     close_vm(&vm);
 }
 
-/* Loops end, whatever catches the error: the coroutine is never resumed. */
+/* Infinite loops are stopped even if they catch errors, because the coroutine is never resumed. */
 static void test_loops(void **state)
 {
     (void)state;
@@ -186,7 +187,7 @@ static void test_loops(void **state)
     close_vm(&vm);
 }
 
-/* The error says where the script was. */
+/* The budget error gives the line that the script was executing. */
 static void test_loop_place(void **state)
 {
     (void)state;
@@ -196,7 +197,7 @@ static void test_loop_place(void **state)
     close_vm(&vm);
 }
 
-/* Callbacks from C and metamethods, where the hook cannot yield, are stopped by raising. */
+/* In callbacks from C and in metamethods, the hook cannot yield, so it raises an error instead. */
 static void test_callbacks(void **state)
 {
     (void)state;
@@ -225,7 +226,7 @@ static void test_callbacks(void **state)
     for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]) - 2; i++) {
         refused(&vm, bodies[i], "INTERNAL", OVER);
     }
-    /* An error object's __tostring and a table's __index are never asked by C code. */
+    /* C code never calls an error object's __tostring or a table's __index. */
     run(&vm, bodies[sizeof(bodies) / sizeof(bodies[0]) - 2]);
     assert_int_not_equal(vm.answer.code, 0);
     run(&vm, bodies[sizeof(bodies) / sizeof(bodies[0]) - 1]);
@@ -233,7 +234,7 @@ static void test_callbacks(void **state)
     close_vm(&vm);
 }
 
-/* Loading is bounded as well: a bundle that loops at its top level is refused. */
+/* Loading has a budget too, so a bundle that loops at its top level is rejected. */
 static void test_load_loops(void **state)
 {
     (void)state;
@@ -247,7 +248,8 @@ static void test_load_loops(void **state)
     close_vm(&vm);
 }
 
-/* What could not be stopped does not exist: no xpcall, no coroutine, no finalisers. */
+/* Features that the budget could not interrupt are unavailable: xpcall, coroutines and
+ * finalizers. */
 static void test_unstoppable(void **state)
 {
     (void)state;
@@ -257,7 +259,7 @@ static void test_unstoppable(void **state)
     refused(&vm, "coroutine.wrap(error)", "INTERNAL", "there is no global 'coroutine'");
     refused(&vm, "setmetatable({}, { __gc = function() while true do end end })", "INTERNAL",
             "'__gc' is not available");
-    /* A __gc added after setmetatable marks nothing. */
+    /* A __gc that is added after setmetatable has no effect. */
     granted(&vm,
             "local hit = false local m = {} for i = 1, 2000 do setmetatable({}, m) end "
             "m.__gc = function() hit = true end local s = '' for i = 1, 2000 do s = s .. i end "
@@ -266,7 +268,7 @@ static void test_unstoppable(void **state)
     close_vm(&vm);
 }
 
-/* Work done in C is charged: patterns, copies, padding, huge counts. */
+/* Work done in C counts against the budget, including pattern matching, copying and huge ranges. */
 static void test_c_functions(void **state)
 {
     (void)state;
@@ -282,14 +284,14 @@ static void test_c_functions(void **state)
     refused(&vm, "return ('x'):find(('('):rep(40))", "INTERNAL", "captures");
     refused(&vm, "return ('x'):rep(300):find(('x?'):rep(250))", "INTERNAL", "too complex");
     refused(&vm, "return table.move({}, 1, math.maxinteger, 2)", "INTERNAL", "too many");
-    /* Sets as long as the text: every character of them costs. */
+    /* Each character of a long character set is charged. */
     refused(&vm, "return ('b'):rep(1000000):find('[' .. ('a'):rep(1000000) .. ']')", "INTERNAL",
             OVER);
     refused(&vm, "return ('b'):rep(1000000):find('%f[' .. ('a'):rep(1000000) .. ']')", "INTERNAL",
             OVER);
     refused(&vm, "return ('b'):rep(1000000):find('[^' .. ('b'):rep(1000000) .. 'b]-c')", "INTERNAL",
             OVER);
-    /* A small table within itself a trillion times. */
+    /* These small tables expand to a trillion values. */
     refused(&vm, "local t = {} for i = 1, 40 do t = { t, t } end return json.encode(t)", "INTERNAL",
             OVER);
     refused(&vm, "local t = {} for i = 1, 40 do t = { a = t, b = t } end tx:set('k', t)",
@@ -324,8 +326,8 @@ static void test_c_functions(void **state)
     close_vm(&vm);
 }
 
-/* One instruction that walks through a long string is followed by a look at the clock before the
- * thousandth: each of these takes seconds otherwise, in fewer instructions. */
+/* With long strings, a single instruction can be slow, so the clock is checked more often than
+ * every 1,000 instructions. Each of these would otherwise run for seconds. */
 static void test_long_strings(void **state)
 {
     (void)state;
@@ -353,7 +355,8 @@ static void test_long_strings(void **state)
     close_vm(&vm);
 }
 
-/* Effects count too: what they cost in the store is not seen by the interpreter. */
+/* Effects count against the budget, because the interpreter does not see their cost in the
+ * store. */
 static void test_effects(void **state)
 {
     struct vm vm;
@@ -364,7 +367,7 @@ static void test_effects(void **state)
     close_vm(&vm);
 }
 
-/* Strings share one metatable, and nobody gets hold of it. */
+/* Scripts cannot access the metatable that all strings share. */
 static void test_string_metatable(void **state)
 {
     (void)state;
@@ -379,7 +382,7 @@ static void test_string_metatable(void **state)
     close_vm(&vm);
 }
 
-/* The names of the allow-list are there; nothing that reaches the world is. */
+/* No global gives access to the outside, and scripts cannot add or change globals. */
 static void test_globals(void **state)
 {
     (void)state;
@@ -433,7 +436,7 @@ static void test_globals(void **state)
     close_vm(&vm);
 }
 
-/* What one transaction did to its own _ENV is not seen by the next chunk. */
+/* Changes that one transaction makes to its own _ENV are invisible to the next. */
 static void test_isolation(void **state)
 {
     (void)state;
@@ -445,7 +448,8 @@ static void test_isolation(void **state)
     close_vm(&vm);
 }
 
-/* Memory has a cap: the script ends, the node goes on, and the memory comes back. */
+/* A script that exceeds the memory limit fails, its memory is reclaimed, and the VM keeps
+ * working. */
 static void test_memory(void **state)
 {
     (void)state;
@@ -465,8 +469,8 @@ static void test_memory(void **state)
     close_vm(&vm);
 }
 
-/* Lua may shrink a block at any time and must get it: also where there is no memory at all to move
- * it to. What was in it stays, and everything can be freed. */
+/* Lua requires that shrinking a block succeeds even when no memory is available. The contents must
+ * be preserved, and all blocks must be freeable afterwards. */
 static void test_shrink(void **state)
 {
     (void)state;
@@ -477,7 +481,8 @@ static void test_shrink(void **state)
     for (size_t k = 0; k < sizeof sizes / sizeof sizes[0]; k++) {
         char *small[BLOCKS], *large;
         sb.pool = sandbox_pool_new();
-        for (size_t i = 0; i < BLOCKS; i++) { /* what a chunk holds: the last one takes the rest */
+        /* Fill one chunk exactly; the last block takes the remainder. */
+        for (size_t i = 0; i < BLOCKS; i++) {
             size_t bytes = i + 1 < BLOCKS ? 512 : 496;
             small[i] = sandbox_alloc(&sb, NULL, 0, bytes);
             memset(small[i], (int)i, bytes);
@@ -506,7 +511,7 @@ static void test_shrink(void **state)
     }
 }
 
-/* Whatever is raised becomes a code and one line. */
+/* Any raised value is converted to an error code and a one-line message. */
 static void test_errors(void **state)
 {
     (void)state;
@@ -535,7 +540,7 @@ static void test_errors(void **state)
     close_vm(&vm);
 }
 
-/* Recursion of every kind ends before the C stack does. */
+/* Every kind of recursion is stopped before the C stack overflows. */
 static void test_recursion(void **state)
 {
     (void)state;
@@ -543,13 +548,15 @@ static void test_recursion(void **state)
     open_vm(&vm);
     refused(&vm, "local function f() return 1 + f() end return f()", "INTERNAL", "");
     close_vm(&vm);
-    /* With all memory and instructions it would be a quarter of a second, deep down. */
+    /* With the default memory and instruction limits, only the call depth limit stops this
+     * early. */
     struct policy_options o = { .seed = { 1, 2 } };
     open_with(&vm, &o);
     refused(&vm, "local function f() return 1 + f() end return f()", "INTERNAL",
             "stack overflow: more than 10000 calls in each other");
     run(&vm, "local function f(n) return n == 0 and {} or (f(n - 1)) end return f(8000)");
-    run(&vm, "local function f() pcall(f) end f() return {}"); /* ends by itself, far down */
+    /* This ends normally, because pcall catches the overflow. */
+    run(&vm, "local function f() pcall(f) end f() return {}");
     assert_int_equal(vm.answer.code, 0);
     refused(&vm, "local function f(s) return (s:gsub('.', f)) end return f('x')", "INTERNAL",
             "overflow");
@@ -568,7 +575,7 @@ static void test_recursion(void **state)
     close_vm(&vm);
 }
 
-/* A source text that would exhaust the compiler is refused with a message. */
+/* Source text that is nested too deeply for the compiler is rejected with a message. */
 static void test_deep_source(void **state)
 {
     (void)state;
@@ -588,7 +595,8 @@ static void test_deep_source(void **state)
     close_vm(&vm);
 }
 
-/* pairs and next go through numbers, then strings bytewise, whatever was put in first. */
+/* pairs and next visit numbers first and then strings in byte order, regardless of insertion
+ * order. */
 static void test_order(void **state)
 {
     (void)state;
@@ -610,7 +618,7 @@ static void test_order(void **state)
     close_vm(&vm);
 }
 
-/* Removing and changing during a loop is allowed; lists with holes are walked in order. */
+/* A loop may remove or change fields, and lists with holes are visited in order. */
 static void test_pairs_changes(void **state)
 {
     (void)state;
@@ -630,7 +638,7 @@ static void test_pairs_changes(void **state)
     close_vm(&vm);
 }
 
-/* table.sort keeps equal elements in place and survives functions that lie. */
+/* table.sort is stable and tolerates inconsistent comparison functions. */
 static void test_sort(void **state)
 {
     (void)state;
@@ -651,7 +659,7 @@ static void test_sort(void **state)
     close_vm(&vm);
 }
 
-/* No text shows an address, so a replay from the same seed shows the same texts. */
+/* No string reveals a memory address, so a replay with the same seed produces the same strings. */
 static void test_addresses(void **state)
 {
     (void)state;
@@ -666,7 +674,7 @@ static void test_addresses(void **state)
     close_vm(&vm);
 }
 
-/* Randomness depends on the seed only. */
+/* Random numbers depend only on the seed. */
 static void test_random(void **state)
 {
     (void)state;
@@ -693,7 +701,7 @@ static void test_random(void **state)
     assert_string_not_equal(first[0], first[2]);
 }
 
-/* The bounded string functions agree with Lua's own on ordinary use. */
+/* The sandbox's string functions behave like Lua's own in ordinary use. */
 static void test_string_functions(void **state)
 {
     (void)state;
@@ -726,7 +734,7 @@ static void test_string_functions(void **state)
     close_vm(&vm);
 }
 
-/* The table functions agree with Lua's own on ordinary use. */
+/* The sandbox's table functions behave like Lua's own in ordinary use. */
 static void test_table_functions(void **state)
 {
     (void)state;
@@ -746,7 +754,7 @@ static void test_table_functions(void **state)
     close_vm(&vm);
 }
 
-/* Nothing is lost: a VM with all its garbage frees every block. */
+/* Freeing a VM releases all of its memory, including garbage. */
 static void test_leaks(void **state)
 {
     (void)state;
