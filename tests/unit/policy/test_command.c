@@ -148,7 +148,7 @@ static void show(const struct call *c, char *out, size_t cap)
     }
 }
 
-static void parses(const char *line, const char *want)
+static void assert_parses(const char *line, const char *want)
 {
     struct call c = { 0 };
     struct error e = { 0 };
@@ -161,7 +161,7 @@ static void parses(const char *line, const char *want)
     call_free(&c);
 }
 
-static void refused(const char *line, int code, const char *text)
+static void assert_rejected(const char *line, int code, const char *text)
 {
     struct call c = { 0 };
     struct error e = { 0 };
@@ -179,29 +179,29 @@ static void refused(const char *line, int code, const char *text)
 
 /* Positional arguments keep their order, options follow in definition order, and repeated values
  * keep the order in which they were given. */
-static void test_values(void **state)
+static void test_values_are_ordered(void **state)
 {
     (void)state;
-    parses("hold 1 ann A1 A2", "event=1 customer=ann seats=A1 seats=A2");
-    parses("HOLD 1 ann A1", "event=1 customer=ann seats=A1");
-    parses("reserve 1 ann A1", "event=1 customer=ann seats=A1");
-    parses("hold --code x --ttl 15m 1 --code=y ann A1 --metadata {\"a\":1}",
-           "event=1 customer=ann seats=A1 ttl=15m code=x code=y metadata={\"a\":1}");
-    parses("hold 1 ann --ttl=600 -- A1", "event=1 customer=ann seats=A1 ttl=600");
-    parses("seats 1", "event=1");
-    parses("seats 1 --full", "event=1 full=true");
-    parses("seats 1 --full=no", "event=1 full=false");
-    parses("status", "");
-    parses("status localhost:6000", "node=localhost:6000");
+    assert_parses("hold 1 ann A1 A2", "event=1 customer=ann seats=A1 seats=A2");
+    assert_parses("HOLD 1 ann A1", "event=1 customer=ann seats=A1");
+    assert_parses("reserve 1 ann A1", "event=1 customer=ann seats=A1");
+    assert_parses("hold --code x --ttl 15m 1 --code=y ann A1 --metadata {\"a\":1}",
+                  "event=1 customer=ann seats=A1 ttl=15m code=x code=y metadata={\"a\":1}");
+    assert_parses("hold 1 ann --ttl=600 -- A1", "event=1 customer=ann seats=A1 ttl=600");
+    assert_parses("seats 1", "event=1");
+    assert_parses("seats 1 --full", "event=1 full=true");
+    assert_parses("seats 1 --full=no", "event=1 full=false");
+    assert_parses("status", "");
+    assert_parses("status localhost:6000", "node=localhost:6000");
 }
 
 /* Defaults fill in omitted arguments and are not part of the digest. */
-static void test_defaults(void **state)
+static void test_defaults_fill_omitted_arguments(void **state)
 {
     (void)state;
     struct call c = { 0 }, d = { 0 };
-    parses("types", "int=-7 limit=100");
-    parses("types -12 --limit 5", "int=-12 limit=5");
+    assert_parses("types", "int=-7 limit=100");
+    assert_parses("types -12 --limit 5", "int=-12 limit=5");
     assert_int_equal(parse("types", &c, NULL), 0);
     assert_false(call_value(&c, "int")->given);
     assert_int_equal(call_value(&c, "int")->number, -7);
@@ -213,7 +213,7 @@ static void test_defaults(void **state)
 }
 
 /* Numeric arguments are converted to numbers. */
-static void test_numbers(void **state)
+static void test_numeric_arguments_are_parsed(void **state)
 {
     (void)state;
     struct call c = { 0 };
@@ -231,7 +231,7 @@ static void test_numbers(void **state)
 }
 
 /* Times are accepted as Unix time, a calendar date or a duration before now. */
-static void test_times(void **state)
+static void test_time_formats(void **state)
 {
     (void)state;
     static const struct {
@@ -256,53 +256,58 @@ static void test_times(void **state)
             fail_msg("%s: %lld", rows[i].text, (long long)v.number);
         }
     }
-    refused("types --time 2100-02-29", ERR_BADARG, "--time: '2100-02-29' is not a time");
-    refused("types --time 2026-13-01", ERR_BADARG, "not a time");
-    refused("types --time 2026-05-01T24:00", ERR_BADARG, "not a time");
-    refused("types --time -5", ERR_BADARG, "not a time");
-    refused("types --time 2026-05-01T10:00:00.", ERR_BADARG, "not a time");
-    refused("types --time 2026-05-01T10:00+3", ERR_BADARG, "not a time");
-    refused("types --time 2026-05-01T", ERR_BADARG, "not a time");
+    assert_rejected("types --time 2100-02-29", ERR_BADARG, "--time: '2100-02-29' is not a time");
+    assert_rejected("types --time 2026-13-01", ERR_BADARG, "not a time");
+    assert_rejected("types --time 2026-05-01T24:00", ERR_BADARG, "not a time");
+    assert_rejected("types --time -5", ERR_BADARG, "not a time");
+    assert_rejected("types --time 2026-05-01T10:00:00.", ERR_BADARG, "not a time");
+    assert_rejected("types --time 2026-05-01T10:00+3", ERR_BADARG, "not a time");
+    assert_rejected("types --time 2026-05-01T", ERR_BADARG, "not a time");
 }
 
 /* The error for an invalid request names the argument and the problem, and shows the usage. */
-static void test_refusals(void **state)
+static void test_invalid_requests_are_explained(void **state)
 {
     (void)state;
-    refused("hold", ERR_BADARG, "hold needs event");
-    refused("hold 1", ERR_BADARG, "hold needs customer");
-    refused("hold 1 ann", ERR_BADARG, "hold needs seats");
-    refused("hold 1 ann", ERR_BADARG,
-            "; usage: hold EVENT CUSTOMER SEAT... [--ttl D] [--code CODE]... [--metadata J]");
-    refused("hold 1:2 ann A1", ERR_BADARG, "event: '1:2' is not a valid ID");
-    refused("hold 1 a,b A1", ERR_BADARG, "customer: 'a,b' is not a valid ID");
-    refused("hold 1 -x A1", ERR_BADARG, "customer: '-x' is not a valid ID");
-    refused("hold 1 ann A1 --ttl", ERR_BADARG, "--ttl needs a value");
-    refused("hold 1 ann A1 --ttl soon", ERR_BADARG, "--ttl: 'soon' is not a duration");
-    refused("hold 1 ann A1 --ttl 1 --ttl 2", ERR_BADARG, "--ttl was given twice");
-    refused("hold 1 ann A1 --tlt 5", ERR_BADARG, "unknown option --tlt, did you mean --ttl?");
-    refused("hold 1 ann A1 --zzzzzz", ERR_BADARG, "unknown option --zzzzzz");
-    refused("hold 1 ann A1 --metadata {", ERR_BADARG, "--metadata: JSON: the text ends too early");
-    refused("hold 1 ann A1 --metadata @f.json", ERR_BADARG, "@FILE only works on the command line");
-    refused("hold 1 ann A1 --local", ERR_BADARG,
-            "--local only applies to reads, and 'hold' is not a read");
-    refused("hold 1 ann A1 --min-index 4", ERR_BADARG, "--min-index only applies to reads");
-    refused("status --dry-run", ERR_BADARG, "'status' does not support --dry-run");
-    refused("status --local", ERR_BADARG, "--local only applies to reads");
-    refused("seats 1 2", ERR_BADARG, "unexpected extra argument '2'");
-    refused("seats 1 --full=maybe", ERR_BADARG, "--full: 'maybe' is not true or false");
-    refused("seats 1 --local=yes", ERR_BADARG, "--local takes no value");
-    refused("seats 1 --min-index x", ERR_BADARG, "--min-index: 'x' is not a log index");
-    refused("seats 1 --min-index -1", ERR_BADARG, "--min-index: '-1' is not a log index");
-    refused("seats 1 --request a --request b", ERR_BADARG, "--request was given twice");
-    refused("seats 1 --request a:b", ERR_BADARG, "--request: 'a:b' is not a valid ID");
-    refused("types x", ERR_BADARG, "int: 'x' is not an integer");
-    refused("types 9223372036854775808", ERR_BADARG, "not an integer");
-    refused("types --money 12.50", ERR_BADARG, "not an amount in minor units");
-    refused("types --status gone", ERR_BADARG, "--status: 'gone' is not one of held, booked");
-    refused("holt 1 ann A1", ERR_NOTFOUND, "unknown command 'holt'; did you mean 'hold'?");
-    refused("qqqqqqqqq", ERR_NOTFOUND, "unknown command 'qqqqqqqqq'");
-    refused("", ERR_NOTFOUND, "no command was given");
+    assert_rejected("hold", ERR_BADARG, "hold needs event");
+    assert_rejected("hold 1", ERR_BADARG, "hold needs customer");
+    assert_rejected("hold 1 ann", ERR_BADARG, "hold needs seats");
+    assert_rejected(
+        "hold 1 ann", ERR_BADARG,
+        "; usage: hold EVENT CUSTOMER SEAT... [--ttl D] [--code CODE]... [--metadata J]");
+    assert_rejected("hold 1:2 ann A1", ERR_BADARG, "event: '1:2' is not a valid ID");
+    assert_rejected("hold 1 a,b A1", ERR_BADARG, "customer: 'a,b' is not a valid ID");
+    assert_rejected("hold 1 -x A1", ERR_BADARG, "customer: '-x' is not a valid ID");
+    assert_rejected("hold 1 ann A1 --ttl", ERR_BADARG, "--ttl needs a value");
+    assert_rejected("hold 1 ann A1 --ttl soon", ERR_BADARG, "--ttl: 'soon' is not a duration");
+    assert_rejected("hold 1 ann A1 --ttl 1 --ttl 2", ERR_BADARG, "--ttl was given twice");
+    assert_rejected("hold 1 ann A1 --tlt 5", ERR_BADARG,
+                    "unknown option --tlt, did you mean --ttl?");
+    assert_rejected("hold 1 ann A1 --zzzzzz", ERR_BADARG, "unknown option --zzzzzz");
+    assert_rejected("hold 1 ann A1 --metadata {", ERR_BADARG,
+                    "--metadata: JSON: the text ends too early");
+    assert_rejected("hold 1 ann A1 --metadata @f.json", ERR_BADARG,
+                    "@FILE only works on the command line");
+    assert_rejected("hold 1 ann A1 --local", ERR_BADARG,
+                    "--local only applies to reads, and 'hold' is not a read");
+    assert_rejected("hold 1 ann A1 --min-index 4", ERR_BADARG, "--min-index only applies to reads");
+    assert_rejected("status --dry-run", ERR_BADARG, "'status' does not support --dry-run");
+    assert_rejected("status --local", ERR_BADARG, "--local only applies to reads");
+    assert_rejected("seats 1 2", ERR_BADARG, "unexpected extra argument '2'");
+    assert_rejected("seats 1 --full=maybe", ERR_BADARG, "--full: 'maybe' is not true or false");
+    assert_rejected("seats 1 --local=yes", ERR_BADARG, "--local takes no value");
+    assert_rejected("seats 1 --min-index x", ERR_BADARG, "--min-index: 'x' is not a log index");
+    assert_rejected("seats 1 --min-index -1", ERR_BADARG, "--min-index: '-1' is not a log index");
+    assert_rejected("seats 1 --request a --request b", ERR_BADARG, "--request was given twice");
+    assert_rejected("seats 1 --request a:b", ERR_BADARG, "--request: 'a:b' is not a valid ID");
+    assert_rejected("types x", ERR_BADARG, "int: 'x' is not an integer");
+    assert_rejected("types 9223372036854775808", ERR_BADARG, "not an integer");
+    assert_rejected("types --money 12.50", ERR_BADARG, "not an amount in minor units");
+    assert_rejected("types --status gone", ERR_BADARG,
+                    "--status: 'gone' is not one of held, booked");
+    assert_rejected("holt 1 ann A1", ERR_NOTFOUND, "unknown command 'holt'; did you mean 'hold'?");
+    assert_rejected("qqqqqqqqq", ERR_NOTFOUND, "unknown command 'qqqqqqqqq'");
+    assert_rejected("", ERR_NOTFOUND, "no command was given");
 }
 
 /* Options that every command accepts affect how a request runs, but not its digest. */
@@ -329,7 +334,7 @@ static void test_common_options(void **state)
 
 /* Different requests have different digests, and different spellings of one request have the
  * same. */
-static void test_digest(void **state)
+static void test_digest_identifies_request(void **state)
 {
     (void)state;
     static const char *const lines[] = {
@@ -358,7 +363,7 @@ static void test_digest(void **state)
 }
 
 /* The encoded arguments, which are forwarded and logged, parse to the same call. */
-static void test_argv(void **state)
+static void test_encoded_arguments_round_trip(void **state)
 {
     (void)state;
     static const char *const lines[] = {
@@ -394,7 +399,7 @@ static void test_argv(void **state)
 }
 
 /* Requests over the size limits are rejected before anything is allocated. */
-static void test_limits(void **state)
+static void test_request_size_limits(void **state)
 {
     (void)state;
     static struct span many[REQUEST_ARGS_MAX + 1];
@@ -420,7 +425,7 @@ static void test_limits(void **state)
 }
 
 /* Reusing a struct call allocates nothing and keeps nothing from the previous request. */
-static void test_reuse(void **state)
+static void test_reused_call_does_not_allocate(void **state)
 {
     (void)state;
     struct call c = { 0 };
@@ -460,7 +465,7 @@ static void test_no_memory(void **state)
 
 /* ---- Seats --------------------------------------------------------------- */
 
-static void seat(const char *text, const char *want)
+static void assert_seat(const char *text, const char *want)
 {
     struct buf scratch = BUF_INIT;
     struct seat_word w;
@@ -480,56 +485,57 @@ static void seat(const char *text, const char *want)
 }
 
 /* A seat argument is parsed into its event, label, range end, count and ticket type. */
-static void test_seat_words(void **state)
+static void test_seat_argument_syntax(void **state)
 {
     (void)state;
-    seat("A1", "|A1||0||");
-    seat("2:A1", "2|A1||0||");
-    seat("A1..A8", "|A1|A8|0||");
-    seat("FLOOR*3", "|FLOOR||3||");
-    seat("A1=child", "|A1||0|child|");
-    seat("2:FLOOR*3=child", "2|FLOOR||3|child|");
-    seat("2:A1..A8=child", "2|A1|A8|0|child|");
-    seat("A.1", "|A.1||0||");
-    seat("Ä1", "|Ä1||0||");
-    seat("", "'' is not a seat");
-    seat(":A1", "before the ':' is not a valid event ID");
-    seat("2:", "is not a seat");
-    seat("A1=", "after the '=' is not a valid ticket type");
-    seat("FLOOR*", "a count of 1 or more");
-    seat("FLOOR*0", "a count of 1 or more");
-    seat("FLOOR*-1", "a count of 1 or more");
-    seat("FLOOR*1001", "at most 1000 places");
-    seat("FLOOR*99999999999999999999", "a count of 1 or more");
-    seat("A..B*2", "|"); /* With a count, "A..B" is the name of an area. */
-    seat("a b", "is not a seat");
-    seat("1:2:A1", "is not a seat");
-    seat("-A", "is not a seat");
+    assert_seat("A1", "|A1||0||");
+    assert_seat("2:A1", "2|A1||0||");
+    assert_seat("A1..A8", "|A1|A8|0||");
+    assert_seat("FLOOR*3", "|FLOOR||3||");
+    assert_seat("A1=child", "|A1||0|child|");
+    assert_seat("2:FLOOR*3=child", "2|FLOOR||3|child|");
+    assert_seat("2:A1..A8=child", "2|A1|A8|0|child|");
+    assert_seat("A.1", "|A.1||0||");
+    assert_seat("Ä1", "|Ä1||0||");
+    assert_seat("", "'' is not a seat");
+    assert_seat(":A1", "before the ':' is not a valid event ID");
+    assert_seat("2:", "is not a seat");
+    assert_seat("A1=", "after the '=' is not a valid ticket type");
+    assert_seat("FLOOR*", "a count of 1 or more");
+    assert_seat("FLOOR*0", "a count of 1 or more");
+    assert_seat("FLOOR*-1", "a count of 1 or more");
+    assert_seat("FLOOR*1001", "at most 1000 places");
+    assert_seat("FLOOR*99999999999999999999", "a count of 1 or more");
+    assert_seat("A..B*2", "|"); /* With a count, "A..B" is the name of an area. */
+    assert_seat("a b", "is not a seat");
+    assert_seat("1:2:A1", "is not a seat");
+    assert_seat("-A", "is not a seat");
 }
 
 /* A seat can also be a JSON object, which may include data. Unknown fields are rejected. */
 static void test_seat_json(void **state)
 {
     (void)state;
-    seat("{\"seat\":\"A1\"}", "|A1||0||");
-    seat("{\"seat\":\"A1\",\"event\":\"2\",\"type\":\"child\",\"data\":{\"age\": 7}}",
-         "2|A1||0|child|{\"age\": 7}");
-    seat("{\"data\":[1, [2]] , \"seat\":\"\\u0041\\u0031\", \"count\": 3}", "|A1||3||[1, [2]]");
-    seat("{\"event\":\"\\u0032\",\"seat\":\"\\u0041\"}", "2|A||0||");
-    seat("{}", "needs \"seat\"");
-    seat("{\"seat\":5}", "must be strings");
-    seat("{\"seat\":\"A1\",\"row\":1}", "no field \"row\"");
-    seat("{\"seat\":\"A1\",\"count\":0}", "\"count\" must be an integer");
-    seat("{\"seat\":\"A:1\"}", "is not a seat");
-    seat("{\"seat\":\"A1\"} x", "something follows");
-    seat("{\"seat\":\"A1\"", "ends too early");
-    parses("hold 1 ann {\"seat\":\"A1\"} 2:A1",
-           "event=1 customer=ann seats={\"seat\":\"A1\"} seats=2:A1");
-    refused("hold 1 ann {\"seat\":7}", ERR_BADARG, "seats: a seat's \"seat\"");
+    assert_seat("{\"seat\":\"A1\"}", "|A1||0||");
+    assert_seat("{\"seat\":\"A1\",\"event\":\"2\",\"type\":\"child\",\"data\":{\"age\": 7}}",
+                "2|A1||0|child|{\"age\": 7}");
+    assert_seat("{\"data\":[1, [2]] , \"seat\":\"\\u0041\\u0031\", \"count\": 3}",
+                "|A1||3||[1, [2]]");
+    assert_seat("{\"event\":\"\\u0032\",\"seat\":\"\\u0041\"}", "2|A||0||");
+    assert_seat("{}", "needs \"seat\"");
+    assert_seat("{\"seat\":5}", "must be strings");
+    assert_seat("{\"seat\":\"A1\",\"row\":1}", "no field \"row\"");
+    assert_seat("{\"seat\":\"A1\",\"count\":0}", "\"count\" must be an integer");
+    assert_seat("{\"seat\":\"A:1\"}", "is not a seat");
+    assert_seat("{\"seat\":\"A1\"} x", "something follows");
+    assert_seat("{\"seat\":\"A1\"", "ends too early");
+    assert_parses("hold 1 ann {\"seat\":\"A1\"} 2:A1",
+                  "event=1 customer=ann seats={\"seat\":\"A1\"} seats=2:A1");
+    assert_rejected("hold 1 ann {\"seat\":7}", ERR_BADARG, "seats: a seat's \"seat\"");
 }
 
 /* The parser flags plain labels, so that the VM does not have to parse them again. */
-static void test_seat_plain(void **state)
+static void test_plain_labels_are_flagged(void **state)
 {
     (void)state;
     static const struct {
@@ -563,7 +569,7 @@ static int try_add(struct command_def *def, const char *text)
 }
 
 /* The registry ignores case, lists commands in sorted order, and suggests names for typos. */
-static void test_registry(void **state)
+static void test_registry_lookup(void **state)
 {
     (void)state;
     assert_int_equal(registry_count(registry), 4);
@@ -616,7 +622,7 @@ static void test_copy_of_later_command_yields_and_stays_typed(void **state)
 
 /* A later definition of the same kind replaces an earlier one, but cannot take another command's
  * name. */
-static void test_registry_names(void **state)
+static void test_registry_name_conflicts(void **state)
 {
     (void)state;
     struct arg none = { "x", ARG_STRING, "?", NULL, NULL };
@@ -701,7 +707,7 @@ static void test_usage(void **state)
 }
 
 /* A definition is rendered as the JSON that help, completion and OpenAPI use. */
-static void test_json(void **state)
+static void test_definition_as_json(void **state)
 {
     (void)state;
     struct buf b = BUF_INIT;
@@ -724,7 +730,7 @@ static void test_json(void **state)
 }
 
 /* Prints the time to parse a booking. The generous bound catches only gross regressions. */
-static void test_speed(void **state)
+static void test_parse_speed(void **state)
 {
     (void)state;
     enum { ROUNDS = 200000 };
@@ -746,27 +752,27 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
-        T(test_values),
-        T(test_defaults),
-        T(test_numbers),
-        T(test_times),
-        T(test_refusals),
+        T(test_values_are_ordered),
+        T(test_defaults_fill_omitted_arguments),
+        T(test_numeric_arguments_are_parsed),
+        T(test_time_formats),
+        T(test_invalid_requests_are_explained),
         T(test_common_options),
-        T(test_digest),
-        T(test_argv),
-        T(test_limits),
+        T(test_digest_identifies_request),
+        T(test_encoded_arguments_round_trip),
+        T(test_request_size_limits),
         T(test_no_memory),
-        T(test_reuse),
-        T(test_seat_words),
+        T(test_reused_call_does_not_allocate),
+        T(test_seat_argument_syntax),
         T(test_seat_json),
-        T(test_seat_plain),
-        T(test_registry),
-        T(test_registry_names),
+        T(test_plain_labels_are_flagged),
+        T(test_registry_lookup),
+        T(test_registry_name_conflicts),
         T(test_bad_definitions),
         T(test_registry_no_memory),
         T(test_usage),
-        T(test_json),
-        T(test_speed),
+        T(test_definition_as_json),
+        T(test_parse_speed),
         T(test_later_command_yields_name_and_alias),
         T(test_copy_of_later_command_yields_and_stays_typed),
 #undef T

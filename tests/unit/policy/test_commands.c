@@ -4,7 +4,7 @@
 #include "unit/policy/commands.h"
 
 /* `hold` and `book` accept every way of naming seats. */
-static void test_take(void **state)
+static void test_hold_and_book(void **state)
 {
     (void)state;
     PLAY(
@@ -31,7 +31,7 @@ static void test_take(void **state)
 }
 
 /* A rejection names the seat and its status, but never the customer who has it. */
-static void test_take_refusals(void **state)
+static void test_hold_and_book_rejections(void **state)
 {
     (void)state;
     PLAY(HOUSE, { "x = book 1 ann A1 A2", "{}" }, { "hold 1 bob A3", "{}" },
@@ -86,7 +86,7 @@ static void test_alternatives(void **state)
 }
 
 /* Requesting exactly the seats that the customer already has returns the existing order. */
-static void test_take_own(void **state)
+static void test_requesting_own_seats_returns_order(void **state)
 {
     (void)state;
     PLAY(HOUSE, { "x = hold 1 ann A1 A2 --metadata {'n':1}", "{}" },
@@ -196,7 +196,7 @@ static void test_confirm_late(void **state)
 
 /* `release` applies to holds and `cancel` to bookings too. Both accept a whole order or some
  * seats. */
-static void test_give_back(void **state)
+static void test_release_and_cancel(void **state)
 {
     (void)state;
     PLAY(
@@ -221,7 +221,7 @@ static void test_give_back(void **state)
 }
 
 /* In an order that spans two events, a plain label refers to the order's own seat. */
-static void test_two_events(void **state)
+static void test_labels_resolve_within_order(void **state)
 {
     (void)state;
     PLAY(HOUSE, { "x = book 1 ann A1 2:A2 2:A1", "{}" }, { "cancel $x A1", "!BADARG A1" },
@@ -270,7 +270,7 @@ static void test_move(void **state)
 
 /* A seat cannot be swapped from a hold into a newer hold, or it could be held forever. A booking
  * may receive any seat, and a hold may receive seats from newer holds. */
-static void test_swap_ages(void **state)
+static void test_swap_cannot_prolong_hold(void **state)
 {
     (void)state;
     PLAY({ "add-event 1 [{'row':'A','seats':4},{'row':'B','seats':4}]", "{}" },
@@ -302,7 +302,7 @@ static void test_swap(void **state)
 
 /* A hook makes order $x cheaper than its seat. A swap that would make its price negative is
  * rejected in either argument order, and other swaps still work. */
-static void test_swap_prices(void **state)
+static void test_swap_never_makes_price_negative(void **state)
 {
     (void)state;
     PLAY(HOUSE,
@@ -339,7 +339,7 @@ static void test_split(void **state)
 
 /* If an order has several ticket types in one area, commands affect the named type regardless of
  * its position. */
-static void test_types_of_area(void **state)
+static void test_area_places_selected_by_ticket_type(void **state)
 {
     (void)state;
     PLAY(HOUSE, { "x = hold 1 ann FLOOR*3 FLOOR*2=child A1 FLOOR*1=day", "{}" },
@@ -398,7 +398,7 @@ static void test_orders(void **state)
 }
 
 /* A truncated list ends with the command that returns the rest. */
-static void test_list_limit(void **state)
+static void test_truncated_list_can_be_continued(void **state)
 {
     (void)state;
     struct play p;
@@ -459,7 +459,7 @@ static void test_forget(void **state)
 }
 
 /* `set` stores any JSON value or plain text, and `get` and `keys` read them. */
-static void test_values(void **state)
+static void test_get_set_and_keys(void **state)
 {
     (void)state;
     PLAY({ "set presale {'b':[],'a':1}", "{'key':'presale','value':{'a':1,'b':[]},'index':1}" },
@@ -555,7 +555,7 @@ static void test_usages(void **state)
 }
 
 /* Each command has the expected access level and read consistency. */
-static void test_levels(void **state)
+static void test_access_and_read_levels(void **state)
 {
     (void)state;
     static const struct {
@@ -595,19 +595,32 @@ static void test_levels(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_take),          cmocka_unit_test(test_take_refusals),
-        cmocka_unit_test(test_take_own),      cmocka_unit_test(test_alternatives),
-        cmocka_unit_test(test_best),          cmocka_unit_test(test_extend),
-        cmocka_unit_test(test_confirm),       cmocka_unit_test(test_confirm_late),
-        cmocka_unit_test(test_give_back),     cmocka_unit_test(test_two_events),
-        cmocka_unit_test(test_cancel_seat),   cmocka_unit_test(test_move),
-        cmocka_unit_test(test_swap_ages),     cmocka_unit_test(test_swap),
-        cmocka_unit_test(test_swap_prices),   cmocka_unit_test(test_split),
-        cmocka_unit_test(test_types_of_area), cmocka_unit_test(test_block),
-        cmocka_unit_test(test_orders),        cmocka_unit_test(test_list_limit),
-        cmocka_unit_test(test_explain),       cmocka_unit_test(test_forget),
-        cmocka_unit_test(test_values),        cmocka_unit_test(test_dry_run),
-        cmocka_unit_test(test_usages),        cmocka_unit_test(test_levels),
+        cmocka_unit_test(test_hold_and_book),
+        cmocka_unit_test(test_hold_and_book_rejections),
+        cmocka_unit_test(test_requesting_own_seats_returns_order),
+        cmocka_unit_test(test_alternatives),
+        cmocka_unit_test(test_best),
+        cmocka_unit_test(test_extend),
+        cmocka_unit_test(test_confirm),
+        cmocka_unit_test(test_confirm_late),
+        cmocka_unit_test(test_release_and_cancel),
+        cmocka_unit_test(test_labels_resolve_within_order),
+        cmocka_unit_test(test_cancel_seat),
+        cmocka_unit_test(test_move),
+        cmocka_unit_test(test_swap_cannot_prolong_hold),
+        cmocka_unit_test(test_swap),
+        cmocka_unit_test(test_swap_never_makes_price_negative),
+        cmocka_unit_test(test_split),
+        cmocka_unit_test(test_area_places_selected_by_ticket_type),
+        cmocka_unit_test(test_block),
+        cmocka_unit_test(test_orders),
+        cmocka_unit_test(test_truncated_list_can_be_continued),
+        cmocka_unit_test(test_explain),
+        cmocka_unit_test(test_forget),
+        cmocka_unit_test(test_get_set_and_keys),
+        cmocka_unit_test(test_dry_run),
+        cmocka_unit_test(test_usages),
+        cmocka_unit_test(test_access_and_read_levels),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

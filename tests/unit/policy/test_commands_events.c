@@ -102,7 +102,7 @@ static void test_big_chart(void **state)
 
 /* Rules depend on the attribute `start`, so an invalid value is rejected immediately. --merge
  * changes individual attributes. */
-static void test_attributes(void **state)
+static void test_event_attributes(void **state)
 {
     (void)state;
     PLAY(HOUSE,
@@ -125,7 +125,7 @@ static void test_attributes(void **state)
 }
 
 /* Events can be added, changed, opened, closed and removed. */
-static void test_events(void **state)
+static void test_event_lifecycle(void **state)
 {
     (void)state;
     PLAY(
@@ -221,7 +221,7 @@ static void raise_level(struct play *p)
 
 /* When a new chart changes all labels, bookings follow their seats by alias or by printed row and
  * number. The change is rejected if a booked seat would be lost. */
-static void test_rechart(void **state)
+static void test_new_chart_keeps_bookings(void **state)
 {
     (void)state;
     struct play p;
@@ -264,7 +264,7 @@ static void test_rechart(void **state)
 }
 
 /* Charts cannot be removed below feature level 2, because older nodes could not read the effect. */
-static void test_remove_chart_waits(void **state)
+static void test_remove_chart_needs_feature_level(void **state)
 {
     (void)state;
     PLAY({ "add-chart a [{'row':'A','seats':1}]", "{}" },
@@ -305,11 +305,16 @@ static void test_seats(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_add_chart), cmocka_unit_test(test_attributes),
-        cmocka_unit_test(test_rechart),   cmocka_unit_test(test_remove_chart_waits),
-        cmocka_unit_test(test_charts),    cmocka_unit_test(test_big_chart),
-        cmocka_unit_test(test_events),    cmocka_unit_test(test_area_counts),
-        cmocka_unit_test(test_set_chart), cmocka_unit_test(test_remove_event),
+        cmocka_unit_test(test_add_chart),
+        cmocka_unit_test(test_event_attributes),
+        cmocka_unit_test(test_new_chart_keeps_bookings),
+        cmocka_unit_test(test_remove_chart_needs_feature_level),
+        cmocka_unit_test(test_charts),
+        cmocka_unit_test(test_big_chart),
+        cmocka_unit_test(test_event_lifecycle),
+        cmocka_unit_test(test_area_counts),
+        cmocka_unit_test(test_set_chart),
+        cmocka_unit_test(test_remove_event),
         cmocka_unit_test(test_seats),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,32 +10,32 @@
 
 enum { DIRECT, IN_LUA };
 
-struct twins {
+struct vm_pair {
     struct play play[2];
     struct policy_answer answer[2];
     uint64_t seed;
-    unsigned granted, refused;
+    unsigned granted, rejected;
 };
 
-static const char house[] =
+static const char chart_json[] =
     "{'rows':[{'name':'A','seats':12,'category':'gold'},{'name':'B','seats':12}],"
     "'areas':[{'name':'FLOOR','capacity':6}]}";
 
-static void play_both(struct twins *t, const char *line, const char *want)
+static void play_both(struct vm_pair *t, const char *line, const char *want)
 {
     play(&t->play[DIRECT], line, want);
     play(&t->play[IN_LUA], line, want);
 }
 
-static void add_event(struct twins *t, const char *id)
+static void add_event(struct vm_pair *t, const char *id)
 {
     char line[300];
-    (void)snprintf(line, sizeof line, "add-event %s %s --currency EUR", id, house);
+    (void)snprintf(line, sizeof line, "add-event %s %s --currency EUR", id, chart_json);
     play_both(t, line, "{}");
 }
 
 /* Opens two VMs. The second has an override folder, which disables the fast path. */
-static void open_twins(struct twins *t, const char *policy)
+static void open_pair(struct vm_pair *t, const char *policy)
 {
     memset(t, 0, sizeof *t);
     assert_int_equal(unsetenv("USHER_LUA"), 0);
@@ -50,7 +50,7 @@ static void open_twins(struct twins *t, const char *policy)
     }
 }
 
-static void close_twins(struct twins *t)
+static void close_pair(struct vm_pair *t)
 {
     for (size_t i = 0; i < 2; i++) {
         policy_answer_free(&t->answer[i]);
@@ -58,15 +58,15 @@ static void close_twins(struct twins *t)
     }
 }
 
-static uint64_t draw(struct twins *t, uint64_t below) { return hash_mix(++t->seed, 3) % below; }
+static uint64_t draw(struct vm_pair *t, uint64_t below) { return hash_mix(++t->seed, 3) % below; }
 
 /* Picks a random entry of `words`, favoring the first. */
-static struct span draw_word(struct twins *t, const char *const *words, size_t count)
+static struct span draw_word(struct vm_pair *t, const char *const *words, size_t count)
 {
     return span_of(words[draw(t, 3) > 0 ? 0 : draw(t, count)]);
 }
 
-static size_t draw_seats(struct twins *t, struct span *words)
+static size_t draw_seats(struct vm_pair *t, struct span *words)
 {
     static const char *const odd[] = {
         "a3", "Z9", "FLOOR", "FLOOR*2", "A1..A3", "B2=child", "1:B4"
@@ -83,10 +83,10 @@ static size_t draw_seats(struct twins *t, struct span *words)
 }
 
 /* Picks random options from the command's definition, so that future options are covered too. */
-static size_t draw_options(struct twins *t, const struct command_def *def, struct span *words)
+static size_t draw_options(struct vm_pair *t, const struct command_def *def, struct span *words)
 {
     static const char *const durations[] = { "5m", "0", "2h" };
-    static const char *const notes[] = { "{\"a\":1}", " {}", "[1]", "7" };
+    static const char *const metadata[] = { "{\"a\":1}", " {}", "[1]", "7" };
     static const char *const texts[] = { "SPRING", "1" };
     static char names[WORDS_MAX][40];
     size_t count = 0;
@@ -95,7 +95,7 @@ static size_t draw_options(struct twins *t, const struct command_def *def, struc
             (void)snprintf(names[count], sizeof names[count], "--%s", a->name);
             words[count] = span_of(names[count]);
             words[count + 1] = a->type == ARG_DURATION ? draw_word(t, durations, COUNT(durations))
-                               : a->type == ARG_JSON   ? draw_word(t, notes, COUNT(notes))
+                               : a->type == ARG_JSON   ? draw_word(t, metadata, COUNT(metadata))
                                                        : draw_word(t, texts, COUNT(texts));
             count += 2;
         }
@@ -113,7 +113,7 @@ static void assert_same_bytes(const struct buf *a, const struct buf *b)
     }
 }
 
-static void call_both(struct twins *t, const struct span *words, size_t count)
+static void call_both(struct vm_pair *t, const struct span *words, size_t count)
 {
     const struct policy_answer *a = &t->answer[DIRECT], *b = &t->answer[IN_LUA];
     struct buf effects[2] = { BUF_INIT, BUF_INIT };
@@ -139,7 +139,7 @@ static void call_both(struct twins *t, const struct span *words, size_t count)
     buf_free(&effects[IN_LUA]);
 }
 
-static void call_at_random(struct twins *t)
+static void call_at_random(struct vm_pair *t)
 {
     static const char *const events[] = { "1", "1", "closed", "none" };
     static const char *const customers[] = { "ann", "bob", "eve", "zo\xc3\xab\"" };
@@ -150,12 +150,12 @@ static void call_at_random(struct twins *t)
     count += draw_options(t, registry_find(t->play[DIRECT].registry, words[0]), words + count);
     call_both(t, words, count);
     t->granted += t->answer[DIRECT].code == 0;
-    t->refused += t->answer[DIRECT].code != 0;
+    t->rejected += t->answer[DIRECT].code != 0;
 }
 
 /* Runs a command and returns whether it took the fast path, which executes no Lua instructions
  * under the default policy. */
-static bool is_direct(struct twins *t, const char *line)
+static bool is_direct(struct vm_pair *t, const char *line)
 {
     struct play *p = &t->play[DIRECT];
     play(p, line, "{}");
@@ -164,8 +164,8 @@ static bool is_direct(struct twins *t, const char *line)
 
 static void compare_under(const char *policy)
 {
-    struct twins t;
-    open_twins(&t, policy);
+    struct vm_pair t;
+    open_pair(&t, policy);
     for (unsigned i = 1; i <= CALLS; i++) {
         call_at_random(&t);
         if (i % 10 == 0) {
@@ -174,8 +174,8 @@ static void compare_under(const char *policy)
         }
     }
     assert_in_range(t.granted, CALLS / 10, CALLS);
-    assert_in_range(t.refused, CALLS / 10, CALLS);
-    close_twins(&t);
+    assert_in_range(t.rejected, CALLS / 10, CALLS);
+    close_pair(&t);
 }
 
 static void test_default_policy(void **state)
@@ -195,7 +195,7 @@ static void test_rules_and_prices(void **state)
 
 /* A TAKEN rejection from a rule or hook gets the Lua command's suggestions, and earlier effects of
  * hooks are undone. */
-static void test_hooks_and_their_refusals(void **state)
+static void test_hooks_and_their_rejections(void **state)
 {
     (void)state;
     compare_under("policy return policy { name = 'p', rules = { rule { name = 'r', code = 'TAKEN',"
@@ -211,12 +211,12 @@ static void test_hooks_and_their_refusals(void **state)
 static void test_usual_calls_run_no_lua(void **state)
 {
     (void)state;
-    struct twins t;
-    open_twins(&t, NULL);
+    struct vm_pair t;
+    open_pair(&t, NULL);
     assert_true(is_direct(&t, "book 1 ann A1 A2"));
     assert_true(is_direct(&t, "hold 1 ann A3 --ttl 5m --metadata {'a':1}"));
     assert_false(is_direct(&t, "book 1 ann A4..A5"));
-    close_twins(&t);
+    close_pair(&t);
 }
 
 static void test_own_command_wins(void **state)
@@ -237,7 +237,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_default_policy),
         cmocka_unit_test(test_rules_and_prices),
-        cmocka_unit_test(test_hooks_and_their_refusals),
+        cmocka_unit_test(test_hooks_and_their_rejections),
         cmocka_unit_test(test_usual_calls_run_no_lua),
         cmocka_unit_test(test_own_command_wins),
     };

@@ -71,7 +71,7 @@ static void run(const char *code)
 /* ---- Text ---------------------------------------------------------------- */
 
 /* Exactly the texts that RFC 8259 allows are accepted. */
-static void test_check(void **state)
+static void test_accepts_only_valid_json(void **state)
 {
     (void)state;
     static const char *const good[] = {
@@ -163,7 +163,7 @@ static void test_check(void **state)
 }
 
 /* Nesting is limited to exactly JSON_DEPTH_MAX, and 10,000 levels are rejected safely. */
-static void test_depth(void **state)
+static void test_depth_limit(void **state)
 {
     (void)state;
     char text[20001];
@@ -226,7 +226,7 @@ static void test_round_trip(void **state)
 }
 
 /* A value that JSON cannot represent is rejected with its path. */
-static void test_encode_refusals(void **state)
+static void test_unencodable_values_are_rejected(void **state)
 {
     (void)state;
     run("local function refused(v, text)\n"
@@ -297,7 +297,7 @@ static void random_value(struct rng *r, struct buf *b, int depth)
 
 /* Random texts decode to the same values as in lua-cjson and survive a round trip. Truncating them
  * or changing a byte never crashes the parser. */
-static void test_random(void **state)
+static void test_random_texts_match_cjson(void **state)
 {
     (void)state;
     struct rng r = { rng_seed_from_env(7) };
@@ -335,8 +335,12 @@ int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(test_check),           T(test_depth),          T(test_round_trip),
-        T(test_encode_refusals), T(test_decode_failure), T(test_random),
+        T(test_accepts_only_valid_json),
+        T(test_depth_limit),
+        T(test_round_trip),
+        T(test_unencodable_values_are_rejected),
+        T(test_decode_failure),
+        T(test_random_texts_match_cjson),
     };
 #undef T
     return cmocka_run_group_tests(tests, NULL, NULL);

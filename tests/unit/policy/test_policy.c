@@ -6,7 +6,7 @@
 #include "sandbox/random.h"
 
 /* The documented fields of events, seats, rows and areas exist and reflect the current state. */
-static void test_fields(void **state)
+static void test_object_fields(void **state)
 {
     (void)state;
     PLAY(
@@ -41,7 +41,7 @@ static void test_fields(void **state)
 }
 
 /* A response never reports a future log index, because the next read would wait for it. */
-static void test_index_of_answer(void **state)
+static void test_response_index_is_never_in_future(void **state)
 {
     (void)state;
     PLAY(HOUSE, { DO("", "return { n = 1, index = 1 << 40 }"), "" }, { "t 1", "{'n':1,'index':1}" },
@@ -70,7 +70,7 @@ static void test_order_fields(void **state)
 }
 
 /* event:runs returns adjacent free seats and never crosses an aisle. */
-static void test_runs(void **state)
+static void test_runs_of_free_seats(void **state)
 {
     (void)state;
     static const char body[] = DO(
@@ -87,7 +87,7 @@ static void test_runs(void **state)
 }
 
 /* Using an object from an earlier call raises an error. */
-static void test_dead_objects(void **state)
+static void test_objects_expire_with_their_call(void **state)
 {
     (void)state;
     PLAY(HOUSE,
@@ -107,7 +107,7 @@ static void test_dead_objects(void **state)
 }
 
 /* Objects and tx cannot be modified, and reading an unknown field raises an error. */
-static void test_read_only(void **state)
+static void test_objects_are_read_only(void **state)
 {
     (void)state;
     PLAY(HOUSE, { DO("", "req.event.id = 'x'"), "" }, { "t 1", "!INTERNAL read-only" },
@@ -129,7 +129,7 @@ static void test_read_only(void **state)
 }
 
 /* A rejection or an error undoes every effect of its call. play() verifies this with the digest. */
-static void test_undo(void **state)
+static void test_failure_undoes_effects(void **state)
 {
     (void)state;
     PLAY(
@@ -149,7 +149,7 @@ static void test_undo(void **state)
 
 /* After a script catches a rejection with pcall, the command continues and its earlier effects
  * stay. */
-static void test_caught(void **state)
+static void test_caught_rejection_keeps_earlier_effects(void **state)
 {
     (void)state;
     PLAY(HOUSE,
@@ -187,7 +187,7 @@ static void test_read_only_rules(void **state)
 
 /* A rule's rejection includes its name, the policy version and the seat. Rules apply only to their
  * verbs. */
-static void test_rules(void **state)
+static void test_rule_rejections(void **state)
 {
     (void)state;
     PLAY(
@@ -208,7 +208,7 @@ static void test_rules(void **state)
 }
 
 /* An ask exposes the seats, codes and user, and the status that each seat would have afterwards. */
-static void test_ask(void **state)
+static void test_ask_fields(void **state)
 {
     (void)state;
     PLAY(HOUSE,
@@ -241,7 +241,7 @@ static void test_reseat_ask(void **state)
 }
 
 /* Rules run once for each event in a request, with that event's places and ruleset. */
-static void test_two_events(void **state)
+static void test_rules_run_per_event(void **state)
 {
     (void)state;
     PLAY({ "add-chart hall [{'row':'A','seats':4}]", "{}" },
@@ -260,7 +260,7 @@ static void test_two_events(void **state)
 }
 
 /* A take with rules = false skips the rules, and the order records that. */
-static void test_unjudged(void **state)
+static void test_skipping_rules_is_recorded(void **state)
 {
     (void)state;
     PLAY(HOUSE,
@@ -350,7 +350,7 @@ static void test_hold_limits(void **state)
 }
 
 /* A late confirmation takes the same seats again if they are still free. */
-static void test_late(void **state)
+static void test_late_confirmation(void **state)
 {
     (void)state;
     PLAY(HOUSE, { DO("", "return tx:take { late = kept }"), "" },
@@ -390,7 +390,7 @@ static void test_dry_run(void **state)
 }
 
 /* A dry run reports the rules' results only for the chosen seats, not for other candidates. */
-static void test_dry_run_best(void **state)
+static void test_dry_run_omits_candidates(void **state)
 {
     (void)state;
     PLAY(
@@ -428,7 +428,7 @@ static void test_judge_wait(void **state)
 }
 
 /* The policy's key-value data accepts any JSON value, lists keys in order, and limits sizes. */
-static void test_values(void **state)
+static void test_key_value_data(void **state)
 {
     (void)state;
     PLAY(HOUSE,
@@ -541,7 +541,7 @@ static void test_leaves_of_swap(void **state)
 
 /* Responses are rebuilt for a stored rejection, for two orders, and for an order that no longer
  * exists. */
-static void test_again(void **state)
+static void test_repeated_requests(void **state)
 {
     (void)state;
     struct play p;
@@ -659,34 +659,34 @@ static void test_out_of_memory_loading(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_fields),
-        cmocka_unit_test(test_index_of_answer),
+        cmocka_unit_test(test_object_fields),
+        cmocka_unit_test(test_response_index_is_never_in_future),
         cmocka_unit_test(test_order_fields),
-        cmocka_unit_test(test_runs),
-        cmocka_unit_test(test_dead_objects),
-        cmocka_unit_test(test_read_only),
-        cmocka_unit_test(test_undo),
-        cmocka_unit_test(test_caught),
+        cmocka_unit_test(test_runs_of_free_seats),
+        cmocka_unit_test(test_objects_expire_with_their_call),
+        cmocka_unit_test(test_objects_are_read_only),
+        cmocka_unit_test(test_failure_undoes_effects),
+        cmocka_unit_test(test_caught_rejection_keeps_earlier_effects),
         cmocka_unit_test(test_read_only_rules),
-        cmocka_unit_test(test_rules),
-        cmocka_unit_test(test_ask),
+        cmocka_unit_test(test_rule_rejections),
+        cmocka_unit_test(test_ask_fields),
         cmocka_unit_test(test_reseat_ask),
-        cmocka_unit_test(test_two_events),
-        cmocka_unit_test(test_unjudged),
+        cmocka_unit_test(test_rules_run_per_event),
+        cmocka_unit_test(test_skipping_rules_is_recorded),
         cmocka_unit_test(test_prices),
         cmocka_unit_test(test_attempt),
         cmocka_unit_test(test_hold_limits),
-        cmocka_unit_test(test_late),
+        cmocka_unit_test(test_late_confirmation),
         cmocka_unit_test(test_dry_run),
-        cmocka_unit_test(test_dry_run_best),
+        cmocka_unit_test(test_dry_run_omits_candidates),
         cmocka_unit_test(test_judge_wait),
-        cmocka_unit_test(test_values),
+        cmocka_unit_test(test_key_value_data),
         cmocka_unit_test(test_queries),
         cmocka_unit_test(test_swap_is_atomic),
         cmocka_unit_test(test_data_of_places),
         cmocka_unit_test(test_gains_of_areas),
         cmocka_unit_test(test_leaves_of_swap),
-        cmocka_unit_test(test_again),
+        cmocka_unit_test(test_repeated_requests),
         cmocka_unit_test(test_order_ids),
         cmocka_unit_test(test_out_of_memory),
         cmocka_unit_test(test_out_of_memory_loading),

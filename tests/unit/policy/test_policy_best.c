@@ -33,7 +33,7 @@
 
 /* In the published examples, a party of three gets A4..A6 in an empty venue. With A4 and A5 sold, a
  * pair gets B4 and B5 to avoid a single seat, or A2 and A3 if single seats are allowed. */
-static void test_oracle(void **state)
+static void test_matches_seats_io(void **state)
 {
     (void)state;
     PLAY(TWO_ROWS, { POLICY(""), "" }, { "find 1 3", "{'o':'A4 A5 A6'}" },
@@ -63,7 +63,7 @@ static void test_aisles(void **state)
 
 /* A party is split across the rows of one section before using several sections, and no one sits
  * alone. */
-static void test_parts(void **state)
+static void test_split_prefers_one_section(void **state)
 {
     (void)state;
     PLAY({ "add-event 1 {'rows':[{'name':'A','section':'s','seats':3},{'name':'B','section':'s',"
@@ -148,7 +148,7 @@ static void test_score(void **state)
 
 /* Modifying the list that a score function receives does not change the candidate. Like a rule, the
  * function cannot have effects. */
-static void test_score_is_kept_apart(void **state)
+static void test_score_function_has_no_side_effects(void **state)
 {
     (void)state;
     PLAY(TWO_ROWS,
@@ -179,7 +179,7 @@ static void test_score_by_tiers(void **state)
 
 /* With several events, the seats must be free at all of them. Events with different charts are
  * rejected. */
-static void test_events(void **state)
+static void test_several_events(void **state)
 {
     (void)state;
     PLAY({ "add-chart hall [{'row':'A','seats':8},{'row':'B','seats':8}]", "{}" },
@@ -190,7 +190,7 @@ static void test_events(void **state)
 }
 
 /* Seats that the request releases count as free. */
-static void test_leaves(void **state)
+static void test_released_seats_count_as_free(void **state)
 {
     (void)state;
     PLAY({ "add-event 1 [{'row':'A','seats':2}]", "{}" }, { POLICY(""), "" },
@@ -240,7 +240,7 @@ static void test_order_is_reseated(void **state)
 }
 
 /* Party sizes out of range are rejected. */
-static void test_counts(void **state)
+static void test_party_size_limits(void **state)
 {
     (void)state;
     PLAY(TWO_ROWS, { POLICY(""), "" }, { "find 1 0", "!BADARG 1 to 1000" },
@@ -248,7 +248,7 @@ static void test_counts(void **state)
 }
 
 /* The built-in rankings "back", "focal" and "tight" still respect rules and avoid single seats. */
-static void test_shipped_orders(void **state)
+static void test_built_in_rankings(void **state)
 {
     (void)state;
     PLAY(
@@ -285,7 +285,7 @@ static void test_focal_at_origin(void **state)
 
 /* If the price function rejects a block, the next one is tried. Any other error from it fails the
  * request. */
-static void test_prices(void **state)
+static void test_blocks_without_price_are_skipped(void **state)
 {
     (void)state;
     static const char zones[] = PRICED("require('usher.rules').price_zones { stalls = 100 }");
@@ -319,7 +319,7 @@ static void test_prices_of_moves_and_types(void **state)
 
 /* If the first 1,000 blocks are rejected, the search stops and names the rule that rejected the
  * most. */
-static void test_limit(void **state)
+static void test_search_gives_up_at_limit(void **state)
 {
     (void)state;
     PLAY(
@@ -360,27 +360,27 @@ static void test_split_only_if_asked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_oracle),
+        cmocka_unit_test(test_matches_seats_io),
         cmocka_unit_test(test_orphans_last),
         cmocka_unit_test(test_aisles),
-        cmocka_unit_test(test_parts),
+        cmocka_unit_test(test_split_prefers_one_section),
         cmocka_unit_test(test_accessible_last),
         cmocka_unit_test(test_category),
         cmocka_unit_test(test_rules),
         cmocka_unit_test(test_rules_are_lazy),
         cmocka_unit_test(test_score_by_tiers),
         cmocka_unit_test(test_score),
-        cmocka_unit_test(test_score_is_kept_apart),
-        cmocka_unit_test(test_events),
+        cmocka_unit_test(test_score_function_has_no_side_effects),
+        cmocka_unit_test(test_several_events),
         cmocka_unit_test(test_leaves_are_a_reseat),
         cmocka_unit_test(test_order_is_reseated),
-        cmocka_unit_test(test_leaves),
-        cmocka_unit_test(test_counts),
-        cmocka_unit_test(test_shipped_orders),
+        cmocka_unit_test(test_released_seats_count_as_free),
+        cmocka_unit_test(test_party_size_limits),
+        cmocka_unit_test(test_built_in_rankings),
         cmocka_unit_test(test_focal_at_origin),
-        cmocka_unit_test(test_prices),
+        cmocka_unit_test(test_blocks_without_price_are_skipped),
         cmocka_unit_test(test_prices_of_moves_and_types),
-        cmocka_unit_test(test_limit),
+        cmocka_unit_test(test_search_gives_up_at_limit),
         cmocka_unit_test(test_ends_first),
         cmocka_unit_test(test_split_only_if_asked),
     };

@@ -3,7 +3,7 @@
 #include "house.h"
 
 /* Each module of a bundle is loaded once, and errors are reported with their file and line. */
-static void test_bundles(void **state)
+static void test_loading_bundles(void **state)
 {
     (void)state;
     struct play p;
@@ -167,7 +167,7 @@ static void again(struct play *p, const char *line, const char *want)
 }
 
 /* A repeated deployment or rollback reports the version that it created, not the newest one. */
-static void test_policy_again(void **state)
+static void test_repeated_deploy_reports_own_version(void **state)
 {
     (void)state;
     static const char one[] = "deploy-policy `return policy { name = 'one' }` --author ann";
@@ -262,7 +262,7 @@ static void test_rollback_of_older_data(void **state)
 }
 
 /* A bundle whose command has no group can be deployed over itself. */
-static void test_policy_put_again(void **state)
+static void test_redeploy_command_without_group(void **state)
 {
     (void)state;
     static const char bundle[] =
@@ -273,7 +273,7 @@ static void test_policy_put_again(void **state)
 }
 
 /* A bundle cannot put a command into the group `policy`, which is reserved for the node. */
-static void test_policy_put_group(void **state)
+static void test_policy_group_is_reserved(void **state)
 {
     (void)state;
     static const char bundle[] =
@@ -286,12 +286,12 @@ static void test_policy_put_group(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_bundles),
+        cmocka_unit_test(test_loading_bundles),
         cmocka_unit_test(test_bundle_commands),
         cmocka_unit_test(test_policy_put),
-        cmocka_unit_test(test_policy_put_again),
-        cmocka_unit_test(test_policy_put_group),
-        cmocka_unit_test(test_policy_again),
+        cmocka_unit_test(test_redeploy_command_without_group),
+        cmocka_unit_test(test_policy_group_is_reserved),
+        cmocka_unit_test(test_repeated_deploy_reports_own_version),
         cmocka_unit_test(test_rollback_steps),
         cmocka_unit_test(test_rollback_of_older_data),
         cmocka_unit_test(test_policy_put_keeps_rulesets),

@@ -26,7 +26,7 @@ static void test_hooks(void **state)
 }
 
 /* An operation whose hook fails has no effect, even if the script catches the error. */
-static void test_hook_caught(void **state)
+static void test_failed_hook_undoes_operation(void **state)
 {
     (void)state;
     PLAY(
@@ -60,7 +60,7 @@ static void test_expire_hook_fails(void **state)
     }
 }
 
-static bool not_another(void *arg, const char *command, struct span effects)
+static bool stop_after_first(void *arg, const char *command, struct span effects)
 {
     (void)arg;
     assert_string_equal(command, POLICY_EXPIRE);
@@ -69,7 +69,7 @@ static bool not_another(void *arg, const char *command, struct span effects)
 }
 
 /* policy_expire() stops when its callback returns false, and the next call continues. */
-static void test_expire_in_parts(void **state)
+static void test_expiry_stops_when_callback_asks(void **state)
 {
     (void)state;
     struct play p;
@@ -81,7 +81,7 @@ static void test_expire_in_parts(void **state)
     for (size_t left = 2; left > 0; left--) {
         play_begin(&p);
         assert_int_equal(
-            policy_expire(p.policy, p.store, p.now_ms, p.index, 1000, not_another, NULL), 1);
+            policy_expire(p.policy, p.store, p.now_ms, p.index, 1000, stop_after_first, NULL), 1);
         play_end(&p);
     }
     assert_null(store_next_expiry(p.store));
@@ -110,9 +110,11 @@ static void test_hook_depth(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_hooks),           cmocka_unit_test(test_expire_hook_fails),
-        cmocka_unit_test(test_expire_in_parts), cmocka_unit_test(test_hook_depth),
-        cmocka_unit_test(test_hook_caught),
+        cmocka_unit_test(test_hooks),
+        cmocka_unit_test(test_expire_hook_fails),
+        cmocka_unit_test(test_expiry_stops_when_callback_asks),
+        cmocka_unit_test(test_hook_depth),
+        cmocka_unit_test(test_failed_hook_undoes_operation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

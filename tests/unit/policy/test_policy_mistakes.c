@@ -10,7 +10,7 @@
 
 /* A check that returns nothing, or a rejection without the leading nil, is an error. true or a
  * number allows the request, and nil or false rejects it. */
-static void test_check_says_nothing(void **state)
+static void test_check_must_return_a_verdict(void **state)
 {
     (void)state;
     PLAY(HOUSE, CHECK("if ask.size > 9 then return nil, 'no' end"),
@@ -33,7 +33,7 @@ static void test_check_says_nothing(void **state)
 
 /* The members of a rejection are type-checked whether it is returned or raised. A raised table
  * without a message is an error. */
-static void test_denials(void **state)
+static void test_malformed_rejections(void **state)
 {
     (void)state;
     PLAY(HOUSE, CHECK("return nil, { message = {} }"),
@@ -63,7 +63,7 @@ static void test_denials(void **state)
 
 /* A rule that triggers the rules again hits the depth limit, and the error gives the offending
  * line. */
-static void test_rules_ask_rules(void **state)
+static void test_recursive_rules(void **state)
 {
     (void)state;
     PLAY(HOUSE,
@@ -79,7 +79,7 @@ static void test_rules_ask_rules(void **state)
 }
 
 /* A rejection from a `seat` rule refers to that seat unless it names another. */
-static void test_seat_of_denial(void **state)
+static void test_seat_rule_rejection_names_seat(void **state)
 {
     (void)state;
     PLAY(HOUSE,
@@ -121,7 +121,7 @@ static void test_ask_is_strict(void **state)
 }
 
 /* Prices must be integers, and numeric strings are not converted. */
-static void test_prices(void **state)
+static void test_prices_must_be_integers(void **state)
 {
     (void)state;
 #define PRICE(value) { "policy return policy {\n price = function() return " value " end }", "" }
@@ -183,7 +183,7 @@ static void test_category_argument(void **state)
 }
 
 /* A command can reject a request by returning nil, message, code, which undoes its effects. */
-static void test_command_refuses(void **state)
+static void test_command_rejects_by_returning_nil(void **state)
 {
     (void)state;
     PLAY(HOUSE, COMMAND("", "tx:set('k', 1) return nil, 'not now', 'CONFLICT'"),
@@ -199,7 +199,7 @@ static void test_command_refuses(void **state)
 
 /* If a command omits a required argument of a tx method, the error is INTERNAL and does not blame
  * the client. */
-static void test_command_forgets(void **state)
+static void test_missing_tx_arguments_are_internal_errors(void **state)
 {
     (void)state;
     PLAY(HOUSE, COMMAND("", "return tx:take { customer = 'ann', seats = { 'A3' } }"),
@@ -218,7 +218,7 @@ static void test_command_forgets(void **state)
 }
 
 /* An out-of-memory error gives the source line, both in a request and while loading. */
-static void test_memory_has_a_line(void **state)
+static void test_out_of_memory_reports_line(void **state)
 {
     (void)state;
     PLAY(HOUSE,
@@ -241,18 +241,18 @@ static void test_argument_called_command(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_check_says_nothing),
-        cmocka_unit_test(test_denials),
-        cmocka_unit_test(test_rules_ask_rules),
-        cmocka_unit_test(test_seat_of_denial),
+        cmocka_unit_test(test_check_must_return_a_verdict),
+        cmocka_unit_test(test_malformed_rejections),
+        cmocka_unit_test(test_recursive_rules),
+        cmocka_unit_test(test_seat_rule_rejection_names_seat),
         cmocka_unit_test(test_alternatives_as_labels),
         cmocka_unit_test(test_ask_is_strict),
-        cmocka_unit_test(test_prices),
+        cmocka_unit_test(test_prices_must_be_integers),
         cmocka_unit_test(test_seat_in_messages),
         cmocka_unit_test(test_category_argument),
-        cmocka_unit_test(test_command_refuses),
-        cmocka_unit_test(test_command_forgets),
-        cmocka_unit_test(test_memory_has_a_line),
+        cmocka_unit_test(test_command_rejects_by_returning_nil),
+        cmocka_unit_test(test_missing_tx_arguments_are_internal_errors),
+        cmocka_unit_test(test_out_of_memory_reports_line),
         cmocka_unit_test(test_argument_called_command),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

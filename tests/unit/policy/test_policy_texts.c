@@ -4,7 +4,7 @@
 
 /* Seat arguments can be ranges, areas, typed, at other events or JSON. Each mistake gets a specific
  * error. */
-static void test_words(void **state)
+static void test_seat_arguments(void **state)
 {
     (void)state;
     static const char show[] = DO(
@@ -87,7 +87,7 @@ static void test_table_emptied_by_rule(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_words),
+        cmocka_unit_test(test_seat_arguments),
         cmocka_unit_test(test_escapes),
         cmocka_unit_test(test_list_emptied_by_rule),
         cmocka_unit_test(test_table_emptied_by_rule),

@@ -12,7 +12,7 @@
 
 /* Checks the first block of ChaCha with 12 rounds and an all-zero 256-bit key and nonce, against
  * TC1 of the Internet-Draft draft-strombergson-chacha-test-vectors-01. */
-static void test_published(void **state)
+static void test_chacha_test_vector(void **state)
 {
     (void)state;
     static const uint64_t want[] = {
@@ -30,7 +30,7 @@ static void test_published(void **state)
 
 /* Two hundred IDs, which span forty cipher blocks, are unique, use only valid digits, and depend
  * only on the seed. */
-static void test_ids(void **state)
+static void test_ids_are_unique_and_reproducible(void **state)
 {
     (void)state;
     static char id[200][ORDER_ID_BYTES];
@@ -55,8 +55,8 @@ static void test_ids(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_published),
-        cmocka_unit_test(test_ids),
+        cmocka_unit_test(test_chacha_test_vector),
+        cmocka_unit_test(test_ids_are_unique_and_reproducible),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -186,7 +186,7 @@ static void test_swap(void **state)
 
 /* A repeated `wait` returns the order if the wait has been served, and otherwise the position in
  * the list. */
-static void test_wait_again(void **state)
+static void test_repeated_wait_request(void **state)
 {
     (void)state;
     PLAY({ "add-event 1 [{'row':'A','seats':2}]", "{}" },
@@ -201,7 +201,7 @@ static void test_wait_again(void **state)
 }
 
 /* `best` never picks seats that the rules would reject. */
-static void test_best_obeys(void **state)
+static void test_best_obeys_rules(void **state)
 {
     (void)state;
     PLAY(RULES("rules.no_orphans()"), HOUSE,
@@ -211,7 +211,7 @@ static void test_best_obeys(void **state)
 }
 
 /* A policy's own rules work like the built-in ones. */
-static void test_own_rules(void **state)
+static void test_custom_rules(void **state)
 {
     (void)state;
     PLAY(RULES("rule { name = 'even', seat = function(tx, ask, seat) return seat.position % 2 == 0 "
@@ -258,7 +258,7 @@ static void test_prices(void **state)
 }
 
 /* A request must pass the rules of every event that it involves. */
-static void test_two_events(void **state)
+static void test_rules_of_every_event_apply(void **state)
 {
     (void)state;
     PLAY(
@@ -271,7 +271,7 @@ static void test_two_events(void **state)
 }
 
 /* An invalid policy is rejected when it is loaded, and the active policy stays. */
-static void test_wrong_policies(void **state)
+static void test_invalid_policies(void **state)
 {
     (void)state;
     PLAY(RULES("rules.max_per_customer(1)"),
@@ -295,14 +295,14 @@ int main(void)
         cmocka_unit_test(test_no_orphans),
         cmocka_unit_test(test_no_orphans_strict),
         cmocka_unit_test(test_no_orphans_feasible),
-        cmocka_unit_test(test_wait_again),
-        cmocka_unit_test(test_best_obeys),
+        cmocka_unit_test(test_repeated_wait_request),
+        cmocka_unit_test(test_best_obeys_rules),
         cmocka_unit_test(test_swap),
-        cmocka_unit_test(test_own_rules),
+        cmocka_unit_test(test_custom_rules),
         cmocka_unit_test(test_window),
         cmocka_unit_test(test_prices),
-        cmocka_unit_test(test_two_events),
-        cmocka_unit_test(test_wrong_policies),
+        cmocka_unit_test(test_rules_of_every_event_apply),
+        cmocka_unit_test(test_invalid_policies),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

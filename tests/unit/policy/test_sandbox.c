@@ -87,7 +87,7 @@ static void run(struct vm *vm, const char *body)
 
 /* Asserts that the script fails with this code and message fragment, and that the VM still
  * works. */
-static void refused(struct vm *vm, const char *body, const char *code, const char *text)
+static void assert_rejected(struct vm *vm, const char *body, const char *code, const char *text)
 {
     run(vm, body);
     if (vm->answer.code == 0) {
@@ -103,7 +103,7 @@ static void refused(struct vm *vm, const char *body, const char *code, const cha
 }
 
 /* Asserts that the script succeeds with exactly this response. */
-static void granted(struct vm *vm, const char *body, const char *json)
+static void assert_succeeds(struct vm *vm, const char *body, const char *json)
 {
     run(vm, body);
     char got[2000];
@@ -117,10 +117,10 @@ static void granted(struct vm *vm, const char *body, const char *json)
 #define OVER "ran over its budget"
 
 /* Asserts that the script is stopped for its budget soon after a request's 250 ms of CPU time. */
-static void refused_soon(struct vm *vm, const char *body)
+static void assert_stopped_quickly(struct vm *vm, const char *body)
 {
     clock_t start = clock();
-    refused(vm, body, "INTERNAL", OVER);
+    assert_rejected(vm, body, "INTERNAL", OVER);
     long ms = (long)((clock() - start) * 1000 / CLOCKS_PER_SEC);
     if (ms > 750) {
         fail_msg("%ld ms: %s", ms, body);
@@ -135,7 +135,7 @@ static int put_bytes(lua_State *L, const void *data, size_t len, void *arg)
 }
 
 /* Even valid bytecode from Lua's own compiler is rejected. */
-static void test_whole_bytecode(void **state)
+static void test_valid_bytecode_is_rejected(void **state)
 {
     (void)state;
     struct vm vm;
@@ -156,7 +156,7 @@ static void test_whole_bytecode(void **state)
 }
 
 /* Neither a bundle nor any function available to scripts can load bytecode. */
-static void test_bytecode(void **state)
+static void test_bytecode_cannot_be_loaded(void **state)
 {
     (void)state;
     struct vm vm;
@@ -165,40 +165,42 @@ static void test_bytecode(void **state)
     static const char binary[] = "\x1bLua\x54\x00\x19\x93\r\n\x1a\n\x04\x08\x08xV";
     assert_int_equal(load_text(&vm, span_make(binary, sizeof(binary) - 1), &e), ERR_BADARG);
     assert_non_null(strstr(e.message, "binary"));
-    refused(&vm, "load('return 1')", "INTERNAL", "there is no global 'load'");
-    refused(&vm, "loadstring('return 1')", "INTERNAL", "there is no global 'loadstring'");
-    granted(&vm, "return { gone = string.dump == nil }", "{\"gone\":true,\"index\":0}");
+    assert_rejected(&vm, "load('return 1')", "INTERNAL", "there is no global 'load'");
+    assert_rejected(&vm, "loadstring('return 1')", "INTERNAL", "there is no global 'loadstring'");
+    assert_succeeds(&vm, "return { gone = string.dump == nil }", "{\"gone\":true,\"index\":0}");
     close_vm(&vm);
 }
 
 /* Infinite loops are stopped even if they catch errors, because the coroutine is never resumed. */
-static void test_loops(void **state)
+static void test_infinite_loops_are_stopped(void **state)
 {
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    refused(&vm, "while true do end", "INTERNAL", OVER);
-    refused(&vm, "while true do pcall(error) end", "INTERNAL", OVER);
-    refused(&vm, "while true do pcall(function() while true do end end) end", "INTERNAL", OVER);
-    refused(&vm, "local function f() pcall(f) f() end f()", "INTERNAL", "");
-    refused(&vm, "repeat local ok = pcall(string.rep, 'x', -1) until false", "INTERNAL", OVER);
-    refused(&vm, "for _ in function() return 1 end do end", "INTERNAL", OVER);
-    refused(&vm, "::again:: goto again", "INTERNAL", OVER);
+    assert_rejected(&vm, "while true do end", "INTERNAL", OVER);
+    assert_rejected(&vm, "while true do pcall(error) end", "INTERNAL", OVER);
+    assert_rejected(&vm, "while true do pcall(function() while true do end end) end", "INTERNAL",
+                    OVER);
+    assert_rejected(&vm, "local function f() pcall(f) f() end f()", "INTERNAL", "");
+    assert_rejected(&vm, "repeat local ok = pcall(string.rep, 'x', -1) until false", "INTERNAL",
+                    OVER);
+    assert_rejected(&vm, "for _ in function() return 1 end do end", "INTERNAL", OVER);
+    assert_rejected(&vm, "::again:: goto again", "INTERNAL", OVER);
     close_vm(&vm);
 }
 
 /* The budget error gives the line that the script was executing. */
-static void test_loop_place(void **state)
+static void test_budget_error_reports_line(void **state)
 {
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    refused(&vm, "local n = 0\nwhile true do n = n + 1 end", "INTERNAL", "policy.lua:3");
+    assert_rejected(&vm, "local n = 0\nwhile true do n = n + 1 end", "INTERNAL", "policy.lua:3");
     close_vm(&vm);
 }
 
 /* In callbacks from C and in metamethods, the hook cannot yield, so it raises an error instead. */
-static void test_callbacks(void **state)
+static void test_loops_in_callbacks_are_stopped(void **state)
 {
     (void)state;
     struct vm vm;
@@ -224,7 +226,7 @@ static void test_callbacks(void **state)
         "return json.encode(setmetatable({}, { __index = function() while true do end end }))",
     };
     for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]) - 2; i++) {
-        refused(&vm, bodies[i], "INTERNAL", OVER);
+        assert_rejected(&vm, bodies[i], "INTERNAL", OVER);
     }
     /* C code never calls an error object's __tostring or a table's __index. */
     run(&vm, bodies[sizeof(bodies) / sizeof(bodies[0]) - 2]);
@@ -244,85 +246,92 @@ static void test_load_loops(void **state)
     assert_int_not_equal(load_text(&vm, span_of("while true do end"), &e), 0);
     assert_non_null(strstr(e.message, OVER));
     assert_int_not_equal(load_text(&vm, span_of("while true do pcall(error) end"), &e), 0);
-    granted(&vm, "return { ok = 1 }", "{\"ok\":1,\"index\":0}");
+    assert_succeeds(&vm, "return { ok = 1 }", "{\"ok\":1,\"index\":0}");
     close_vm(&vm);
 }
 
 /* Features that the budget could not interrupt are unavailable: xpcall, coroutines and
  * finalizers. */
-static void test_unstoppable(void **state)
+static void test_unstoppable_features_are_absent(void **state)
 {
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    refused(&vm, "xpcall(error)", "INTERNAL", "there is no global 'xpcall'");
-    refused(&vm, "coroutine.wrap(error)", "INTERNAL", "there is no global 'coroutine'");
-    refused(&vm, "setmetatable({}, { __gc = function() while true do end end })", "INTERNAL",
-            "'__gc' is not available");
+    assert_rejected(&vm, "xpcall(error)", "INTERNAL", "there is no global 'xpcall'");
+    assert_rejected(&vm, "coroutine.wrap(error)", "INTERNAL", "there is no global 'coroutine'");
+    assert_rejected(&vm, "setmetatable({}, { __gc = function() while true do end end })",
+                    "INTERNAL", "'__gc' is not available");
     /* A __gc that is added after setmetatable has no effect. */
-    granted(&vm,
-            "local hit = false local m = {} for i = 1, 2000 do setmetatable({}, m) end "
-            "m.__gc = function() hit = true end local s = '' for i = 1, 2000 do s = s .. i end "
-            "return { hit = hit }",
-            "{\"hit\":false,\"index\":0}");
+    assert_succeeds(
+        &vm,
+        "local hit = false local m = {} for i = 1, 2000 do setmetatable({}, m) end "
+        "m.__gc = function() hit = true end local s = '' for i = 1, 2000 do s = s .. i end "
+        "return { hit = hit }",
+        "{\"hit\":false,\"index\":0}");
     close_vm(&vm);
 }
 
 /* Work done in C counts against the budget, including pattern matching, copying and huge ranges. */
-static void test_c_functions(void **state)
+static void test_work_in_c_is_charged(void **state)
 {
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    refused(&vm, "return ('a'):rep(40):find(('a*'):rep(40) .. 'b')", "INTERNAL", OVER);
-    refused(&vm, "return ('a'):rep(40):match(('a?'):rep(40) .. ('a'):rep(40) .. 'b')", "INTERNAL",
-            OVER);
-    refused(&vm, "return ('a'):rep(40):gsub(('a-'):rep(40) .. 'b', '')", "INTERNAL", OVER);
-    refused(&vm, "for _ in ('a'):rep(40):gmatch(('a*'):rep(40) .. 'b') do end", "INTERNAL", OVER);
-    refused(&vm, "while true do pcall(string.find, ('a'):rep(40), ('a*'):rep(40) .. 'b') end",
-            "INTERNAL", OVER);
-    refused(&vm, "return ('x'):find(('('):rep(40))", "INTERNAL", "captures");
-    refused(&vm, "return ('x'):rep(300):find(('x?'):rep(250))", "INTERNAL", "too complex");
-    refused(&vm, "return table.move({}, 1, math.maxinteger, 2)", "INTERNAL", "too many");
+    assert_rejected(&vm, "return ('a'):rep(40):find(('a*'):rep(40) .. 'b')", "INTERNAL", OVER);
+    assert_rejected(&vm, "return ('a'):rep(40):match(('a?'):rep(40) .. ('a'):rep(40) .. 'b')",
+                    "INTERNAL", OVER);
+    assert_rejected(&vm, "return ('a'):rep(40):gsub(('a-'):rep(40) .. 'b', '')", "INTERNAL", OVER);
+    assert_rejected(&vm, "for _ in ('a'):rep(40):gmatch(('a*'):rep(40) .. 'b') do end", "INTERNAL",
+                    OVER);
+    assert_rejected(&vm,
+                    "while true do pcall(string.find, ('a'):rep(40), ('a*'):rep(40) .. 'b') end",
+                    "INTERNAL", OVER);
+    assert_rejected(&vm, "return ('x'):find(('('):rep(40))", "INTERNAL", "captures");
+    assert_rejected(&vm, "return ('x'):rep(300):find(('x?'):rep(250))", "INTERNAL", "too complex");
+    assert_rejected(&vm, "return table.move({}, 1, math.maxinteger, 2)", "INTERNAL", "too many");
     /* Each character of a long character set is charged. */
-    refused(&vm, "return ('b'):rep(1000000):find('[' .. ('a'):rep(1000000) .. ']')", "INTERNAL",
-            OVER);
-    refused(&vm, "return ('b'):rep(1000000):find('%f[' .. ('a'):rep(1000000) .. ']')", "INTERNAL",
-            OVER);
-    refused(&vm, "return ('b'):rep(1000000):find('[^' .. ('b'):rep(1000000) .. 'b]-c')", "INTERNAL",
-            OVER);
+    assert_rejected(&vm, "return ('b'):rep(1000000):find('[' .. ('a'):rep(1000000) .. ']')",
+                    "INTERNAL", OVER);
+    assert_rejected(&vm, "return ('b'):rep(1000000):find('%f[' .. ('a'):rep(1000000) .. ']')",
+                    "INTERNAL", OVER);
+    assert_rejected(&vm, "return ('b'):rep(1000000):find('[^' .. ('b'):rep(1000000) .. 'b]-c')",
+                    "INTERNAL", OVER);
     /* These small tables expand to a trillion values. */
-    refused(&vm, "local t = {} for i = 1, 40 do t = { t, t } end return json.encode(t)", "INTERNAL",
-            OVER);
-    refused(&vm, "local t = {} for i = 1, 40 do t = { a = t, b = t } end tx:set('k', t)",
-            "INTERNAL", OVER);
-    refused(&vm, "local t = {} for i = 1, 40 do t = { t, t } end return { t = t }", "INTERNAL",
-            OVER);
-    refused(&vm, "return table.move({}, 1, 2000000000, 1)", "INTERNAL", OVER);
-    refused(&vm, "return ('x'):rep(math.maxinteger)", "INTERNAL", "too large");
-    refused(&vm, "return ('x'):rep(1 << 40, 'y')", "INTERNAL", "too large");
-    refused(&vm, "return (''):rep(math.maxinteger, 'y')", "INTERNAL", "too large");
-    granted(&vm, "return { n = #(''):rep(math.maxinteger) }", "{\"n\":0,\"index\":0}");
-    refused(&vm, "return ('%999999d'):format(1)", "INTERNAL", "invalid conversion");
-    refused(&vm, "return ('%.999f'):format(1)", "INTERNAL", "invalid conversion");
-    refused(&vm, "return ('%p'):format({})", "INTERNAL", "invalid conversion");
-    refused(&vm, "return table.unpack({}, 1, 1e8)", "INTERNAL", "too many");
-    refused(&vm, "return table.unpack({}, math.mininteger, math.maxinteger)", "INTERNAL",
-            "too many");
-    refused(&vm, "return table.concat({}, 'x', 1, math.maxinteger)", "INTERNAL", "invalid value");
-    refused(&vm,
-            "return table.concat(setmetatable({}, { __index = function() return '' end }), '', 1, "
-            "math.maxinteger)",
-            "INTERNAL", "invalid value");
-    refused(&vm,
-            "local t = setmetatable({}, { __len = function() return math.maxinteger end }) "
-            "for i = 1, 10 do table.insert(t, 1, i) end while true do table.sort(t) end",
-            "INTERNAL", OVER);
-    refused(&vm, "local t = {} for i = 1, 20000 do t[i] = -i end while true do table.sort(t) end",
-            "INTERNAL", OVER);
-    refused(&vm, "local s = ('x'):rep(1 << 20) while true do local y = s .. 'y' end", "INTERNAL",
-            OVER);
-    refused(&vm, "local s = ('x'):rep(1 << 20) while true do s:upper() end", "INTERNAL", OVER);
+    assert_rejected(&vm, "local t = {} for i = 1, 40 do t = { t, t } end return json.encode(t)",
+                    "INTERNAL", OVER);
+    assert_rejected(&vm, "local t = {} for i = 1, 40 do t = { a = t, b = t } end tx:set('k', t)",
+                    "INTERNAL", OVER);
+    assert_rejected(&vm, "local t = {} for i = 1, 40 do t = { t, t } end return { t = t }",
+                    "INTERNAL", OVER);
+    assert_rejected(&vm, "return table.move({}, 1, 2000000000, 1)", "INTERNAL", OVER);
+    assert_rejected(&vm, "return ('x'):rep(math.maxinteger)", "INTERNAL", "too large");
+    assert_rejected(&vm, "return ('x'):rep(1 << 40, 'y')", "INTERNAL", "too large");
+    assert_rejected(&vm, "return (''):rep(math.maxinteger, 'y')", "INTERNAL", "too large");
+    assert_succeeds(&vm, "return { n = #(''):rep(math.maxinteger) }", "{\"n\":0,\"index\":0}");
+    assert_rejected(&vm, "return ('%999999d'):format(1)", "INTERNAL", "invalid conversion");
+    assert_rejected(&vm, "return ('%.999f'):format(1)", "INTERNAL", "invalid conversion");
+    assert_rejected(&vm, "return ('%p'):format({})", "INTERNAL", "invalid conversion");
+    assert_rejected(&vm, "return table.unpack({}, 1, 1e8)", "INTERNAL", "too many");
+    assert_rejected(&vm, "return table.unpack({}, math.mininteger, math.maxinteger)", "INTERNAL",
+                    "too many");
+    assert_rejected(&vm, "return table.concat({}, 'x', 1, math.maxinteger)", "INTERNAL",
+                    "invalid value");
+    assert_rejected(
+        &vm,
+        "return table.concat(setmetatable({}, { __index = function() return '' end }), '', 1, "
+        "math.maxinteger)",
+        "INTERNAL", "invalid value");
+    assert_rejected(&vm,
+                    "local t = setmetatable({}, { __len = function() return math.maxinteger end }) "
+                    "for i = 1, 10 do table.insert(t, 1, i) end while true do table.sort(t) end",
+                    "INTERNAL", OVER);
+    assert_rejected(
+        &vm, "local t = {} for i = 1, 20000 do t[i] = -i end while true do table.sort(t) end",
+        "INTERNAL", OVER);
+    assert_rejected(&vm, "local s = ('x'):rep(1 << 20) while true do local y = s .. 'y' end",
+                    "INTERNAL", OVER);
+    assert_rejected(&vm, "local s = ('x'):rep(1 << 20) while true do s:upper() end", "INTERNAL",
+                    OVER);
     close_vm(&vm);
 }
 
@@ -346,24 +355,25 @@ static void test_long_strings(void **state)
         char body[200];
         snprintf(body, sizeof body, "local s = (' '):rep(8 << 20) .. '1' while true do %s end",
                  steps[i]);
-        refused_soon(&vm, body);
+        assert_stopped_quickly(&vm, body);
     }
-    refused_soon(&vm, "local a, t = ('x'):rep(1 << 20), {} for i = 1, 20000 do t[i] = a end "
-                      "table.sort(t)");
-    refused_soon(&vm,
-                 "local s = '[' .. ('[],'):rep(30000) .. '1]' while true do json.decode(s) end");
+    assert_stopped_quickly(&vm,
+                           "local a, t = ('x'):rep(1 << 20), {} for i = 1, 20000 do t[i] = a end "
+                           "table.sort(t)");
+    assert_stopped_quickly(
+        &vm, "local s = '[' .. ('[],'):rep(30000) .. '1]' while true do json.decode(s) end");
     close_vm(&vm);
 }
 
 /* Effects count against the budget, because the interpreter does not see their cost in the
  * store. */
-static void test_effects(void **state)
+static void test_effects_are_charged(void **state)
 {
     struct vm vm;
     (void)state;
     open_vm(&vm);
-    refused(&vm, "for i = 1, 20000 do tx:set('k', i) end return {}", "INTERNAL", OVER);
-    granted(&vm, "for i = 1, 2000 do tx:set('k', i) end return {}", "{\"index\":1}");
+    assert_rejected(&vm, "for i = 1, 20000 do tx:set('k', i) end return {}", "INTERNAL", OVER);
+    assert_succeeds(&vm, "for i = 1, 2000 do tx:set('k', i) end return {}", "{\"index\":1}");
     close_vm(&vm);
 }
 
@@ -373,17 +383,18 @@ static void test_string_metatable(void **state)
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    refused(&vm, "getmetatable('').__index = function() return 1 end", "INTERNAL", "attempt to");
-    refused(&vm, "setmetatable('', {})", "INTERNAL", "table expected");
-    refused(&vm, "string.upper = nil", "INTERNAL", "read-only");
-    refused(&vm, "rawset(string, 'upper', type)", "INTERNAL", "");
-    granted(&vm, "return { a = getmetatable(''), b = ('x'):upper() }",
-            "{\"a\":false,\"b\":\"X\",\"index\":0}");
+    assert_rejected(&vm, "getmetatable('').__index = function() return 1 end", "INTERNAL",
+                    "attempt to");
+    assert_rejected(&vm, "setmetatable('', {})", "INTERNAL", "table expected");
+    assert_rejected(&vm, "string.upper = nil", "INTERNAL", "read-only");
+    assert_rejected(&vm, "rawset(string, 'upper', type)", "INTERNAL", "");
+    assert_succeeds(&vm, "return { a = getmetatable(''), b = ('x'):upper() }",
+                    "{\"a\":false,\"b\":\"X\",\"index\":0}");
     close_vm(&vm);
 }
 
 /* No global gives access to the outside, and scripts cannot add or change globals. */
-static void test_globals(void **state)
+static void test_unsafe_globals_are_absent(void **state)
 {
     (void)state;
     struct vm vm;
@@ -415,24 +426,24 @@ static void test_globals(void **state)
         char body[100];
         if (strchr(absent[i], '.') == NULL) {
             snprintf(body, sizeof(body), "return { gone = %s == nil }", absent[i]);
-            refused(&vm, body, "INTERNAL", "there is no global");
+            assert_rejected(&vm, body, "INTERNAL", "there is no global");
             snprintf(body, sizeof(body), "return { gone = not pcall(function() return %s end) }",
                      absent[i]);
         } else {
             snprintf(body, sizeof(body), "return { gone = %s == nil }", absent[i]);
         }
-        granted(&vm, body, "{\"gone\":true,\"index\":0}");
+        assert_succeeds(&vm, body, "{\"gone\":true,\"index\":0}");
     }
-    refused(&vm, "leaked = 1", "INTERNAL", "cannot set 'leaked'");
-    refused(&vm, "_ENV.leaked = 1", "INTERNAL", "cannot set 'leaked'");
-    refused(&vm, "rawset(_ENV, 'leaked', 1)", "INTERNAL", "read-only");
-    refused(&vm, "table.insert(table, 1)", "INTERNAL", "read-only");
-    refused(&vm, "setmetatable(_ENV, {})", "INTERNAL", "protected");
-    refused(&vm, "setmetatable(math, { __index = type })", "INTERNAL", "protected");
-    refused(&vm, "tx.take = 1", "INTERNAL", "read-only");
-    refused(&vm, "getmetatable(tx).__index = 1", "INTERNAL", "attempt to");
-    refused(&vm, "require 'io'", "INTERNAL", "not found");
-    refused(&vm, "require 'usher.../../etc/passwd'", "INTERNAL", "not found");
+    assert_rejected(&vm, "leaked = 1", "INTERNAL", "cannot set 'leaked'");
+    assert_rejected(&vm, "_ENV.leaked = 1", "INTERNAL", "cannot set 'leaked'");
+    assert_rejected(&vm, "rawset(_ENV, 'leaked', 1)", "INTERNAL", "read-only");
+    assert_rejected(&vm, "table.insert(table, 1)", "INTERNAL", "read-only");
+    assert_rejected(&vm, "setmetatable(_ENV, {})", "INTERNAL", "protected");
+    assert_rejected(&vm, "setmetatable(math, { __index = type })", "INTERNAL", "protected");
+    assert_rejected(&vm, "tx.take = 1", "INTERNAL", "read-only");
+    assert_rejected(&vm, "getmetatable(tx).__index = 1", "INTERNAL", "attempt to");
+    assert_rejected(&vm, "require 'io'", "INTERNAL", "not found");
+    assert_rejected(&vm, "require 'usher.../../etc/passwd'", "INTERNAL", "not found");
     close_vm(&vm);
 }
 
@@ -444,34 +455,35 @@ static void test_isolation(void **state)
     open_vm(&vm);
     run(&vm, "local _ENV = setmetatable({}, { __index = _ENV }) pairs = 1 return {}");
     assert_int_equal(vm.answer.code, 0);
-    granted(&vm, "return { t = type(pairs) }", "{\"t\":\"function\",\"index\":0}");
+    assert_succeeds(&vm, "return { t = type(pairs) }", "{\"t\":\"function\",\"index\":0}");
     close_vm(&vm);
 }
 
 /* A script that exceeds the memory limit fails, its memory is reclaimed, and the VM keeps
  * working. */
-static void test_memory(void **state)
+static void test_memory_limit(void **state)
 {
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    refused(&vm, "local s = 'x' while true do s = s .. s end", "INTERNAL", "memory");
-    refused(&vm, "local t = {} for i = 1, 1e9 do t[i] = ('x'):rep(1024):rep(1024) end", "INTERNAL",
-            "memory");
+    assert_rejected(&vm, "local s = 'x' while true do s = s .. s end", "INTERNAL", "memory");
+    assert_rejected(&vm, "local t = {} for i = 1, 1e9 do t[i] = ('x'):rep(1024):rep(1024) end",
+                    "INTERNAL", "memory");
     run(&vm, "local t = {} for i = 1, 1e9 do t[i] = {} end");
     assert_int_not_equal(vm.answer.code, 0);
-    refused(&vm,
-            "local keep = {} while true do pcall(function() local s = 'x' while true do s = s "
-            ".. s end end) end",
-            "INTERNAL", "");
-    refused(&vm, "return ('x'):rep(1024):rep(30 << 10)", "INTERNAL", "memory");
-    granted(&vm, "return { n = #('x'):rep(4 << 20) }", "{\"n\":4194304,\"index\":0}");
+    assert_rejected(
+        &vm,
+        "local keep = {} while true do pcall(function() local s = 'x' while true do s = s "
+        ".. s end end) end",
+        "INTERNAL", "");
+    assert_rejected(&vm, "return ('x'):rep(1024):rep(30 << 10)", "INTERNAL", "memory");
+    assert_succeeds(&vm, "return { n = #('x'):rep(4 << 20) }", "{\"n\":4194304,\"index\":0}");
     close_vm(&vm);
 }
 
 /* Lua requires that shrinking a block succeeds even when no memory is available. The contents must
  * be preserved, and all blocks must be freeable afterwards. */
-static void test_shrink(void **state)
+static void test_shrinking_never_fails(void **state)
 {
     (void)state;
     enum { BLOCKS = 128 };
@@ -512,31 +524,34 @@ static void test_shrink(void **state)
 }
 
 /* Any raised value is converted to an error code and a one-line message. */
-static void test_errors(void **state)
+static void test_any_error_value_becomes_a_response(void **state)
 {
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    refused(&vm, "error()", "INTERNAL", "nil");
-    refused(&vm, "error(42)", "INTERNAL", "42");
-    refused(&vm, "error(true)", "INTERNAL", "true");
-    refused(&vm, "error({})", "DENIED", "");
-    refused(&vm, "error(nil)", "INTERNAL", "nil");
-    refused(&vm, "error(function() end)", "INTERNAL", "function");
-    refused(&vm, "error { code = 'NOTFOUND', message = 'no\\nsuch\\0thing' }", "NOTFOUND",
-            "no?such");
-    refused(&vm, "error { code = 'NONSENSE', message = {} }", "DENIED", "");
-    refused(&vm, "error { message = ('x'):rep(100000), hint = ('y'):rep(100000) }", "DENIED",
-            "xxx");
-    refused(&vm, "error { alternative = function() end, message = 'm' }", "INTERNAL", "");
-    refused(&vm, "error(setmetatable({}, { __index = function() error 'x' end }))", "DENIED", "");
-    refused(&vm, "error(setmetatable({}, { __tostring = function() return 1 end }))", "DENIED", "");
-    refused(&vm, "local x = nil; return x.y", "INTERNAL", "policy.lua:2:");
-    refused(&vm, "return function() end", "INTERNAL", "");
-    refused(&vm, "return { f = function() end }", "INTERNAL", "");
-    refused(&vm, "local t = {} t.t = t return t", "INTERNAL", "");
-    refused(&vm, "return nil, { code = 'LIMIT', message = 'enough' }", "LIMIT", "enough");
-    refused(&vm, "deny { code = 'TAKEN', message = 'seat SEAT', seat = 'A1' }", "TAKEN", "seat A1");
+    assert_rejected(&vm, "error()", "INTERNAL", "nil");
+    assert_rejected(&vm, "error(42)", "INTERNAL", "42");
+    assert_rejected(&vm, "error(true)", "INTERNAL", "true");
+    assert_rejected(&vm, "error({})", "DENIED", "");
+    assert_rejected(&vm, "error(nil)", "INTERNAL", "nil");
+    assert_rejected(&vm, "error(function() end)", "INTERNAL", "function");
+    assert_rejected(&vm, "error { code = 'NOTFOUND', message = 'no\\nsuch\\0thing' }", "NOTFOUND",
+                    "no?such");
+    assert_rejected(&vm, "error { code = 'NONSENSE', message = {} }", "DENIED", "");
+    assert_rejected(&vm, "error { message = ('x'):rep(100000), hint = ('y'):rep(100000) }",
+                    "DENIED", "xxx");
+    assert_rejected(&vm, "error { alternative = function() end, message = 'm' }", "INTERNAL", "");
+    assert_rejected(&vm, "error(setmetatable({}, { __index = function() error 'x' end }))",
+                    "DENIED", "");
+    assert_rejected(&vm, "error(setmetatable({}, { __tostring = function() return 1 end }))",
+                    "DENIED", "");
+    assert_rejected(&vm, "local x = nil; return x.y", "INTERNAL", "policy.lua:2:");
+    assert_rejected(&vm, "return function() end", "INTERNAL", "");
+    assert_rejected(&vm, "return { f = function() end }", "INTERNAL", "");
+    assert_rejected(&vm, "local t = {} t.t = t return t", "INTERNAL", "");
+    assert_rejected(&vm, "return nil, { code = 'LIMIT', message = 'enough' }", "LIMIT", "enough");
+    assert_rejected(&vm, "deny { code = 'TAKEN', message = 'seat SEAT', seat = 'A1' }", "TAKEN",
+                    "seat A1");
     close_vm(&vm);
 }
 
@@ -546,32 +561,35 @@ static void test_recursion(void **state)
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    refused(&vm, "local function f() return 1 + f() end return f()", "INTERNAL", "");
+    assert_rejected(&vm, "local function f() return 1 + f() end return f()", "INTERNAL", "");
     close_vm(&vm);
     /* With the default memory and instruction limits, only the call depth limit stops this
      * early. */
     struct policy_options o = { .seed = { 1, 2 } };
     open_with(&vm, &o);
-    refused(&vm, "local function f() return 1 + f() end return f()", "INTERNAL",
-            "stack overflow: more than 10000 calls in each other");
+    assert_rejected(&vm, "local function f() return 1 + f() end return f()", "INTERNAL",
+                    "stack overflow: more than 10000 calls in each other");
     run(&vm, "local function f(n) return n == 0 and {} or (f(n - 1)) end return f(8000)");
     /* This ends normally, because pcall catches the overflow. */
     run(&vm, "local function f() pcall(f) end f() return {}");
     assert_int_equal(vm.answer.code, 0);
-    refused(&vm, "local function f(s) return (s:gsub('.', f)) end return f('x')", "INTERNAL",
-            "overflow");
-    refused(&vm, "local t = {} local function f() table.sort({ 1, 2 }, function() f() end) end f()",
-            "INTERNAL", "overflow");
-    refused(&vm,
-            "local m = {} m.__index = function(t, k) return t[k] end return "
-            "setmetatable({}, m).x",
-            "INTERNAL", "overflow");
-    refused(&vm,
-            "local m = {} m.__tostring = function(t) return tostring(t) end return "
-            "tostring(setmetatable({}, m))",
-            "INTERNAL", "overflow");
-    refused(&vm, "local t = {} for i = 1, 100000 do t = { t } end return t", "INTERNAL", "");
-    refused(&vm, "local _, m = json.decode(('['):rep(100000)) error(m)", "INTERNAL", "deep");
+    assert_rejected(&vm, "local function f(s) return (s:gsub('.', f)) end return f('x')",
+                    "INTERNAL", "overflow");
+    assert_rejected(
+        &vm, "local t = {} local function f() table.sort({ 1, 2 }, function() f() end) end f()",
+        "INTERNAL", "overflow");
+    assert_rejected(&vm,
+                    "local m = {} m.__index = function(t, k) return t[k] end return "
+                    "setmetatable({}, m).x",
+                    "INTERNAL", "overflow");
+    assert_rejected(&vm,
+                    "local m = {} m.__tostring = function(t) return tostring(t) end return "
+                    "tostring(setmetatable({}, m))",
+                    "INTERNAL", "overflow");
+    assert_rejected(&vm, "local t = {} for i = 1, 100000 do t = { t } end return t", "INTERNAL",
+                    "");
+    assert_rejected(&vm, "local _, m = json.decode(('['):rep(100000)) error(m)", "INTERNAL",
+                    "deep");
     close_vm(&vm);
 }
 
@@ -597,12 +615,12 @@ static void test_deep_source(void **state)
 
 /* pairs and next visit numbers first and then strings in byte order, regardless of insertion
  * order. */
-static void test_order(void **state)
+static void test_iteration_order(void **state)
 {
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    granted(
+    assert_succeeds(
         &vm,
         "local t = { zeta = 1, alpha = 2, [3] = 3, [1] = 1, [2.5] = 4, [true] = 5, Beta = 6 } "
         "local o = json.list {} for k in pairs(t) do o[#o + 1] = tostring(k) end "
@@ -610,11 +628,12 @@ static void test_order(void **state)
         "return { o = o }",
         "{\"o\":[\"1\",\"2.5\",\"3\",\"Beta\",\"alpha\",\"zeta\",\"true\",\"1\",\"2.5\",\"3\","
         "\"Beta\",\"alpha\",\"zeta\",\"true\"],\"index\":0}");
-    granted(&vm,
-            "local t, o = {}, json.list {} for i = 1, 300 do t['k' .. (i * 7919 % 1000)] = i end "
-            "local last, sorted, n = '', true, 0 for k in pairs(t) do sorted = sorted and last < k "
-            "last = k n = n + 1 end return { sorted = sorted, n = n }",
-            "{\"n\":300,\"sorted\":true,\"index\":0}");
+    assert_succeeds(
+        &vm,
+        "local t, o = {}, json.list {} for i = 1, 300 do t['k' .. (i * 7919 % 1000)] = i end "
+        "local last, sorted, n = '', true, 0 for k in pairs(t) do sorted = sorted and last < k "
+        "last = k n = n + 1 end return { sorted = sorted, n = n }",
+        "{\"n\":300,\"sorted\":true,\"index\":0}");
     close_vm(&vm);
 }
 
@@ -624,53 +643,57 @@ static void test_pairs_changes(void **state)
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    granted(&vm,
-            "local t, o = { a = 1, b = 2, c = 3, d = 4 }, json.list {} for k, v in pairs(t) do "
-            "o[#o + 1] = k t[k] = nil t.c = nil end return { o = o, empty = next(t) == nil }",
-            "{\"empty\":true,\"o\":[\"a\",\"b\",\"d\"],\"index\":0}");
-    granted(
+    assert_succeeds(
+        &vm,
+        "local t, o = { a = 1, b = 2, c = 3, d = 4 }, json.list {} for k, v in pairs(t) do "
+        "o[#o + 1] = k t[k] = nil t.c = nil end return { o = o, empty = next(t) == nil }",
+        "{\"empty\":true,\"o\":[\"a\",\"b\",\"d\"],\"index\":0}");
+    assert_succeeds(
         &vm,
         "local t, o = { 1, 2, 3, 4, 5 }, json.list {} t[2] = nil for k, v in pairs(t) do o[#o + 1]"
         " = k end return { o = o }",
         "{\"o\":[1,3,4,5],\"index\":0}");
-    refused(&vm, "local f = pairs { 1, 2 } return f('x', 0)", "INTERNAL", "table expected");
-    refused(&vm, "local f = pairs { a = 1 } return f(nil)", "INTERNAL", "table expected");
+    assert_rejected(&vm, "local f = pairs { 1, 2 } return f('x', 0)", "INTERNAL", "table expected");
+    assert_rejected(&vm, "local f = pairs { a = 1 } return f(nil)", "INTERNAL", "table expected");
     close_vm(&vm);
 }
 
 /* table.sort is stable and tolerates inconsistent comparison functions. */
-static void test_sort(void **state)
+static void test_sort_is_stable(void **state)
 {
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    granted(&vm,
-            "local t = {} for i = 1, 50 do t[i] = { key = i % 3, at = i } end "
-            "table.sort(t, function(a, b) return a.key < b.key end) local ok = true "
-            "for i = 2, 50 do ok = ok and (t[i - 1].key < t[i].key or (t[i - 1].key == t[i].key "
-            "and t[i - 1].at < t[i].at)) end return { ok = ok }",
-            "{\"ok\":true,\"index\":0}");
-    granted(&vm,
-            "local t = {} for i = 1, 100 do t[i] = i end table.sort(t, function() return true end) "
-            "table.sort(t, function() return false end) table.sort(t) return { n = #t, a = t[1], b "
-            "= t[100] }",
-            "{\"a\":1,\"b\":100,\"n\":100,\"index\":0}");
-    refused(&vm, "table.sort({ 1, 'a' })", "INTERNAL", "compare");
+    assert_succeeds(
+        &vm,
+        "local t = {} for i = 1, 50 do t[i] = { key = i % 3, at = i } end "
+        "table.sort(t, function(a, b) return a.key < b.key end) local ok = true "
+        "for i = 2, 50 do ok = ok and (t[i - 1].key < t[i].key or (t[i - 1].key == t[i].key "
+        "and t[i - 1].at < t[i].at)) end return { ok = ok }",
+        "{\"ok\":true,\"index\":0}");
+    assert_succeeds(
+        &vm,
+        "local t = {} for i = 1, 100 do t[i] = i end table.sort(t, function() return true end) "
+        "table.sort(t, function() return false end) table.sort(t) return { n = #t, a = t[1], b "
+        "= t[100] }",
+        "{\"a\":1,\"b\":100,\"n\":100,\"index\":0}");
+    assert_rejected(&vm, "table.sort({ 1, 'a' })", "INTERNAL", "compare");
     close_vm(&vm);
 }
 
 /* No string reveals a memory address, so a replay with the same seed produces the same strings. */
-static void test_addresses(void **state)
+static void test_no_addresses_in_strings(void **state)
 {
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    granted(&vm,
-            "return { a = tostring({}), b = tostring(nil), c = tostring(pairs), "
-            "d = ('%s'):format({}), e = tostring(setmetatable({}, { __name = 'box' })), "
-            "f = tostring(tx) }",
-            "{\"a\":\"table\",\"b\":\"nil\",\"c\":\"function\",\"d\":\"table\",\"e\":\"box\",\"f\":"
-            "\"tx\",\"index\":0}");
+    assert_succeeds(
+        &vm,
+        "return { a = tostring({}), b = tostring(nil), c = tostring(pairs), "
+        "d = ('%s'):format({}), e = tostring(setmetatable({}, { __name = 'box' })), "
+        "f = tostring(tx) }",
+        "{\"a\":\"table\",\"b\":\"nil\",\"c\":\"function\",\"d\":\"table\",\"e\":\"box\",\"f\":"
+        "\"tx\",\"index\":0}");
     close_vm(&vm);
 }
 
@@ -688,8 +711,8 @@ static void test_random(void **state)
         assert_int_equal(vm.answer.code, 0);
         snprintf(first[i], sizeof(first[i]), "%.*s", (int)vm.answer.json.len,
                  (char *)vm.answer.json.data);
-        refused(&vm, "return tx:random(5, 1)", "INTERNAL", "interval is empty");
-        granted(
+        assert_rejected(&vm, "return tx:random(5, 1)", "INTERNAL", "interval is empty");
+        assert_succeeds(
             &vm,
             "local low, high = 10, 0 for i = 1, 1000 do local r = math.random(3, 5) low = "
             "math.min(low, r) high = math.max(high, r) local f = math.random() assert(f >= 0 and "
@@ -707,7 +730,7 @@ static void test_string_functions(void **state)
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    granted(
+    assert_succeeds(
         &vm,
         "local o = {} local function add(...) for i = 1, select('#', ...) do o[#o + 1] = "
         "tostring((select(i, ...))) end end "
@@ -727,10 +750,10 @@ static void test_string_functions(void **state)
         "return { o = table.concat(o, ' ') }",
         "{\"o\":\"5 7 3 4 2 2 key value 1 aabbcc 3 -a-b-c- 4 hell0 world 1 (a(b)c) 1 3 X ] a- abc "
         "x a 1 b 2 . . . . x,x,x  3.14|7   |true|\\\"a\\\" 2 2 nil 4 3 2 2 2 2\",\"index\":0}");
-    refused(&vm, "return ('x'):find('[a')", "INTERNAL", "missing ']'");
-    refused(&vm, "return ('x'):find('%')", "INTERNAL", "ends with '%'");
-    refused(&vm, "return ('x'):gsub('x', '%9')", "INTERNAL", "invalid capture");
-    refused(&vm, "return ('x'):gsub('x', '%a')", "INTERNAL", "invalid use of '%'");
+    assert_rejected(&vm, "return ('x'):find('[a')", "INTERNAL", "missing ']'");
+    assert_rejected(&vm, "return ('x'):find('%')", "INTERNAL", "ends with '%'");
+    assert_rejected(&vm, "return ('x'):gsub('x', '%9')", "INTERNAL", "invalid capture");
+    assert_rejected(&vm, "return ('x'):gsub('x', '%a')", "INTERNAL", "invalid use of '%'");
     close_vm(&vm);
 }
 
@@ -740,7 +763,7 @@ static void test_table_functions(void **state)
     (void)state;
     struct vm vm;
     open_vm(&vm);
-    granted(
+    assert_succeeds(
         &vm,
         "local t = { 1, 2, 3 } table.insert(t, 4) table.insert(t, 1, 0) local r = table.remove(t) "
         "local f = table.remove(t, 1) local p = table.pack(table.unpack(t)) local m = "
@@ -749,13 +772,13 @@ static void test_table_functions(void **state)
         "e == nil, part = table.concat({ 1, 2, 3 }, '-', 2, 3) }",
         "{\"e\":true,\"f\":0,\"m\":\"1,1,2,3\",\"n\":3,\"part\":\"2-3\",\"r\":4,\"t\":\"1,2,3\","
         "\"index\":0}");
-    refused(&vm, "table.insert({}, 5, 1)", "INTERNAL", "out of bounds");
-    refused(&vm, "table.remove({ 1 }, 5)", "INTERNAL", "out of bounds");
+    assert_rejected(&vm, "table.insert({}, 5, 1)", "INTERNAL", "out of bounds");
+    assert_rejected(&vm, "table.remove({ 1 }, 5)", "INTERNAL", "out of bounds");
     close_vm(&vm);
 }
 
 /* Freeing a VM releases all of its memory, including garbage. */
-static void test_leaks(void **state)
+static void test_no_leaks(void **state)
 {
     (void)state;
     int64_t before = mem_test_live();
@@ -773,32 +796,32 @@ static void test_leaks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_bytecode),
-        cmocka_unit_test(test_whole_bytecode),
-        cmocka_unit_test(test_loops),
-        cmocka_unit_test(test_loop_place),
-        cmocka_unit_test(test_callbacks),
+        cmocka_unit_test(test_bytecode_cannot_be_loaded),
+        cmocka_unit_test(test_valid_bytecode_is_rejected),
+        cmocka_unit_test(test_infinite_loops_are_stopped),
+        cmocka_unit_test(test_budget_error_reports_line),
+        cmocka_unit_test(test_loops_in_callbacks_are_stopped),
         cmocka_unit_test(test_load_loops),
-        cmocka_unit_test(test_unstoppable),
-        cmocka_unit_test(test_c_functions),
+        cmocka_unit_test(test_unstoppable_features_are_absent),
+        cmocka_unit_test(test_work_in_c_is_charged),
         cmocka_unit_test(test_long_strings),
-        cmocka_unit_test(test_effects),
+        cmocka_unit_test(test_effects_are_charged),
         cmocka_unit_test(test_string_metatable),
-        cmocka_unit_test(test_globals),
+        cmocka_unit_test(test_unsafe_globals_are_absent),
         cmocka_unit_test(test_isolation),
-        cmocka_unit_test(test_memory),
-        cmocka_unit_test(test_shrink),
-        cmocka_unit_test(test_errors),
+        cmocka_unit_test(test_memory_limit),
+        cmocka_unit_test(test_shrinking_never_fails),
+        cmocka_unit_test(test_any_error_value_becomes_a_response),
         cmocka_unit_test(test_recursion),
         cmocka_unit_test(test_deep_source),
-        cmocka_unit_test(test_order),
+        cmocka_unit_test(test_iteration_order),
         cmocka_unit_test(test_pairs_changes),
-        cmocka_unit_test(test_sort),
-        cmocka_unit_test(test_addresses),
+        cmocka_unit_test(test_sort_is_stable),
+        cmocka_unit_test(test_no_addresses_in_strings),
         cmocka_unit_test(test_random),
         cmocka_unit_test(test_string_functions),
         cmocka_unit_test(test_table_functions),
-        cmocka_unit_test(test_leaks),
+        cmocka_unit_test(test_no_leaks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
