@@ -11,7 +11,7 @@ local RULES = {
 -- Files that may search a message, each with its reason.
 local ALLOWED = {
     ["src/service/upkeep/policy_errors.c"] = "finds the FILE:LINE that the Lua interpreter wrote",
-    ["src/console/programs/venue/plan_program.c"] = "only chooses a hint for a chart that it has just parsed",
+    ["src/console/programs/venue/plan_program.c"] = "recognises the error of an old node, to choose a hint",
 }
 
 local failed, count = false, 0
