@@ -446,13 +446,13 @@ return {
         name = "score-acts", breaks = "a score function only looks",
         file = "src/policy/search/best_judge.c",
         from = "    rules_call(L, 1, 1);\n", to = "    lua_call(L, 1, 1);\n",
-        test = "test_policy_best", case = "test_score_is_kept_apart",
+        test = "test_policy_best", case = "test_score_function_has_no_side_effects",
     },
     {
         name = "best-unpriced", breaks = "best proposes nothing that has no price",
         file = "src/policy/search/best_judge.c",
         from = "        rules_try_price(L, ask, seats);\n", to = "        (void)seats;\n        lua_pushnil(L);\n",
-        test = "test_policy_best", case = "test_prices",
+        test = "test_policy_best", case = "test_blocks_without_price_are_skipped",
     },
     {
         name = "budget-swallowed", breaks = "pcall does not swallow the end of the budget",
@@ -465,19 +465,19 @@ return {
     arm_hook(sb, L, 1);
     luaL_error(L, "over budget");
 ]], to = "",
-        test = "test_sandbox", case = "test_loops", seconds = 60,
+        test = "test_sandbox", case = "test_infinite_loops_are_stopped", seconds = 60,
     },
     {
         name = "bytecode-loaded", breaks = "only text chunks are loaded",
         file = "src/sandbox/sandbox.c",
         from = [[lua_tostring(L, -1), "t")]], to = [[lua_tostring(L, -1), "bt")]],
-        test = "test_sandbox", case = "test_whole_bytecode", seconds = 120,
+        test = "test_sandbox", case = "test_valid_bytecode_is_rejected", seconds = 120,
     },
     {
         name = "finaliser-allowed", breaks = "scripts have no __gc",
         file = "src/sandbox/sandbox.c",
         from = "if (lua_rawget(L, 2) != LUA_TNIL) {", to = "if (lua_rawget(L, 2) == LUA_TTHREAD) {",
-        test = "test_sandbox", case = "test_unstoppable", seconds = 120,
+        test = "test_sandbox", case = "test_unstoppable_features_are_absent", seconds = 120,
     },
     {
         name = "string-metatable-open", breaks = "nobody gets hold of the strings' metatable",
@@ -602,7 +602,7 @@ return {
         name = "index-of-the-future", breaks = "no answer names an index that has not come",
         file = "src/policy/answer/answer.c",
         from = "    if (future) {", to = "    if (false) {",
-        test = "test_policy", case = "test_index_of_answer",
+        test = "test_policy", case = "test_response_index_is_never_in_future",
     },
     {
         name = "own-write-unseen", breaks = "a session reads its own writes",
@@ -763,7 +763,7 @@ return {
         name = "direct-take-keeps-effects", breaks = "a booking that a hook refused is taken back before Lua tries it",
         file = "src/policy/engine/direct_take.c",
         from = "    store_tx_undo_to(s, mark);\n", to = "    (void)mark;\n",
-        test = "test_direct_take", case = "test_hooks_and_their_refusals",
+        test = "test_direct_take", case = "test_hooks_and_their_rejections",
     },
     {
         name = "direct-take-any-metadata", breaks = "metadata is an object on either way",
