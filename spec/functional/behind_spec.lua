@@ -42,7 +42,8 @@ describe("a node that is behind", function()
             assert.equal(200, here("/v1/events/1", key))
             assert.equal(200, there("/v1/events/1", key))
             assert(admin:json("key", "revoke", "k" .. n))
-            assert.equal(401, after("/v1/events/1", key))
+            local status = after("/v1/events/1", key)
+            assert.is_true(status == 401 or status == 429, status) -- repeated failures are throttled
         end
         admin:close()
     end)
@@ -71,16 +72,21 @@ describe("a node that is behind", function()
         local key = c:must(a, "key", "create", "new").key
         c:must(a, "key", "revoke", "revoked")
         c:must(a, "add-event", "late", CHART)
+        c:must(a, "deploy-policy", [[return policy { commands = { command { name = "greet", summary = "Greets",
+            args = {}, run = function() return { greeting = "hello" } end } } }]])
         c:cut(a, { i })
         c:cut(b, { i })
         c:start(i)
         process.wait_for("the node listens", 20, function() return c:call(i, "PING") end)
-        assert.same({ 503, 503, 503, 503 }, { (get(i, "/v1/events/1", key)), (get(i, "/livez", revoked)),
+        assert.same({ 503, 503, 503, 503 }, { (get(i, "/v1/events/1", key)), (get(i, "/metrics", revoked)),
             (get(i, "/shop/events/late/layout")), (get(i, "/shop/events/1/layout")) })
+        assert.equal(503, (curl.new(port):post(i, "/v1/greet", {})))
         c:cut(a)
         c:cut(b)
         process.wait_for("the node has caught up", 20, function() return get(i, "/readyz") == 200 end)
-        assert.same({ 200, 401, 200 }, { (get(i, "/v1/events/1", key)), (get(i, "/livez", revoked)),
+        assert.same({ 200, 401, 200 }, { (get(i, "/v1/events/1", key)), (get(i, "/metrics", revoked)),
             (get(i, "/shop/events/late/layout")) })
+        assert.equal(200, (curl.new(port):post(i, "/v1/greet", {})))
+        assert.equal(404, (curl.new(port):post(i, "/v1/missing", {})))
     end)
 end)

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "service/listeners.h"
 #include "service/node_commands.h"
 #include "service/requests/answer_group.h"
@@ -101,10 +102,24 @@ static int check_role(struct service *s, bool local_read, struct error *e)
     return 0;
 }
 
+/* An unknown command may belong to a policy that this node has not loaded yet. */
+static void doubt_unknown_command(const struct pending *p, struct error *e)
+{
+    struct service *s = p->service;
+    if (!is_outside_cluster(s) && p->argc > 0 && registry_find(s->registry, p->argv[0]) == NULL &&
+        (cluster_local_ready(s->cluster, NULL) != 0 || active_policy_waits(s))) {
+        (void)error_set(e, ERR_NOTREADY,
+                        "this node does not know '%.*s' and may not have the newest policy yet",
+                        SPAN_ARG(text_beginning(p->argv[0], 60)));
+        error_hint(e, "try again in a moment, or use another node");
+    }
+}
+
 static int accept_request(struct pending *p, struct error *e)
 {
     const struct command_def *def = pending_find_command(p, e);
     if (def == NULL) {
+        doubt_unknown_command(p, e);
         return e->code;
     }
     if (def->kind == COMMAND_NODE) {
