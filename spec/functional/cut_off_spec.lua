@@ -67,6 +67,7 @@ describe("a node that is cut off", function()
             assert.equal(200, (get(i, "/v1/events/1/seats")))
             assert.truthy(c:must(i, "seats", "1").taken)
 
+            assert.equal(503, (get(i, "/v1/events/1/stream")))
             -- EventSource never reconnects after an error status, so this stream ends without data instead.
             local late = assert(stream.open(port + i - 1, "/v1/events/1/stream"))
             assert.same({ nil, "closed" }, { late:receive(15) })

@@ -51,7 +51,8 @@ describe("during a rolling restart under load", function()
         while true do
             turn = turn + 1
             local status, text, whole = exchange(port + turn % 3, request)
-            local silent = status == 200 and method == "GET" and path:find "stream$" and not text:find "\ndata: "
+            local silent = status == 200 and want == 200 and method == "GET" and path:find "stream$"
+                and not text:find "\ndata: "
             if status == want and not silent then return text, whole end
             if status and status ~= 503 and not silent then error(("%s %s: %s"):format(method, path, whole), 0) end
             unavailable = unavailable + 1
@@ -82,6 +83,7 @@ describe("during a rolling restart under load", function()
             local seats = json.decode(get(200, ("%s/seats?min_index=%d"):format(event, order.index), who))
             assert.equal("booked", seats.taken.A1)
             get(404, prefix .. "/events/missing", who)
+            get(404, prefix .. "/events/missing/stream", who)
             expect(404, "HEAD", prefix .. "/events/missing/stream", who)
         end
         get(404, "/shop/events/missing/layout", guest)

@@ -106,7 +106,7 @@ static int check_role(struct service *s, bool local_read, struct error *e)
 static void doubt_unknown_command(const struct pending *p, struct error *e)
 {
     struct service *s = p->service;
-    if (!is_outside_cluster(s) && p->argc > 0 && registry_find(s->registry, p->argv[0]) == NULL &&
+    if (!is_outside_cluster(s) && e->reason == REASON_UNKNOWN_COMMAND &&
         (cluster_local_ready(s->cluster, NULL) != 0 || active_policy_waits(s))) {
         (void)error_set(e, ERR_NOTREADY,
                         "this node does not know '%.*s' and may not have the newest policy yet",

@@ -8,7 +8,7 @@
  * Who sends Last-Event-ID, or `after` in the address, is told what came behind that index; anybody
  * else begins with the answer of `seats`. A browser that gets an error gives up for good, so only
  * what will not pass is answered with one. A node that is starting or cut off sends no data. It
- * ends the stream instead, so that the client reconnects, possibly to another node.
+ * ends the stream instead, so that the browser reconnects, possibly to another node.
  *
  * A change makes streams ready. They are written to a few per turn of the loop, so that ten
  * thousand of them do not hold up a booking; what changes meanwhile leaves with the same write. One
@@ -96,6 +96,16 @@ static void wrote(struct http_stream *s)
 
 static bool is_head(const struct http_exchange *x) { return span_is(x->in.method, "HEAD"); }
 
+/* EventSource never reconnects after an error status, so it must not get a 503. It is recognized by
+ * its Accept header. */
+static bool tolerates_503(const struct http_exchange *x)
+{
+    static const char type[] = "text/event-stream";
+    struct span accept = http_request_field(&x->in, "accept", 0);
+    return is_head(x) || accept.len == 0 ||
+           memmem(accept.data, accept.len, type, sizeof type - 1) == NULL;
+}
+
 /* Each client waits a time of its own, or all would come back at once after a restart. */
 static void begin_stream(struct http_stream *s)
 {
@@ -141,7 +151,7 @@ static void put_news(struct http_stream *s, const struct event_news_item *item)
     wrote(s);
 }
 
-void http_stream_end(struct http_exchange *x)
+static void end_stream(struct http_exchange *x)
 {
     begin_stream(x->stream);
     http_stream_free(x);
@@ -154,11 +164,23 @@ static void fail(struct http_stream *s, const struct error *e)
     struct http_exchange *x = s->exchange;
     struct error why = *e;
     if (s->begun) {
-        http_stream_end(x);
+        end_stream(x);
         return;
     }
     http_stream_free(x);
     answer_problem(x, 0, &why, span_make("", 0));
+}
+
+void http_stream_end(struct http_exchange *x)
+{
+    static const struct error stopping = { .code = ERR_NOTREADY,
+                                           .message = "this node is stopping",
+                                           .hint = "use another node" };
+    if (tolerates_503(x)) {
+        fail(x->stream, &stopping);
+    } else {
+        end_stream(x);
+    }
 }
 
 static bool has_room(const struct http_exchange *x)
@@ -176,10 +198,8 @@ static bool serve(struct http_stream *s)
     struct error e;
     bool wrote_any = !s->begun;
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
-        if (is_head(x)) {
+        if (s->begun || tolerates_503(x)) {
             fail(s, &e);
-        } else if (s->begun) {
-            http_stream_end(x);
         } /* else the node has BEGIN_MS to catch up */
         return true;
     }
@@ -193,13 +213,13 @@ static bool serve(struct http_stream *s)
             put_news(s, &item);
         }
         if (news == NEWS_REMOVED || is_head(x)) {
-            http_stream_end(x);
+            end_stream(x);
             return true;
         }
     }
     s->full = !has_room(x);
     if (news == NEWS_NONE && is_head(x)) {
-        http_stream_end(x);
+        end_stream(x);
     } else if (news == NEWS_NONE) {
         begin_stream(s);
     }
@@ -232,7 +252,7 @@ void http_stream_drained(struct http_exchange *x)
 void http_stream_tick(struct http_exchange *x, uint64_t now)
 {
     struct http_stream *s = x->stream;
-    if (now >= s->said_ms + BEGIN_MS && !is_head(x)) {
+    if (now >= s->said_ms + BEGIN_MS && !tolerates_503(x)) {
         begin_stream(s);
     }
     if (s->begun && now >= s->said_ms + (s->heartbeat ? HEARTBEAT_MS : HTTP_COMMENT_MS) &&
