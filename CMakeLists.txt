@@ -304,7 +304,8 @@ enable_testing()
 # Only ./dev proof runs these: each takes more than a minute, or half a minute of CPU.
 set(SLOW_TESTS test_founding test_store_size spec/functional/embed_build spec/functional/churn
     spec/functional/quorum spec/functional/disk spec/functional/follow spec/functional/clients_table
-    spec/functional/webhooks_failover spec/functional/webhooks_manual spec/page/embed spec/page/large
+    spec/functional/webhooks_failover spec/functional/webhooks_manual spec/page/embed spec/page/proxy
+    spec/page/large
     spec/page/views spec/page/staff_views spec/functional/cut_off)
 
 if(CMOCKA_FOUND)

@@ -4,10 +4,12 @@
  *
  *     USHER=http://localhost:8000 USHER_KEY=usher_... node contrib/example-shop/shop.mjs 9000
  *
- * The key has the access `client` (docs/http.md); a node of this machine without `users` needs none. */
+ * The key has the access `client` (docs/http.md); a node of this machine without `users` needs none.
+ * Behind a reverse proxy, set USHER_URL to the profile's `web.url`, so that buyers return to the public address. */
 import { createServer } from "node:http";
 
 const usher = process.env.USHER ?? "http://localhost:8000", key = process.env.USHER_KEY;
+const publicUrl = process.env.USHER_URL ?? usher;
 
 /** @param {string} path @param {object} [body] @param {string} [once] sent twice, it has its effect once */
 async function ask(path, body, once) {
@@ -30,7 +32,7 @@ createServer(async (request, response) => {
         if (request.method === "POST") {
             const paid = order.price; // here you ask your payment provider what has been paid for this order
             await ask("/v1/confirm", { order: id, price: paid }, `paid-${id}`);
-            response.writeHead(303, { Location: `${usher}/orders/${encodeURIComponent(id)}` }).end();
+            response.writeHead(303, { Location: `${publicUrl}/orders/${encodeURIComponent(id)}` }).end();
             return;
         }
         const seats = order.seats.map((/** @type {any} */ place) => place.seat).join(", ");

@@ -15,6 +15,8 @@ install_package(FILES ${package}/usher@.service DESTINATION usr/lib/systemd/syst
 install_package(DIRECTORY lua/policy lua/scripts lua/hooks DESTINATION ${share}/usher/lua)
 install(DIRECTORY docs/ DESTINATION ${share}/doc/usher COMPONENT package EXCLUDE_FROM_ALL
         FILES_MATCHING PATTERN "*.md")
+install_package(FILES contrib/nginx/usher.conf contrib/caddy/Caddyfile
+                DESTINATION ${share}/doc/usher/examples)
 install_package(FILES contrib/grafana-dashboard.json DESTINATION ${share}/doc/usher)
 install_package(FILES ${package}/completion/usher.bash RENAME usher
                 DESTINATION ${share}/bash-completion/completions)

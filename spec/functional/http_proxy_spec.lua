@@ -1,6 +1,7 @@
 --- What a node must do when a reverse proxy or a shared cache is in front of it. curl plays the proxy.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
+local files = require "spec.support.files"
 local process = require "spec.support.process"
 local stream = require "spec.support.stream"
 
@@ -37,7 +38,8 @@ describe("behind a proxy", function()
     local function cookie_of(headers) return headers["set-cookie"]:match("^usher_guest=%x+") end
 
     describe("a visitor without credentials", function()
-        for _, keys in ipairs { 'proxies = { "10.0.0.7" }', 'names = { "tickets.example" }' } do
+        for _, keys in ipairs { 'proxies = { "10.0.0.7" }', 'names = { "tickets.example" }',
+            'url = "https://tickets.example"' } do
             it("is not admin when the profile has " .. keys, function()
                 open(keys)
                 assert.equal("public", access())
@@ -151,6 +153,121 @@ describe("behind a proxy", function()
             assert.equal(cookie, cookie_of(headers))
             assert.matches("^" .. cookie .. ";.*Partitioned", header("set-cookie", "/events/1", "-b", cookie,
                 "-H", "Sec-Fetch-Site: cross-site", "-H", "Sec-Fetch-Dest: iframe") or "")
+        end)
+
+        it("keeps earlier orders after the browser has adopted another guest's key", function()
+            open()
+            local function browser(name) return "-b", c.dir .. "/" .. name, "-c", c.dir .. "/" .. name end
+            local function get(path, name) return (select(2, web:get(1, "/shop/" .. path, browser(name)))) end
+            local function hold(seat, name)
+                return select(2, web:post(1, "/shop/hold", { event = "1", seats = { seat } }, browser(name))).order
+            end
+            local earlier, framed = hold("A1", "window"), hold("A2", "frame")
+            local key = get("key", "window").key
+            assert.equal(200, (web:post(1, "/shop/key", get("key", "frame"), browser "window")))
+            assert.is_true(get("orders/" .. framed, "window").mine)
+            local listed = get("orders", "window")
+            assert.same({ earlier, framed }, { listed[1].order, listed[2] and listed[2].order })
+            assert.equal(200, (web:post(1, "/shop/extend", { order = earlier }, browser "window")))
+            assert.is_true(get("orders/" .. earlier, "window").mine)
+            assert.equal(key, get("key", "window").key) -- The link below that ticket needs this key.
+            assert.is_true(get("orders/" .. framed, "window").mine)
+            assert.is_falsy(get("orders/" .. earlier, "frame").mine)
+        end)
+    end)
+
+    describe("the client's address", function()
+        --- Returns the address that the node logs for a failed login with these headers.
+        local function seen(...)
+            local words = { "-u", "root:guess", "-4" }
+            for _, line in ipairs { ... } do table.move({ "-H", line }, 1, 2, #words + 1, words) end
+            assert.equal(401, (web:post(1, "/v1/whoami", {}, table.unpack(words))))
+            return c.nodes[1].process:output():match(".*failed login from (%S+): ")
+        end
+
+        it("is the last hop outside the trusted ranges", function()
+            open('proxies = { "127.0.0.0/31", "10.8.0.0/13", "fd00:8::/29", "::ffff:192.168.0.0/112", "::/8" }', USERS)
+            for hop, trusted in pairs { ["10.8.0.0"] = true, ["10.15.255.255"] = true, ["10.16.0.0"] = false,
+                ["10.7.255.255"] = false, ["::ffff:10.9.0.1"] = true, ["10.9.0.1:4711"] = true, ["192.168.3.4"] = true,
+                ["192.169.0.0"] = false, ["fd00:f::1"] = true, ["[fd00:8::1]:80"] = true, ["fd00:10::1"] = false } do
+                assert.equal(trusted and "203.0.113.9" or hop, seen("X-Forwarded-For: 1.1.1.1, 203.0.113.9, " .. hop))
+            end
+            assert.equal("203.0.113.8", seen("X-Forwarded-For: 203.0.113.8", "X-Forwarded-For: 10.8.0.1"))
+            assert.equal("10.8.0.1", seen "X-Forwarded-For: 203.0.113.8, unknown, 10.8.0.1")
+            assert.equal("2001:db8::7", seen 'Forwarded: for=1.1.1.1, For="[2001:db8::7]:1";proto=https, for=10.8.0.1')
+            assert.equal("203.0.113.7", seen "X-Real-IP: 203.0.113.7")
+            assert.equal("203.0.113.6",
+                seen("Forwarded: for=1.1.1.1", "X-Real-IP: 1.1.1.1", "X-Forwarded-For: 203.0.113.6"))
+        end)
+    end)
+
+    describe("the public URL", function()
+        --- Returns a function that fetches one order's QR code. Equal pictures encode equal URLs.
+        local function tickets()
+            local path = "/shop/orders/" .. c:must(1, "book", "1", "ann", "A1").order .. "/ticket.svg"
+            return function(...)
+                local status, picture = web:get(1, path, "-4", ...)
+                assert.equal(200, status)
+                return picture
+            end
+        end
+
+        it("comes from the forwarding headers of a trusted proxy only", function()
+            open 'proxies = { "127.0.0.9" }, names = { "tickets.example" }'
+            local code = tickets()
+            local function via_proxy(...) return code("--interface", "127.0.0.9", ...) end
+            local public = code("-H", "Host: tickets.example")
+            assert.not_equal(public, code())
+            assert.equal(public, via_proxy("-H", "X-Forwarded-Host: tickets.example"))
+            assert.equal(public, via_proxy("-H", "X-Forwarded-Host: forged.example, tickets.example"))
+            assert.equal(public, via_proxy("-H", 'Forwarded: for=203.0.113.9;host="tickets.example"'))
+            assert.equal(code(), code("-H", "X-Forwarded-Host: tickets.example", "-H", "X-Forwarded-Prefix: /a"))
+            assert.equal(code(), via_proxy("-H", "X-Forwarded-Host: a/b", "-H", "X-Forwarded-Prefix: //other.example"))
+            assert.matches("Path=/a/b;", header("set-cookie", "/", "-4", "--interface", "127.0.0.9",
+                "-H", "X-Forwarded-Prefix: /a/b/"))
+        end)
+
+        it("comes from web.url, whether or not the proxy removes the sub-path", function()
+            open 'proxies = { "127.0.0.1" }'
+            local code = tickets()
+            local public = code("-H", "X-Forwarded-Host: theatre.example", "-H", "X-Forwarded-Proto: https",
+                "-H", "X-Forwarded-Prefix: /tickets")
+            c:stop(1)
+            local profile = files.read(c.config):gsub("proxies = %b{}", 'url = "https://theatre.example/tickets/"')
+            cluster.write(c.config, profile)
+            c:start(1)
+            c:ready()
+            assert.equal(public, code())
+            assert.equal(public, code("-H", "Host: upstream"))
+            assert.equal(public, code("-H", "Host: theatre.example"))
+            assert.equal(421, (web:get(1, "/", "-H", "Host: other.example")))
+            for _, path in ipairs { "/", "/tickets", "/tickets/", "/tickets/events/1", "/events/1/" } do
+                local _, html, headers = web:get(1, path)
+                assert.matches('src="/tickets/page/shop/main.js"', html, 1, true)
+                assert.matches("Path=/tickets;.*Secure", headers["set-cookie"])
+            end
+            assert.equal(404, (web:get(1, "/ticketsshop/settings")))
+            local settings = select(2, web:get(1, "/tickets/shop/settings"))
+            assert.same({ "/tickets/staff", {} }, { settings.staff, settings.nodes })
+            local api = select(2, web:get(1, "/tickets/openapi.json"))
+            assert.equal("https://theatre.example/tickets", api.servers[1].url)
+            assert.equal("/tickets/orders/A", header("location", "/orders/A", "-d", "paid=1"))
+            local hold = { event = "1", seats = { "A2" } }
+            assert.equal(200, (web:post(1, "/shop/hold", hold, "-H", "Origin: https://theatre.example")))
+            assert.equal(403, (web:post(1, "/shop/hold", hold, "-H", "Origin: https://other.example")))
+
+            local batch = {}
+            for i = 1, 1001 do batch[i] = { command = "add-event", arguments = { id = "e" .. i, chart = "1" } } end
+            local key = c:must(1, "key", "create", "spec", "--access", "admin").key
+            web:post(1, "/v1/batch", batch, "-H", "Authorization: Bearer " .. key)
+            local link = header("link", "/v1/events"):match("^<(/tickets/v1/events%?.*)>")
+            assert.equal(2, #select(2, web:get(1, link)))
+        end)
+
+        it("may have a sub-path that is also one of the node's own paths", function()
+            open 'url = "https://theatre.example/shop"'
+            assert.equal("/shop/staff", select(2, web:get(1, "/shop/settings", "-H", "X-Real-IP: 10.0.0.1")).staff)
+            assert.equal("/staff", select(2, web:get(1, "/shop/settings")).staff)
         end)
     end)
 

@@ -1,26 +1,41 @@
---- The shop in a theatre's own site, with the payment at a shop of its own.
+--- The shop embedded in a theatre's own site, with payment at a third site.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
+local nginx = require "spec.page.support.nginx"
 local play = require "spec.page.support.play"
 local process = require "spec.support.process"
 local theatre = require "spec.page.support.theatre"
 
-describe("the page in another site", function()
-    local c, shop, site
+describe("the shop in a frame of another site", function()
+    local c, payments, proxy, env
     setup(function()
-        site = cluster.free_port(2)
-        c = theatre.open { n = 1, web = ('checkout = "http://localhost:%d/", embed = { "http://localhost:%d" }'):format(
-            site + 1, site) }
+        local port = cluster.free_port(2)
+        local url = ("https://tickets.test:%d/tickets"):format(port)
+        env = { SHOP = url, SITE = "https://theatre.test:" .. port }
+        c = theatre.open { n = 1, web = ('url = %q, checkout = "https://pay.test:%d/", embed = { %q }'):format(
+            url, port, env.SITE) }
         theatre.show(c, "1", "The Seagull", "2030-01-15T19:30:00Z", json.encode(theatre.hall()))
-        shop = process.start({ "node", "contrib/example-shop/shop.mjs", tostring(site + 1) },
-            { out = c.dir .. "/shop.log", env = { USHER = "http://localhost:" .. c.web } })
+        env.USHER_KEY = c:must(1, "key", "create", "shop", "--access", "client").key
+        payments = process.start({ "node", "contrib/example-shop/shop.mjs", tostring(port + 1) },
+            { out = c.dir .. "/shop.log",
+                env = { USHER = "http://localhost:" .. c.web, USHER_URL = url, USHER_KEY = env.USHER_KEY } })
+        local certificate, key = nginx.certificate(c.dir)
+        local function site(name, rule)
+            return ("server { listen 127.0.0.1:%d ssl; server_name %s; location / { %s } }"):format(port, name, rule)
+        end
+        proxy = nginx.start(c.dir, port, ("ssl_certificate %s; ssl_certificate_key %s;"):format(certificate, key)
+            .. site("tickets.test", ("proxy_pass http://127.0.0.1:%d;"):format(c.web))
+            .. site("pay.test", ("proxy_pass http://localhost:%d;"):format(port + 1))
+            .. site("theatre.test", ([[default_type text/html; return 200 '<!doctype html><h1>Our theatre</h1>
+                <script src="%s/embed.js"></script><usher-seats event="1"></usher-seats>';]]):format(url)))
     end)
     teardown(function()
-        shop:kill()
+        payments:kill()
+        proxy:kill()
         c:close()
     end)
 
-    it("holds seats in its frame, tells the site, and books once the shop was paid", function()
-        play(c, "buyer/elsewhere", "embed", { env = { SITE_PORT = tostring(site) } })
+    it("holds seats, notifies the site, and still knows the buyer after the payment", function()
+        play(c, "buyer/elsewhere", "embed", { env = env })
     end)
 end)

@@ -8,7 +8,7 @@
 (() => {
     const script = document.currentScript;
     if (!(script instanceof HTMLScriptElement) || customElements.get("usher-seats")) return;
-    const home = new URL(script.src).origin;
+    const home = new URL(".", script.src); // The shop may be under a sub-path.
 
     class UsherSeats extends HTMLElement {
         static observedAttributes = ["event"];
@@ -16,7 +16,7 @@
 
         /** @param {MessageEvent} message */
         #hear = (message) => {
-            if (message.source !== this.#frame.contentWindow || message.origin !== home) return;
+            if (message.source !== this.#frame.contentWindow || message.origin !== home.origin) return;
             const { usher, ...detail } = message.data ?? {};
             if (usher === "height") this.#frame.style.height = `${Math.min(Math.max(Number(detail.height) || 0, 320), 4000)}px`;
             else if (["held", "checkout", "booked"].includes(usher)) {
@@ -38,7 +38,7 @@
 
         attributeChangedCallback() {
             const event = this.getAttribute("event");
-            if (this.isConnected) this.#frame.src = home + (event ? `/events/${encodeURIComponent(event)}` : "/");
+            if (this.isConnected) this.#frame.src = home.href + (event ? `events/${encodeURIComponent(event)}` : "");
         }
     }
     customElements.define("usher-seats", UsherSeats);

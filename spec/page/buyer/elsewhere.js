@@ -1,38 +1,47 @@
-/* The shop in a theatre's own site (embed.js), with the payment at another server (contrib/example-shop). */
+/* The shop in a theatre's own site (embed.js), with payment at another site (contrib/example-shop). */
 "use strict";
 const assert = require("node:assert");
-const { createServer } = require("node:http");
 
-exports.embed = async (/** @type {any} */ { buyer, urls, command }) => {
-    const site = createServer((_, response) => {
-        response.setHeader("Content-Type", "text/html");
-        response.end(`<!doctype html><h1>Our theatre</h1><script src="${urls[0]}/embed.js"></script>
-            <usher-seats event="1"></usher-seats>`);
-    }).listen(Number(process.env.SITE_PORT), "localhost");
-    try {
-        /** @type {import("playwright-core").Page} */
-        const page = await buyer();
-        await page.goto(`http://localhost:${process.env.SITE_PORT}/`);
-        const heard = page.evaluate(() => new Promise((resolve) => {
-            addEventListener("usher-held", (event) => resolve(/** @type {CustomEvent} */ (event).detail));
-        }));
-        const frame = page.frameLocator("usher-seats iframe");
-        await frame.getByRole("gridcell", { name: /^Row D, seat 7,/ }).click();
-        const held = await heard;
-        assert.deepEqual([held.seats, held.price, held.currency], [["D7"], 5050, "EUR"]);
-        await frame.getByRole("button", { name: "Continue" }).click();
-        await frame.getByRole("textbox", { name: "Name" }).fill("Fay");
-        await frame.getByRole("textbox", { name: "E-mail" }).fill("fay@example.com");
-        await frame.getByRole("checkbox").click();
-        await frame.getByRole("button", { name: "Pay €50.50" }).click();
-        await page.getByRole("heading", { name: "€50.50" }).waitFor(); // the whole window is the shop's now
-        await page.getByRole("button", { name: "Pay" }).click();
-        await page.getByText("Booked. Enjoy the show!").waitFor();
-        assert.equal(page.url(), `${urls[0]}/orders/${held.order}`);
-        const order = await command("order", { order: held.order });
-        assert.deepEqual([order.status, order.metadata.name], ["booked", "Fay"]);
-    } finally {
-        site.close();
-        site.closeAllConnections();
-    }
+const { SHOP, SITE } = process.env;
+
+exports.embed = async (/** @type {any} */ { buyer, command }) => {
+    /** @type {import("playwright-core").Page} */
+    const page = await buyer({ ignoreHTTPSErrors: true });
+
+    // This buyer has used the shop outside the frame before, so the browser has two guests.
+    await page.goto(`${SHOP}/events/1`);
+    await page.getByRole("gridcell", { name: /^Row F, seat 10,/ }).click();
+    await page.getByRole("button", { name: "Continue" }).click();
+    await page.waitForURL("**/orders/*");
+    const earlier = page.url();
+
+    await page.goto(SITE);
+    const heard = page.evaluate(() => new Promise((resolve) => {
+        addEventListener("usher-held", (event) => resolve(/** @type {CustomEvent} */ (event).detail));
+    }));
+    const frame = page.frameLocator("usher-seats iframe");
+    const [held] = await Promise.all([heard, frame.getByRole("gridcell", { name: /^Row D, seat 7,/ }).click()]);
+    assert.deepEqual([held.seats, held.price, held.currency], [["D7"], 5050, "EUR"]);
+    await frame.getByRole("button", { name: "Continue" }).click();
+    await frame.getByRole("textbox", { name: "Name" }).fill("Fay");
+    await frame.getByRole("textbox", { name: "E-mail" }).fill("fay@example.com");
+    await frame.getByRole("checkbox").click();
+    await frame.getByRole("button", { name: "Pay €50.50" }).click();
+    await page.getByRole("heading", { name: "€50.50" }).waitFor(); // The payment site has the whole window.
+    const ticket = `${SHOP}/orders/${held.order}`, payment = new URL(page.url());
+    assert.deepEqual([[...payment.searchParams], payment.hash], [[["order", held.order], ["back", ticket]], ""]);
+    await page.getByRole("button", { name: "Pay" }).click();
+    await page.getByText("Booked. Enjoy the show!").waitFor();
+    assert.equal(page.url(), ticket);
+    const order = await command("order", { order: held.order });
+    assert.deepEqual([order.status, order.metadata.name], ["booked", "Fay"]);
+
+    // Some providers return the buyer with a form. That request carries no SameSite=Lax cookie.
+    await page.goto(SITE);
+    await page.setContent(`<form method="post" action="${ticket}"><button name="paid" value="1">Back</button></form>`);
+    await page.getByRole("button").click();
+    await page.getByText("Booked. Enjoy the show!").waitFor();
+
+    await page.goto(earlier);
+    await page.getByRole("button", { name: /^Pay/ }).waitFor();
 };

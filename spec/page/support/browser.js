@@ -22,13 +22,15 @@ function watch(page) {
 
 /** A command of the node's operator: its answer, or the problem. @param {string} word @param {object} [values] */
 async function command(word, values = {}, node = 0) {
+    const key = process.env.USHER_KEY;
     const response = await fetch(`${urls[node]}/v1/${word}`, { method: "POST", body: JSON.stringify(values),
-        headers: { "Content-Type": "application/json" } });
+        headers: { "Content-Type": "application/json", ...key && { Authorization: `Bearer ${key}` } } });
     return response.json();
 }
 
 async function main() {
-    const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium" });
+    const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
+        args: ["--host-resolver-rules=MAP *.test 127.0.0.1", "--no-proxy-server"] }); // Each NAME.test is a site of its own.
     /** Another buyer, with a browser profile of their own. */
     async function buyer({ phone = false, node = 0, ...options } = {}) {
         const context = await browser.newContext({ locale: "en-GB", baseURL: urls[node], hasTouch: phone, isMobile: phone,

@@ -43,13 +43,15 @@ function M.hall()
 end
 
 --- Opens it. `shop`, `web` and `profile` are Lua text for those tables; `n` nodes. The page's files are the source's.
----@param options { n: integer?, shop: string?, web: string?, profile: string?, policy: string? }?
+--- `new` replaces cluster.new.
+---@param options { n: integer?, shop: string?, web: string?, profile: string?, policy: string?, new: function? }?
 function M.open(options)
     options = options or {}
     local n = options.n or 3
     local port, dir = cluster.free_port(n), cluster.directory()
     cluster.write(dir .. "/policy.lua", options.policy or POLICY)
-    local c = cluster.new { n = n, start = false, profile = ([[web = { listen = "localhost:%d", files = "src/page",
+    local new = options.new or cluster.new
+    local c = new { n = n, start = false, profile = ([[web = { listen = "localhost:%d", files = "src/page",
         shop = { name = "The Playhouse", imprint = "The Playhouse, 12 Harbour Street", time_zone = "Europe/London",
             languages = { "en", "de", "fr", "es" }, %s }, %s }, policy = %q, %s]]):format(port, options.shop or "",
         options.web or "", dir .. "/policy.lua", options.profile or "") }

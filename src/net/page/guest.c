@@ -43,22 +43,47 @@ bool guest_read(struct span token, struct guest *out)
     return well;
 }
 
-bool guest_of_cookies(struct span cookies, struct guest *out)
+/* Finds the next cookie that starts with `name`, which includes the equals sign, and advances
+ * *cookies past it. */
+static bool next_cookie(struct span *cookies, const char *name, struct span *value)
 {
-    static const char name[] = GUEST_COOKIE "=";
-    const char *p = cookies.data, *end = p + cookies.len;
-    while (p < end) {
-        const char *semicolon = memchr(p, ';', (size_t)(end - p));
+    size_t name_len = strlen(name);
+    while (cookies->len > 0) {
+        const char *p = cookies->data, *end = p + cookies->len;
+        const char *semicolon = memchr(p, ';', cookies->len);
         const char *next = semicolon != NULL ? semicolon : end;
+        *cookies = semicolon != NULL ? span_make(next + 1, (size_t)(end - next) - 1) : SPAN_EMPTY;
         while (p < next && *p == ' ') {
             p++;
         }
-        size_t n = (size_t)(next - p);
-        if (n > sizeof name - 1 && memcmp(p, name, sizeof name - 1) == 0 &&
-            guest_read(span_make(p + sizeof name - 1, n - (sizeof name - 1)), out)) {
+        if ((size_t)(next - p) > name_len && memcmp(p, name, name_len) == 0) {
+            *value = span_make(p + name_len, (size_t)(next - p) - name_len);
             return true;
         }
-        p = next + 1;
     }
     return false;
+}
+
+bool guest_of_cookies(struct span cookies, struct guest *out)
+{
+    struct span token;
+    while (next_cookie(&cookies, GUEST_COOKIE "=", &token)) {
+        if (guest_read(token, out)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+size_t guest_earlier_of_cookies(struct span cookies, struct guest out[EARLIER_GUESTS_MAX])
+{
+    struct span tokens = SPAN_EMPTY;
+    size_t count = 0;
+    (void)next_cookie(&cookies, EARLIER_GUESTS_COOKIE "=", &tokens);
+    for (size_t at = 0; count < EARLIER_GUESTS_MAX && at + GUEST_TOKEN_DIGITS <= tokens.len &&
+                        guest_read(span_make(tokens.data + at, GUEST_TOKEN_DIGITS), &out[count]);
+         at += GUEST_TOKEN_DIGITS + 1) {
+        count++;
+    }
+    return count;
 }

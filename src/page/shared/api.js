@@ -1,5 +1,6 @@
 /* Asking the node. Every answer of the page's server is JSON; what it refuses becomes a Problem, with the
  * words for people and the seats that may be had instead. */
+import { publicPath } from "./paths.js";
 
 /** What the server said no to (RFC 9457), or `code` OFFLINE when nobody answered. */
 export class Problem extends Error {
@@ -52,8 +53,8 @@ const watchers = new Set();
  * @param {(trying: boolean) => void} watcher */
 export function onTrouble(watcher) { watchers.add(watcher); }
 
-/** @param {boolean} trying */
-function tell(trying) { for (const watcher of watchers) watcher(trying); }
+/** Reports to the watchers whether the node is unreachable. @param {boolean} trying */
+export function setTrouble(trying) { for (const watcher of watchers) watcher(trying); }
 
 /** A word that no other request has, for `key`. */
 export function newKey() {
@@ -63,15 +64,15 @@ export function newKey() {
 
 /** @param {string} method @param {string} path @param {RequestInit} init */
 async function once(method, path, init) {
-    let response;
+    let response, text;
     try {
-        response = await fetch(path, { method, ...init });
+        response = await fetch(publicPath(path), { method, ...init });
+        text = await response.text();
     } catch (error) {
         if (init.signal?.aborted) throw error;
         throw new Problem({ code: "OFFLINE", detail: "no answer" });
     }
     setClock(response.headers.get("Date"));
-    const text = await response.text().catch(() => "");
     /** @type {any} */
     let answer = null;
     try {
@@ -101,12 +102,13 @@ export async function request(method, path, body, options = {}) {
     for (let tried = 0; ; tried++) {
         try {
             const answer = await once(method, path, init);
-            if (tried > 0) tell(false);
+            if (tried > 0) setTrouble(false);
             return answer;
         } catch (error) {
             const again = error instanceof Problem && PASSING.has(error.code) && options.patient !== false;
+            if (!again && tried > 0 && error instanceof Problem) setTrouble(false);
             if (!again || tried === PAUSES_MS.length) throw error;
-            tell(true);
+            setTrouble(true);
             await new Promise((resolve) => { setTimeout(resolve, PAUSES_MS[tried]); });
         }
     }

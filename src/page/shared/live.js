@@ -1,27 +1,40 @@
-/* An event's changes as they happen. A browser has six connections to a host for all its tabs, so the stream is
- * closed while the page is hidden, and goes on behind what it told last. */
+/* Follows the changes of an event. A browser has six connections to a host for all its tabs, so the stream is closed while
+ * the page is hidden and resumes after the last index.
+ *
+ * A stream can fail without an error: a proxy may buffer it, or its node may hang. An idle stream therefore carries
+ * heartbeats, and a silent one is reopened. As long as no stream delivers anything, the seats are polled. */
+import { Problem, request, setTrouble } from "./api.js";
+import { publicPath } from "./paths.js";
 
 /** A seat's new status; or `count` places of an area that went from `was` to `status`.
  * @typedef {{ seat?: string, area?: string, status: string, count?: number, was?: string }} Change */
 
-const PAUSE_MS = 3000;
+const OPEN_MS = 4000; // A node sends the headers within 3 s.
+const SILENCE_MS = 13000; // Two heartbeats are missing by then.
+const POLL_MS = 15000;
+const PAUSE_MS = 1000; // Up to twice as much is added at random, so that browsers do not all reconnect at once.
 
-/** Follows an event's stream until close().
- * @param {string} path such as "/shop/events/1/stream"
+/** Follows an event until close().
+ * @param {string} path the event's path, such as "/shop/events/1"
  * @param {number} after the `index` of the state that is shown
- * @param {{ changed(changes: Change[], index: number): void, replaced(seats: any): void, removed?(): void,
- *           live?(yes: boolean): void }} on `live` tells whether the stream stands
+ * @param {{ changed(changes: Change[], index: number): void, replaced(seats: any): void, removed?(): void }} on
  * @returns {{ close(): void }} */
 export function follow(path, after, on) {
-    /** @type {EventSource|null} */
-    let source = null;
+    /** @type {EventSource|undefined} */
+    let source;
+    /** @type {AbortController|undefined} */
+    let poll;
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
-    let index = after, closed = false;
+    let index = after, delivered = false;
 
-    /** @param {MessageEvent<string>} message */
-    function take(message) {
-        const data = JSON.parse(message.data);
+    /** Replaces the pending step. @param {number} ms @param {() => void} step */
+    function schedule(ms, step) {
+        clearTimeout(timer);
+        timer = setTimeout(step, ms);
+    }
+    /** @param {any} data a message of the stream, or the response of `seats` */
+    function apply(data) {
         if (data.index) index = data.index;
         if (data.removed) {
             close();
@@ -29,32 +42,46 @@ export function follow(path, after, on) {
         } else if (data.changes) on.changed(data.changes, index);
         else if (data.taken) on.replaced(data);
     }
+    /** @param {MessageEvent<string>} message */
+    function receive(message) {
+        if (!delivered) setTrouble(false);
+        delivered = true;
+        schedule(SILENCE_MS, recover);
+        apply(JSON.parse(message.data));
+    }
     function open() {
-        clearTimeout(timer);
-        if (closed || source || document.hidden) return;
-        source = new EventSource(`${path}?after=${index}`);
-        source.onmessage = take;
-        source.onopen = () => on.live?.(true);
-        source.onerror = () => { // it would come back by itself, though not after an answer that is an error
-            stop();
-            on.live?.(false);
-            timer = setTimeout(open, PAUSE_MS);
-        };
+        stop();
+        if (document.hidden) return;
+        source = new EventSource(publicPath(`${path}/stream?after=${index}&heartbeat=true`));
+        source.onopen = () => schedule(SILENCE_MS, recover);
+        source.onmessage = receive;
+        source.addEventListener("heartbeat", receive);
+        source.onerror = recover; // EventSource itself would not reconnect after a status such as 503.
+        schedule(OPEN_MS, recover);
+    }
+    async function recover() {
+        const stale = !delivered;
+        stop();
+        const { signal } = poll = new AbortController();
+        if (stale) {
+            schedule(POLL_MS, open);
+            const data = await request("GET", `${path}/seats?min_index=${index}`, undefined, { signal })
+                .catch((error) => ({ removed: error instanceof Problem && error.code === "NOTFOUND" }));
+            if (!signal.aborted) apply(data);
+        }
+        if (!signal.aborted) schedule(PAUSE_MS * (1 + 2 * Math.random()), open);
     }
     function stop() {
+        clearTimeout(timer);
         source?.close();
-        source = null;
-    }
-    function seen() {
-        if (document.hidden) stop(); else open();
+        poll?.abort();
+        delivered = false;
     }
     function close() {
-        closed = true;
-        clearTimeout(timer);
         stop();
-        document.removeEventListener("visibilitychange", seen);
+        document.removeEventListener("visibilitychange", open);
     }
-    document.addEventListener("visibilitychange", seen);
+    document.addEventListener("visibilitychange", open);
     open();
     return { close };
 }

@@ -1,5 +1,6 @@
 /* The page's words, in the reader's language. A language is a module with an object of texts; English is what
  * others lack. `{name}` in a text is replaced; a text that depends on `count` has a form for each: one, other, ... */
+import { browserStore } from "./storage.js";
 
 /** @typedef {string|Record<string, string>} Text */
 /** @typedef {Record<string, Text>} Words */
@@ -13,7 +14,7 @@ const KEPT = "usher-language";
 
 /** @param {string[]} offered */
 function choose(offered) {
-    const wanted = [localStorage.getItem(KEPT) ?? "", ...navigator.languages];
+    const wanted = [browserStore.getItem(KEPT) ?? "", ...navigator.languages];
     for (const one of wanted) {
         const found = offered.find((code) => one.toLowerCase().split("-")[0] === code);
         if (found) return found;
@@ -46,7 +47,7 @@ export function locale() {
 /** Reads the page in another language from now on.
  * @param {string} one */
 export function changeLanguage(one) {
-    localStorage.setItem(KEPT, one);
+    browserStore.setItem(KEPT, one);
     location.reload();
 }
 

@@ -2,6 +2,7 @@
 import { onTrouble } from "../shared/api.js";
 import { h, put } from "../shared/dom.js";
 import { changeLanguage, language, say } from "../shared/text.js";
+import { publicPath } from "../shared/paths.js";
 import { ownLink } from "./order/own_link.js";
 
 /** Does another site show the page, by embed.js? */
@@ -15,9 +16,10 @@ export function tellSite(type, detail = {}) {
 /** @param {import("./main.js").Settings} settings */
 function header(settings) {
     const name = settings.name || "Usher";
+    const logo = settings.logo?.startsWith("/page/") ? publicPath(settings.logo) : settings.logo;
     return h("header", { class: "site-header" },
-        h("a", { class: "site-name", href: "/" },
-            settings.logo ? h("img", { src: settings.logo, alt: name, height: 32 }) : name));
+        h("a", { class: "site-name", href: publicPath("/") },
+            logo ? h("img", { src: logo, alt: name, height: 32 }) : name));
 }
 
 /** @param {import("./main.js").Settings} settings */

@@ -4,6 +4,7 @@ import { fill, h } from "../shared/dom.js";
 import { money } from "../shared/money.js";
 import { say } from "../shared/text.js";
 import { startOf } from "../shared/time.js";
+import { publicPath } from "../shared/paths.js";
 import { freeOf, isOver, timeOf, titleOf } from "./what.js";
 
 /** @typedef {import("./what.js").ShopEvent} ShopEvent */
@@ -28,7 +29,7 @@ function leftOf(event) {
 /** @param {ShopEvent} event */
 function entry(event) {
     const price = h("span", { class: "from" }, "\u00a0");
-    const item = h("li", null, h("a", { class: "event", href: `/events/${encodeURIComponent(event.event)}` },
+    const item = h("li", null, h("a", { class: "event", href: publicPath(`/events/${encodeURIComponent(event.event)}`) },
         dayOf(event),
         h("span", { class: "event-name" }, h("strong", null, titleOf(event)),
             h("span", { class: "soft" }, [timeOf(event, { hour: "numeric", minute: "2-digit" }),
@@ -69,7 +70,7 @@ function ownOrders(orders, events) {
         h("ul", { class: "own-list" }, live.map((order) => {
             const event = events.find((one) => one.event === order.seats[0]?.event);
             const count = order.seats.reduce((sum, seat) => sum + (seat.count ?? 1), 0);
-            return h("li", null, h("a", { class: "button", href: `/orders/${encodeURIComponent(order.order)}` },
+            return h("li", null, h("a", { class: "button", href: publicPath(`/orders/${encodeURIComponent(order.order)}`) },
                 h("strong", null, event ? titleOf(event) : order.order), " ",
                 h("span", { class: "soft" }, say(order.status === "held" ? "held-for-you" : "tickets-count", { count }))));
         })));

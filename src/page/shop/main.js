@@ -3,6 +3,7 @@
 import { Problem, request } from "../shared/api.js";
 import { h } from "../shared/dom.js";
 import { say, speak } from "../shared/text.js";
+import { nodePath, publicPath } from "../shared/paths.js";
 import { showEvent } from "./event/event.js";
 import { frame } from "./frame.js";
 import { showList } from "./list.js";
@@ -15,7 +16,7 @@ import { setZone } from "./what.js";
 
 /** @param {HTMLElement} main @param {Settings} settings */
 async function show(main, settings) {
-    const [, room, id] = location.pathname.split("/").map(decodeURIComponent);
+    const [, room, id] = nodePath().split("/").map(decodeURIComponent);
     if (room === "events" && id) await showEvent(main, settings, id);
     else if (room === "orders" && id) await showOrder(main, settings, id);
     else await showList(main, settings);
@@ -30,7 +31,7 @@ function showFault(main, error) {
         h("p", { class: "soft" }, say(gone ? "gone-text" : "fault-text")),
         h("div", { class: "line" }, gone ? null : h("button", { class: "primary", onclick: () => location.reload() },
             say("again")),
-            h("a", { class: "button", href: "/" }, say("all-events")))));
+            h("a", { class: "button", href: publicPath("/") }, say("all-events")))));
 }
 
 async function start() {

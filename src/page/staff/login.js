@@ -3,6 +3,8 @@
  * door the next morning. */
 import { request, setLogin } from "../shared/api.js";
 import { h } from "../shared/dom.js";
+import { publicPath } from "../shared/paths.js";
+import { browserStore, tabStore } from "../shared/storage.js";
 
 /** @typedef {{ name: string, access: "public"|"client"|"operator"|"admin", roles: string[] }} User */
 /** What a phone at the door keeps: a ticket's link opens a new tab, which knows nothing of this one.
@@ -13,10 +15,10 @@ const KEPT = "usher-staff", DUTY = "usher-door";
 /** @returns {Duty|null} */
 export function readDuty() {
     try {
-        const duty = JSON.parse(localStorage.getItem(DUTY) ?? "null");
+        const duty = JSON.parse(browserStore.getItem(DUTY) ?? "null");
         if (duty?.until > Date.now()) return duty;
     } catch { /* of another version */ }
-    localStorage.removeItem(DUTY);
+    browserStore.removeItem(DUTY);
     return null;
 }
 
@@ -24,15 +26,15 @@ export function readDuty() {
 export function writeDuty(duty) {
     const until = new Date();
     until.setHours(until.getHours() < 5 ? 5 : 29, 0, 0, 0);
-    if (duty) localStorage.setItem(DUTY, JSON.stringify({ ...duty, login: sessionStorage.getItem(KEPT),
+    if (duty) browserStore.setItem(DUTY, JSON.stringify({ ...duty, login: tabStore.getItem(KEPT),
         until: until.getTime() }));
-    else localStorage.removeItem(DUTY);
+    else browserStore.removeItem(DUTY);
 }
 
 export function logOut() {
-    sessionStorage.removeItem(KEPT);
+    tabStore.removeItem(KEPT);
     writeDuty(null);
-    location.assign("/staff");
+    location.assign(publicPath("/staff"));
 }
 
 /** @param {string} name @param {string} secret */
@@ -45,7 +47,7 @@ function headerOf(name, secret) {
 /** Asked apart from all else: a browser would open a login window of its own at a refusal.
  * @param {string} login @returns {Promise<User|string>} who it is, or what is wrong */
 async function tryLogin(login) {
-    const response = await fetch("/v1/whoami", { method: "POST", body: "{}", credentials: "omit",
+    const response = await fetch(publicPath("/v1/whoami"), { method: "POST", body: "{}", credentials: "omit",
         headers: { "Content-Type": "application/json", Authorization: login } }).catch(() => null);
     if (!response) return "No answer from the server. Is this device on the theatre's network?";
     if (response.status === 401) return "This name and password do not belong together.";
@@ -59,11 +61,11 @@ const staffMay = (user) => user.access === "operator" || user.access === "admin"
 
 /** Who is logged in; null: nobody who may see this page. @returns {Promise<User|null>} */
 export async function currentUser() {
-    const login = sessionStorage.getItem(KEPT) ?? readDuty()?.login ?? null;
+    const login = tabStore.getItem(KEPT) ?? readDuty()?.login ?? null;
     if (login) {
         const user = await tryLogin(login);
         if (typeof user === "object") {
-            sessionStorage.setItem(KEPT, login);
+            tabStore.setItem(KEPT, login);
             setLogin(login);
             return user;
         }
@@ -94,7 +96,7 @@ export function loginForm(theatre) {
             secret.select();
             return;
         }
-        sessionStorage.setItem(KEPT, login);
+        tabStore.setItem(KEPT, login);
         location.reload();
     }
     return h("main", { class: "login" }, h("form", { class: "card stack", onsubmit: submit },

@@ -2,6 +2,7 @@
 import { onTrouble, request } from "../shared/api.js";
 import { announce, fill, h } from "../shared/dom.js";
 import { speak } from "../shared/text.js";
+import { nodePath, publicPath } from "../shared/paths.js";
 import { setZone } from "./data/words.js";
 import { currentUser, logOut, loginForm } from "./login.js";
 import { go } from "./parts/go.js";
@@ -16,7 +17,7 @@ import { problemBox } from "./parts/problem.js";
 
 /** @type {[RegExp, () => Promise<ViewModule>][]} */
 const ROUTES = [
-    [/^\/staff\/?$/, () => import("./views/today.js")],
+    [/^\/staff$/, () => import("./views/today.js")],
     [/^\/staff\/events\/([^/]+)$/, () => import("./counter/counter.js")],
     [/^\/staff\/events\/([^/]+)\/list$/, () => import("./views/door_list.js")],
     [/^\/staff\/events\/([^/]+)\/waiting$/, () => import("./views/waiting.js")],
@@ -41,7 +42,7 @@ let turn = 0;
 /** @param {User} user @param {string} theatre */
 function bar(user, theatre) {
     const links = PLACES.filter(([, , admin]) => !admin || user.access === "admin")
-        .map(([href, name]) => h("a", { href }, name));
+        .map(([href, name]) => h("a", { href: publicPath(href) }, name));
     const who = user.name && h("button", { class: "quiet", onclick: logOut }, `Log out ${user.name}`);
     const trouble = h("p", { class: "trouble", role: "status", hidden: true }, "No answer yet. Trying again …");
     onTrouble((trying) => { trouble.hidden = !trying; });
@@ -50,13 +51,13 @@ function bar(user, theatre) {
 }
 
 function markPlace() {
-    const { pathname } = location;
+    const pathname = nodePath();
     let best = "";
     for (const [href] of PLACES) {
         if ((pathname === href || pathname.startsWith(`${href}/`)) && href.length > best.length) best = href;
     }
     for (const link of document.querySelectorAll(".bar nav a")) {
-        if (link.getAttribute("href") !== best) link.removeAttribute("aria-current");
+        if (link.getAttribute("href") !== publicPath(best)) link.removeAttribute("aria-current");
         else {
             link.setAttribute("aria-current", "page");
             link.scrollIntoView({ inline: "center", block: "nearest" });
@@ -67,14 +68,14 @@ function markPlace() {
 /** @param {User} user @param {string} theatre @returns {Promise<View>} */
 async function viewHere(user, theatre) {
     for (const [pattern, load] of ROUTES) {
-        const found = pattern.exec(location.pathname);
+        const found = pattern.exec(nodePath());
         if (!found) continue;
         const params = found.slice(1).map((part) => part && decodeURIComponent(part));
         const view = await load();
         return view.open({ params, query: new URLSearchParams(location.search), user, theatre });
     }
     return { title: "Not found", element: h("div", { class: "stack" }, h("h1", null, "There is no such page"),
-        h("p", null, h("a", { href: "/staff" }, "To the events"))) };
+        h("p", null, h("a", { href: publicPath("/staff") }, "To the events"))) };
 }
 
 /** @param {User} user @param {string} theatre @param {boolean} first */
@@ -88,7 +89,7 @@ async function show(user, theatre, first) {
         view = await viewHere(user, theatre);
     } catch (error) {
         view = { title: "Refused", element: h("div", { class: "stack" }, problemBox(error),
-            h("p", null, h("a", { href: "/staff" }, "To the events"))) };
+            h("p", null, h("a", { href: publicPath("/staff") }, "To the events"))) };
     }
     if (mine !== turn) {
         view.close?.();
@@ -110,7 +111,7 @@ async function show(user, theatre, first) {
 function follow(event) {
     const link = event.target instanceof Element ? event.target.closest("a") : null;
     if (!link || event.defaultPrevented || event.button !== 0 || event.ctrlKey || event.metaKey || event.shiftKey
-        || link.target || link.origin !== location.origin || !link.pathname.startsWith("/staff") || link.hash) return;
+        || link.target || link.origin !== location.origin || link.hash || !nodePath(link.pathname).startsWith("/staff")) return;
     event.preventDefault();
     go(link.pathname + link.search);
 }

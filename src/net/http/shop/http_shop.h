@@ -29,6 +29,10 @@ struct shop_row {
 struct shop_visit {
     const struct shop_row *row;
     struct guest guest;
+    struct guest earlier[EARLIER_GUESTS_MAX]; /* of the same browser, the most recent first */
+    size_t earlier_count;
+    size_t unlisted; /* earlier guests whose orders shop_orders() has yet to read */
+
     bool known;          /* it came with its token */
     uint8_t address[16]; /* where the guest is, not a proxy */
     struct buf part;     /* the id in the address, decoded */
@@ -48,8 +52,12 @@ struct shop_visit {
 bool shop_is_open(const struct http *h);
 bool shop_begin(struct http_exchange *x); /* makes x->shop. False: it was answered */
 bool shop_may_name(const struct shop_row *row, struct span argument);
-/* Sends the guest's cookie. */
-void shop_put_cookie(struct http_exchange *x, const struct guest *g, bool framed);
+void shop_put_cookies(struct http_exchange *x); /* sets or renews them */
+/* Returns the current or earlier guest of this browser that has this customer ID, or NULL. */
+const struct guest *shop_find_guest(const struct shop_visit *v, const char *customer);
+/* Makes `g` the browser's guest, keeps the current one as an earlier guest, and sets the cookies.
+ */
+void shop_switch_guest(struct http_exchange *x, struct guest g);
 void shop_ask(struct http_exchange *x, exchange_answer_fn answered); /* x->words, as this guest */
 void shop_ask_order(struct http_exchange *x, struct span order, exchange_answer_fn answered);
 

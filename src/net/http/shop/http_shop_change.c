@@ -142,7 +142,7 @@ static void change_answered(struct http_exchange *x, const struct answer *a)
     shop_settle(x, is_order ? &order : NULL, a->code == 0);
     shop_tell_limits(x, QUOTA_CHANGES, v->has_code ? QUOTA_CODES : QUOTA_SEATS);
     if (!v->known || is_order) { /* The cookie must last as long as the newest ticket. */
-        shop_put_cookie(x, &v->guest, false);
+        shop_put_cookies(x);
     }
     if (a->code != 0) {
         answer_problem(x, problem_status(a->error, v->key_len > 0), a->error, a->fields);
@@ -173,8 +173,7 @@ static void owner_answered(struct http_exchange *x, const struct answer *a)
     struct shop_visit *v = x->shop;
     if (a->code != 0) {
         answer_problem(x, 0, a->error, a->fields);
-    } else if (!shown_order_read(a->json, &v->own) ||
-               strcmp(v->own.customer, v->guest.customer) != 0) {
+    } else if (!shown_order_read(a->json, &v->own) || shop_find_guest(v, v->own.customer) == NULL) {
         answer_fail(x, 403, ERR_NOPERM, "open the buyer's own link, which ends with # and a key",
                     "this order is another guest's");
     } else if (strcmp(v->row->command, "set-order") == 0 && !v->own.held) {

@@ -81,7 +81,7 @@ void shop_settings(struct http_exchange *x)
     put_others(&b, x);
     buf_put_u8(&b, '}');
     if (!x->shop->known) {
-        shop_put_cookie(x, &x->shop->guest, false);
+        shop_put_cookies(x);
     }
     answer_json(x, buf_span(&b));
     buf_free(&b);
@@ -127,8 +127,9 @@ void shop_read(struct http_exchange *x) { ask_row(x, read_answered); }
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
 
-/* Whether an element of a list has one of these states, or is the mark that the list goes on. */
-static bool is_offered(struct span element, const char *const *states)
+/* Returns whether an element of a list has one of these states. With `paged`, the marker of a
+ * truncated list also counts. */
+static bool is_offered(struct span element, const char *const *states, bool paged)
 {
     struct json_scan s;
     struct span raw;
@@ -137,7 +138,7 @@ static bool is_offered(struct span element, const char *const *states)
     enum json_token token = json_next(&s);
     while (token == JSON_OBJECT && json_next(&s) == JSON_KEY) {
         bool status = span_is(s.text, "status");
-        offered = span_is(s.text, "more");
+        offered = paged && span_is(s.text, "more");
         const char *from = s.p;
         token = json_next(&s);
         for (const char *const *one = states; status && *one != NULL; one++) {
@@ -152,11 +153,11 @@ static bool is_offered(struct span element, const char *const *states)
     return offered;
 }
 
-static void put_offered(struct buf *out, struct span list, const char *const *states)
+/* Appends the offered elements of `list` to the open JSON array in `out`. */
+static void put_offered(struct buf *out, struct span list, const char *const *states, bool paged)
 {
     struct json_scan s;
     json_scan_init(&s, list);
-    buf_put_u8(out, '[');
     if (json_next(&s) == JSON_LIST) {
         const char *from = s.p;
         for (enum json_token token = json_next(&s); token == JSON_OBJECT; token = json_next(&s)) {
@@ -165,29 +166,29 @@ static void put_offered(struct buf *out, struct span list, const char *const *st
             if (!json_skip(&s, token, from, &raw)) {
                 break;
             }
-            if (is_offered(raw, states)) {
+            if (is_offered(raw, states, paged)) {
                 json_put_comma(out);
                 buf_put(out, raw.data, raw.len);
             }
             from = s.p;
         }
     }
-    buf_put_u8(out, ']');
     json_scan_free(&s);
 }
 
+/* Completes the array that is open in x->shop->body and sends it. */
 static void answer_list(struct http_exchange *x, const struct answer *a, const char *const *states)
 {
-    struct buf list = BUF_INIT;
+    struct buf *list = &x->shop->body;
     struct answer page = paging_answer(x, a);
     a = &page;
     if (a->code != 0) {
         answer_problem(x, 0, a->error, a->fields);
         return;
     }
-    put_offered(&list, a->json, states);
-    answer_read(x, buf_span(&list), a->json, a->index);
-    buf_free(&list);
+    put_offered(list, a->json, states, true);
+    buf_put_u8(list, ']');
+    answer_read(x, buf_span(list), a->json, a->index);
 }
 
 /* ---- Events --------------------------------------------------------------------------------- */
@@ -198,7 +199,11 @@ static void events_answered(struct http_exchange *x, const struct answer *a)
     answer_list(x, a, open);
 }
 
-void shop_events(struct http_exchange *x) { ask_row(x, events_answered); }
+void shop_events(struct http_exchange *x)
+{
+    buf_put_u8(&x->shop->body, '[');
+    ask_row(x, events_answered);
+}
 
 /* A member with an object of another answer, whose index says nothing here. */
 static void put_prices(struct buf *b, struct span json)
@@ -267,22 +272,57 @@ static void order_answered(struct http_exchange *x, const struct answer *a)
         answer_problem(x, 0, a->error, a->fields);
         return;
     }
-    bool mine =
-        shown_order_read(a->json, &order) && strcmp(order.customer, x->shop->guest.customer) == 0;
-    shown_order_put(&json, a->json, mine);
+    const struct guest *owner =
+        shown_order_read(a->json, &order) ? shop_find_guest(x->shop, order.customer) : NULL;
+    if (owner != NULL && owner != &x->shop->guest) {
+        shop_switch_guest(x, *owner); /* /shop/key has to return the key of the order on display. */
+    }
+    shown_order_put(&json, a->json, owner != NULL);
     answer_json(x, buf_span(&json));
     buf_free(&json);
 }
 
-/* What a guest has given back, or let go, is nothing to look at; what the venue has cancelled is.
- */
+/* A guest does not see released or expired orders, but does see those that the venue cancelled. */
+static const char *const listed_states[] = { "held", "booked", "cancelled", NULL };
+
 static void orders_answered(struct http_exchange *x, const struct answer *a)
 {
-    static const char *const shown[] = { "held", "booked", "cancelled", NULL };
-    answer_list(x, a, shown);
+    answer_list(x, a, listed_states);
 }
 
-void shop_orders(struct http_exchange *x) { ask_row(x, orders_answered); }
+static void list_next_guest(struct http_exchange *x);
+
+static void earlier_orders_answered(struct http_exchange *x, const struct answer *a)
+{
+    if (a->code != 0) {
+        answer_problem(x, 0, a->error, a->fields);
+        return;
+    }
+    put_offered(&x->shop->body, a->json, listed_states, false);
+    list_next_guest(x);
+}
+
+static void list_next_guest(struct http_exchange *x)
+{
+    struct shop_visit *v = x->shop;
+    word_list_clear(&x->words);
+    if (v->unlisted == 0) {
+        ask_row(x, orders_answered);
+        return;
+    }
+    word_put(&x->words, span_of("orders"));
+    word_put(&x->words, span_of("--customer"));
+    word_put(&x->words, span_of(v->earlier[--v->unlisted].customer));
+    shop_ask(x, earlier_orders_answered);
+}
+
+/* A request without a query is for the first page, which begins with the earlier guests' orders. */
+void shop_orders(struct http_exchange *x)
+{
+    x->shop->unlisted = x->in.query.len == 0 ? x->shop->earlier_count : 0;
+    buf_put_u8(&x->shop->body, '[');
+    list_next_guest(x);
+}
 
 void shop_order(struct http_exchange *x) { ask_row(x, order_answered); }
 
@@ -319,7 +359,7 @@ void shop_tell_key(struct http_exchange *x)
     struct buf json = BUF_INIT;
     put_privacy(x);
     if (!x->shop->known) {
-        shop_put_cookie(x, &x->shop->guest, false);
+        shop_put_cookies(x);
     }
     buf_printf(&json, "{\"key\":\"%s\"}", x->shop->guest.token);
     answer_json(x, buf_span(&json));
@@ -343,7 +383,7 @@ void shop_take_key(struct http_exchange *x)
     json_scan_free(&s);
     put_privacy(x);
     if (well) {
-        shop_put_cookie(x, &g, false);
+        shop_switch_guest(x, g);
         answer_json(x, span_of("{\"key\":true}"));
     } else {
         answer_fail(x, 400, ERR_BADARG, "it stands behind # in the buyer's link",

@@ -17,16 +17,57 @@ bool shop_is_open(const struct http *h)
 }
 
 /* In a frame of another site, browsers keep only a partitioned cookie, which has to be Secure. */
-void shop_put_cookie(struct http_exchange *x, const struct guest *g, bool framed)
+static void put_cookie(struct http_exchange *x, const char *name, const char *value, bool framed)
 {
     struct span prefix = proxy_prefix(x);
-    answer_header(
-        x, "Set-Cookie", GUEST_COOKIE "=%s; Path=%.*s; Max-Age=%d; HttpOnly%s; SameSite=%s",
-        g->token, SPAN_ARG(prefix.len > 0 ? prefix : span_of("/")), COOKIE_S,
-        framed || proxy_secure(x) ? "; Secure" : "", framed ? "None; Partitioned" : "Lax");
+    answer_header(x, "Set-Cookie", "%s=%s; Path=%.*s; Max-Age=%d; HttpOnly%s; SameSite=%s", name,
+                  value, SPAN_ARG(prefix.len > 0 ? prefix : span_of("/")), COOKIE_S,
+                  framed || proxy_secure(x) ? "; Secure" : "",
+                  framed ? "None; Partitioned" : "Lax");
     if (x->cache == CACHE_SHARED) {
         x->cache = CACHE_PRIVATE;
     }
+}
+
+void shop_put_cookies(struct http_exchange *x)
+{
+    const struct shop_visit *v = x->shop;
+    char tokens[EARLIER_GUESTS_MAX * (GUEST_TOKEN_DIGITS + 1)];
+    for (size_t i = 0; i < v->earlier_count; i++) {
+        char *token = tokens + i * (GUEST_TOKEN_DIGITS + 1);
+        memcpy(token, v->earlier[i].token, GUEST_TOKEN_DIGITS);
+        token[GUEST_TOKEN_DIGITS] = i + 1 < v->earlier_count ? '.' : 0;
+    }
+    if (v->earlier_count > 0) {
+        put_cookie(x, EARLIER_GUESTS_COOKIE, tokens, false);
+    }
+    put_cookie(x, GUEST_COOKIE, v->guest.token, false);
+}
+
+const struct guest *shop_find_guest(const struct shop_visit *v, const char *customer)
+{
+    const struct guest *g = &v->guest;
+    for (size_t i = 0; strcmp(g->customer, customer) != 0; i++) {
+        if (i == v->earlier_count) {
+            return NULL;
+        }
+        g = &v->earlier[i];
+    }
+    return g;
+}
+
+void shop_switch_guest(struct http_exchange *x, struct guest g)
+{
+    struct shop_visit *v = x->shop;
+    const struct guest *found = shop_find_guest(v, g.customer);
+    if (v->known && found != &v->guest) {
+        v->earlier_count += found == NULL && v->earlier_count < EARLIER_GUESTS_MAX;
+        size_t replaced = found != NULL ? (size_t)(found - v->earlier) : v->earlier_count - 1;
+        memmove(v->earlier + 1, v->earlier, replaced * sizeof g);
+        v->earlier[0] = v->guest;
+    }
+    v->guest = g;
+    shop_put_cookies(x);
 }
 
 static bool has_cookie(const struct http_exchange *x, struct guest *out)
@@ -55,7 +96,7 @@ void shop_welcome(struct http_exchange *x)
         guest_new(x->conn->server->o.env, &g);
     }
     if (!known || framed) {
-        shop_put_cookie(x, &g, framed);
+        put_cookie(x, GUEST_COOKIE, g.token, framed);
     }
 }
 
@@ -75,6 +116,12 @@ bool shop_begin(struct http_exchange *x)
     x->shop->known = has_cookie(x, &x->shop->guest);
     if (!x->shop->known) {
         guest_new(h->o.env, &x->shop->guest);
+    }
+    struct span cookies;
+    for (size_t i = 0; x->shop->known && x->shop->earlier_count == 0 &&
+                       (cookies = http_request_field(&x->in, "cookie", i)).data != NULL;
+         i++) {
+        x->shop->earlier_count = guest_earlier_of_cookies(cookies, x->shop->earlier);
     }
     proxy_client(x, x->shop->address);
     return true;

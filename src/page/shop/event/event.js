@@ -5,6 +5,7 @@ import { follow } from "../../shared/live.js";
 import { money } from "../../shared/money.js";
 import { createSeatMap } from "../../shared/seat_map.js";
 import { say } from "../../shared/text.js";
+import { publicPath } from "../../shared/paths.js";
 import { tellSite } from "../frame.js";
 import { rememberOrder } from "../order/own_link.js";
 import { categoryName, describeSeat, freeOf, isOver, placeName, priceOf, timeOf, titleOf, typesOf } from "../what.js";
@@ -101,7 +102,7 @@ export async function showEvent(main, settings, id) {
     const panel = createPanel({ basket, prices, nameOf, categoryOf,
         isAccessible: (label) => map.seats.get(label)?.accessible ?? false, goOn(order) {
         tellSite("checkout", { order: order.order, price: order.price, currency: order.currency });
-        location.href = `/orders/${encodeURIComponent(order.order)}`;
+        location.href = publicPath(`/orders/${encodeURIComponent(order.order)}`);
     } });
 
     // ---- The same as a form --------------------------------------------------------------------
@@ -205,7 +206,7 @@ export async function showEvent(main, settings, id) {
             if (line && !waiting.hidden) line.look();
         }, 400);
     }
-    follow(`${at}/stream`, seats.index, { changed, replaced(all) {
+    follow(at, seats.index, { changed, replaced(all) {
         takenNow.clear();
         for (const [label, state] of Object.entries(all.taken)) takenNow.set(label, String(state));
         free = all.counts.free + (all.areas ?? []).reduce((/** @type {number} */ sum,

@@ -2,6 +2,7 @@
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { say } from "../../shared/text.js";
+import { browserStore } from "../../shared/storage.js";
 import { categoryName } from "../what.js";
 import { stepper } from "./finder.js";
 import { textOf } from "./notice.js";
@@ -10,13 +11,13 @@ const KEPT = "usher-waits";
 
 /** What the buyer waits for, by event; it outlives a reload.
  * @returns {Record<string, { count: number, category?: string }>} */
-function kept() { return JSON.parse(localStorage.getItem(KEPT) ?? "{}"); }
+function kept() { return JSON.parse(browserStore.getItem(KEPT) ?? "{}"); }
 
 /** @param {string} event @param {{ count: number, category?: string }|null} wish */
 function keep(event, wish) {
     const all = kept();
     if (wish) all[event] = wish; else delete all[event];
-    localStorage.setItem(KEPT, JSON.stringify(all));
+    browserStore.setItem(KEPT, JSON.stringify(all));
 }
 
 /** @param {string} event @param {string[]} categories @param {(order: import("../what.js").Order) => void} offered */

@@ -3,9 +3,11 @@ import { Problem, request } from "../../shared/api.js";
 import { fill, h, mark } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { language, say } from "../../shared/text.js";
+import { publicPath } from "../../shared/paths.js";
+import { tabStore } from "../../shared/storage.js";
 import { textOf } from "../event/notice.js";
 import { createCountdown } from "../countdown.js";
-import { tellSite } from "../frame.js";
+import { embedded, tellSite } from "../frame.js";
 import { receipt } from "../receipt.js";
 import { seatsOf } from "./ticket.js";
 import { timeOf, titleOf } from "../what.js";
@@ -21,19 +23,33 @@ function field(name, attributes) {
     return { input, fault, element: h("label", null, say(`contact-${name}`), input, fault) };
 }
 
-/** @param {string|null|undefined} checkout @param {Order} order */
-function shopAddress(checkout, order) {
-    const url = new URL(String(checkout));
+/** With this query and a key, the page of an order goes straight on to the payment. */
+export const PAY_QUERY = "?pay";
+
+/** @param {Order} order */
+const orderUrl = (order) => location.origin + publicPath(`/orders/${encodeURIComponent(order.order)}`);
+
+/** @param {string} checkout the venue's payment page @param {Order} order */
+export function paymentUrl(checkout, order) {
+    const url = new URL(checkout);
     url.searchParams.set("order", order.order);
-    url.searchParams.set("back", location.origin + location.pathname);
+    url.searchParams.set("back", orderUrl(order));
     return url.href;
+}
+
+/** Sends the whole window to the payment page. A frame's cookie is not valid outside the frame, so an embedded shop first
+ * passes the guest's key to its own page in the top window. The payment site never sees the key.
+ * @param {string} checkout @param {Order} order */
+async function goToPayment(checkout, order) {
+    const key = embedded && (await request("GET", "/shop/key")).key;
+    open(key ? `${orderUrl(order)}${PAY_QUERY}#${key}` : paymentUrl(checkout, order), "_top");
 }
 
 /** @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {Order} order
  * @param {import("../what.js").ShopEvent} event
  * @param {(news?: string) => Promise<void>} again shows the order as it is now @param {string} [news] why it is shown again */
 export function showCheckout(main, settings, order, event, again, news) {
-    const before = JSON.parse(sessionStorage.getItem(KEPT) ?? "{}");
+    const before = JSON.parse(tabStore.getItem(KEPT) ?? "{}");
     const name = field("name", { autocomplete: "name", maxlength: 200, value: before.name ?? "" });
     const email = field("email", { type: "email", autocomplete: "email", maxlength: 254, value: before.email ?? "" });
     const consent = h("input", { type: "checkbox", name: "consent", required: true, "aria-describedby": "consent-fault" });
@@ -66,7 +82,7 @@ export function showCheckout(main, settings, order, event, again, news) {
         try {
             if (outside) {
                 await request("POST", "/shop/contact", { order: order.order, contact });
-                open(shopAddress(settings.checkout, order), "_top"); // no payment in a frame
+                await goToPayment(String(settings.checkout), order);
                 return;
             }
             await request("POST", "/shop/confirm", { order: order.order, price: order.price, contact });
@@ -96,11 +112,11 @@ export function showCheckout(main, settings, order, event, again, news) {
             { theatre: settings.name || say("the-theatre") }), consentFault)),
         fault, button);
     form.addEventListener("input", () => {
-        sessionStorage.setItem(KEPT, JSON.stringify({ name: name.input.value, email: email.input.value }));
+        tabStore.setItem(KEPT, JSON.stringify({ name: name.input.value, email: email.input.value }));
     });
     fill(main, h("div", { class: "checkout" },
         h("header", { class: "event-heading" },
-            h("p", null, h("a", { href: `/events/${encodeURIComponent(event.event)}` }, say("other-seats"))),
+            h("p", null, h("a", { href: publicPath(`/events/${encodeURIComponent(event.event)}`) }, say("other-seats"))),
             h("h1", { tabindex: -1 }, titleOf(event)), h("p", { class: "soft" },
                 [timeOf(event), event.attributes.place].filter(Boolean).join(" · "))),
         form,

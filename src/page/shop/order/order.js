@@ -3,16 +3,20 @@
 import { request } from "../../shared/api.js";
 import { fill, h } from "../../shared/dom.js";
 import { say } from "../../shared/text.js";
+import { publicPath } from "../../shared/paths.js";
+import { browserStore } from "../../shared/storage.js";
 import { rememberOrder, takeKey } from "./own_link.js";
 import { titleOf } from "../what.js";
 import { isHeld } from "../event/basket.js";
-import { showCheckout } from "./checkout.js";
+import { PAY_QUERY, paymentUrl, showCheckout } from "./checkout.js";
 import { showTicket } from "./ticket.js";
 
 /** @param {HTMLElement} main @param {import("../main.js").Settings} settings @param {string} id */
 export async function showOrder(main, settings, id) {
-    const duty = JSON.parse(localStorage.getItem("usher-door") ?? "null");
-    if (duty?.until > Date.now()) return location.replace(`/staff/door/${encodeURIComponent(id)}`); // this phone lets people in
+    const duty = JSON.parse(browserStore.getItem("usher-door") ?? "null");
+    // A phone that is on duty at the door checks the ticket in.
+    if (duty?.until > Date.now()) return location.replace(publicPath(`/staff/door/${encodeURIComponent(id)}`));
+    const paying = location.search === PAY_QUERY && location.hash !== "";
     await takeKey();
     const show = async (news = "") => {
         /** @type {import("../what.js").Order} */
@@ -22,12 +26,13 @@ export async function showOrder(main, settings, id) {
         if (order.mine) await rememberOrder(order.order);
         document.title = [say("order"), titleOf(event), settings.name].filter(Boolean).join(" · ");
         if (order.status === "booked") await showTicket(main, order, event);
+        else if (paying && isHeld(order) && settings.checkout) location.replace(paymentUrl(settings.checkout, order));
         else if (isHeld(order) && order.mine) showCheckout(main, settings, order, event, show, news);
         else {
             const status = isHeld(order) ? "held" : order.status === "held" ? "expired" : order.status;
             fill(main, h("section", { class: "middle stack" }, h("h1", null, say(`order-${status}`)),
                 h("p", { class: "soft" }, say(`order-${status}-text`)),
-                h("a", { class: "button primary", href: `/events/${encodeURIComponent(event.event)}` },
+                h("a", { class: "button primary", href: publicPath(`/events/${encodeURIComponent(event.event)}`) },
                     say("to-event", { event: titleOf(event) }))));
         }
     };

@@ -1,12 +1,13 @@
 /* The buyer's own link: the address of an order, and behind # the key that makes another browser, or this one at
  * another node, the same guest. It is fetched early, for a node that has died cannot be asked. */
 import { request } from "../../shared/api.js";
+import { publicPath } from "../../shared/paths.js";
 
 let orderPath = "", key = "";
 
 /** The buyer has this order; null: none any more. @param {string|null} id */
 export async function rememberOrder(id) {
-    orderPath = id ? `/orders/${encodeURIComponent(id)}` : "";
+    orderPath = id ? publicPath(`/orders/${encodeURIComponent(id)}`) : "";
     if (id && !key) key = await request("GET", "/shop/key").then((answer) => answer.key, () => "");
 }
 

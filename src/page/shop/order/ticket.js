@@ -2,6 +2,7 @@
  * photograph of it changes nothing. */
 import { announce, fill, h } from "../../shared/dom.js";
 import { say } from "../../shared/text.js";
+import { publicPath } from "../../shared/paths.js";
 import { receipt } from "../receipt.js";
 import { timeOf, titleOf } from "../what.js";
 import { ownLink } from "./own_link.js";
@@ -31,9 +32,8 @@ function linkBox() {
 /** @param {HTMLElement} main @param {import("../what.js").Order} order @param {import("../what.js").ShopEvent} event */
 export async function showTicket(main, order, event) {
     const holder = order.metadata?.name;
-    const code = h("img", { class: "code", src: `/shop/orders/${encodeURIComponent(order.order)}/ticket.svg`, width: 200,
-        height: 200,
-        alt: say("code-alt", { order: order.order }) });
+    const code = h("img", { class: "code", src: publicPath(`/shop/orders/${encodeURIComponent(order.order)}/ticket.svg`),
+        width: 200, height: 200, alt: say("code-alt", { order: order.order }) });
     fill(main, h("div", { class: "ticket-view stack" },
         order.mine && h("p", { class: "done" }, say("done")),
         h("article", { class: "ticket" },
@@ -46,7 +46,7 @@ export async function showTicket(main, order, event) {
             h("div", { class: "ticket-code" }, code, h("p", { class: "order-id" }, order.order))),
         order.mine && h("div", { class: "line no-print" }, h("button", { type: "button", class: "primary",
             onclick: () => print() }, say("print")),
-            h("a", { class: "button", href: "/" }, say("all-events"))),
+            h("a", { class: "button", href: publicPath("/") }, say("all-events"))),
         order.mine && h("div", { class: "below" }, linkBox(), h("section", { class: "card stack" },
             h("h2", null, say("paid-for")), receipt(order)))));
 }

@@ -8,7 +8,7 @@ import { ask, askEvent, orderAt } from "../data/ask.js";
 import { askLayout } from "../data/layout.js";
 import { titleOf } from "../data/words.js";
 import { countsLine, eventHead } from "../parts/event_bar.js";
-import { repeat } from "../parts/go.js";
+import { addressOf, repeat } from "../parts/go.js";
 import { movePanel, swapPanel } from "./move_panel.js";
 import { orderPanel, seatsOf } from "./order_panel.js";
 import { problemBox } from "../parts/problem.js";
@@ -86,7 +86,7 @@ function marked(task) {
 /** An order by its id: it is shown beside the map of its event. @param {import("../staff.js").Context} context */
 export async function openOrder(context) {
     const { order, seats: [{ event }] } = /** @type {Order} */ (await ask("order", { order: context.params[0] }));
-    history.replaceState(null, "", `/staff/events/${encodeURIComponent(event)}?order=${encodeURIComponent(order)}`);
+    history.replaceState(null, "", `${addressOf("events", event)}?order=${encodeURIComponent(order)}`);
     return open({ ...context, params: [event], query: new URLSearchParams({ order }) });
 }
 
@@ -154,7 +154,7 @@ export async function open({ params: [id], query }) {
         }
     }
 
-    const stream = follow(`/v1/events/${encodeURIComponent(id)}/stream`, seats.index, {
+    const stream = follow(`/v1/events/${encodeURIComponent(id)}`, seats.index, {
         changed(changes) {
             const states = changes.filter((change) => change.seat);
             map.update(Object.fromEntries(states.map((change) => [change.seat, change.status])));

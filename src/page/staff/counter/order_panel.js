@@ -112,7 +112,8 @@ export function orderPanel(desk, task) {
             const refund = refundOf(order, after);
             await show(after, `${chosen} cancelled`, refund > 0 ? `Give back ${money(refund, order.currency)}.` : undefined);
         }, "danger"),
-        order.status === "booked" && h("a", { class: "button", href: `/staff/tickets?order=${encodeURIComponent(order.order)}` },
+        order.status === "booked" && h("a", { class: "button",
+            href: `${addressOf("tickets")}?order=${encodeURIComponent(order.order)}` },
             "Print tickets"));
     const elsewhere = [...new Set(order.seats.map((place) => place.event))].filter((one) => one !== event);
     return h("div", { class: "stack" }, h("div", { class: "apart" }, orderHead(order), h("button", { class: "quiet", id: "clear",

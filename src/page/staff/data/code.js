@@ -1,4 +1,6 @@
 /* The QR code of an order's address, drawn by the node. */
+import { publicPath } from "../../shared/paths.js";
+import { tabStore } from "../../shared/storage.js";
 
 // Guests have codes at one place, staff at the other; a node may have either.
 let roots = ["/v1", "/shop"];
@@ -8,11 +10,12 @@ const PICTURE = "data:image/svg+xml;charset=utf-8,";
  * cannot do by itself.
  * @param {string} order @returns {Promise<string|null>} */
 export async function askCode(order) {
-    const login = sessionStorage.getItem("usher-staff");
+    const login = tabStore.getItem("usher-staff");
     /** @type {RequestInit} */
     const init = login ? { credentials: "omit", headers: { Authorization: login } } : {};
     for (const root of roots) {
-        const answer = await fetch(`${root}/orders/${encodeURIComponent(order)}/ticket.svg`, init).catch(() => null);
+        const path = publicPath(`${root}/orders/${encodeURIComponent(order)}/ticket.svg`);
+        const answer = await fetch(path, init).catch(() => null);
         if (answer?.ok) {
             roots = [root];
             return PICTURE + encodeURIComponent(await answer.text());

@@ -114,7 +114,8 @@ export const STATUS = /** @type {Record<string, string>} */ ({ held: "held, not 
     cancelled: "cancelled", expired: "ran out" });
 
 // A ticket's code is the order's address. A scanner may type for another keyboard, where "/" is "-".
-const TICKET = /\borders[^\p{L}\p{N}]([0-9a-z]+)/iu;
+// The last match counts, because the host name or the sub-path may contain "orders" too.
+const TICKET = /^.*\borders[^\p{L}\p{N}]([0-9a-z]+)/iu;
 
 /** @param {string} text */
 export const isTicket = (text) => TICKET.test(text);

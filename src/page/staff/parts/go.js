@@ -1,4 +1,5 @@
 /* From view to view. */
+import { publicPath } from "../../shared/paths.js";
 
 /** Goes to another view without loading the page anew.
  * @param {string} address @param {any} [state] kept with this visit, also when the page is loaded again */
@@ -8,7 +9,7 @@ export function go(address, state = null) {
 }
 
 /** An address below /staff, of any ids. @param {...string} parts */
-export const addressOf = (...parts) => `/staff/${parts.map(encodeURIComponent).join("/")}`;
+export const addressOf = (...parts) => publicPath(["/staff", ...parts.map(encodeURIComponent)].join("/"));
 
 /** Calls again and again while the page is seen. @param {number} ms @param {() => Promise<void>} work
  * @returns {() => void} ends it */

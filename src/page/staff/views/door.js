@@ -5,7 +5,7 @@ import { announce, fill, h } from "../../shared/dom.js";
 import { ask, askAll, orderAt } from "../data/ask.js";
 import { isTicket, isToday, nameOf, placeName, placeNames, soon, startOf, ticketOf, titleOf, withClock } from "../data/words.js";
 import { readDuty, writeDuty } from "../login.js";
-import { go, repeat } from "../parts/go.js";
+import { addressOf, go, repeat } from "../parts/go.js";
 import { totals } from "../parts/event_bar.js";
 import { carryOut, hintOf, problemBox } from "../parts/problem.js";
 
@@ -63,7 +63,7 @@ function refusal(error, order, events) {
     }
     if (order?.status === "held") {
         return verdict("stop", "Not paid", h("p", null, "The seats are held, not sold."),
-            h("p", null, h("a", { class: "button", href: `/staff/orders/${encodeURIComponent(order.order)}` }, "To the order")));
+            h("p", null, h("a", { class: "button", href: addressOf("orders", order.order) }, "To the order")));
     }
     if (order && order.status !== "booked") return verdict("stop", "Not valid", h("p", null, `The order was ${order.status}.`));
     const hint = hintOf(error);
@@ -117,13 +117,13 @@ function byHand(duty) {
         const text = field.value.trim();
         if (!text) return;
         if (isTicket(text)) {
-            go(`/staff/door/${encodeURIComponent(ticketOf(text))}`);
+            go(addressOf("door", ticketOf(text)));
             return;
         }
         const exact = await ask("order", { order: text.toUpperCase() }).catch(() => null)
             ?? await orderAt(duty.event, text.toUpperCase()).catch(() => null);
         if (exact) {
-            go(`/staff/door/${encodeURIComponent(exact.order)}`);
+            go(addressOf("door", exact.order));
             return;
         }
         document.querySelector(".verdict")?.remove(); // it was somebody else's
@@ -131,7 +131,7 @@ function byHand(duty) {
         const found = orders.filter((order) => nameOf(order).toLocaleLowerCase().includes(text.toLocaleLowerCase())).slice(0, 20);
         fill(fault, found.length === 0 ? h("p", { class: "note bad", role: "alert" }, `Nobody called “${text}” has a ticket.`)
             : h("ul", { class: "matches" }, found.map((order) => h("li", null,
-                h("a", { href: `/staff/door/${encodeURIComponent(order.order)}` },
+                h("a", { href: addressOf("door", order.order) },
                 h("strong", null, h("bdi", null, nameOf(order))), h("span", null, placeNames(order.seats)))))));
     });
     // Ready for the next scan; on a phone the keyboard would cover the answer.
@@ -166,7 +166,7 @@ function begin(events) {
     return h("form", { class: "card stack duty", onsubmit(/** @type {SubmitEvent} */ submitted) {
         submitted.preventDefault();
         writeDuty({ event: event.value, door: door.value.trim() });
-        go("/staff/door");
+        go(addressOf("door"));
     } }, h("h1", null, "Door"), h("p", { class: "soft" }, "Put this device on duty. Then scan tickets, or point "
         + "a phone's camera at one and open the link: whoever it is for is let in, once."),
     h("label", null, "Event", event), h("label", null, "Name of this door", h("small", null, " if there are several"), door),
@@ -189,7 +189,7 @@ export async function open({ params: [id] }) {
         count.element);
     const end = h("button", { class: "quiet", onclick() {
         writeDuty(null);
-        go("/staff/door");
+        go(addressOf("door"));
     } }, "End duty");
     let result = null;
     if (id) {

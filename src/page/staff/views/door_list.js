@@ -89,7 +89,7 @@ export async function open({ params: [id] }) {
     return { wide: true, title: `${title}: orders`, element: h("div", { class: "stack" }, eventTop(event, "list"),
         h("div", { class: "line no-print tools" }, filter, sort, h("span", { class: "space" }),
             h("button", { onclick: () => window.print() }, "Print list"),
-            h("a", { class: "button", href: `/staff/tickets?event=${encodeURIComponent(id)}` }, "Print tickets"),
+            h("a", { class: "button", href: `${addressOf("tickets")}?event=${encodeURIComponent(id)}` }, "Print tickets"),
             h("button", { onclick: () => save(entries, title, id) }, "Save as CSV")), count, table),
     close: () => window.removeEventListener("beforeprint", whole) };
 }

@@ -67,7 +67,7 @@ export async function open({ query }) {
     const results = h("div", { "aria-live": "polite" });
     async function find() {
         const text = field.value.trim();
-        history.replaceState(null, "", text ? `/staff/orders?q=${encodeURIComponent(text)}` : "/staff/orders");
+        history.replaceState(null, "", text ? `${addressOf("orders")}?q=${encodeURIComponent(text)}` : addressOf("orders"));
         if (!text) return;
         try {
             const orders = await search(text, events);

@@ -1,6 +1,7 @@
 /* Tickets on paper: one order's, or all of an event's. The code is the order's address, as on the buyer's own ticket. */
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
+import { addressOf } from "../parts/go.js";
 import { ask, askAll, askEvent } from "../data/ask.js";
 import { askCode } from "../data/code.js";
 import { dayAndClock, nameOf, placeNames, placesOf, startOf, titleOf } from "../data/words.js";
@@ -38,7 +39,7 @@ export async function open({ query, theatre }) {
             }
         }
     }
-    const back = all ? `/staff/events/${encodeURIComponent(all)}/list` : `/staff/orders/${encodeURIComponent(one ?? "")}`;
+    const back = all ? addressOf("events", all, "list") : addressOf("orders", one ?? "");
     return { title: "Tickets", element: h("div", { class: "stack" }, h("div", { class: "apart no-print" },
         h("h1", null, "Tickets"),
         h("div", { class: "line" }, h("a", { class: "button", href: back }, "Back"),

@@ -74,7 +74,8 @@ export async function open() {
         const { today, next, past } = sort(events);
         cards.clear();
         const nothing = h("div", { class: "card empty" }, h("p", null, "Nothing is on today."),
-            events.length === 0 && h("p", null, h("a", { class: "button primary", href: "/staff/new" }, "Add the first event")));
+            events.length === 0 && h("p", null, h("a", { class: "button primary", href: addressOf("new") },
+                "Add the first event")));
         const before = past.length > 0 && h("details", { open: today.length + next.length === 0 },
             h("summary", null, `Earlier (${past.length})`),
             part("", past));

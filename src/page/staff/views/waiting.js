@@ -3,7 +3,7 @@ import { fill, h } from "../../shared/dom.js";
 import { ask, askAll, askEvent } from "../data/ask.js";
 import { plural, soon, titleOf } from "../data/words.js";
 import { eventTop, totals } from "../parts/event_bar.js";
-import { repeat } from "../parts/go.js";
+import { addressOf, repeat } from "../parts/go.js";
 import { carryOut, confirmed } from "../parts/problem.js";
 import { line, sheet } from "../parts/table.js";
 
@@ -45,7 +45,7 @@ export async function open({ params: [id] }) {
         void carryOut(add, fault, async () => {
             const answer = await ask("wait", { event: id, customer: customer.value, count: Math.trunc(Number(seats.value)) });
             fill(fault, answer.order && h("p", { class: "note", role: "status" }, `There are seats: ${customer.value} holds `,
-                h("a", { href: `/staff/events/${encodeURIComponent(id)}?order=${encodeURIComponent(answer.order)}` },
+                h("a", { href: `${addressOf("events", id)}?order=${encodeURIComponent(answer.order)}` },
                     answer.seats.map((/** @type {any} */ place) => place.seat).join(", ")), "."));
             customer.value = "";
             await refresh();

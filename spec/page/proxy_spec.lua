@@ -1,0 +1,90 @@
+--- The shop and the box office in a real browser, behind a real nginx, under a sub-path.
+local cluster = require "spec.support.cluster"
+local curl = require "spec.support.curl"
+local files = require "spec.support.files"
+local json = require "cjson"
+local nginx = require "spec.page.support.nginx"
+local play = require "spec.page.support.play"
+local process = require "spec.support.process"
+local shim = require "spec.support.shim"
+local theatre = require "spec.page.support.theatre"
+
+describe("behind nginx", function()
+    local c, proxy, port, env
+
+    local function open(n, url, keys)
+        c = theatre.open { n = n, new = shim.new, web = keys, shop = 'logo = "/page/logo.svg"' }
+        theatre.show(c, "1", "The Seagull", "2030-01-15T19:30:00Z", json.encode(theatre.hall()))
+        local faults, peers = {}, {}
+        for i, node in ipairs(c.nodes) do
+            faults[i], peers[i] = ("%s/faults-%d"):format(c.shim_dir, i), tostring(node.port)
+        end
+        env = { SHOP = url, FAULT_FILES = table.concat(faults, " "), PEER_PORTS = table.concat(peers, " "),
+            USHER_KEY = c:must(1, "key", "create", "spec", "--access", "admin").key }
+    end
+    local function servers()
+        local lines = {}
+        for i = 1, c.n do lines[i] = ("server 127.0.0.1:%d;"):format(c.web + i - 1) end
+        return table.concat(lines)
+    end
+    before_each(function() port, proxy = cluster.free_port(2), nil end)
+    after_each(function()
+        if proxy then
+            proxy:kill()
+            proxy:wait(10)
+        end
+        shim.close(c)
+    end)
+
+    it("with a bare proxy_pass, the map stays live through a partition and a crash, and a buyer books", function()
+        local url = ("http://theatre.test:%d/tickets"):format(port)
+        open(3, url, ('url = %q, proxies = { "127.0.0.0/8" }'):format(url))
+        proxy = nginx.start(c.dir, port, ([[upstream usher { %s }
+            server { listen 127.0.0.1:%d; location /tickets { proxy_pass http://usher; } }]]):format(servers(), port))
+        local web = curl.new(port)
+        assert.equal("public", select(2, web:post(1, "/tickets/v1/whoami", {})).access)
+        assert.equal(401, (web:post(1, "/tickets/v1/close-event", { event = "1" })))
+        play(c, "buyer/proxied", "staff", { env = env })
+        play(c, "buyer/proxied", "survives", { env = env, seconds = 240 })
+    end)
+
+    it("with the shipped configuration, the same works over HTTPS, and only the shop is public", function()
+        local url = ("https://tickets.test:%d/tickets"):format(port)
+        open(3, url, ('url = %q, proxies = { "127.0.0.0/8" }'):format(url))
+        local certificate, key = nginx.certificate(c.dir)
+        local text = files.read "contrib/nginx/usher.conf"
+        for pattern, replacement in pairs {
+            ["10%.0%.0%.(%d):8000"] = function(i) return "127.0.0.1:" .. c.web + tonumber(i) - 1 end,
+            ["192%.0%.2%.0/24"] = "127.0.0.9",
+            ["listen 80;"] = ("listen 127.0.0.1:%d;"):format(port + 1),
+            ["listen 443"] = "listen 127.0.0.1:" .. port,
+            ["listen %[::%][^\n]*"] = "",
+            ["/etc/%S*/fullchain.pem"] = certificate,
+            ["/etc/%S*/privkey.pem"] = key,
+            ['\n    "~^/%('] = '\n    "~^/tickets/(',
+            ["location / {"] = "location /tickets/ {",
+        } do
+            local count
+            text, count = text:gsub(pattern, replacement)
+            assert(count > 0, pattern)
+        end
+        proxy = nginx.start(c.dir, port, text)
+        local function status(path, from)
+            return tonumber((select(2, process.run { "curl", "-sk", "--path-as-is", "-o",
+                "/dev/null", "-w", "%{http_code}", "--interface", from, "--connect-to", "::127.0.0.1", url .. path })))
+        end
+        for _, path in ipairs { "/v1/events", "/staff", "/metrics", "/readyz", "/openapi.json", "/tickets/v1/events",
+            "/shop/../v1/events", "/shop/..%2fv1/events", "//v1/events" } do
+            assert.equal(403, status(path, "127.0.0.1"), path)
+        end
+        assert.same({ 200, 200 }, { status("/v1/events", "127.0.0.9"), status("/staff", "127.0.0.9") })
+        play(c, "buyer/proxied", "survives", { env = env, seconds = 240 })
+    end)
+
+    it("that buffers streams and hides its sub-path, the map still follows", function()
+        open(1, ("http://localhost:%d/box/office"):format(port))
+        proxy = nginx.start(c.dir, port, ([[server { listen 127.0.0.1:%d; location /box/office/ {
+            proxy_pass http://127.0.0.1:%d/; proxy_ignore_headers X-Accel-Buffering; } }]]):format(port, c.web))
+        play(c, "buyer/proxied", "silent", { env = env })
+    end)
+end)

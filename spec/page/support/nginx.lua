@@ -1,0 +1,44 @@
+--- Runs a real nginx in the foreground. The variable NGINX names another binary than Debian's.
+local cluster = require "spec.support.cluster"
+local process = require "spec.support.process"
+local socket = require "socket"
+local uv = require "luv"
+
+local M = {}
+
+--- Creates a self-signed certificate in `dir`.
+---@return string certificate, string key absolute paths
+function M.certificate(dir)
+    local certificate, key = uv.fs_realpath(dir) .. "/cert.pem", uv.fs_realpath(dir) .. "/key.pem"
+    local status, _, err = process.run { "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+        "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=tickets.test", "-out", certificate, "-keyout", key }
+    assert(status == 0, err)
+    return certificate, key
+end
+
+--- Starts nginx with `text` in its http block and waits until it listens. Each response names the node that it came
+--- from in the header X-Upstream.
+---@param dir string a directory for its files
+---@param port integer
+---@return table process the caller kills it
+function M.start(dir, port, text)
+    dir = uv.fs_realpath(dir)
+    cluster.write(dir .. "/nginx.conf", ([[
+        daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
+        http {
+            access_log off; add_header X-Upstream $upstream_addr;
+            client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp;
+            scgi_temp_path tmp;
+            %s
+        }]]):format(text))
+    local nginx = process.start({ os.getenv "NGINX" or "/usr/sbin/nginx", "-e", "stderr", "-p", dir, "-c",
+        dir .. "/nginx.conf" }, { out = dir .. "/nginx.log" })
+    process.wait_for("nginx listens", 20, function()
+        assert(not nginx:ended(), nginx:output())
+        local probe = socket.connect("127.0.0.1", port)
+        return probe and probe:close()
+    end)
+    return nginx
+end
+
+return M

@@ -1,0 +1,23 @@
+/* Web storage. A browser that blocks third-party cookies throws on any access to it in an embedded shop. The values then
+ * last only until the next page loads. */
+import { ROOT } from "./paths.js";
+
+/** @typedef {{ getItem(name: string): string|null, setItem(name: string, value: string): void,
+ *   removeItem(name: string): void }} Store */
+
+/** Keys include the sub-path, because all venues under one host name share the storage.
+ * @param {"localStorage"|"sessionStorage"} kind @returns {Store} */
+function storeOf(kind) {
+    try {
+        const storage = window[kind];
+        return { getItem: (name) => storage.getItem(name + ROOT), setItem: (name, value) => storage.setItem(name + ROOT, value),
+            removeItem: (name) => storage.removeItem(name + ROOT) };
+    } catch {
+        const values = new Map();
+        return { getItem: (name) => values.get(name) ?? null, setItem: (name, value) => values.set(name, value),
+            removeItem: (name) => values.delete(name) };
+    }
+}
+
+export const browserStore = storeOf("localStorage");
+export const tabStore = storeOf("sessionStorage");
