@@ -23,14 +23,14 @@ end
 
 --- Exports a chart in the requested format.
 local function chart(tx, req)
-    local house = tx:chart_plan(req.chart)
+    local stored = tx:chart_plan(req.chart)
     local write = require "engine.plan.write" -- Loaded on use, because older nodes lack this module.
-    if req.form == "csv" then return write.csv(house) end
+    if req.form == "csv" then return write.csv(stored) end
     if req.form == "ranges" then
-        return write.ranges(house) or deny { code = "CONFLICT", message = "this chart cannot be written as ranges",
-            hint = "--form csv has everything" }
+        return write.ranges(stored) or deny { code = "CONFLICT", message = "this chart cannot be written as ranges",
+            hint = "use --form csv, which keeps every detail" }
     end
-    return write.full(house)
+    return write.full(stored)
 end
 
 return {
@@ -40,21 +40,27 @@ return {
         summary = "Add a seating chart",
         example = [[add-chart studio '[{"row":"A","seats":10},{"row":"B","seats":12}]']],
         description = [[Stores the seating chart of a venue, which any number of events can then use. To check a plan
-            without storing it, use `--dry-run` or `usher plan check FILE`.]],
+            without storing it, use `--dry-run` or `usher plan check FILE`. The response lists the reader's doubts in
+            `notes`. Over HTTP and RESP, send a workbook as a base64 `data:` URL.]],
         args = {
             { "id", "string", help = "the new chart's ID" },
             { "plan", "json", or_text = true, meta = "PLAN|@FILE",
-                help = "the seating plan: JSON, CSV, or lines such as A 1-24" },
+                help = "the seating plan: .xlsx, .ods, CSV, JSON, or lines such as A 1-24" },
         },
-        options = { { "full", "bool", help = "include every seat in the response" } },
+        options = {
+            { "full", "bool", help = "include every seat in the response" },
+            { "hall", "string", meta = "NAME", help = "the hall to read from a table that has several" },
+            { "sheet", "string", meta = "NAME", help = "the sheets to read from a workbook, separated by commas" },
+            { "columns", "string", meta = "ROLES", help = "the meaning of a table's columns, such as row=Line,seat=3" },
+        },
         errors = { BADARG = "The plan cannot be read.", CONFLICT = "A chart with this ID already exists." },
         run = function(tx, req)
-            local house = plan.parse(req.plan)
-            tx:chart_put(req.id, house)
-            local answer = summary_of(tx, req.id)
-            answer.notes = #house.notes > 0 and json.list(house.notes) or nil
-            answer.plan = req.full and seats_of(tx, req.id) or nil
-            return answer
+            local parsed = plan.parse(req.plan, { hall = req.hall, sheet = req.sheet, columns = req.columns })
+            tx:chart_put(req.id, parsed)
+            local response = summary_of(tx, req.id)
+            response.notes = #parsed.notes > 0 and json.list(parsed.notes) or nil
+            response.plan = req.full and seats_of(tx, req.id) or nil
+            return response
         end,
         again = function(tx, req) return summary_of(tx, req.id) end,
     },

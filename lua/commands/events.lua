@@ -94,25 +94,50 @@ end
 
 --- Returns whether `text` is a seating plan rather than a chart ID. IDs never start with a bracket or contain a space.
 local function is_plan(text)
-    return text:find("^%s*[%[{]") or text:find("[\r\n]") or text:find("%s.*%d%s*%-%s*%d+%s*$")
+    return text:find("^%s*[%[{]") or text:find("[\r\n]") or text:find("^%S*%s.*%w%s*%-%s*%a?%d")
+        or text:find("^data:")
 end
 
+--- Returns the ID of a new event's chart. If the request has a plan, it is stored, and its notes are returned too.
 local function chart_for(tx, req)
     if not is_plan(req.chart) then
+        if req.hall or req.sheet or req.columns then
+            deny { code = "BADARG", message = "--hall, --sheet and --columns need a plan instead of a chart's ID" }
+        end
         if not tx:chart(req.chart) then
             deny { code = "NOTFOUND", message = ("there is no chart '%s'"):format(req.chart),
                 hint = "add it with add-chart, or give the rows as JSON" }
         end
         return req.chart
     end
-    local parsed = plan.parse(req.chart)
+    local parsed = plan.parse(req.chart, { hall = req.hall, sheet = req.sheet, columns = req.columns })
     local id, n = req.id, 1
     while tx:chart(id) do -- A removed event with the same ID may have left its chart.
         n = n + 1
         id = ("%s-%d"):format(req.id, n)
     end
     tx:chart_put(id, parsed)
-    return id
+    return id, parsed.notes
+end
+
+--- Returns an event with its seat count, categories and areas.
+local function describe_event(tx, ev)
+    local areas, sum = json.list {}, { free = 0, held = 0, booked = 0 }
+    local attributes = ev.attributes_text ~= "" and ev.attributes_text or "{}"
+    for i, area in ipairs(ev:areas()) do
+        areas[i] = { area = area.label, category = area.category, capacity = area.capacity,
+            held = area.held, booked = area.booked, free = area.free }
+        sum.free = sum.free + math.max(area.free, 0)
+        sum.held, sum.booked = sum.held + area.held, sum.booked + area.booked
+    end
+    return {
+        event = ev.id, status = ev.status, attributes = tx:raw(attributes), counts = ev.counts,
+        chart = ev.chart, ruleset = helpers.or_null(tx, ev.ruleset),
+        currency = helpers.or_null(tx, ev.currency), seats = ev.seats_total,
+        categories = json.list(ev:categories()), areas = areas,
+        area_counts = #areas > 0 and sum or nil,
+        starts_at = ev.starts_at, time_zone = ev.time_zone, utc_offset_ms = ev.utc_offset_ms,
+    }
 end
 
 local function add_event(tx, req)
@@ -120,11 +145,16 @@ local function add_event(tx, req)
         deny { code = "CONFLICT", message = ("event '%s' already exists"):format(req.id),
             hint = "change it with set-event" }
     end
-    return tx:event_put {
-        id = req.id, chart = chart_for(tx, req), open = true,
+    local chart, notes = chart_for(tx, req)
+    local event = tx:event_put {
+        id = req.id, chart = chart, open = true,
         attributes = attributes_of(req.attributes),
         ruleset = req.rules, currency = req.currency,
     }
+    if not notes or #notes == 0 then return event end
+    local response = describe_event(tx, event)
+    response.notes = json.list(notes)
+    return response
 end
 
 --- Summarizes which taken seats a change of chart keeps, moves, renames and loses.
@@ -222,24 +252,7 @@ local function events(tx, req)
     return helpers.list(list, more, more and "events --after " .. last.id)
 end
 
-local function event(tx, req)
-    local ev, areas, sum = req.event, json.list {}, { free = 0, held = 0, booked = 0 }
-    local attributes = ev.attributes_text ~= "" and ev.attributes_text or "{}"
-    for i, area in ipairs(ev:areas()) do
-        areas[i] = { area = area.label, category = area.category, capacity = area.capacity,
-            held = area.held, booked = area.booked, free = area.free }
-        sum.free = sum.free + math.max(area.free, 0)
-        sum.held, sum.booked = sum.held + area.held, sum.booked + area.booked
-    end
-    return {
-        event = ev.id, status = ev.status, attributes = tx:raw(attributes), counts = ev.counts,
-        chart = ev.chart, ruleset = helpers.or_null(tx, ev.ruleset),
-        currency = helpers.or_null(tx, ev.currency), seats = ev.seats_total,
-        categories = json.list(ev:categories()), areas = areas,
-        area_counts = #areas > 0 and sum or nil,
-        starts_at = ev.starts_at, time_zone = ev.time_zone, utc_offset_ms = ev.utc_offset_ms,
-    }
-end
+local function event(tx, req) return describe_event(tx, req.event) end
 
 local EVENT = { "event", "event", help = "the event's ID" }
 local ATTRIBUTES = { "attributes", "json",
@@ -283,6 +296,9 @@ return {
             { "rules", "string", meta = "R", help = "the name of one of the policy's rulesets" },
             { "currency", "string", meta = "C",
                 help = "an ISO 4217 code; defaults to the currency of the first order" },
+            { "hall", "string", meta = "NAME", help = "with a plan, as for `add-chart`" },
+            { "sheet", "string", meta = "NAME", help = "with a plan, as for `add-chart`" },
+            { "columns", "string", meta = "ROLES", help = "with a plan, as for `add-chart`" },
         },
         errors = {
             BADARG = "The plan cannot be read, or an attribute or the currency is invalid.",

@@ -1,7 +1,7 @@
---- Imports a seating plan as pretix's editor exports it, and makes an event of it:
+--- Imports a plan from pretix's seating editor as a chart, and optionally adds an event that uses it:
 ---     usher run lua/scripts/import-pretix.lua CHART @plan.json [EVENT] [--currency EUR]
---- docs/charts.md says how labels and aisles are made. Run again with another EVENT, it uses the chart
---- that is there, if the plan is the same.
+--- If the chart exists, it is used unchanged, so the script can be run again with another EVENT.
+--- docs/guides/seating-plans.md explains how labels and aisles are derived.
 local chart, text, event, currency = arg[1], arg[2], nil, nil
 for i = 3, #arg do
     if arg[i] == "--currency" then
@@ -16,9 +16,9 @@ if not chart or not text then
 end
 
 local plan, why = json.decode(text)
-if type(plan) ~= "table" then return nil, "the plan is no JSON: " .. tostring(why), "BADARG" end
+if type(plan) ~= "table" then return nil, "the plan is not JSON: " .. tostring(why), "BADARG" end
 if not plan.zones then
-    return nil, "this is no plan of pretix's editor: it has no `zones`", "BADARG", "add-chart takes the other forms"
+    return nil, "this is not a pretix plan: it has no `zones`", "BADARG", "use add-chart for the other forms"
 end
 
 local made, message, code, hint = usher.add_chart { chart, text }
@@ -38,6 +38,7 @@ end
 table.sort(names)
 print(("chart %s %s: %d seats in %d zones"):format(chart, made and "added" or "was there", total, #plan.zones))
 for _, name in ipairs(names) do print(("  %-20s %d"):format(name, seats[name])) end
+for _, note in ipairs(made and made.notes or {}) do print("doubt: " .. note) end
 
 if event then
     made, message, code, hint = usher.add_event { event, chart, currency = currency,

@@ -395,7 +395,7 @@ function Tx:raw(text) end
 ---@return { id: string, seats: integer, rows: integer, areas: integer, categories: string[] }|nil
 function Tx:chart(id) end
 
---- Adds a chart; `plan` is what engine.seating_plan makes of the forms that people write (docs/charts.md).
+--- Adds a chart; `plan` is what engine.seating_plan makes of the forms that people write (docs/guides/seating-plans.md).
 function Tx:chart_put(id, plan) end
 
 --- A chart as `chart_put` takes it.

@@ -1,6 +1,7 @@
---- Plans as files: `usher plan` reads them on this side, and the cluster gives back what it was given.
+--- Seating plans as files, through `usher plan`, @FILE arguments and exports.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
+local workbook = require "spec.support.workbook"
 
 local CSV = "section;row;seat;category;accessible\r\nStalls;A;1-3, 5-6;gold;\r\nStalls;B;1;silver;yes\r\n"
 
@@ -16,7 +17,7 @@ describe("usher plan", function()
         return c.dir .. "/" .. name
     end
 
-    it("draws what it understood, without a cluster, however the file was saved", function()
+    it("draws a plan without a cluster, in any encoding and with any separator", function()
         local status, plain = usher("plan", "check", write("hall.csv", CSV))
         assert.equal(0, status)
         assert.truthy(plain:find("A  1 1 1   1 1", 1, true), plain)
@@ -30,7 +31,7 @@ describe("usher plan", function()
         assert.truthy(err:find("line 2, column 20 has the byte FC, which would be 'Müller'", 1, true), err)
     end)
 
-    it("imports a chart, which comes back in each form and makes the same house again", function()
+    it("imports a chart whose exports give the same chart again", function()
         local at = c.nodes[1].address
         local status, out, err = usher("plan", "import", "hall", write("hall.csv", CSV), "--at", at)
         assert.equal(0, status, err)
@@ -47,16 +48,65 @@ describe("usher plan", function()
         assert.truthy(lines:find("Stalls:\nA: 1-3, 5-6\nB: 1-1", 1, true), lines)
     end)
 
-    it("says in a line each what it changed or left out, also when it imports", function()
+    it("ends with the counts and the doubts, and shows the doubts when it imports", function()
         local file = write("doubts.csv", "row,seat,colour\nA,1-2,red\nTotal,2,\n")
-        for _, words in ipairs { { "check", file }, { "import", "doubts", file } } do
-            local _, out, err = c:run("plan", table.unpack(words))
-            assert.matches("\nnotes +line 3 is a total and was left out\n +columns that were left out: colour\n",
-                out .. err)
+        assert.matches("\n2 seats, 1 row, 1 section\nDoubts:\n%- line 3: .*total.*\n%- line 1: .*colour[^\n]*\n$",
+            (select(2, usher("plan", "check", file))))
+        assert.matches("\n6 seats, 2 rows, 1 section\nNo doubts.\n$",
+            (select(2, usher("plan", "check", write("clean.txt", "A 1-3\nB 1-3")))))
+        local _, out, err = usher("plan", "check", file, "-w", "json")
+        assert.equal(2, require("cjson").decode(out).counts.free)
+        assert.matches("line 3", err)
+        _, out, err = c:run("plan", "import", "doubts", file)
+        assert.matches("\nnotes +line 3: [^\n]*total[^\n]*\n +line 1: ", out .. err)
+    end)
+
+    it("reads a workbook with options on every path", function()
+        local lines = { { "Site", "Line", "Seats", "Colour" }, { "Big", "A", "1-9" }, { "Small", "A", "1-3", "red" } }
+        for _, format in ipairs { "xlsx", "ods" } do
+            local xml = workbook[format .. "_data"](lines)
+            local file = write("halls." .. format,
+                workbook.zip(workbook[format .. "_files"] { { name = "Old", xml = xml }, { name = "New", xml = xml } }))
+            for i, command in ipairs { { "plan", "check", file }, { "plan", "import", format .. 1, file },
+                { "add-chart", format .. 2, "@" .. file }, { "add-event", format .. 3, "@" .. file } } do
+                local status, out, err = c:run(table.unpack(command))
+                assert.not_equal(0, status)
+                assert.matches("%-%-sheet", out .. err)
+                table.move({ "--sheet", "New", "--hall=Small", "--columns", "hall=Site,row=Line" }, 1, 5, #command + 1,
+                    command)
+                status, out, err = c:run(table.unpack(command))
+                assert.equal(0, status, err)
+                assert.matches(i == 1 and "3 seats" or "seats +3", out)
+                assert.matches("Colour", out)
+            end
         end
     end)
 
-    it("leaves `plan` to the policy that has such a command", function()
+    it("reads the workbooks that openpyxl and odfpy write", function()
+        for _, format in ipairs { "xlsx", "ods" } do
+            local _, out, err = usher("plan", "check", "spec/data/plans/two-halls." .. format, "--hall", "Studio")
+            assert.matches("\n14 seats, 2 rows, 1 section\nNo doubts.\n$", out .. err)
+        end
+    end)
+
+    it("rejects a workbook that unpacks to more than 60 MiB without unpacking it", function()
+        local _, gzip = process.run { "sh", "-c", "head -c 70000000 /dev/zero | gzip -c" }
+        local crc, size = string.unpack("<I4I4", gzip, #gzip - 7)
+        -- AddressSanitizer reserves terabytes of address space, so the cap applies only to programs that start under
+        -- it.
+        local capped = 'ulimit -d 49152 && exec "$0" "$@"'
+        local script = process.run { "sh", "-c", capped, cluster.usher, "--version" } == 0 and capped
+            or 'exec "$0" "$@"'
+        for claimed, message in pairs { [size] = "TOOBIG.*60 MiB", [1000] = "BADARG.*damaged" } do
+            local bytes = workbook.zip { ["content.xml"] = { packed = gzip:sub(11, -9), size = claimed, crc = crc } }
+            local status, _,
+                err = process.run { "sh", "-c", script, cluster.usher, "plan", "check", write("big.ods", bytes) }
+            assert.equal(1, status, err)
+            assert.matches(message, err)
+        end
+    end)
+
+    it("leaves `plan` to a policy that defines such a command", function()
         c:must(1, "deploy-policy", "--", [[return policy { commands = { command { name = "plan", summary = "x",
             example = "plan", kind = "transaction", access = "public", read = "local",
             args = { { "words", "string", many = true } }, run = function() return { mine = true } end } } }]])

@@ -1,7 +1,8 @@
--- The plans of spec/data/plans become the houses that its README tells, and any house comes back from its files.
+-- Seating plans in the policy VM: the samples in spec/data/plans, exports that are read back, and the VM's limits.
 local json = require "cjson"
 local test = require "usher.test"
 local read = require("spec.support.files").read
+local workbook = require "spec.support.workbook"
 
 describe("a plan", function()
     local h
@@ -15,7 +16,7 @@ describe("a plan", function()
         return table.concat(labels, " ")
     end
 
-    -- The file, how its first row begins, how its last row ends, and a note.
+    -- Each case has a file, the first labels, the last labels, and a pattern for the notes.
     for _, case in ipairs {
         { "pretix-two-blocks-same-rows", "1-A1 1-A2", "2-A1 2-A2" },
         { "pretix-numeric-rows", "1-1 1-2", "12-11 12-12" },
@@ -23,7 +24,7 @@ describe("a plan", function()
         { "rows-stalls-and-balcony", "stalls-A1", "balcony-A4" },
         { "pretix-mixed-labels-in-a-row", "Stalls-A1 Stalls-A2 Stalls-A3 Stalls-A4 Stalls-A5", "Balcony-A4" },
         { "pretix-no-numbers", "1-1 1-2", "2-4 2-5", "no name" },
-        { "pretix-duplicate-seat-guid", "A1 A2", "B1 B2", "left out: u%-1" },
+        { "pretix-duplicate-seat-guid", "A1 A2", "B1 B2", "'u%-1' .* left out" },
         { "row-with-digit-heading", "C2-765", "C2-770" },
         { "rows-bom", "A1 A2", "A3" },
     } do
@@ -46,7 +47,7 @@ describe("a plan", function()
         assert.equal("Stalls-B2", labels_of(h:grants { "order", order }.seats))
     end)
 
-    -- Numbers go round the table, and from one side of a bench to the other.
+    -- The numbers run around a table, but alternate between the two sides of a bench.
     for name, step in pairs { ["pretix-round-table"] = 1, ["pretix-beer-benches"] = 2 } do
         it("seats pairs side by side: " .. name, function()
             add(name)
@@ -70,7 +71,7 @@ describe("a plan", function()
         return json.encode(rows)
     end
 
-    it("of any shape is the same house after it was written as a table and read again", function()
+    it("gives the same chart after it was exported as CSV and read again", function()
         for seed = 1, 100 do
             math.randomseed(seed)
             local plan, one, other = random_rows(), "a" .. seed, "b" .. seed
@@ -80,10 +81,23 @@ describe("a plan", function()
         end
     end)
 
-    it("is told what looks like a slip", function()
+    it("has notes about likely mistakes", function()
         local text = "section,row,seat,category,x,y\nStalls,A,1,gold,1,1\nSTALLS,B,1,gold.,,2\n"
-        assert.same({ "'Stalls' and 'STALLS' are two sections; write them alike if they are one",
-            "'gold' and 'gold.' are two categories; write them alike if they are one",
-            "some seats lack x or y and lie at 0, first B1" }, h:grants { "add-chart", "slips", text }.notes)
+        assert.same({ "line 3: 'Stalls' and 'STALLS' are two sections; if they are the same, spell them alike",
+            "line 3: 'gold' and 'gold.' are two categories; if they are the same, spell them alike",
+            "line 3: seats without x or y are drawn at 0; the first is 'B1'" },
+            h:grants { "add-chart", "slips", text }.notes)
+    end)
+
+    it("of 5,000 single seats fits the leader's budget in every file format", function()
+        local lines, text = { { "row", "seat" } }, { "row,seat" }
+        for i = 0, 4999 do
+            lines[i + 2] = { tostring(i // 50 + 1), tostring(i % 50 + 1) }
+            text[i + 2] = table.concat(lines[i + 2], ",")
+        end
+        for id, file in pairs { csv = table.concat(text, "\n"), xlsx = workbook.url(workbook.xlsx(lines)),
+            ods = workbook.url(workbook.ods(lines)) } do
+            assert.equal(5000, h:grants { "add-chart", id, file }.seats)
+        end
     end)
 end)

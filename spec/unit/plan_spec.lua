@@ -1,6 +1,6 @@
 local plan = require "engine.seating_plan"
 
---- "A1 A2|A3": labels of a row, an aisle as a bar.
+--- Returns the labels of a row as "A1 A2|A3", where the bar is an aisle.
 local function row_text(row)
     local out = {}
     for i, seat in ipairs(row.seats) do
@@ -9,7 +9,7 @@ local function row_text(row)
     return table.concat(out)
 end
 
-local function refusal(source)
+local function rejection(source)
     local ok, e = pcall(plan.read, source)
     assert.is_false(ok)
     assert.is_table(e, tostring(e))
@@ -17,7 +17,7 @@ local function refusal(source)
 end
 
 describe("seating plans in the short form", function()
-    it("keeps rows of numbered seats as numbers", function()
+    it("keeps a counted row as a count", function()
         local p = plan.read { { row = "A", seats = 10 }, { row = "B", seats = 3, first = 11, aisles = { 1 } } }
         assert.same({
             { name = "A", section = "main", seats = 10, first = 1, aisles = {}, category = "default" },
@@ -33,7 +33,7 @@ describe("seating plans in the short form", function()
         assert.same({ { name = "FLOOR", capacity = 50, category = "standing" } }, p.areas)
     end)
 
-    it("spreads a row out when single seats have flags", function()
+    it("lists the seats of a row if some have flags", function()
         local p = plan.read { { row = "A", seats = 3, accessible = { 1 }, companion = { 2 }, aisles = { 2 } } }
         assert.equal("A1 A2|A3", row_text(p.rows[1]))
         assert.is_true(p.rows[1].seats[1].accessible)
@@ -41,21 +41,25 @@ describe("seating plans in the short form", function()
         assert.is_nil(p.rows[1].seats[3].accessible)
     end)
 
-    it("takes a number as a row's name", function()
+    it("accepts a number as a row's name", function()
         assert.equal("7", plan.read({ { row = 7, seats = 1 } }).rows[1].name)
     end)
 
-    it("takes 10.0 and \"10\" for ten, and names with blanks", function()
+    it("accepts 10.0 and \"10\" as integers, and names with spaces", function()
         for _, ten in ipairs { 10, 10.0, "10", " 10" } do
             assert.equal(10, plan.read({ { row = "A", seats = ten, first = "1", aisles = { 4.0 } } }).rows[1].seats)
         end
         assert.equal("Row_A-", plan.read({ { row = "Row A-", seats = 2 } }).rows[1].prefix)
         local p = plan.read { { row = "A", seats = { "A 1", "A2" } } }
         assert.equal("A_1 A2", row_text(p.rows[1]))
-        assert.same({ "1 labels had characters that no label may have: 'A 1' is A_1" }, p.notes)
+        assert.same({ "row A, seat 1: the label 'A 1' was changed to 'A_1'" }, p.notes)
     end)
 
-    it("puts rows of a section together", function()
+    it("keeps aisles that are listed out of order", function()
+        assert.same({ 2, 4 }, plan.read({ { row = "A", seats = 6, aisles = { 4, 2, 2 } } }).rows[1].aisles)
+    end)
+
+    it("groups the rows by section", function()
         local p = plan.read { { row = "A", seats = 1, section = "x" }, { row = "B", seats = 1, section = "y" },
             { row = "C", seats = 1, section = "x" } }
         local names = {}
@@ -63,9 +67,9 @@ describe("seating plans in the short form", function()
         assert.same({ "xA", "xC", "yB" }, names)
     end)
 
-    it("says what is wrong", function()
+    it("explains each error", function()
         local wrong = {
-            ["the house is empty"] = {},
+            ["no seats and no areas"] = {},
             ["row 1: name is missing"] = { { seats = 4 } },
             ["row A: seats is missing"] = { { row = "A" } },
             ["row A has no seats"] = { { row = "A", seats = 0 } },
@@ -77,19 +81,19 @@ describe("seating plans in the short form", function()
             ["row 1 is a string"] = { "A" },
             ["the plan: unknown member 'row'"] = { row = "A" },
             ["area 1: capacity is missing"] = { areas = { { name = "F" } } },
-            ["area 1: wrong capacity"] = { areas = { { name = "F", capacity = 0 } } },
-            ["the plan is an integer"] = 5,
+            ["area 1: the capacity must be"] = { areas = { { name = "F", capacity = 0 } } },
+            ["the plan is only a number"] = 5,
         }
         for text, source in pairs(wrong) do
-            local e = refusal(source)
+            local e = rejection(source)
             assert.equal("BADARG", e.code)
             assert.truthy(e.message:find(text, 1, true), e.message)
         end
     end)
 
-    it("stops a plan that is too large before it is spread out", function()
-        assert.equal("TOOBIG", refusal({ { row = "A", seats = 1000000 }, { row = "B", seats = 1 } }).code)
-        assert.equal("TOOBIG", refusal({ { row = "A", seats = math.maxinteger } }).code)
+    it("rejects a plan that is too large before it creates the seats", function()
+        assert.equal("TOOBIG", rejection({ { row = "A", seats = 1000000 }, { row = "B", seats = 1 } }).code)
+        assert.equal("TOOBIG", rejection({ { row = "A", seats = math.maxinteger } }).code)
     end)
 end)
 
@@ -105,7 +109,7 @@ describe("seating plans in the full form", function()
         }
     end
 
-    it("keeps everything a seat says", function()
+    it("keeps every attribute of a seat", function()
         local p = plan.read(full())
         assert.equal("A1 A2|A3", row_text(p.rows[1]))
         assert.equal("stalls", p.rows[1].section)
@@ -114,28 +118,28 @@ describe("seating plans in the full form", function()
         assert.same({ label = "A3", table = "T1", restricted = true, category = "gold" }, p.rows[1].seats[3])
     end)
 
-    it("refuses names that the plan does not list", function()
+    it("rejects categories and tables that the plan does not list", function()
         local p = full()
         p.sections[1].rows[1].category = "gild"
-        assert.truthy(refusal(p).message:find("category 'gild' is not in", 1, true))
+        assert.truthy(rejection(p).message:find("category 'gild' is not in", 1, true))
         p = full()
         p.sections[1].rows[1].seats[3].table = "T2"
-        assert.truthy(refusal(p).message:find("table 'T2' is not in", 1, true))
+        assert.truthy(rejection(p).message:find("table 'T2' is not in", 1, true))
     end)
 
-    it("refuses what has no place in it", function()
+    it("rejects unknown and misplaced members", function()
         local p = full()
         p.sections[1].rows[1].seats[2].colour = "red"
-        assert.truthy(refusal(p).message:find("row A, seat 2: unknown member 'colour'", 1, true))
+        assert.truthy(rejection(p).message:find("row A, seat 2: unknown member 'colour'", 1, true))
         p = full()
         p.sections[1].rows[1].aisles = { 1 }
-        assert.truthy(refusal(p).message:find("each seat says it", 1, true))
+        assert.truthy(rejection(p).message:find("set it on each seat", 1, true))
         p = full()
         p.sections[1].rows[1].seats[2].accessible = "yes"
-        assert.truthy(refusal(p).message:find("accessible is a string, not a boolean", 1, true))
+        assert.truthy(rejection(p).message:find("accessible is a string, not a boolean", 1, true))
         p = full()
         p.sections[1].name = nil
-        assert.truthy(refusal(p).message:find("section 1: name is missing", 1, true))
+        assert.truthy(rejection(p).message:find("section 1: name is missing", 1, true))
     end)
 end)
 
@@ -157,7 +161,7 @@ describe("pretix plans", function()
         assert.same({ label = "A2", alias = "g2", category = "Cat", x = 16, y = 6 }, p.rows[1].seats[2])
     end)
 
-    it("takes a gap over 1.5 medians for an aisle", function()
+    it("treats a gap of over 1.5 times the median as an aisle", function()
         local p = plan.read { zones = { zone("Z", { { row_number = "A",
             seats = { seat("1", 0), seat("2", 10), seat("3", 24), seat("4", 40), seat("5", 50) } } }) } }
         assert.equal("A1 A2 A3|A4 A5", row_text(p.rows[1]))
@@ -174,7 +178,7 @@ describe("pretix plans", function()
         assert.equal("C1 C2 C3", row_text(p.rows[3]))
     end)
 
-    it("writes all labels in one form, with the zone and a dash where they need it", function()
+    it("writes all labels in one form, with the zone and a dash where necessary", function()
         local p = plan.read { zones = {
             zone("Left side", { { row_number = "A", seats = { seat("1", 0) } } }),
             zone("Right", { { row_number = "A", seats = { seat("1", 0) } },
@@ -185,7 +189,7 @@ describe("pretix plans", function()
         assert.same({ "Left_side-A-1", "Right-A-1", "Right-1-11", "Right-11-1" }, labels)
     end)
 
-    it("drops guids that could not be typed", function()
+    it("drops GUIDs that are not valid IDs", function()
         local p = plan.read { zones = { zone("Z", { { row_number = "A", seats = {
             seat("1", 0, 0, { seat_guid = "a b" }), seat("2", 10, 0, { seat_guid = "-x" }),
             seat("3", 20, 0, { seat_guid = "\xff" }), seat("4", 30, 0, { seat_guid = ("x"):rep(129) }),
@@ -195,18 +199,18 @@ describe("pretix plans", function()
         assert.same({ "none", "none", "none", "none", "ok" }, aliases)
     end)
 
-    it("leaves out rows without seats and refuses a plan of nothing", function()
+    it("skips rows without seats and rejects an empty plan", function()
         local p = plan.read { zones = { zone("Z", { { row_number = "A", seats = {} },
             { row_number = "B", seats = { seat("1", 0) } } }) } }
         assert.equal(1, #p.rows)
-        assert.equal("BADARG", refusal({ zones = {} }).code)
-        assert.equal("BADARG", refusal({ zones = { zone("Z", { { row_number = "A" } }) } }).code)
-        assert.equal("BADARG", refusal({ zones = { 5 } }).code)
+        assert.equal("BADARG", rejection({ zones = {} }).code)
+        assert.equal("BADARG", rejection({ zones = { zone("Z", { { row_number = "A" } }) } }).code)
+        assert.equal("BADARG", rejection({ zones = { 5 } }).code)
     end)
 end)
 
 describe("labels of a plan", function()
-    --- All labels, rows in a line each.
+    --- Returns the labels of each row as one string.
     local function labels_of(p)
         local out = {}
         for i, row in ipairs(p.rows) do
@@ -248,13 +252,13 @@ describe("labels of a plan", function()
         assert.same({ "A-S1 A-S2" }, labels_of(plan.read(pretix { { name = "Hall", { "A", "S1", "S2" } } })))
     end)
 
-    it("puts the section in front of all seats, not of some", function()
+    it("adds the section to all labels if any needs it", function()
         assert.same({ "stalls-A1 stalls-A2", "stalls-B1", "balcony-A1" }, labels_of(plan.read {
             { row = "A", seats = 2, section = "stalls" }, { row = "A", seats = 1, section = "balcony" },
             { row = "B", seats = 1, section = "stalls" } }))
     end)
 
-    it("tells blocks of a section apart whose rows have the same names", function()
+    it("numbers a section's blocks if their rows have the same names", function()
         local p = plan.read(pretix { { name = "Ground floor", { "A", "1", "2" }, { "A", "1", "2", x = 300 } } })
         assert.same({ "1-A1 1-A2", "2-A1 2-A2" }, labels_of(p))
         p = plan.read(pretix { { name = "Ground floor", { "A", "1" }, { "A", "1", x = 300 } },
@@ -262,33 +266,34 @@ describe("labels of a plan", function()
         assert.same({ "Ground_floor-1-A1", "Ground_floor-2-A1", "Box-1-A1" }, labels_of(p))
     end)
 
-    it("sees that counted rows and seats with labels of their own do not meet", function()
+    it("avoids collisions between counted rows and the plan's own labels", function()
         assert.same({ "main-A1 main-A2", "A2" }, labels_of(plan.read { { row = "A", seats = 2 },
             { row = "x", seats = { "A2" } } }))
         assert.same({ "A1 A2", "A3 A4", "A_B1" }, labels_of(plan.read { { row = "A", seats = 2 },
             { row = "A", seats = 2, first = 3 }, { row = "A B", seats = 1 } }))
     end)
 
-    it("lets a row go on beyond an aisle under its name", function()
+    it("lets a row continue beyond an aisle with the same name", function()
         assert.same({ "A1 A2", "A3 A4" }, labels_of(plan.read(pretix { { name = "Hall", { "A", "1", "2" },
             { "A", "3", "4", x = 300 } } })))
     end)
 
-    it("counts rows and seats that have no name or number, and says so", function()
+    it("numbers rows and seats that have no name or number at all, and reports it", function()
         local p = plan.read(pretix { { name = "Pit", { "", "", "" }, { "", "", "" } } })
         assert.same({ "1-1 1-2", "2-1 2-2" }, labels_of(p))
-        assert.same({ "2 rows have no name: called by their place",
-            "row 1, 2: numbers are missing or stand twice, so the seats are counted from 1" }, p.notes)
+        assert.matches("^zone 'Pit', row 1: the row has no name", p.notes[1])
+        assert.matches("^zone 'Pit', row 2: no seat of row '2' has a number", p.notes[4])
+        assert.matches("1 of 2 seats without", rejection(pretix { { name = "Pit", { "A", "7", "" } } }).message)
     end)
 
-    it("leaves out an id that several seats have, and says so", function()
+    it("drops an ID that several seats have, and reports it", function()
         local p = plan.read(pretix { { name = "Hall", { "A", "1", "2", guid = "u-1" }, { "B", "1" } } })
         assert.is_nil(p.rows[1].seats[1].alias)
         assert.equal("g3", p.rows[2].seats[1].alias)
-        assert.same({ "1 seat_guid stands at several seats and left out: u-1" }, p.notes)
+        assert.matches("the ID 'u%-1' of seat 'A1' was left out", p.notes[1])
     end)
 
-    it("cuts the names of sections that no label could hold", function()
+    it("shortens section names that are too long for a label", function()
         local long = ("Parkett links hinten "):rep(5)
         for _, row in ipairs(labels_of(plan.read(pretix { { name = long .. "1", { "A", "1" } },
             { name = long .. "2", { "A", "1" } } }))) do
@@ -296,16 +301,19 @@ describe("labels of a plan", function()
         end
     end)
 
-    it("gives every seat of any plan a label of its own", function()
+    it("gives every seat of a random plan a unique label", function()
         math.randomseed(7)
-        local names, numbers = { "", "1", "11", "A", "A1", "B 2", "Ä", "A-1" }, { "", "1", "2", "11", "12", "1a", "S1" }
+        local names, numbers = { "", "1", "11", "A", "A1", "B 2", "Ä", "A-1" }, { "1", "2", "11", "12", "1a", "S1" }
         for round = 1, 300 do
             local zones = {}
             for z = 1, math.random(3) do
                 zones[z] = { name = ({ "Hall", "Hall", "Box 1", "" })[math.random(4)] }
                 for r = 1, math.random(4) do
                     local row = { names[math.random(#names)], x = math.random(2) == 1 and 300 * r or nil }
-                    for k = 1, math.random(5) do row[k + 1] = numbers[math.random(#numbers)] end
+                    local start, unnumbered = math.random(#numbers), math.random(5) == 1
+                    for k = 1, math.random(5) do
+                        row[k + 1] = unnumbered and "" or numbers[(start + k) % #numbers + 1]
+                    end
                     zones[z][r] = row
                 end
             end
@@ -325,7 +333,7 @@ end)
 describe("neighbours in a plan", function()
     local physical_order = require "engine.plan.physical_order"
 
-    --- "1 2|3": seats by their listed number, an aisle as a bar.
+    --- Returns the seats' original positions in their new order, as "1 2|3", where the bar is an aisle.
     local function arrange(points)
         local seats = {}
         for i, p in ipairs(points) do seats[i] = { n = i, x = p[1], y = p[2] } end
@@ -355,7 +363,7 @@ describe("neighbours in a plan", function()
         assert.equal("1 2 3|4 5 6", (arrange { { 0, 0 }, { 10, 2 }, { 20, 8 }, { 45, 8 }, { 55, 2 }, { 65, 0 } }))
     end)
 
-    it("are never farther apart than an aisle, however a row is drawn", function()
+    it("have an aisle at every wide gap, however a row is drawn", function()
         math.randomseed(11)
         for _ = 1, 200 do
             local points = {}
@@ -379,7 +387,7 @@ describe("neighbours in a plan", function()
 end)
 
 describe("plans as text", function()
-    --- Rows in a line each: section, name, labels.
+    --- Describes each row by its section, name and labels.
     local function read(text)
         local p, out = plan.read(text), {}
         for i, row in ipairs(p.rows) do
@@ -390,7 +398,7 @@ describe("plans as text", function()
         return out, p
     end
 
-    it("are tables of any spreadsheet: order, letter case, separator, title and empty lines do not matter", function()
+    it("may be tables with any column order, case, separator, title and empty lines", function()
         local same = {
             "section,row,seat,category\nStalls,A,1,gold\nStalls,A,2,gold\nStalls,B,1,silver\n",
             "Seat;ROW;Price category;Section\r\n1;A;gold;Stalls\r\n2;A;gold;Stalls\r\n;;;\r\n1;B;silver;Stalls\r\n",
@@ -407,7 +415,7 @@ describe("plans as text", function()
         end
     end)
 
-    it("name their columns as databases do, and a plain name goes first", function()
+    it("may have database column names, but a plain name wins", function()
         for _, header in ipairs { "seat_section,seat_row,seat_number", "SectionID,RowLabel,SeatNr",
             "zone name,row letter,col", "Block #,Row #,Seat #" } do
             assert.same({ "Left A: A1 A2", "Left B: B1" }, (read(header .. "\nLeft,A,1\nLeft,A,2\nLeft,B,1\n")), header)
@@ -416,7 +424,8 @@ describe("plans as text", function()
         for i = 1, 2 do list[i] = { row_id = 7, row = "A", col = i + 4, seat = i } end
         for _, source in ipairs { "col,row_id,row,seat\n5,7,A,1\n6,7,A,2\n", list } do
             local rows, p = read(source)
-            assert.same({ { "main A: A1 A2" }, { "columns that were left out: col, row_id" } }, { rows, p.notes })
+            assert.same({ "main A: A1 A2" }, rows)
+            assert.matches("ignored the columns 'col', 'row_id'", p.notes[1])
         end
     end)
 
@@ -428,17 +437,17 @@ describe("plans as text", function()
     it("have an aisle where numbers are left out, but not for a missing 13 or odd and even sides", function()
         local rows, p = read("row,seat\nA,11\nA,12\nA,14\nA,23\nA,24\nB,3\nB,1\nB,2\nB,4\n")
         assert.same({ "main A: A11 A12 A14|A23 A24", "main B: B3 B1 B2 B4" }, rows)
-        assert.matches("row A between 14 and 23", p.notes[1])
+        assert.matches("line 5: row 'A' jumps from seat 14 to 23", p.notes[1])
         assert.same({ "main A: A1 A101" }, (read("row,seat,aisle\nA,1,no\nA,101,no\n")))
     end)
 
-    it("say what a plan is when a file is something else", function()
+    it("show an example if the JSON is something else", function()
         for _, source in ipairs { { sold = { "A1" } }, { { floor = 1, place = 2 } } } do
-            assert.matches('"row"', refusal(source).hint)
+            assert.matches('"row"', rejection(source).hint)
         end
     end)
 
-    it("are written so that no name is a formula, and read again as they were", function()
+    it("are exported so that no name is a formula, and are read back unchanged", function()
         local seats = { { label = "A1", category = "=1+1" }, { label = "A9", category = "'@home" } }
         local text = require("engine.plan.write").csv(plan.read { { row = "A", seats = seats } })
         assert.is_nil(text:find ",[=@]")
@@ -447,27 +456,26 @@ describe("plans as text", function()
             { row_text(again), again.seats[1].category, again.seats[2].category })
     end)
 
-    it("have decimal commas, flags and ids", function()
+    it("may have decimal commas, flags and IDs", function()
         local rows, p = read("row;seat;x;y;wheelchair;guid\nA;3;3,5;0;no;c\nA;1;1,5;0;Yes;a\nA;2;2,5;0;;b\n")
         assert.same({ "main A: A1 A2 A3" }, rows)
         assert.same({ label = "A1", alias = "a", x = 1.5, y = 0, accessible = true, category = "default" },
             p.rows[1].seats[1])
     end)
 
-    it("count seats in a column `seats`, and sort what was sorted as text", function()
+    it("may give counts in a column `seats`, and may be sorted as text", function()
         assert.same({ "main A: A1 A2 A3", "main B: B1 B2" }, (read("Row,Seats\nA,3\nB,2\n")))
         local rows, p = read("row,seat\nA,1\nA,10\nA,2\nA,3\n")
         assert.same({ "main A: A1 A2 A3|A10" }, rows)
         assert.truthy(p.notes[1]:find("sorted as text", 1, true))
     end)
 
-    it("are lists of ranges as people type them", function()
+    it("may be typed lists of ranges", function()
         assert.same({ "main A: A1..24", "main B: B1 B2|B4 B5" }, (read("A 1-24\nB 1-2, 4-5\n")))
         assert.same({ "Stalls B: B1..12", "Balcony C: C3 C2 C1" }, (read("Stalls Row B: 1-12\r\nBalcony C: 3-1\r\n")))
         assert.same({ "Stalls 1: Stalls-1-1..3", "Upper_circle 1: Upper_circle-1-1..2" },
             (read("Stalls:\n1 1-3\n\nUpper circle\n1 1-2\n")))
-        assert.same({ "line 3, 'B eight', names no seats, nor a section of rows below it" },
-            plan.read("Stalls\nA 1-8\nB eight").notes)
+        assert.same({ "line 3: 'Balcony' has no seats and was ignored" }, plan.read("Stalls\nA 1-8\nBalcony").notes)
     end)
 
     it("may be a list of seats in JSON, each with its row", function()
@@ -475,27 +483,27 @@ describe("plans as text", function()
         for i = 1, 6 do list[i] = { seat_id = i, row = (i + 2) // 3, number = i, price = 9.5 } end
         assert.same({ "main 1: 1-1 1-2 1-3", "main 2: 2-4 2-5 2-6" }, (read(list)))
         assert.equal("2", plan.read(list).rows[1].seats[2].alias)
-        local mistyped = refusal({ { row = "A", seat = 10 }, { row = "B", seat = 12 } })
+        local mistyped = rejection({ { row = "A", seat = 10 }, { row = "B", seat = 12 } })
         assert.truthy(mistyped.message:find("unknown member 'seat'"), mistyped.message)
     end)
 
-    it("say in which line something is wrong", function()
+    it("report the position of an error", function()
         local wrong = {
-            ["row,seat\nA,12-Jan\n"] = "line 2: seat '12-Jan' is a date that a spreadsheet made of a range",
-            ["row,seat\nA,1\n,2\n"] = "line 3: the row is missing",
-            ["row,seat,x\nA,1,left\n"] = "line 2: x is 'left', not a number",
-            ["row,seat,accessible\nA,1,maybe\n"] = "line 2: accessible is 'maybe'",
-            ["row,seat\nA,\"1\n"] = "line 2: a quote is not closed",
+            ["row,seat\nA,12-Jan\n"] = "line 2, column 2: the seat '12-Jan' is a date",
+            ["row,seat\nA,1\nA,2\n,3\nB,1\n"] = "line 4, column 1: the row is missing",
+            ["row,seat,x\nA,1,left\n"] = "line 2, column 3: x is 'left'",
+            ["row,seat,accessible\nA,1,maybe\n"] = "line 2, column 3: accessible is 'maybe'",
+            ["row,seat\nA,\"1\n"] = "line 2, column 2: a quote is not closed",
             ["A 1-24\nB 7\n"] = "line 2: 'B 7' does not say which seats",
-            ["hello"] = "no plan that is known",
+            ["hello"] = "line 1: 'hello' does not start a seating plan",
             [" \n"] = "the plan is empty",
         }
         for text, message in pairs(wrong) do
-            local e = refusal(text)
+            local e = rejection(text)
             assert.equal("BADARG", e.code)
             assert.truthy(e.message:find(message, 1, true), e.message)
         end
-        assert.equal("TOOBIG", refusal("A 1-2000000").code)
+        assert.equal("TOOBIG", rejection("A 1-2000000").code)
     end)
 end)
 
@@ -507,7 +515,7 @@ describe("seats.io reports", function()
         return object
     end
 
-    it("come in by label or as a list, with their own labels and neighbours", function()
+    it("may be grouped by label or be a list, and keep their labels and neighbours", function()
         local list = { seat("A-1", "A", "1", { rightNeighbour = "A-2" }),
             seat("A-10", "A", "10", { isAccessible = true }), seat("A-2", "A", "2", { leftNeighbour = "A-1" }),
             { label = "Lawn", objectType = "generalAdmission", capacity = 100, categoryLabel = "Standing" } }
@@ -521,7 +529,7 @@ describe("seats.io reports", function()
         end
     end)
 
-    it("sell the seats at a table, not the table once more", function()
+    it("do not add a table as an area if its seats are listed", function()
         local one = seat("T1-1", "T1", "1")
         one.labels.parent.type = "table"
         local p = plan.read { one, { label = "T1", objectType = "table", capacity = 1, labels = { own = "T1" } } }

@@ -15,6 +15,9 @@ local FILE = { "--file FILE", "The configuration file. Defaults to `./config.lua
 local DATA = { "--data DIR", "The node's data directory. Defaults to `data/PROFILE/ADDRESS`." }
 local PATH = { "PATH", "A Lua file, or a folder with `policy.lua` and its modules." }
 local PLAN = { "FILE", "The seating plan. See [Seating plans](../guides/seating-plans.md) for the formats." }
+local HALL = { "--hall NAME", "The hall to read from a table that has several." }
+local SHEET = { "--sheet NAME", "The sheets to read from a workbook, separated by commas." }
+local COLUMNS = { "--columns ROLES", "The meaning of a table's columns, such as `row=Line,seat=3`." }
 
 ---@type Subcommand[]
 return {
@@ -65,16 +68,18 @@ return {
         example = "usher run lua/scripts/seat-map.lua 1",
     },
     {
-        name = "plan check", since = "0.2.0", usage = "plan check FILE",
-        description = "Reads a seating plan on your machine, and prints how it was understood. It needs no cluster.",
-        options = { PLAN },
+        name = "plan check", since = "0.2.0", usage = "plan check FILE [--hall NAME] [--sheet NAME] [--columns ROLES]",
+        description = "Reads a seating plan on your machine, draws it, and prints the number of seats, rows and "
+            .. "sections and a list of doubts. It needs no cluster.",
+        options = { PLAN, HALL, SHEET, COLUMNS },
         example = "usher plan check studio.txt",
     },
     {
-        name = "plan import", since = "0.2.0", usage = "plan import ID FILE",
+        name = "plan import", since = "0.2.0",
+        usage = "plan import ID FILE [--hall NAME] [--sheet NAME] [--columns ROLES]",
         description = "Reads a seating plan on your machine and adds it as a chart. Use it instead of `add-chart` for "
             .. "large venues, because the leader does not have to parse the file.",
-        options = { { "ID", "The new chart's ID." }, PLAN },
+        options = { { "ID", "The new chart's ID." }, PLAN, HALL, SHEET, COLUMNS },
         example = "usher plan import studio studio.txt",
     },
     {

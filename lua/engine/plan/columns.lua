@@ -1,60 +1,344 @@
---- What people and their databases call the columns of a table of seats. Pure.
+--- Works out what the columns of a table mean, from its header or from the --columns option.
+local report = require "engine.plan.report"
+local words = require "engine.plan.words"
+
 local M = {}
 
---- Names without blanks, signs and letter case.
-local PLAIN = {}
-for column, names in pairs {
-    section = "section sectionname block zone sector stand bereich",
-    row = "row rowname rownumber rownum rowno reihe",
-    seat = "seat seats seatnumber seatnum seatno platz sitz sitzplatz",
+M.HEADER_LINES = 50 -- The header must be among this many first lines that have text.
+
+--- What the columns of a table mean.
+---@class PlanLayout
+---@field at table<string, integer> the column of each role
+---@field halls integer[] all columns that identify a hall
+---@field blocks integer[] further columns that divide a section, such as "block" beside "stand"
+---@field names string[] the header's cells; empty without a header
+---@field header integer the header's index among the lines, or 0
+---@field score integer the number of columns that were recognised
+---@field guessed table<integer, string> the roles of columns whose names are ambiguous
+---@field ignored table<integer, true> the columns that the user asked to ignore
+---@field plural? boolean true if the seat column may hold a count, like "seats"
+---@field plural_rows? boolean true if the row column may hold a count, like "rows"
+---@field cells? integer[] in a grid, the columns that hold one seat each
+---@field ruler? table<integer, string> in a grid, the seat number above each column
+
+local ROLES = { "hall", "level", "section", "row", "seat", "first", "last", "count", "label", "category", "x", "y",
+    "accessible", "companion", "restricted", "aisle", "alias", "table", "capacity", "numbering", "first_row",
+        "last_row" }
+
+local function role_by_name(lists)
+    local roles = {}
+    for role, names in pairs(lists) do
+        for name in names:gmatch "%S+" do roles[name] = role end
+    end
+    return roles
+end
+
+local PLURAL_SEATS = "seats platze sitze sitzplatze sieges fauteuils asientos butacas plazas localidades seatsinrow "
+local PLURAL, PLURAL_ROWS = words.set(PLURAL_SEATS .. "places"), words.set "rows reihen rangs rangees filas"
+
+local PLAIN = role_by_name {
+    hall = "hall room auditorium screen theater theatre cinema venue saal raum kino salle sala",
+    level = "level floor ebene etage niveau nivel planta piso",
+    section = [[section sectionname block zone sector stand bereich sektor abschnitt secteur bloc tribune seccion zona
+        bloque]],
+    row = "row rowname rownumber rownum rowno reihe sitzreihe rangee fila rows reihen rangs rangees filas",
+    seat = PLURAL_SEATS .. [[seat seatnumber seatnum seatno platz sitz sitzplatz siege fauteuil asiento butaca localidad
+        seatnumbers seatrange platznummern]],
+    first = [[firstseat seatfrom fromseat startseat seatstart firstnumber startnumber seatfirst seatsfrom ersterplatz
+        platzvon vonplatz premiereplace premiersiege primerasiento primerabutaca asientoinicial asientodesde]],
+    last = [[lastseat seatto toseat endseat seatend lastnumber endnumber seatlast seatsto letzterplatz platzbis bisplatz
+        derniereplace derniersiege ultimoasiento ultimabutaca asientofinal asientohasta]],
+    count = [[count seatcount seatscount numberofseats noofseats numseats numofseats seatsperrow totalseats anzahl
+        anzahlplatze anzahlsitze anzahlderplatze platzanzahl platzeproreihe nombredeplaces nombredesieges nbplaces
+        nbdeplaces cantidad cantidaddeasientos numerodeasientos numerodebutacas asientosporfila]],
+    first_row = "firstrow rowfrom fromrow startrow rowstart reihevon vonreihe",
+    last_row = "lastrow rowto torow endrow rowend reihebis bisreihe",
+    numbering = "numbering oddeven parity nummerierung numerotation numeracion",
     label = "label seatlabel",
-    category = "category categoryname categorylabel pricecategory pricezone pricezonename kategorie preiskategorie",
-    x = "x xm xcoord posx xpos positionx xposition", y = "y ym ycoord posy ypos positiony yposition",
-    accessible = "accessible isaccessible wheelchair rollstuhl",
-    companion = "companion iscompanion companionseat",
-    restricted = "restricted restrictedview hasrestrictedview",
+    category = [[category categoryname categorylabel pricecategory pricezone pricezonename kategorie preiskategorie
+        platzkategorie preisgruppe preisklasse preisstufe priceband pricegroup priceclass categorie categoriedeprix
+        categoria categoriadeprecio]],
+    x = "x xm xcoord posx xpos positionx xposition",
+    y = "y ym ycoord posy ypos positiony yposition",
+    accessible = [[accessible isaccessible wheelchair rollstuhl wheelchairaccessible iswheelchair rollstuhlplatz
+        barrierefrei pmr fauteuilroulant accesible silladeruedas]],
+    companion = "companion iscompanion companionseat begleitung begleitperson accompagnateur acompanante",
+    restricted = [[restricted restrictedview hasrestrictedview obstructedview sichteinschrankung sichtbehindert
+        visibilitereduite visibilidadreducida]],
     alias = "alias guid uuid seatid seatguid seatcode",
-    table = "table tisch",
-    aisle_after = "aisle aisleafter",
-    capacity = "capacity places",
-} do
-    for name in names:gmatch "%S+" do PLAIN[name] = column end
-end
+    table = "table tisch mesa",
+    aisle = "aisle aisleafter",
+    capacity = "capacity places kapazitat capacite capacidad aforo",
+}
 
---- These may mean something else, so they count only where no column has a plain name.
-local VAGUE = { number = "seat", no = "seat", nr = "seat", col = "seat", column = "seat", id = "alias",
-    pricelevel = "category", pricetier = "category" }
+--- These names can mean something else, so they count only if no column has a plain name for the role.
+local AMBIGUOUS = role_by_name {
+    section = "area",
+    row = "rang",
+    seat = "number no nr col column num nummer numero place plaza",
+    first = "first from start von de desde",
+    last = "last to end bis a hasta",
+    count = "quantity qty nombre",
+    alias = "id",
+    category = "pricelevel pricetier tier type class band cat typ klasse pk tarif classe tipo clase tarifa tickettype",
+}
+
 local ENDINGS = { "", "name", "label", "letter", "number", "nummer", "num", "no", "nr", "code", "id" }
-local NAMED = { section = true, row = true, seat = true, category = true, table = true } -- may have an ending
+local PREFIXES = { "seat", "platz", "sitz", "numerodela", "numerodu", "numerode", "numero", "nomdela", "nomde",
+    "nombredela", "nombrede", "node", "nde", "no", "n" }
+local SUFFIXES = { "deplace", "desiege", "deasiento", "debutaca" } -- as in "type de place"
+local TAKES_ENDING = words.set "hall level section row seat category table"
+local AMBIGUOUS_RANK = 100
 
---- The column that a name means, and how doubtful that is: 0 for a plain name.
-local function meaning_of(name)
-    name = name:lower():gsub("[%s%._%-#]", "")
-    if PLAIN[name] then return PLAIN[name], 0 end
-    for doubt, ending in ipairs(ENDINGS) do
-        local stem = name:match("^(.+)" .. ending .. "$") or ""
-        stem = stem:match "^seat(.+)$" or stem
-        local column = PLAIN[stem] or VAGUE[stem]
-        if column and (ending == "" or NAMED[column]) then return column, VAGUE[stem] and doubt + #ENDINGS or doubt end
+local function stem_role(stem)
+    if PLAIN[stem] or AMBIGUOUS[stem] then return PLAIN[stem] or AMBIGUOUS[stem], not PLAIN[stem] end
+    for _, prefix in ipairs(PREFIXES) do
+        local rest = stem:sub(1, #prefix) == prefix and stem:sub(#prefix + 1) or ""
+        if #rest > 1 and (PLAIN[rest] or AMBIGUOUS[rest]) then
+            return PLAIN[rest] or AMBIGUOUS[rest], not PLAIN[rest]
+        end
+    end
+    for _, suffix in ipairs(SUFFIXES) do
+        local rest = stem:sub(-#suffix) == suffix and stem:sub(1, -#suffix - 1) or ""
+        if (PLAIN[rest] or AMBIGUOUS[rest]) == "category" then return "category", not PLAIN[rest] end
     end
 end
 
---- Finds the columns among the names of a header.
+--- Returns the role that a column's name stands for, and a rank. The column with the lowest rank gets the role.
+local function role_of(name)
+    if #name > 60 or not name:find "^%D*$" then return nil end
+    local key = words.key(name)
+    if PLAIN[key] then return PLAIN[key], 0 end
+    for rank, ending in ipairs(ENDINGS) do
+        if #key > #ending and (ending == "" or key:sub(-#ending) == ending) then
+            local role, ambiguous = stem_role(key:sub(1, #key - #ending))
+            if role and (ending == "" or TAKES_ENDING[role]) then
+                return role, ambiguous and rank + AMBIGUOUS_RANK or rank
+            end
+        end
+    end
+    local without_remark = name:match "^(.-%S)%s*%b()$"
+    if without_remark then return role_of(without_remark) end
+end
+
+local function new_layout(names, header)
+    return { at = {}, halls = {}, blocks = {}, guessed = {}, ignored = {}, names = names, header = header, score = 0 }
+end
+
+local function assign(layout, role, column)
+    if role == "ignore" then
+        layout.ignored[column] = true
+    elseif role == "hall" then
+        layout.halls[#layout.halls + 1] = column
+    elseif role == "section" and layout.at.section then
+        layout.blocks[#layout.blocks + 1] = column
+    else
+        layout.at[role] = column
+    end
+    layout.score = layout.score + 1
+end
+
+--- Drops roles that contradict a better one. For example, "start" and "end" beside "seat" are probably times.
+local function resolve_seat_roles(layout, ranks)
+    local at = layout.at
+    local function rank(role) return at[role] and (ranks[role] or -1) or math.huge end
+    layout.plural = at.seat and PLURAL[words.key(layout.names[at.seat] or "")]
+    if not at.last and not at.count and not layout.plural and rank "first" > AMBIGUOUS_RANK then at.first = nil end
+    if not at.first and rank "last" > AMBIGUOUS_RANK then at.last = nil end
+    if at.seat and layout.plural and (at.first or at.last) then
+        at.count, at.seat = at.count or at.seat, nil
+    elseif at.seat and math.min(rank "first", rank "last", rank "count") < math.min(rank "seat", AMBIGUOUS_RANK)
+        and (rank "seat" > AMBIGUOUS_RANK or rank "first" < 0 or rank "last" < 0) then
+        at.seat = nil
+    elseif at.seat then
+        at.first, at.last = nil, nil
+    end
+    if not (at.first_row and at.last_row) or at.row then at.first_row, at.last_row = nil, nil end
+    for role, column in pairs(at) do
+        local key = words.key(layout.names[column] or "")
+        if (ranks[role] or 0) > AMBIGUOUS_RANK and not key:find "^n[uor]" then layout.guessed[column] = role end
+    end
+    layout.plural_rows = at.row and PLURAL_ROWS[words.key(layout.names[at.row] or "")]
+end
+
+--- Gives a role to each column that has a known name and is not in `taken`.
+local function assign_by_name(layout, taken)
+    local found, best, ranks, chosen_halls = {}, {}, {}, #layout.halls > 0
+    for column, name in ipairs(layout.names) do
+        local role, rank = role_of(name)
+        if role and not taken[column] and not layout.at[role] then
+            found[column] = role
+            if rank < (ranks[role] or math.huge) then best[role], ranks[role] = column, rank end
+        end
+    end
+    for role, column in pairs(best) do
+        if role ~= "hall" then assign(layout, role, column) end
+    end
+    for column, name in ipairs(layout.names) do
+        local role = found[column]
+        if role == "hall" and not chosen_halls or role == "section" and column ~= best.section then
+            assign(layout, role, column)
+        elseif role and column ~= best[role] and not layout.at.level and (words.key(name) == "rang"
+            or words.key(name) == "tier") then -- Beside a row or a category, these two words mean a level.
+            assign(layout, "level", column)
+            layout.guessed[column] = "level"
+        end
+    end
+    resolve_seat_roles(layout, ranks)
+end
+
+--- Returns the seat number that a header cell gives to its column in a grid: "7", "Seat 7" or "C".
+---@param name string
+---@return string|nil
+function M.ruler_number(name)
+    local word, number = name:match "^(%D*)(%d+)$"
+    if number then return (word == "" or words.SEAT[words.key(word)]) and number or nil end
+    return name:match "^%u$"
+end
+
+--- Finds the seat numbers in a grid's header. Returns them by column, or nil if there are fewer than two.
+local function find_ruler(names)
+    local numbers, letters, number_count, sequence = {}, {}, 0, ""
+    for column, name in ipairs(names) do
+        local number = M.ruler_number(name)
+        if number and number:find "%d" then
+            numbers[column], number_count = number, number_count + 1
+        elseif number then
+            letters[column], sequence = number, sequence .. number
+        end
+    end
+    return number_count >= 2 and numbers or sequence:find "^AB" and letters or nil
+end
+
+-- ---- The --columns option ----
+
+local USAGE = "write ROLE=COLUMN pairs, such as row=Line,seat=3, or every column's role in order, such as "
+    .. "section,row,seat,-,category"
+
+local function option_role(word)
+    local key = words.key(word)
+    if key == "" or key == "ignore" then return "ignore" end
+    for _, role in ipairs(ROLES) do
+        if key == words.key(role) then return role end
+    end
+    return key == "seats" and "seat" or nil
+end
+
+--- Parses the --columns option. Each entry has a role and the column's name or number.
+---@param option string|nil
+---@return { role: string, column: string|integer }[]
+function M.parse_option(option)
+    local entries, seen = {}, {}
+    for part in (option and option .. "," or ""):gmatch "([^,]*)," do
+        local left, right = part:match "^([^=]*)=(.*)$"
+        if left and not option_role(left) then left, right = right, left end
+        local role = option_role(left or part)
+        if not role then
+            report.reject("--columns", nil, "the roles are " .. table.concat(ROLES, ", ") .. " and ignore",
+                "%s names no role", report.quote(part))
+        elseif seen[role] and role ~= "ignore" and role ~= "hall" and role ~= "section" then
+            report.reject("--columns", nil, USAGE, "the role '%s' is given twice", role)
+        end
+        local column = right and words.trim(right) or #entries + 1
+        column = right and column:find "^[1-9]%d?%d?%d?$" and tonumber(column) or column
+        entries[#entries + 1], seen[role] = { role = role, column = column }, true
+    end
+    return entries
+end
+
+local function find_column(names, wanted)
+    if type(wanted) == "number" then return wanted end
+    local key, similar = words.key(wanted), nil
+    for column, name in ipairs(names) do
+        if name == wanted then return column end
+        similar = similar or key ~= "" and words.key(name) == key and column or nil
+    end
+    return similar
+end
+
+--- Reads a line as a header. The second result is the first name in `mapping` that the line lacks.
 ---@param names string[]
----@return table<string, integer> places by column, its place in `names`
----@return integer count of the columns found
----@return string[] unused the other names
-function M.find(names)
-    local places, doubts, used, count, unused = {}, {}, {}, 0, {}
-    for i, name in ipairs(names) do
-        local column, doubt = meaning_of(name)
-        if column and doubt < (doubts[column] or math.huge) then places[column], doubts[column] = i, doubt end
+---@param mapping { role: string, column: string|integer }[]
+---@param index integer the line's index
+---@return PlanLayout layout
+---@return string|nil missing
+function M.of_header(names, mapping, index)
+    local layout, taken, missing = new_layout(names, index), {}, nil
+    for _, entry in ipairs(mapping) do
+        local column = find_column(names, entry.column)
+        if column then
+            assign(layout, entry.role, column)
+            taken[column] = true
+            -- A column number matches every line, so it is evidence only if the cell has a known name.
+            if column == entry.column and not role_of(names[column] or "") then layout.score = layout.score - 1 end
+        end
+        missing = missing or not column and entry.column or nil
     end
-    for _, i in pairs(places) do used[i], count = true, count + 1 end
-    for i, name in ipairs(names) do
-        if name ~= "" and not used[i] then unused[#unused + 1] = name end
+    layout.ruler = not layout.at.seat and find_ruler(names) or nil
+    for column in pairs(layout.ruler or {}) do taken[column] = true end
+    assign_by_name(layout, taken)
+    if layout.ruler and (layout.at.row or layout.at.table) and not layout.at.seat then
+        layout.score = layout.score + 1
+    else
+        layout.ruler = nil
     end
-    return places, count, unused
+    return layout, missing
+end
+
+local function has_seats(layout)
+    local at = layout.at
+    return at.row or at.seat or at.label or at.first or at.last or at.first_row
+        or at.table and (at.count or layout.ruler)
+        or at.capacity and (at.section or at.table)
+end
+
+--- Finds the header: the first line with the most known column names, and at least two of them.
+---@param lines PlanLine[]
+---@param mapping { role: string, column: string|integer }[]
+---@return PlanLayout|nil
+function M.find_header(lines, mapping)
+    local best
+    for index = 1, math.min(#lines, M.HEADER_LINES) do
+        local layout, missing = M.of_header(lines[index], mapping, index)
+        if not missing and has_seats(layout) and layout.score > (best and best.score or 1) then best = layout end
+    end
+    return best
+end
+
+--- Builds the layout of a table without a known header from the --columns option alone.
+---@param lines PlanLine[]
+---@param mapping { role: string, column: string|integer }[] not empty
+---@return PlanLayout
+function M.of_mapping(lines, mapping)
+    local widest = lines[1]
+    for index = 1, math.min(#lines, M.HEADER_LINES) do
+        local layout, missing = M.of_header(lines[index], mapping, index)
+        if not missing and layout.score > 0 and has_seats(layout) and type(mapping[1].column) == "string" then
+            return layout
+        end
+        if #lines[index] > #widest then widest = lines[index] end
+    end
+    local layout, missing = M.of_header({}, mapping, 0)
+    if missing then
+        missing = select(2, M.of_header(widest, mapping, 0))
+        if missing then
+            report.reject("--columns", nil, "the columns are " .. report.list(widest), "there is no column %s",
+                report.quote(missing))
+        end
+    end
+    if missing or not has_seats(layout) then report.reject("--columns", nil, USAGE, "no column holds the seats") end
+    local column = layout.at.seat or layout.at.first or layout.at.last or layout.at.count or layout.at.label
+    if column and (lines[1][column] or ""):find "^%D%D+$" then layout.header, layout.names = 1, lines[1] end
+    return layout
+end
+
+--- Makes a layout from known roles, for a grid without a header.
+---@param at table<string, integer>
+---@return PlanLayout
+function M.of_roles(at)
+    local layout = new_layout({}, 0)
+    layout.at = at
+    return layout
 end
 
 return M

@@ -1,37 +1,134 @@
---- What is taken as a plan says it, and is a slip more often than not. Pure.
+--- Checks a finished plan for things that are allowed but are usually mistakes, and for unusable aliases.
+local report = require "engine.plan.report"
+local words = require "engine.plan.words"
+
 local M = {}
 
-local NOTES_MAX = 20
+local quote = report.quote
 
---- Returns a function that is shown names, and notes those that differ in letter case, dots or blanks alone.
-local function watch_spelling(kind, notes)
-    local seen, first = {}, {}
-    return function(name)
-        if seen[name] then return end
-        local plain = name:lower():gsub("%.$", ""):gsub("(%a)[%s_%.]+", "%1")
-        if first[plain] and #notes < NOTES_MAX then
-            notes[#notes + 1] = ("'%s' and '%s' are two %s; write them alike if they are one")
-                :format(first[plain], name, kind)
+local ALIAS_BYTES_MAX = 128
+local TYPO_NAMES_MAX = 500 -- Looking for typos costs more than comparing keys, so only this many names are checked.
+
+--- Returns the texts that remain when one letter of a long word is deleted. Two names that differ by one typo have
+--- one of these in common. Short words are left alone, because "Block A" and "Block B" are different on purpose.
+local function variants_of(name)
+    local text = words.fold(name)
+    local variants = { text }
+    for from, to in text:gmatch "()%a%a%a%a+()" do
+        for i = from, to - 1 do variants[#variants + 1] = text:sub(1, i - 1) .. text:sub(i + 1) end
+    end
+    return variants
+end
+
+--- Notes names that differ only in case, accents, dots or spaces, and rare names that are one typo from another.
+local function note_spellings(uses, kind, notes)
+    local by_key, by_variant = {}, {}
+    for i, use in ipairs(uses) do
+        local key = words.fold(use.name):gsub("%.$", ""):gsub("(%a)[%s_%.]+", "%1")
+        local other = by_key[key]
+        by_key[key] = other or use
+        for _, variant in ipairs(i <= TYPO_NAMES_MAX and variants_of(use.name) or {}) do
+            local near = by_variant[variant] or use
+            if near ~= use and (near.rows == 1 or use.rows == 1) then other = other or near end
+            by_variant[variant] = near
         end
-        seen[name], first[plain] = true, first[plain] or name
+        if other then
+            notes:note((other.rows < use.rows and other or use).where, nil,
+                "%s and %s are two %s; if they are the same, spell them alike", quote(other.name), quote(use.name),
+                kind)
+        end
     end
 end
 
---- Adds to the notes of a plan whose seats have their labels.
----@param plan Plan
-function M.note(plan)
-    local notes, placed, unplaced = plan.notes, false, nil
-    local see_section, see_category = watch_spelling("sections", notes), watch_spelling("categories", notes)
+--- Returns a list of names with the number of rows that use each, and a function that records a use.
+local function use_counter()
+    local uses, by_name = {}, {}
+    return uses, function(name, row)
+        local use = by_name[name]
+        if not use then
+            use = { name = name, rows = 0, where = row.where }
+            uses[#uses + 1], by_name[name] = use, use
+        end
+        if use.last ~= row then use.rows, use.last = use.rows + 1, row end
+    end
+end
+
+--- Notes rows whose names do not look like the others, or differ from another row's only in case.
+local function note_row_names(rows, notes)
+    local unusual, seen = {}, {}
+    for _, row in ipairs(rows) do
+        local is_usual = row.name:find "^%d+$" or (utf8.len(row.name) or 3) <= 2 and not row.name:find "%p"
+        if not is_usual then unusual[#unusual + 1] = row end
+        local key = row.section .. "\0" .. row.name:lower()
+        if (seen[key] or row.name) ~= row.name then
+            notes:note(row.where, nil, "%s and %s are two rows; if they are the same, spell them alike",
+                quote(seen[key]),
+                quote(row.name))
+        end
+        seen[key] = row.name
+    end
+    for _, row in ipairs(3 * #unusual <= #rows and unusual or {}) do
+        notes:note(row.where, nil, "%s is an unusual name for a row of this plan and was kept as it is",
+            quote(row.name))
+    end
+end
+
+--- Notes likely mistakes.
+---@param plan Plan its seats have labels
+---@param notes PlanReport
+function M.note(plan, notes)
+    local sections, use_section = use_counter()
+    local categories, use_category = use_counter()
+    local placed, unplaced, unplaced_row = false, nil, nil
     for _, row in ipairs(plan.rows) do
-        see_section(row.section)
+        use_section(row.section, row)
+        local category = row.category
+        if category then use_category(category, row) end
         for _, seat in ipairs(type(row.seats) == "table" and row.seats or {}) do
-            see_category(seat.category)
-            if seat.x and seat.y then placed = true else unplaced = unplaced or seat.label end
+            if seat.category ~= category then
+                category = seat.category
+                use_category(category, row)
+            end
+            if seat.x and seat.y then placed = true elseif not unplaced then unplaced, unplaced_row = seat, row end
         end
     end
+    note_spellings(sections, "sections", notes)
+    note_spellings(categories, "categories", notes)
+    note_row_names(plan.rows, notes)
     if placed and unplaced then
-        notes[#notes + 1] = ("some seats lack x or y and lie at 0, first %s"):format(unplaced)
+        notes:note(unplaced_row.where, nil, "seats without x or y are drawn at 0; the first is %s",
+            quote(unplaced.label))
     end
+end
+
+--- Removes the aliases that a chart cannot have: those that are malformed, shared, or another seat's label.
+---@param plan Plan its seats have labels
+---@param notes PlanReport
+function M.drop_bad_aliases(plan, notes)
+    local uses, owners = {}, {}
+    local function each_seat(f)
+        for _, row in ipairs(plan.rows) do
+            for _, seat in ipairs(type(row.seats) == "table" and row.seats or {}) do f(seat, row) end
+        end
+    end
+    each_seat(function(seat)
+        if seat.alias then uses[seat.alias] = (uses[seat.alias] or 0) + 1 end
+    end)
+    if not next(uses) then return end
+    each_seat(function(seat) owners[seat.label] = seat end)
+    for _, area in ipairs(plan.areas) do owners[area.name] = area end
+    each_seat(function(seat, row)
+        local alias = seat.alias
+        local reason = alias and ((#alias > ALIAS_BYTES_MAX or alias:find "[%s%c:%*=/,]" or alias:find "^%-"
+            or not utf8.len(alias)) and "an ID has at most 128 bytes, without spaces or : * = / ,"
+            or uses[alias] > 1 and "several seats have it"
+            or (owners[alias] or seat) ~= seat and "it is the label of another seat")
+        if reason then
+            seat.alias = nil
+            notes:note(row.where, nil, "the ID %s of seat %s was left out, because %s",
+                quote(utf8.len(alias) and alias or "?"), quote(seat.label), reason)
+        end
+    end)
 end
 
 return M

@@ -1,81 +1,70 @@
---- Gives the seats of a plan their labels: one form for the whole house, so that whoever reads a ticket
---- knows how to read all of them.
+--- Gives labels to the seats that have only a row and a number. All labels of a plan have the same form, the first
+--- of these that makes them unique:
 ---
----     A1              row and number, where no row's name ends in a digit
----     1-11            with a dash where the two would run together: row 1 seat 11, not row 11 seat 1
----     Balcony-A1      with the section in front where two sections have the same row and number
----     Balcony-2-A1    with the block too where rows of one name lie side by side in a section
----
---- Pure: rows in, labels and notes out.
+---     A1              row and number
+---     1-11            with a dash if they could run together: row 1 seat 11, not row 11 seat 1
+---     Balcony-A1      with the section if two sections have the same row and number
+---     Balcony-2-A1    with the block too if a section has several rows with the same name
+local report = require "engine.plan.report"
+local clean = require("engine.plan.words").clean
+
 local M = {}
 
 local LABEL_BYTES_MAX = 64
-local SECTION_BYTES = 24 -- of a section's name in a label that would be too long with all of it
+local SECTION_BYTES = 24 -- A longer section name is shortened in labels.
 
 ---@class LabelSeat
----@field number string "" when the plan has none
----@field label? string set here
+---@field number string "" if the plan gives none
+---@field label? string set by M.give()
 
 ---@class LabelRow
----@field name string "" when the plan has none; set here then
+---@field name string "" if the plan gives none; M.give() then sets it
 ---@field section string
----@field seats LabelSeat[]|integer a number: counted from `first`
+---@field seats LabelSeat[]|integer an integer is a count of seats, numbered from `first`
 ---@field first? integer
----@field prefix? string set here for counted seats: what stands in front of the number
+---@field joined? boolean true if the plan writes row and seat without a dash, as in 1A
+---@field where? PlanLine|string the row's position in the file
+---@field prefix? string the text before each seat number; set by M.give()
 
---- Text that people chose, without what a label cannot have.
----@param text any
----@return string
-function M.clean(text)
-    return (tostring(text or ""):gsub("^%s+", ""):gsub("%s+$", ""):gsub("[%s%c:%*=/,]+", "_"):gsub("^%-+", ""))
-end
-
-local function count_of(n, one, many) return n == 1 and "1 " .. one or ("%d %s"):format(n, many) end
-
---- Rows without a name are called by their place in the section, past the names that are there.
+--- Names each unnamed row by its position in the section, skipping the names that are in use.
 local function name_rows(rows, notes)
-    local used, places, named = {}, {}, 0
+    local used, positions = {}, {}
     for _, row in ipairs(rows) do used[row.section .. "\0" .. row.name] = true end
     for _, row in ipairs(rows) do
-        local place = (places[row.section] or 0) + 1
+        local position = (positions[row.section] or 0) + 1
         if row.name == "" then
-            while used[row.section .. "\0" .. place] do place = place + 1 end
-            row.name, named = tostring(place), named + 1
-            used[row.section .. "\0" .. place] = true
+            while used[row.section .. "\0" .. position] do position = position + 1 end
+            row.name = tostring(position)
+            used[row.section .. "\0" .. position] = true
+            notes:note(row.where, nil, "the row has no name, so it was named '%s' after its position", row.name)
         end
-        places[row.section] = place
-    end
-    if named > 0 then
-        notes[#notes + 1] = count_of(named, "row has", "rows have") .. " no name: called by their place"
+        positions[row.section] = position
     end
 end
 
---- Whether each seat of the row has a number of its own.
-local function is_numbered(seats)
-    local seen = {}
-    for _, seat in ipairs(seats) do
-        if seat.number == "" or seen[seat.number] then return false end
-        seen[seat.number] = true
-    end
-    return true
-end
-
---- A row whose numbers are missing or stand twice is counted anew, from 1 in physical order.
-local function number_seats(rows, notes)
-    local counted = {}
-    for _, row in ipairs(rows) do
-        if type(row.seats) == "table" and not is_numbered(row.seats) then
-            for i, seat in ipairs(row.seats) do seat.number = tostring(i) end
-            counted[#counted + 1] = row.name
+--- Numbers a row in which no seat has a number. A number that the plan gives is never changed, so a row with some
+--- missing or duplicate numbers is rejected.
+local function check_numbers(row, notes)
+    local seen, missing = {}, 0
+    for _, seat in ipairs(row.seats) do
+        if seen[seat.number] then
+            report.reject(row.where, nil, "give each seat of the row its own number, or split the row",
+                "seat %s of row %s appears twice", report.quote(seat.number), report.quote(row.name))
         end
+        if seat.number == "" then missing = missing + 1 else seen[seat.number] = true end
     end
-    if #counted > 0 then
-        notes[#notes + 1] = ("row %s%s: numbers are missing or stand twice, so the seats are counted from 1"):format(
-            table.concat(counted, ", ", 1, math.min(#counted, 5)), #counted > 5 and ", ..." or "")
+    if missing == #row.seats then
+        for i, seat in ipairs(row.seats) do seat.number = tostring(i) end
+        notes:note(row.where, nil, "no seat of row %s has a number, so they were numbered from 1",
+            report.quote(row.name))
+    elseif missing > 0 then
+        report.reject(row.where, nil, "give every seat of the row a number",
+            "row %s has %d of %d seats without a number",
+            report.quote(row.name), missing, #row.seats)
     end
 end
 
---- Notes the counted seats of a row, first to last; false when another row has some of them.
+--- Records the range of a counted row. Returns false if it overlaps another row with the same prefix.
 local function add_range(ranges, prefix, row)
     local first, last = row.first, row.first + row.seats - 1
     local list = ranges[prefix] or {}
@@ -87,7 +76,7 @@ local function add_range(ranges, prefix, row)
     return true
 end
 
---- Whether a label is one of the counted seats: all digits at its end are their number.
+--- Checks whether a label belongs to a counted row.
 local function is_counted(ranges, label)
     if next(ranges) == nil then return false end
     local prefix, number = label:match("^(.-)(%d+)$")
@@ -98,8 +87,7 @@ local function is_counted(ranges, label)
     return false
 end
 
---- Whether every label is there once when rows begin with what `prefix_of` says. Counted rows cost
---- nothing for each seat.
+--- Checks whether the prefixes that `prefix_of` returns make all labels unique. Counted rows are compared as ranges.
 local function is_unique(rows, prefix_of, taken)
     local seen, ranges = {}, {}
     for _, row in ipairs(rows) do
@@ -121,11 +109,11 @@ local function is_unique(rows, prefix_of, taken)
     return true
 end
 
---- Whether row and number can be told apart when nothing stands between them.
+--- Checks whether row and number can be told apart without a dash between them.
 local function can_join(rows)
     for _, row in ipairs(rows) do
-        if row.name:find("%d$") then return false end
-        if type(row.seats) == "table" then
+        if row.name:find("%d$") and not row.joined then return false end
+        if type(row.seats) == "table" and not row.joined then
             for _, seat in ipairs(row.seats) do
                 if not seat.number:find("^%d") then return false end
             end
@@ -134,7 +122,7 @@ local function can_join(rows)
     return true
 end
 
---- How many rows of this name the section has had, this one included.
+--- Returns the block of each row: 1 for the first row with its name in the section, 2 for the second, and so on.
 local function blocks_of(rows)
     local seen, block = {}, {}
     for _, row in ipairs(rows) do
@@ -145,12 +133,12 @@ local function blocks_of(rows)
     return block
 end
 
---- Section -> its text in labels; cut, and told apart by a number, where it would be too long.
+--- Returns the text of each section in labels. Long names are shortened, and get a number if they then collide.
 local function section_texts(rows)
     local texts, used = {}, {}
     for _, row in ipairs(rows) do
         if not texts[row.section] then
-            local text = M.clean(row.section)
+            local text = clean(row.section)
             if #text > SECTION_BYTES then
                 text = text:sub(1, (utf8.offset(text, 0, SECTION_BYTES + 1) or SECTION_BYTES + 1) - 1)
             end
@@ -165,7 +153,7 @@ local function section_texts(rows)
     return texts
 end
 
---- The first form in which every seat has a label of its own.
+--- Returns the first form that gives every seat a unique label, as a function from a row to its prefix.
 local function choose_form(rows, taken)
     local dash, sections, block = can_join(rows) and "" or "-", section_texts(rows), blocks_of(rows)
     local function many_sections()
@@ -177,7 +165,7 @@ local function choose_form(rows, taken)
     local in_front = many_sections() and function(row) return sections[row.section] .. "-" end
         or function() return "" end
     local names = {}
-    for _, row in ipairs(rows) do names[row] = M.clean(row.name) .. dash end
+    for _, row in ipairs(rows) do names[row] = clean(row.name) .. (row.joined and "" or dash) end
     local forms = {
         function(row) return names[row] end,
         function(row) return sections[row.section] .. "-" .. names[row] end,
@@ -187,31 +175,31 @@ local function choose_form(rows, taken)
     for _, form in ipairs(forms) do
         if is_unique(rows, form, taken) then return form end
     end
-    return forms[#forms] -- only labels that the plan gave itself can stand in the way: the chart says which
+    return forms[#forms] -- Only the plan's own labels can still collide, and tx:chart_put() reports those.
 end
 
---- Labels the rows of a plan.
+--- Labels the seats of the rows.
 ---@param rows LabelRow[]
----@param taken table<string, boolean> labels that other seats and areas of the plan have
----@return string[] notes what was changed or added, a sentence each
-function M.give(rows, taken)
-    local notes = {}
-    if #rows == 0 then return notes end
+---@param taken table<string, boolean> the labels of the plan's other seats and areas
+---@param notes PlanReport
+function M.give(rows, taken, notes)
+    if #rows == 0 then return end
     name_rows(rows, notes)
-    number_seats(rows, notes)
+    for _, row in ipairs(rows) do
+        if type(row.seats) == "table" then check_numbers(row, notes) end
+    end
     local form = choose_form(rows, taken)
     for _, row in ipairs(rows) do
         local prefix = form(row)
         if #prefix + 8 > LABEL_BYTES_MAX then
-            error({ code = "BADARG", message = ("chart: row %s: the name is too long for a seat's label"):format(
-                row.name:sub(1, 40)) }, 0)
+            report.reject(row.where, nil, "shorten it", "the row's name %s is too long for a seat's label",
+                report.quote(row.name))
         end
         row.prefix = prefix
         if type(row.seats) == "table" then
             for _, seat in ipairs(row.seats) do seat.label = prefix .. seat.number end
         end
     end
-    return notes
 end
 
 return M

@@ -1,12 +1,11 @@
---- Brings the seats of a row into the order in which people sit, and marks the gaps between them.
+--- Sorts the seats of a row by their coordinates into the order in which people sit, and marks the aisles.
 ---
---- Most rows are a line. Round tables, benches with two sides, horseshoe balconies and broken rows are
---- not: there the shortest links between seats are taken first, two for each seat at the most, until
---- all hang together. What is left between the pieces is wide, and so an aisle. Pure.
+--- Most rows are a straight line. For round tables, benches with two sides and curved rows, each seat is linked to
+--- at most two near seats, shortest links first. The resulting chains are then joined end to end.
 local M = {}
 
-local AISLE = 1.5   -- a gap wider than so many times the row's usual one is an aisle
-local STRAIGHT = 0.35 -- a seat that is so many usual gaps off the line makes it no line
+local AISLE = 1.5 -- A gap wider than this multiple of the row's median gap is an aisle.
+local STRAIGHT = 0.35 -- A row is not straight if a seat is further than this multiple of the median gap from its line.
 
 local function distance(a, b) return math.sqrt((a.x - b.x) ^ 2 + (a.y - b.y) ^ 2) end
 
@@ -15,7 +14,7 @@ local function median(list)
     return list[(#list + 1) // 2] or 0
 end
 
---- The two seats that lie farthest apart, as seen from the first and the last one that is listed.
+--- Returns the two ends of the row: the pair furthest apart that includes the first or the last listed seat.
 local function ends_of(seats)
     local from, to, widest = nil, nil, 0
     for _, a in ipairs { seats[1], seats[#seats] } do
@@ -28,7 +27,7 @@ local function ends_of(seats)
     return from, to
 end
 
---- The seats along the line between the ends; nil when they do not lie on one.
+--- Returns the seats in their order along the line between the ends, or nil if the row is not straight.
 local function along_line(seats, from, to)
     local dx, dy = to.x - from.x, to.y - from.y
     local length = math.sqrt(dx * dx + dy * dy)
@@ -46,7 +45,7 @@ local function along_line(seats, from, to)
     return off <= STRAIGHT * median(gaps) and line or nil
 end
 
---- Seats in squares, so that near ones are found without looking at all.
+--- Puts the seats into square buckets, so that near seats can be found without comparing all pairs.
 local function make_grid(seats)
     local left, right, low, high = math.huge, -math.huge, math.huge, -math.huge
     for _, seat in ipairs(seats) do
@@ -64,7 +63,8 @@ local function make_grid(seats)
     return grid
 end
 
---- Links between near seats, the shortest first; of equal ones those between seats listed together.
+--- Returns the links between near seats, shortest first, and the median distance to the nearest seat. Among equal
+--- links, those between seats that are listed together come first.
 local function near_links(seats)
     local grid, links, least = make_grid(seats), {}, {}
     for i, seat in ipairs(seats) do
@@ -83,7 +83,7 @@ local function near_links(seats)
     end
     local nearest = {}
     for _, d in pairs(least) do nearest[#nearest + 1] = d end
-    local step = median(nearest) / 20 -- what a hand that draws does not see
+    local step = median(nearest) / 20 -- Smaller differences are inaccuracies of the drawing.
     for _, link in ipairs(links) do link[4] = step > 0 and link[3] // step or link[3] end
     table.sort(links, function(a, b)
         if a[4] ~= b[4] then return a[4] < b[4] end
@@ -93,7 +93,7 @@ local function near_links(seats)
     return links, median(nearest)
 end
 
---- Pieces of seats that hang together: each a list from end to end.
+--- Returns the chains of linked seats, each as a list of indices from one end to the other.
 local function pieces_of(seats)
     local links, usual = near_links(seats)
     local joined, root = {}, {}
@@ -131,27 +131,27 @@ local function pieces_of(seats)
     return pieces
 end
 
---- The pieces one behind the other, always the one whose end is nearest, beginning where the list begins.
+--- Joins the chains into one list. It starts with the first chain and always continues with the nearest end.
 local function chain(seats, pieces)
     local out, last = {}, nil
     while #pieces > 0 do
-        local best, turned, least = 1, pieces[1][1] > pieces[1][#pieces[1]], math.huge
+        local best, reversed, least = 1, pieces[1][1] > pieces[1][#pieces[1]], math.huge
         for i = 1, last and math.min(#pieces, 200) or 0 do
             local piece = pieces[i]
             for _, back in ipairs { false, true } do
                 local d = distance(last, seats[back and piece[#piece] or piece[1]])
-                if d < least then best, turned, least = i, back, d end
+                if d < least then best, reversed, least = i, back, d end
             end
         end
         local piece = table.remove(pieces, best)
-        for i = 1, #piece do out[#out + 1] = seats[piece[turned and #piece + 1 - i or i]] end
+        for i = 1, #piece do out[#out + 1] = seats[piece[reversed and #piece + 1 - i or i]] end
         last = out[#out]
     end
     return out
 end
 
---- Sorts the seats of a row in place and sets `aisle_after` where a gap is wide. Seats without positions
---- stay as they are listed.
+--- Sorts the seats of a row in place and sets `aisle_after` at wide gaps. If all seats have the same position, their
+--- order does not change.
 ---@param seats { x: number, y: number, aisle_after?: boolean }[]
 function M.arrange(seats)
     if #seats < 2 then return end

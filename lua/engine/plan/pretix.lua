@@ -1,110 +1,82 @@
---- Plans of pretix's seating editor: {"name":, "zones": [{"name":, "position":, "rows": [{"row_number":,
---- "position":, "seats": [{"seat_guid":, "seat_number":, "position": {"x":, "y":}, "category":}]}]}]}.
+--- Reads the plans that pretix's seating editor exports:
 ---
---- A zone is a section. Positions add up: zone, row, seat. Seats are put into the order in which people
---- sit. A seat's guid, which the editor keeps when labels change, becomes its alias. Pure.
-local clean = require("engine.plan.labels").clean
+---     {"zones": [{"name":, "position":, "rows": [{"row_number":, "position":,
+---         "seats": [{"seat_guid":, "seat_number":, "position": {"x":, "y":}, "category":}]}]}]}
+---
+--- A zone is a section. The positions of zone, row and seat add up. The editor keeps a seat's GUID when its label
+--- changes, so the GUID becomes the alias.
 local physical_order = require "engine.plan.physical_order"
+local report = require "engine.plan.report"
+local words = require "engine.plan.words"
 
 local M = {}
 
-local ALIAS_BYTES_MAX = 128
+local HINT = "export the plan again from the editor"
 
-local function bad(text, ...) error({ code = "BADARG", message = "chart: " .. text:format(...) }, 0) end
-
-local function need_table(value, what, ...)
+local function need_table(value, where, what)
     if type(value) ~= "table" then
-        what = what:format(...)
-        bad(value == nil and "%s is missing" or "%s is a %s, not a table", what, type(value))
+        report.reject(where, nil, HINT, value == nil and "%s is missing" or "%s must be a list or an object", what)
     end
     return value
 end
 
---- A guid that can be typed as an alias, or nil.
-local function alias_of(guid)
-    if type(guid) ~= "string" or guid == "" or #guid > ALIAS_BYTES_MAX then return nil end
-    if guid:find("[%s%c:%*=/,]") or guid:sub(1, 1) == "-" or not utf8.len(guid) then return nil end
-    return guid
-end
-
-local function position_of(thing, dx, dy)
-    local p = type(thing.position) == "table" and thing.position or {}
-    return (tonumber(p.x) or 0) + dx, (tonumber(p.y) or 0) + dy
-end
-
-local function read_seat(seat, x, y)
-    x, y = position_of(seat, x, y)
-    local category = type(seat.category) == "string" and seat.category:match "^%s*(.-)%s*$" or ""
-    return { x = x, y = y, alias = alias_of(seat.seat_guid), guid = tostring(seat.seat_guid or ""),
-        number = clean(seat.seat_number), restricted = seat.restricted == true or nil,
-        category = category ~= "" and category or "default" }
-end
-
-local function read_row(row, section, x, y, i, count)
-    need_table(row, "zone %s: row %d", section, i)
-    local seats = need_table(row.seats, "zone %s: row %d: seats", section, i)
-    x, y = position_of(row, x, y)
-    count(#seats)
-    local name = clean(row.row_number)
-    local out = { name = name, section = section, seats = {} }
-    for k, seat in ipairs(seats) do
-        need_table(seat, "zone %s: row %s: seat %d", section, name, k)
-        out.seats[k] = read_seat(seat, x, y)
+--- Returns a member that is text or a number as text, and "" if it is missing.
+local function text_of(object, name, where)
+    local value = object[name]
+    if type(value) == "table" or type(value) == "boolean" then
+        report.reject(where, nil, HINT, "%s must be text or a number", name)
     end
+    return value == nil and "" or tostring(math.type(value) == "float" and math.tointeger(value) or value)
+end
+
+local function position_of(object, dx, dy, where, notes)
+    local position = type(object.position) == "table" and object.position or {}
+    local x, y = tonumber(position.x), tonumber(position.y)
+    if object.position ~= nil and not (x and y) then
+        notes:note(where, nil, "a position is not a pair of numbers; what is missing was read as 0")
+    end
+    return (x or 0) + dx, (y or 0) + dy
+end
+
+local function read_seat(seat, x, y, where, notes)
+    x, y = position_of(need_table(seat, where, "a seat"), x, y, where, notes)
+    local category, guid = words.trim(text_of(seat, "category", where)), text_of(seat, "seat_guid", where)
+    return { x = x, y = y, alias = guid ~= "" and guid or nil,
+        number = words.clean(text_of(seat, "seat_number", where)),
+        restricted = seat.restricted == true or nil, category = category ~= "" and category or "default" }
+end
+
+local function read_row(row, section, x, y, where, notes)
+    local seats = need_table(need_table(row, where, "the row").seats, where, "seats")
+    x, y = position_of(row, x, y, where, notes)
+    notes:count(#seats)
+    local out = { name = words.clean(text_of(row, "row_number", where)), section = section, seats = {}, where = where }
+    for i, seat in ipairs(seats) do out.seats[i] = read_seat(seat, x, y, where, notes) end
     physical_order.arrange(out.seats)
     return out
 end
 
---- An id that several seats have is nobody's: the editor copies it with the row.
-local function drop_doubtful_aliases(rows, notes)
-    local seats_of, doubtful, unusable = {}, {}, 0
-    for _, row in ipairs(rows) do
-        for _, seat in ipairs(row.seats) do
-            if seat.alias then
-                seats_of[seat.alias] = (seats_of[seat.alias] or 0) + 1
-                if seats_of[seat.alias] == 2 then doubtful[#doubtful + 1] = seat.alias end
-            elseif seat.guid ~= "" then
-                unusable = unusable + 1
+--- Returns the rows of a decoded plan, without labels.
+---@param source table
+---@param notes PlanReport
+---@return LabelRow[]
+function M.read(source, notes)
+    local rows = {}
+    for i, zone in ipairs(need_table(source.zones, nil, "zones")) do
+        local where = "zone " .. i
+        local section = words.clean(text_of(need_table(zone, where, "the zone"), "name", where))
+        if section == "" then section = "zone" .. i end
+        local x, y = position_of(zone, 0, 0, where, notes)
+        for k, source_row in ipairs(need_table(zone.rows or {}, where, "rows")) do
+            local row = read_row(source_row, section, x, y, ("zone %s, row %d"):format(report.quote(section), k), notes)
+            if #row.seats > 0 then
+                rows[#rows + 1] = row
+            else
+                notes:note(row.where, nil, "the row has no seats and was ignored")
             end
         end
     end
-    for _, row in ipairs(rows) do
-        for _, seat in ipairs(row.seats) do
-            if seat.alias and seats_of[seat.alias] > 1 then seat.alias = nil end
-            seat.guid = nil
-        end
-    end
-    if #doubtful > 0 then
-        notes[#notes + 1] = ("%d seat_guid%s at several seats and left out: %s%s"):format(#doubtful,
-            #doubtful == 1 and " stands" or "s stand", table.concat(doubtful, ", ", 1, math.min(#doubtful, 5)),
-            #doubtful > 5 and ", ..." or "")
-    end
-    if unusable > 0 then
-        notes[#notes + 1] = ("%d seat_guid%s characters that an id cannot have, and left out"):format(unusable,
-            unusable == 1 and " has" or "s have")
-    end
-end
-
---- The rows of a decoded plan, not labelled yet, and what was left out.
----@param source table
----@param count fun(seats: integer) stops a plan that is too large
----@return LabelRow[] rows
----@return string[] notes
-function M.read(source, count)
-    local rows, notes = {}, {}
-    for i, zone in ipairs(need_table(source.zones, "zones")) do
-        need_table(zone, "zone %d", i)
-        local section = clean(zone.name)
-        if section == "" then section = "zone" .. i end
-        local x, y = position_of(zone, 0, 0)
-        if zone.rows ~= nil then need_table(zone.rows, "zone %s: rows", section) end
-        for k, row in ipairs(zone.rows or {}) do
-            local out = read_row(row, section, x, y, k, count)
-            if #out.seats > 0 then rows[#rows + 1] = out end
-        end
-    end
-    drop_doubtful_aliases(rows, notes)
-    return rows, notes
+    return rows
 end
 
 return M

@@ -1,96 +1,346 @@
---- Plans as people type them, a row in a line:
+--- Reads plans as people type them, with one row per line:
 ---
 ---     Stalls
----     A 1-24
----     Row B: 1-12, 14-20
----     Balcony C: 1-8
+---     A 1-24 gold
+---     Row B: 1-12, 14-20 (restricted view)
+---     Balcony C-F: 1-8
 ---
---- A line without seats is the section of those below it. Pure: text in, rows out.
-local numbers = require "engine.plan.seat_numbers"
-local clean = require("engine.plan.labels").clean
+--- A line without seats names the section of the rows below it.
+local report = require "engine.plan.report"
+local seat_numbers = require "engine.plan.seat_numbers"
+local words = require "engine.plan.words"
 
 local M = {}
 
-local ROW_WORDS = { row = true, reihe = true, rang = true, rows = true }
+local quote, reject = report.quote, report.reject
 
-local function bad(text, ...) error({ code = "BADARG", message = "chart: " .. text:format(...) }, 0) end
+local LINE_HINT = "write a range such as A 1-24, end a section's name with a colon, or start a comment with #"
+local PUNCTUATION = words.set ", ; : | - ( ) [ ]"
+local EXCEPT = words.set [[except excluding without no not skip skipping missing minus ohne ausser kein sauf sans sin
+    excepto]]
+local CATEGORY = words.set "category cat price band zone class pk kategorie kat categorie categoria"
+local FLAG_BY_KEY = {}
+for flag, keys in pairs {
+    accessible = [[wheelchair wheelchairs accessible wheelchairaccessible rollstuhl rollstuhlplatze pmr fauteuilroulant
+        accesible silladeruedas]],
+    companion = "companion companions begleitung accompagnateur acompanante",
+    restricted = "restricted restrictedview sichteinschrankung visibilitereduite visibilidadreducida",
+} do
+    for key in keys:gmatch "%S+" do FLAG_BY_KEY[key] = flag end
+end
 
---- Whether the text is ranges and numbers between commas, with one range at the least.
-local function is_seats(text)
-    local ranged = false
-    for part in (text .. ","):gmatch "([^,]*)," do
-        if numbers.range(part) then
-            ranged = true
-        elseif not part:find "^%s*%d+%s*$" then
-            return false
+local function is_word(set, token) return token ~= nil and set[words.fold(token)] == true end
+
+local function is_range(token)
+    local run = seat_numbers.item(token)
+    return run ~= nil and run.first ~= nil and not run.letters
+end
+
+-- ---- Where the seats start ----
+
+--- Checks whether the seats of a line start at token `i`, given the runs that start there.
+local function starts_seats(tokens, i, runs, after)
+    local first, before = runs[1], tokens[i - 1]
+    if first.letters or first.unusual then return false end
+    if first.row then return first.first ~= nil or #runs > 1 end
+    if not before or is_word(words.ROW, before) or tokens[after] == ":" and is_range(tokens[after + 1]) then
+        return false -- These numbers name rows.
+    end
+    if first.first then return true end
+    local second = runs[2]
+    if second and second.first then -- In "Stalls, 12, 1-10", 12 is the row.
+        return before ~= "," and before ~= ";" or (tonumber(first.number) or 0) < second.first
+    end
+    return #runs > 2 or second ~= nil and before == ":"
+end
+
+--- Reads a row drawn with marks, such as "xxx xxx", from the end of the line.
+local function marked_runs(tokens)
+    local i, blocks, runs, count = #tokens, {}, {}, 0
+    while i > 0 and (tokens[i]:find "^[xX_%.]*[xX][xX_%.]*$" or tokens[i]:find "^[_%.|]$") do i = i - 1 end
+    if i == 0 and #tokens > 1 and tokens[1]:find "^X" and tokens[2]:find "^x" then i = 1 end
+    local drawing = table.concat(tokens, " ", i + 1)
+    if not drawing:find "[xX][xX]" then drawing = drawing:gsub(" ", "") end
+    for block in drawing:gmatch "[xX]+" do blocks[#blocks + 1] = #block end
+    for k, size in ipairs(blocks) do
+        runs[k], count = { first = count + 1, last = count + size, step = 1, format = "%d", aisle_before = k > 1 },
+            count + size
+    end
+    return count > 2 and runs or nil, i + 1
+end
+
+--- Finds the seats of a line. Returns the first token of the seats, their runs, and the token after them.
+local function find_seats(tokens, line, notes)
+    local i = 1
+    while i <= #tokens do
+        local runs, after = seat_numbers.scan(tokens, i)
+        if runs[1] and starts_seats(tokens, i, runs, after) then return i, runs, after end
+        i = #runs > 3 and i > 2 and after or i + 1
+    end
+    for k = 1, #tokens do
+        local run, before = seat_numbers.item(tokens[k]), tokens[k - 1] or ""
+        if run and run.letters and run.first and (run.row or before == ":" or before:find "^%d+$") then
+            return k, seat_numbers.scan(tokens, k)
+        elseif k > 1 and tokens[k]:find "^[1-9]%d?%d?%d?$" and is_word(words.SEAT, tokens[k + 1]) then
+            notes:note(line, nil, "the line gives a number of seats, so they were numbered from 1")
+            return k, { seat_numbers.item("1-" .. tokens[k]) }, k + 2
         end
     end
-    return ranged
+    local runs, start = marked_runs(tokens)
+    if runs then
+        notes:note(line, nil, "the line has marks instead of seat numbers, so they were numbered from 1")
+        return start, runs, #tokens + 1
+    end
 end
 
---- "Stalls B: 1-12" -> "Stalls B", "1-12"; nil when no seats stand at its end.
-local function split_line(line)
-    local name, seats = line:match "^(.*)[:;\t](.-)$"
-    if name and is_seats(seats) then return name, seats end
-    for at in line:gmatch "()%s" do
-        seats = line:sub(at + 1)
-        if is_seats(seats) then return line:sub(1, at - 1), seats end
+-- ---- Names ----
+
+--- Returns the row names at the end of tokens 1 to `last`, and the first token that belongs to them.
+local function row_names(tokens, last, line, notes)
+    local first, listed = last, false
+    local function names_of(token)
+        return token and (seat_numbers.row_range(token) or words.is_row_name(token) and { token }) or nil
     end
-    return nil
+    while first > 2 and (tokens[first - 1] == "," or words.AND[tokens[first - 1]]) and names_of(tokens[first])
+        and names_of(tokens[first - 2]) and (tokens[first]:find "%d" ~= nil) == (tokens[first - 2]:find "%d" ~= nil) do
+        listed = listed or tokens[first - 1] ~= "," or first < last
+        first = first - 2
+    end
+    if not listed and not is_word(words.ROW, tokens[first - 1]) then first = last end -- "Block A, B" is one row.
+    local names = {}
+    for i = first, last, 2 do
+        local part = names_of(tokens[i]) or { words.clean(tokens[i]) }
+        table.move(part, 1, #part, #names + 1, names)
+        if #names > 1000 then reject(line, nil, "use several lines", "the line names more than 1000 rows") end
+    end
+    if #names > 1 and not (is_word(words.ROW, tokens[first - 1]) and tokens[first]:find "%d") then
+        notes:note(line, nil, "the line was read as the rows %s", table.concat(names, " "))
+    end
+    return names, first
 end
 
---- "Stalls Row B" -> "Stalls", "B"; without a section: nil, "B".
-local function split_name(name)
-    local words = {}
-    for word in name:gmatch "[^%s:;]+" do
-        if not ROW_WORDS[word:lower()] then words[#words + 1] = word:gsub(",$", "") end
+--- Splits the text before the seats, such as "Stalls Row B:", into a section (or nil) and a list of rows.
+local function read_name(text, tokens, start, run, line, notes)
+    local last = start - 1
+    while last > 0 and (PUNCTUATION[tokens[last]] and tokens[last] ~= ")" or is_word(words.SEAT, tokens[last])
+        or is_word(words.ROW, tokens[last]) and last > 1) do
+        last = last - 1
     end
-    local row = table.remove(words) or ""
-    return #words > 0 and table.concat(words, " ") or nil, row
-end
-
---- One range that counts up needs no list of seats.
-local function row_of(name, section, seats, line, count)
-    local from, to = numbers.range(seats)
-    if from and to and to >= from then
-        count(to - from + 1)
-        return { name = name, section = section, seats = to - from + 1, first = from, aisles = {},
-            category = "default" }
-    end
-    local list, fault = numbers.read(seats)
-    if not list then bad("line %d: '%s' %s", line, seats, fault) end
-    count(#list)
-    for _, seat in ipairs(list) do seat.category = "default" end
-    return { name = name, section = section, seats = list }
-end
-
---- The rows of a list, not labelled yet; nil when no line of it names seats. Notes tell of lines that mean nothing.
----@param text string
----@param count fun(seats: integer) stops a plan that is too large
----@return LabelRow[]|nil rows
----@return string[] notes
-function M.read(text, count)
-    local rows, notes, section, line, unused = {}, {}, nil, 0, nil
-    local function note_unused()
-        if unused then notes[#notes + 1] = unused .. " names no seats, nor a section of rows below it" end
-    end
-    for raw in (text:gsub("\r\n?", "\n") .. "\n"):gmatch "(.-)\n" do
-        line = line + 1
-        local trimmed = raw:match "^%s*(.-)%s*$"
-        local name, seats = split_line(trimmed)
-        if name then
-            local own, row = split_name(name)
-            unused = nil
-            rows[#rows + 1] = row_of(clean(row), clean(own or section or "main"), seats, line, count)
-        elseif trimmed:find "%d%s*$" and #rows > 0 then
-            bad("line %d: '%s' does not say which seats; write a range such as A 1-24", line, trimmed:sub(1, 60))
-        elseif trimmed ~= "" then
-            note_unused()
-            section, unused = trimmed:gsub("%s*:$", ""), ("line %d, '%s',"):format(line, trimmed:sub(1, 60))
+    local names, first
+    if run.row and words.fold(tokens[last] or "") ~= words.fold(run.row) then
+        if words.is_row_name(tokens[last] or "") and (last == 1 or is_word(words.ROW, tokens[last - 1])) then
+            reject(line, nil, "correct the row or the seats", "%s is not in row %s", quote(run.text),
+                quote(tokens[last]))
+        end
+        names, first = { run.row }, last + 1
+    elseif last == 0 then
+        names, first = { "" }, 1
+    else
+        names, first = row_names(tokens, last, line, notes)
+        local row = tokens[last]
+        if not row:find "^[%w\128-\255][^?#]*$" or #names == 1 and row:find "^%w%w?%-%w%w?$" and not row:find "%a%-%d"
+            or first == 2 and #row > 3 and row:find "^%a+$" and tokens[1]:find "^%u%u?$" then
+            reject(line, nil,
+                "write the section, the row, the seats and the category in this order, as in Stalls A 1-24 gold",
+                "%s is not the name of a row", quote(row))
         end
     end
-    note_unused()
-    return #rows > 0 and rows or nil, notes
+    local parts = {}
+    for word in text:sub(1, tokens.at[first] - 1):gmatch "[^%s:;|]+" do
+        if not is_word(words.ROW, word) and word ~= "," then parts[#parts + 1] = word:gsub(",$", "") end
+    end
+    if parts[#parts] == "-" then parts[#parts] = nil end
+    if parts[1] == "-" or parts[1] == "*" or parts[1] == "\u{2022}" then table.remove(parts, 1) end -- a bullet
+    local section = table.concat(parts, " ")
+    if section:find "%d%s*%-%s*%d" or section:find "?" or section:find "#%u"
+        or section:find "^%d" and words.is_date(section) then
+        reject(line, nil, LINE_HINT, "%s is not the name of a section", quote(section))
+    end
+    return section ~= "" and section or nil, names
+end
+
+-- ---- What follows the seats ----
+
+--- Applies one remark to `part`: a category, a flag such as "wheelchair", or a count.
+local function read_remark(list, is_aside, part, line, notes)
+    local text, plain, priced = table.concat(list, " "), {}, false
+    for _, word in ipairs(list) do
+        if is_word(EXCEPT, word) and text:find "%d" then
+            reject(line, nil, "list the seats that exist, such as 1-12, 14-20", "%s cannot be applied", quote(text))
+        end
+        priced = priced or seat_numbers.is_price(word)
+        if not is_word(words.SEAT, word) then plain[#plain + 1] = word end
+    end
+    local flag, count = FLAG_BY_KEY[words.key(table.concat(plain))], #list == 2 and #plain == 1 and tonumber(plain[1])
+    local named = #list == 2 and is_word(CATEGORY, list[1])
+    if flag then
+        part[flag] = true
+        notes:note(line, nil, "%s made %d seats %s", quote(text), seat_numbers.count(part.runs), flag)
+    elseif count and count == seat_numbers.count(part.runs) then
+        return
+    elseif not is_aside and not priced and not count and (text:find "^[%d?]" or words.is_error(text)) then
+        reject(line, nil, "put commas between seats, as in 1-12, 14, and put a remark in parentheses",
+            "%s after the seats was not understood", quote(text))
+    elseif not is_aside and not priced and not part.category and #plain > 0 and text:find("^" .. words.LETTER)
+        and (#list == 1 or named) then
+        part.category = named and #list[2] > 2 and list[2] or text
+        if notes:is_new("category " .. part.category) then
+            notes:note(line, nil, "%s was read as a category", quote(part.category))
+        end
+    else
+        notes:note(line, nil, "the remark %s was ignored", quote(text))
+    end
+end
+
+--- Reads the remarks from token `i` up to the next range. Returns where that range is, or nil, and the name of its
+--- row if the line continues with another row.
+local function read_remarks(tokens, i, part, line, notes)
+    local list, depth, row = {}, 0, nil
+    local function flush()
+        if #list > 0 then read_remark(list, depth > 0, part, line, notes) end
+        list = {}
+    end
+    while tokens[i] and (depth > 0 or not is_range(tokens[i])) do
+        local token = tokens[i]
+        if token == "(" or token == "["
+            or depth == 0 and (token:find "^#" and not words.is_error(token) or token == "//")
+        then
+            flush()
+            depth = token:find "^[#/]" and math.huge or depth + 1
+            list[1] = token:match "^#(.+)"
+        elseif (token == ")" or token == "]") and depth > 0 then
+            flush()
+            depth = depth - 1
+        elseif depth == 0 and (token == "," or token == ";" or token == "|") then
+            flush()
+        elseif not PUNCTUATION[token] then
+            list[#list + 1] = token
+        end
+        i = i + 1
+    end
+    if tokens[i] and words.is_row_name(list[#list] or "") then
+        if #list > 2 or #list == 2 and not is_word(words.ROW, list[1]) then
+            reject(line, nil, "write one row per line", "%s was not understood", quote(table.concat(list, " ")))
+        end
+        row, list = list[#list], {}
+    end
+    flush()
+    return tokens[i] and i, row
+end
+
+-- ---- Rows ----
+
+--- Builds a row from its parts. Each part has runs of seats, and the category and flags that apply to them.
+local function build_row(name, section, parts, line, notes)
+    local row, only = { name = name, section = section, where = line }, parts[1]
+    for _, part in ipairs(parts) do notes:count(seat_numbers.count(part.runs)) end
+    local run = only.runs[1]
+    if #parts == 1 and #only.runs == 1 and run.step == 1 and run.format == "%d"
+        and not (only.accessible or only.companion or only.restricted) then -- A plain range needs no list of seats.
+        row.seats, row.first, row.aisles, row.category = run.last - run.first + 1, run.first, {},
+            only.category or "default"
+        return row
+    end
+    local seats, seen = {}, {}
+    for _, part in ipairs(parts) do
+        for k, each in ipairs(part.runs) do
+            local previous = seats[#seats]
+            local step = previous
+                and math.abs((each.first or tonumber(each.number) or 0) - (tonumber(previous.number) or 0))
+            if previous and (each.aisle_before or k == 1 and step ~= 1) then
+                previous.aisle_after = true
+            elseif previous and step > 2 then
+                notes:note(line, nil, "the seat numbers jump from %s to %s", previous.number, each.number)
+            end
+            for _, number in ipairs(seat_numbers.numbers(each)) do
+                if seen[number] then
+                    reject(line, nil,
+                        "name each seat once, as in A 1-2 wheelchair, 3-12; for several rows write Rows 1-5: 1-20",
+                        "seat %s of row %s appears twice", quote(number), quote(name))
+                end
+                seen[number], seats[#seats + 1] = true, { number = number, category = part.category or "default",
+                    accessible = part.accessible, companion = part.companion, restricted = part.restricted }
+            end
+        end
+    end
+    row.seats, row.joined = seats, run.row and run.letters
+    return row
+end
+
+--- Reads a line. Returns its rows, or nil if it has no seats, and whether the line names its own section.
+local function read_line(text, line, section, notes)
+    local tokens = seat_numbers.tokenize(text)
+    local start, runs, after = find_seats(tokens, line, notes)
+    if not start then return nil end
+    local own_section, names = read_name(text, tokens, start, runs[1], line, notes)
+    local rows, parts, label_row = {}, {}, runs[1].row
+    section = words.clean(own_section or section)
+    while true do
+        parts[#parts + 1] = { runs = runs }
+        local following, next_row = read_remarks(tokens, after, parts[#parts], line, notes)
+        if following then
+            runs, after = seat_numbers.scan(tokens, following)
+            if runs[1] then runs[1].aisle_before = tokens[following - 1] == "|" end
+            if #runs == 0 then reject(line, nil, LINE_HINT, "%s has no seats", quote(tokens[following])) end
+            next_row = next_row or runs[1].row ~= label_row and runs[1].row
+        end
+        if next_row or not following then
+            for _, name in ipairs(names) do rows[#rows + 1] = build_row(name, section, parts, line, notes) end
+            if not following then return rows, own_section ~= nil end
+            names, parts, label_row = { next_row }, {}, runs[1].row
+        end
+    end
+end
+
+--- Reads typed lines and appends their rows to `rows`.
+---@param lines PlanLine[] the cells of a line are joined with tabs
+---@param rows PlanRows
+---@param section string the section of the rows above the first heading
+---@return boolean found false if no line has seats
+function M.read(lines, rows, section)
+    local notes, seen, found, heading, failed = rows.notes, {}, false, nil, nil
+    local function ignore(line, text) notes:note(line, nil, "%s has no seats and was ignored", quote(text)) end
+    for _, line in ipairs(lines) do
+        local text = words.trim(table.concat(line, "\t"))
+        local kind, name = words.classify(text)
+        local is_comment = text:find "^#" and not words.is_error(text:match "^%S+") or text:find "^//"
+        local may_have_seats = not is_comment and (kind ~= "total" or text:find "%d%-%d" and words.total_of(text) ~= "")
+        local new_rows, has_section
+        if may_have_seats then new_rows, has_section = read_line(text, line, section, notes) end
+        for _, row in ipairs(new_rows or {}) do
+            local key = row.section .. "\0" .. row.name
+            if seen[key] and row.name ~= "" then
+                notes:note(line, nil, "row %s is also at %s; the two were kept as separate blocks", quote(row.name),
+                    report.where(seen[key]))
+            end
+            seen[key], rows.rows[#rows.rows + 1] = line, row
+        end
+        if has_section then
+            found = true
+        elseif new_rows then
+            if heading and heading.kind == "title" then
+                notes:note(heading.line, nil, "%s was read as the section of the lines below it", quote(section))
+            end
+            found, heading = true, nil
+        elseif kind == "row" or kind == "title" and found and text:find "%d$"
+            or (kind == "title" or kind == "section") and name:find "[^%s,;][,;\t][^%s,;]" then
+            failed = failed or { line, text }
+        elseif kind == "section" or kind == "title" and not (found and name:find "^%l%S*%s+%S+%s") then
+            if heading then ignore(heading.line, section) end
+            section, heading = name, { line = line, kind = kind }
+        elseif kind ~= "rule" then
+            ignore(line, text)
+        end
+        if failed and found then break end
+    end
+    if failed and failed[2]:find "[,;\t]%S" then
+        reject(failed[1], nil, "give a table a header such as section,row,seat, or map its columns with --columns",
+            "%s is neither a known header nor a row with its seats", quote(failed[2]))
+    elseif failed then
+        reject(failed[1], nil, LINE_HINT, "%s does not say which seats there are", quote(failed[2]))
+    end
+    if heading then ignore(heading.line, section) end
+    return found
 end
 
 return M

@@ -1,63 +1,241 @@
---- The seats that a cell or a line names: "12", "1-24", "1,3,5", "1-12, 14-20". Between two ranges lies an
---- aisle. Pure.
+--- Parses the seats in a cell or a typed line: "12", "1-12, 14-20", "1 to 11 odd", "A1-A6", "1A-1F".
+local words = require "engine.plan.words"
+
 local M = {}
 
-local SEATS_MAX = 100000 -- of one range: more is a mistyped number
+local LETTERS = words.LETTER .. "+"
+local DIGITS_MAX = 15 -- of a range's ends, so that arithmetic on them is exact
 
-local MONTHS = {}
-for month in ("jan feb mar mrz apr may mai jun jul aug sep oct okt nov dec dez"):gmatch "%S+" do
-    MONTHS[month] = true
+local DASHES = { ["\u{2010}"] = "-", ["\u{2011}"] = "-", ["\u{2012}"] = "-", ["\u{2013}"] = "-", ["\u{2014}"] = "-",
+    ["\u{2212}"] = "-", ["\u{2026}"] = "-" }
+local THROUGH = words.set "- to To TO thru through bis a \u{e0} au al hasta"
+local SEPARATORS = words.set ", ; | & + and und et y"
+local CURRENCIES = words.set "\u{20ac} $ \u{a3} eur euro euros usd gbp chf"
+local PARITY = {}
+for word in pairs(words.set "odd odds ungerade impair impairs impaires impar impares") do PARITY[word] = 1 end
+for word in pairs(words.set "even evens gerade pair pairs paires par pares") do PARITY[word] = 0 end
+
+--- One seat (with `number`) or a range of seats (with `first`, `last` and `step`).
+---@class SeatRun
+---@field text string as it was written
+---@field number? string
+---@field first? integer
+---@field last? integer
+---@field step? integer negative if the range counts down
+---@field format? string turns an integer of the range into a seat number
+---@field row? string the row, if the text was a label such as A12
+---@field letters? boolean true if the seats have letters instead of numbers
+---@field unusual? boolean true for a name of no known form, such as L-2.1
+---@field aisle_before? boolean
+
+--- The words and punctuation marks of a text. A range is one token, however it was written.
+---@class SeatTokens
+---@field [integer] string
+---@field at integer[] where each token starts in the text
+
+local function end_kind(word)
+    return word:find "^%d+$" and "number" or word:find("^" .. LETTERS .. "%d+$") and "label"
+        or word:find "^%d+%a$" and "lettered" or word:find "^%u%u?$" and "letters" or nil
 end
 
---- Spreadsheets make a date of 1-12.
-local function is_date(text)
-    if text:find "^%d+[%./%-]%d+[%./%-]%d%d+$" then return true end
-    for word in text:lower():gmatch "%a+" do
-        if MONTHS[word:sub(1, 3)] and text:find "%d" and text:find "^[%a%d]+[%-%. ]+[%a%d]+%.?$" then return true end
+local function push_token(tokens, word, at)
+    local n = #tokens
+    local left = n >= 2 and THROUGH[tokens[n]] and end_kind(tokens[n - 1])
+    local right = left and end_kind(word)
+    if left and (left == right or left == "label" and right == "number") then
+        tokens[n - 1], tokens[n], tokens.at[n] = tokens[n - 1] .. "-" .. word, nil, nil
+    elseif word ~= "" then
+        tokens[n + 1], tokens.at[n + 1] = word, at
     end
-    return false
 end
 
---- A range's ends as integers; nil when the text is none.
 ---@param text string
----@return integer|nil from
----@return integer|nil to
-function M.range(text)
-    text = text:gsub("\u{2013}", "-"):gsub("\u{2014}", "-"):gsub("%s*%.%.+%s*", "-")
-    local from, to = text:match "^%s*(%d+)%s*%-%s*(%d+)%s*$"
-    if not from then return nil end
-    return math.tointeger(tonumber(from)), math.tointeger(tonumber(to))
-end
-
-local function add_range(out, from, to)
-    if math.abs(to - from) >= SEATS_MAX then return false end
-    for n = from, to, from <= to and 1 or -1 do out[#out + 1] = { number = ("%d"):format(n) } end
-    return true
-end
-
---- The seats in physical order; nil and what is wrong.
----@param text string
----@return { number: string, aisle_after?: boolean }[]|nil
----@return string|nil fault
-function M.read(text)
-    if text:find "^%d+$" then return { { number = text } } end -- one seat: most lines of a large plan
-    local out = {}
-    if is_date(text) then
-        return nil, "is a date that a spreadsheet made of a range; format the column as text"
-    end
-    local ranged = false
-    for part in (text .. ","):gmatch "([^,]*)," do
-        local from, to = M.range(part)
-        if #out > 0 and (ranged or from) then out[#out].aisle_after = true end
-        ranged = from ~= nil
-        if not from then
-            local number = part:match("^%s*(.-)%s*$"):gsub("^(%d+)%.0+$", "%1")
-            out[#out + 1] = { number = number }
-        elseif not to or not add_range(out, from, to) then
-            return nil, "is too long a range"
+---@return SeatTokens
+function M.tokenize(text)
+    local tokens, at = { at = {} }, text:find "%S"
+    while at do
+        local raw = text:match("^[^%s,;:|()%[%]+&]+", at) or text:sub(at, at)
+        local word = raw
+        if raw:find "[%.~\226]" then
+            word = raw:gsub("\226..", DASHES):gsub("%.%.+", "-"):gsub("~", "-"):gsub("(%d)%.$", "%1")
         end
+        local before, core, after = word:match "^(%-?)(.-)(%-?)$"
+        if before ~= "" then push_token(tokens, before, at) end
+        push_token(tokens, core, at + #before)
+        if after ~= "" then push_token(tokens, after, at + #raw - 1) end
+        at = text:find("%S", at + #raw)
     end
-    return out
+    return tokens
+end
+
+local function range(text, first, last, format)
+    return { text = text, first = first, last = last, step = first <= last and 1 or -1, format = format }
+end
+
+local function number_range(text, first, last, row)
+    if #first > DIGITS_MAX or #last > DIGITS_MAX then return nil end
+    local padded = row and #first == #last and (first:find "^0" or last:find "^0")
+    local run = range(text, tonumber(first), tonumber(last), padded and "%0" .. #first .. "d" or "%d")
+    run.row = row
+    return run
+end
+
+local function letter_range(text, first, last, row)
+    local run = range(text, first:byte(), last:byte(), "%c")
+    run.row, run.letters = row, true
+    return run
+end
+
+local function parse_range(token)
+    local first, last = token:match "^(%d+)%-(%d+)$"
+    if first then return number_range(token, first, last) end
+    local row, again
+    row, first, again, last = token:match("^(" .. LETTERS .. ")%-?(%d+)%-(" .. LETTERS .. ")%-?(%d+)$")
+    if row then return words.fold(row) == words.fold(again) and number_range(token, first, last, row) or nil end
+    row, first, last = token:match("^(" .. LETTERS .. ")(%d+)%-(%d+)$")
+    if row then return number_range(token, first, last, row) end
+    row, first, again, last = token:match "^(%d+)(%u)%-(%d*)(%u)$"
+    if row then return (again == "" or again == row) and letter_range(token, first, last, row) or nil end
+    first, last = token:match "^(%u)%-(%u)$"
+    return first and letter_range(token, first, last) or nil
+end
+
+--- Parses one token. Returns nil if it is neither a seat nor a range.
+---@param token string|nil
+---@return SeatRun|nil
+function M.item(token)
+    if not token or #token > 64 then return nil end
+    local number = token:match "^%d+$" or token:match "^(%d+)%.0+$" or token:match "^%d+%-?%a$"
+        or token:match "^%d+bis$"
+    if number then return { text = token, number = number } end
+    if token:find "^%a$" then return { text = token, number = token, letters = true } end
+    local run = parse_range(token)
+    if run or not token:find "%d" or words.is_date(token) then return run end
+    local row
+    row, number = token:match("^(" .. LETTERS .. ")%-?(%d+%a?)$")
+    if row then return { text = token, number = number, row = row } end
+    if token:find "^[%a\128-\255][%w_%.%-\128-\255]*%w$" and not token:find "%d%-%a*%d+$" then
+        return { text = token, number = token, unusual = true }
+    end
+    return nil
+end
+
+--- Reads "odd", "(even)" or "odd numbers only" at position `i`. Returns the remainder modulo 2 and the next position.
+local function parity_at(tokens, i)
+    local opened = tokens[i] == "("
+    local at = opened and i + 1 or i
+    local parity = PARITY[words.fold(tokens[at] or "")]
+    if not parity then return nil, i end
+    at = at + 1
+    if tokens[at] == "numbers" or tokens[at] == "seats" then at = at + 1 end
+    if tokens[at] == "only" then at = at + 1 end
+    if opened and tokens[at] ~= ")" then return nil, i end
+    return parity, opened and at + 1 or at
+end
+
+--- Keeps only the odd or even numbers of a range. Returns false if none remain.
+local function apply_parity(run, parity)
+    if not run.first or run.letters then return false end
+    local direction = run.step
+    if run.first % 2 ~= parity then run.first = run.first + direction end
+    if run.last % 2 ~= parity then run.last = run.last - direction end
+    run.step = 2 * direction
+    return (run.last - run.first) * direction >= 0
+end
+
+local function run_at(tokens, i)
+    local parity, at = parity_at(tokens, i)
+    local run = M.item(tokens[at])
+    if not run then return nil end
+    at = at + 1
+    if not parity and run.first then parity, at = parity_at(tokens, at) end
+    if parity and not apply_parity(run, parity) then return nil end
+    return run, at
+end
+
+--- Checks whether a word is a currency, or an amount with one.
+---@param word string
+---@return boolean
+function M.is_price(word) return CURRENCIES[words.fold((word:gsub("[%d%.]+", "")))] == true end
+
+--- Checks whether `run` belongs to the same list of seats as `previous`. `following` is the token after it.
+local function continues(previous, run, separated, following)
+    if not run.first and following and (M.is_price(following) or words.SEAT[words.fold(following)]) then
+        return false
+    end
+    return run.row == previous.row and run.letters == previous.letters and not run.unusual
+        and (separated or (run.first ~= nil) == (previous.first ~= nil))
+end
+
+--- Reads as many seats as possible, starting at token `i`. There is an aisle on both sides of a range and at a "|".
+---@param tokens SeatTokens
+---@param i integer
+---@param mixed? boolean true to accept seats of different forms between commas
+---@return SeatRun[] runs empty if no seat starts there
+---@return integer next the position of the first token that was not read
+function M.scan(tokens, i, mixed)
+    local runs = {}
+    while true do
+        local previous = runs[#runs]
+        local separated = previous ~= nil and SEPARATORS[tokens[i]]
+        local run, after = run_at(tokens, separated and i + 1 or i)
+        if not run or previous and not (mixed and separated or continues(previous, run, separated, tokens[after])) then
+            return runs, i
+        end
+        run.aisle_before = previous and (previous.first or run.first or tokens[i] == "|") and true or nil
+        runs[#runs + 1], i = run, after
+    end
+end
+
+--- Reads a cell that contains only seats. Returns nil if any part of it is something else.
+---@param text string trimmed
+---@return SeatRun[]|nil
+function M.read(text)
+    if text:find "^%d+$" then return { { text = text, number = text } } end
+    if words.is_date(text) then return nil end
+    local row, number = text:match("^(" .. LETTERS .. ")%s[%s%-]*(%d+)$")
+    if row and not words.SEAT[words.fold(row)] then return { { text = row .. number, number = number, row = row } } end
+    local tokens = M.tokenize(text)
+    local runs, after = M.scan(tokens, words.SEAT[words.fold(tokens[1] or "")] and 2 or 1, true)
+    return #runs > 0 and after > #tokens and runs or nil
+end
+
+--- Returns the number of seats in a list of runs.
+---@param runs SeatRun[]
+---@return integer
+function M.count(runs)
+    local count = 0
+    for _, run in ipairs(runs) do
+        count = math.min(count + (run.first and (run.last - run.first) // run.step + 1 or 1), 1 << 53)
+    end
+    return count
+end
+
+--- Returns the seat numbers of a run, in order.
+---@param run SeatRun
+---@return string[]
+function M.numbers(run)
+    if not run.first then return { run.number } end
+    local numbers = {}
+    for n = run.first, run.last, run.step do numbers[#numbers + 1] = run.format:format(n) end
+    return numbers
+end
+
+--- Returns the row names of a range such as A-F, AA-CC, AA-AF or 1-12, or nil if the text is not one.
+---@param text string
+---@return string[]|nil
+function M.row_range(text)
+    local tokens = M.tokenize(text)
+    local first, last = (#tokens == 1 and tokens[1] or ""):match "^(%w+)%-(%w+)$"
+    if not first or not words.is_row_name(first) or not words.is_row_name(last) then return nil end
+    if first:find "%d" or last:find "%d" then
+        return first:find "%d" and last:find "%d" and M.numbers(number_range(text, first, last)) or nil
+    end
+    local doubled = first:find "^(.)%1$" and last:find "^(.)%1$"
+    if #first ~= #last or not doubled and first:sub(1, -2) ~= last:sub(1, -2) then return nil end
+    local names = M.numbers(letter_range(text, first:sub(-1), last:sub(-1)))
+    for i, letter in ipairs(names) do names[i] = (doubled and letter or first:sub(1, -2)) .. letter end
+    return names
 end
 
 return M

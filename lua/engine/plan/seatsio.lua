@@ -1,21 +1,23 @@
---- Chart reports of seats.io: {"A-1": [{"label": "A-1", "labels": {"own": {"label": "1"}, "parent": {"label":
---- "A", "type": "row"}, "section":}, "categoryLabel":, "objectType": "seat", ...}]}, by label or by anything
---- else, or the objects alone in a list.
+--- Reads the chart reports of seats.io, grouped by any key, or a plain list of their objects:
 ---
---- The label, by which seats.io books a seat, stays its label. Who sits beside whom is told by
---- `leftNeighbour` and `rightNeighbour`, else by the numbers. Pure.
-local clean = require("engine.plan.labels").clean
+---     {"A-1": [{"label": "A-1", "labels": {"own": {"label": "1"}, "parent": {"label": "A", "type": "row"},
+---         "section":}, "categoryLabel":, "objectType": "seat", ...}]}
+---
+--- A seat keeps the label by which seats.io books it. The order of a row comes from `leftNeighbour` and
+--- `rightNeighbour`, or else from the labels.
+local report = require "engine.plan.report"
+local words = require "engine.plan.words"
 
 local M = {}
 
-local function bad(text, ...) error({ code = "BADARG", message = "chart: " .. text:format(...) }, 0) end
+local clean = words.clean
 
 local function is_object(value)
     return type(value) == "table" and type(value.label) == "string"
         and (value.objectType ~= nil or type(value.labels) == "table" or value.categoryLabel ~= nil)
 end
 
---- Whether a decoded plan is such a report.
+--- Checks whether decoded JSON is such a report.
 ---@param source table
 ---@return boolean
 function M.is_report(source)
@@ -24,37 +26,43 @@ function M.is_report(source)
     return is_object(first) or type(first) == "table" and is_object(first[1])
 end
 
---- A label of `labels` or `ids`: a text, or a table with one.
+--- Returns a label that is given as text, as a number, or as an object with a member `label`.
 local function text_of(value)
     if type(value) == "table" then value = value.label end
-    return (type(value) == "string" or type(value) == "number") and tostring(value) or ""
+    return (type(value) == "string" or type(value) == "number") and words.normalize(tostring(value)) or ""
 end
 
---- All objects, in an order that does not depend on the report's kind. Where several have one label, it is
---- the first one's.
+--- Returns all objects, sorted by label, so that the report's grouping does not matter. Of several objects with the
+--- same label, only the first is kept.
 local function objects_of(source, notes)
-    local out, seen, twice = {}, {}, 0
-    local function add(list)
-        for _, object in ipairs(is_object(list) and { list } or list) do
-            if not is_object(object) then bad("an object of the report has no label") end
-            if seen[object.label] then twice = twice + 1 else out[#out + 1] = object end
-            seen[object.label] = true
+    local out, seen = {}, {}
+    local function add(list, where)
+        if type(list) ~= "table" then
+            return notes:note(where, nil, "this is not an object of the report and was ignored")
+        end
+        for i, object in ipairs(is_object(list) and { list } or list) do
+            if not is_object(object) then
+                report.reject(where, nil, "download the report again", "object %d has no label", i)
+            elseif seen[object.label] then
+                notes:note(where, nil, "a second object with the label %s was ignored", report.quote(object.label))
+            else
+                out[#out + 1], seen[object.label] = object, true
+            end
         end
     end
     if #source > 0 then
         add(source)
     else
-        for _, list in pairs(source) do add(type(list) == "table" and list or {}) end
+        for key, list in pairs(source) do add(list, "member " .. report.quote(tostring(key))) end
     end
-    if twice > 0 then notes[#notes + 1] = ("%d objects have another one's label and were left out"):format(twice) end
-    local function key(object) return object.label:gsub("%d+", function(n) return ("%09d"):format(tonumber(n)) end) end
+    local function key(object) return object.label:gsub("%d+", function(n) return ("0"):rep(9 - #n) .. n end) end
     local keys = {}
     for _, object in ipairs(out) do keys[object] = key(object) end
     table.sort(out, function(a, b) return keys[a] < keys[b] end)
     return out
 end
 
---- Seats from left to right as their neighbours say; what no neighbour leads to begins anew.
+--- Orders the seats from left to right by their neighbours. A break in the chain is an aisle.
 local function arrange(seats)
     local by_label, out, done = {}, {}, {}
     for _, seat in ipairs(seats) do by_label[seat.id] = seat end
@@ -68,7 +76,7 @@ local function arrange(seats)
     for _, seat in ipairs(seats) do
         if not (seat.left and by_label[seat.left]) then follow(seat) end
     end
-    for _, seat in ipairs(seats) do follow(not done[seat] and seat or nil) end -- around a table
+    for _, seat in ipairs(seats) do follow(not done[seat] and seat or nil) end -- A round table has no first seat.
     out[#out].aisle_after = nil
     return out
 end
@@ -86,34 +94,38 @@ local function read_seat(object, parent)
     }
 end
 
---- Rows and areas of a report.
+--- Returns the rows and areas of a report.
 ---@param source table
----@param count fun(seats: integer) stops a plan that is too large
+---@param notes PlanReport
 ---@return LabelRow[] rows
 ---@return table[] areas
----@return string[] notes
-function M.read(source, count)
-    local rows, areas, notes, found, wholes, parents = {}, {}, {}, {}, {}, {}
+function M.read(source, notes)
+    local rows, areas, found, others, parents = {}, {}, {}, {}, {}
     for _, object in ipairs(objects_of(source, notes)) do
         local labels = type(object.labels) == "table" and object.labels or {}
         local kind, parent = object.objectType or "seat", text_of(labels.parent)
         local section = clean(text_of(labels.section) ~= "" and text_of(labels.section) or text_of(object.section))
         if kind == "seat" then
-            count(1)
+            notes:count(1)
             local key = section .. "\0" .. parent
             local row = found[key]
             if not row then
-                row = { name = clean(parent), section = section ~= "" and section or "main", seats = {} }
+                row = { name = clean(parent), section = section ~= "" and section or "main", seats = {},
+                    where = "object " .. report.quote(object.label) }
                 found[key], rows[#rows + 1], parents[parent] = row, row, true
             end
             row.seats[#row.seats + 1] = read_seat(object, parent)
         else
-            wholes[#wholes + 1] = { object = object, kind = kind }
+            others[#others + 1] = { object = object, kind = kind }
         end
     end
-    for _, whole in ipairs(wholes) do -- a table whose seats are there is not sold once more
-        local object = whole.object
-        if whole.kind ~= "table" or not parents[text_of(object.labels and object.labels.own)] then
+    for _, other in ipairs(others) do -- A table whose seats are listed must not be sold a second time as an area.
+        local object = other.object
+        if other.kind ~= "table" or not parents[text_of(type(object.labels) == "table" and object.labels.own)] then
+            if other.kind == "generalAdmission" and not math.tointeger(object.capacity) then
+                notes:note("object " .. report.quote(object.label), nil,
+                    "the area has no capacity, so it has one place")
+            end
             areas[#areas + 1] = { name = clean(object.label), capacity = math.tointeger(object.capacity) or 1,
                 category = text_of(object.categoryLabel) ~= "" and text_of(object.categoryLabel) or "default" }
         end
@@ -125,7 +137,7 @@ function M.read(source, count)
         for _, seat in ipairs(row.seats) do seat.id, seat.left, seat.right, seat.number = nil, nil, nil, nil end
         if row.name == "" then row.name = "1" end
     end
-    return rows, areas, notes
+    return rows, areas
 end
 
 return M

@@ -1,347 +1,574 @@
---- Plans that a spreadsheet saved: one seat, or one range of seats, in a line below a header.
+--- Reads the seats of a table. A line holds one seat, a range, a first and last seat, a count, or a row of a grid.
 ---
 ---     section,row,seat,category,x,y,accessible
 ---     Stalls,A,1-24,gold,,,
 ---
---- Columns stand in any order and letter case, between commas, semicolons, tabs or bars. What lies above
---- the header is a title. Pure: text in, rows out.
-local physical_order = require "engine.plan.physical_order"
-local numbers = require "engine.plan.seat_numbers"
-local find_columns = require("engine.plan.columns").find
-local clean = require("engine.plan.labels").clean
+--- The lines come from CSV, from a workbook or from a JSON list of seats.
+local grid = require "engine.plan.grid"
+local report = require "engine.plan.report"
+local seat_numbers = require "engine.plan.seat_numbers"
+local table_lines = require "engine.plan.table_lines"
+local words = require "engine.plan.words"
 
 local M = {}
 
-local HEADER_LINES = 30 -- the header is one of the first lines
-local CELL_LINES = 100 -- of one cell
-local ALIAS_BYTES_MAX = 128
+local quote, reject, memo = report.quote, report.reject, table_lines.memo
 
-local FLAGS = { "accessible", "companion", "restricted", "aisle_after" }
-local YES, NO = {}, { [""] = true }
-for word in ("1 true yes y x ja j wahr oui si"):gmatch "%S+" do YES[word] = true end
-for word in ("0 false no n - nein falsch non"):gmatch "%S+" do NO[word] = true end
+local LONG_ROW = 500 -- A count above this is more likely a mistake than a row.
+local YES = words.set "1 1.0 true t yes y x ja j wahr oui vrai si verdadero"
+local NO = words.set "0 0.0 false f no n - nein falsch non faux falso null"
+local NO_VALUE = words.set "- -- ? ?? ??? n/a null nan"
+local FLAGS = { "accessible", "companion", "restricted" }
+local SEAT_HINT = "write a number, a range such as 1-12 or 1-11 odd, or a list such as 1-6, 8-12; any other name of a "
+    .. "seat goes into a column 'label'"
 
-local function bad(text, ...) error({ code = "BADARG", message = "chart: " .. text:format(...) }, 0) end
+--- The state of reading one table.
+---@class SheetReader
+---@field layout PlanLayout
+---@field at table<string, integer> the column of each role
+---@field rows PlanRows
+---@field notes PlanReport
+---@field section_columns integer[]
+---@field default_section string
+---@field counts? boolean true if the seat column holds the number of seats in each row
+---@field label_form? "lettered"|"dashed" set if every seat is a label such as 1A, or such as 1-12
+local Reader = {}
+Reader.__index = Reader
 
-local function trim(text) return text:match "^%s*(.-)%s*$" end
+local function whole_number(text) return text:match "^(%d+)%.0+$" or text end
 
--- ---- Lines and cells --------------------------------------------------------
+-- ---- Names and attributes ----
 
---- A cell in quotes that begins at `at`: its text and the place behind it.
-local function quoted_cell(text, at)
-    local parts, from = {}, at + 1
-    while true do
-        local quote = text:find('"', from, true) or #text + 1 -- a stray one in the middle of a cell
-        parts[#parts + 1] = text:sub(from, quote - 1)
-        if text:sub(quote + 1, quote + 1) ~= '"' then return table.concat(parts, '"'), quote + 1 end
-        from = quote + 2
-    end
-end
-
---- The cells of a line whose quotes are all closed.
-local function read_cells(text, separator)
-    local cells, at = {}, 1
-    while true do
-        local cell = ""
-        if text:sub(at, at) == '"' then cell, at = quoted_cell(text, at) end
-        local stop = text:find(separator, at, true)
-        cell = trim(cell .. text:sub(at, (stop or #text + 1) - 1))
-        cells[#cells + 1] = cell:match "^'('*[=+%-@].*)" or cell -- the mark of a text that looks like a formula
-        if not stop then return cells end
-        at = stop + 1
-    end
-end
-
---- Calls f(cells, line) for each line until it returns true. A cell in quotes may hold ends of lines.
-local function each_line(text, separator, f)
-    local at, line = 1, 1
-    while at <= #text do
-        local whole, behind = text:match("^([^\n]*)\n?()", at)
-        local lines = 1
-        if whole:find('"', 1, true) then
-            while select(2, whole:gsub('"', "")) % 2 == 1 do
-                if behind > #text or lines > CELL_LINES then bad("line %d: a quote is not closed", line) end
-                local more
-                more, behind = text:match("^([^\n]*)\n?()", behind)
-                whole, lines = whole .. "\n" .. more, lines + 1
-            end
+function Reader:section(line)
+    local name = line.heading
+    for _, column in ipairs(self.section_columns) do
+        local text = line[column] or ""
+        if text ~= "" then
+            if not self.checked[text] then table_lines.check_name(line, column, "section") end
+            self.checked[text], name = true, name and name .. " " .. text or text
+        elseif self.filled[column] then
+            self.notes:note(line, column, "the section is empty, unlike in other lines")
         end
-        if f(read_cells(whole, separator), line) then return end
-        at, line = behind, line + lines
     end
+    return name and self.cleaned[name] or self.default_section
 end
 
---- The line that names the columns: the one with the most names that are known, two at the least.
-local function find_header(text)
-    local best = { known = 1 }
-    local declared = text:match "^sep=(.)"
-    for _, separator in ipairs(declared and { declared } or { ";", "\t", ",", "|" }) do
-        local head = text:sub(1, 16384)
-        pcall(each_line, head, separator, function(cells, line)
-            local columns, known, unused = find_columns(cells)
-            if known > best.known and (columns.row or columns.seat or columns.label) then
-                best = { known = known, columns = columns, line = line, cells = cells, separator = separator,
-                    unused = unused }
-            end
-            return line >= HEADER_LINES
-        end)
+function Reader:row_text(line)
+    local at = self.at
+    if at.first_row then
+        local first, last = line[at.first_row] or "", line[at.last_row] or ""
+        return first == last and first or first .. "-" .. last
     end
-    return best.columns and best or nil
+    local text = line[self.row_column] or ""
+    if not self.checked[text] then table_lines.check_name(line, self.row_column, "row") end
+    self.checked[text] = true
+    return self.row_names[text]
 end
 
---- Whether the text is a table with a header.
----@param text string
----@return boolean
-function M.is_sheet(text) return find_header(text) ~= nil end
+function Reader:category(line)
+    local column = self.at.category
+    local text = line[column] or ""
+    if self.categories[text] then return self.categories[text] end
+    if text == "" or NO_VALUE[text:lower()] then
+        if self.filled[column] then
+            self.notes:note(line, column, "the category is missing, so it is 'default'")
+        end
+        return "default"
+    end
+    table_lines.check_cell(line, column, "category")
+    if #text > 128 then reject(line, column, "write at most 128 bytes", "the category %s is too long", quote(text)) end
+    if text:find "^%d+%-%d+$" and #line > #self.layout.names and self.layout.header > 0 then
+        reject(line, column, 'put a list of seats in quotes, as in "1-6, 8-12"',
+            "the line has more cells than the header")
+    end
+    if not self.at.accessible and words.key(text):find "^wheelchair" then
+        self.notes:note(line, column, "the category %s does not make a seat accessible; add a column 'accessible'",
+            quote(text))
+    end
+    self.categories[text] = text:gsub("%c+", " ")
+    return self.categories[text]
+end
 
--- ---- Seats ------------------------------------------------------------------
-
---- "1,5" is one and a half, as in half of Europe.
-local function coordinate(text, line, name)
+function Reader:coordinate(line, role)
+    local text = line[self.at[role]] or ""
     if text == "" then return nil end
-    local number = text:find "^%-?%d*[%.,]?%d+[eE]?[+-]?%d*$" and tonumber((text:gsub(",", ".")))
-    return number or bad("line %d: %s is '%s', not a number", line, name, text)
+    local number = text:find "^[%-+]?%d*[%.,]?%d+[eE]?[+-]?%d*$" and tonumber((text:gsub(",", ".")))
+    if not number or math.abs(number) > 1e30 then
+        reject(line, self.at[role], "write a number such as 1.5 or 1,5", "%s is %s, which is not a number", role,
+            quote(text))
+    end
+    return number
 end
 
-local function flag(text, line, name)
+function Reader:flag(line, role)
+    local text = line[self.at[role]] or ""
     if text == "" then return nil end
-    local word = text:lower()
-    if YES[word] then return true end
-    return not NO[word] and bad("line %d: %s is '%s'; write yes or no", line, name, text) or nil
-end
-
-local function alias_of(text)
-    local usable = text ~= "" and #text <= ALIAS_BYTES_MAX and not text:find("[%s%c:%*=/,]") and text:sub(1, 1) ~= "-"
-    return usable and text or nil
-end
-
---- Row and number of a seat that says both: "A12" in row A, or without a row.
-local function split_seat(row, seat, has_row)
-    if has_row and (row == "" or row:find "%d") then return row, seat end
-    local letters, digits = seat:match "^(%a+)[%s%-]*(%d+)$"
-    if letters and (not has_row or letters:lower() == row:lower()) then return has_row and row or letters, digits end
-    return row, seat
-end
-
---- The text of a section or a row as labels have it. Seats of one row say the same: each is cleaned once.
-local function cleaned(house, text)
-    house.cleaned[text] = house.cleaned[text] or clean(text)
-    return house.cleaned[text]
-end
-
-local function find_row(house, section, name)
-    local key = section .. "\0" .. name
-    local row = house.found[key]
-    if not row then
-        row = { name = name, section = section, seats = {} }
-        house.found[key], house.rows[#house.rows + 1] = row, row
+    local word = words.fold(text)
+    if not YES[word] and not NO[word] then
+        reject(line, self.at[role], "write yes or no", "%s is %s", role, quote(text))
     end
-    return row
+    return YES[word]
 end
 
-local function add_area(house, get, line)
-    local name = clean(get "label" ~= "" and get "label" or get "seat" ~= "" and get "seat" or get "section")
-    local capacity = math.tointeger(tonumber(get "capacity"))
-    if not capacity or capacity < 1 then
-        bad("line %d: capacity is '%s', not a number of places", line, get "capacity")
+--- Sets the optional attributes of the seats that one line created.
+function Reader:set_attributes(line, seats)
+    local at = self.at
+    local x, y = self:coordinate(line, "x"), self:coordinate(line, "y")
+    if (x or y) and #seats > 1 then
+        reject(line, at.x or at.y, "give each seat its own line", "%d seats cannot have the same position", #seats)
     end
-    if name == "" then bad("line %d: the area has no name", line) end
-    house.areas[#house.areas + 1] = { name = name, capacity = capacity,
-        category = get "category" ~= "" and get "category" or "default" }
+    local table_name, alias = line[at.table] or "", line[at.alias] or ""
+    if table_name ~= "" then table_lines.check_cell(line, at.table, "table") end
+    if alias ~= "" and #seats > 1 then
+        self.notes:note(line, at.alias, "the ID %s was ignored, because the line has several seats", quote(alias))
+    elseif alias ~= "" then
+        seats[1].alias = alias
+    end
+    for _, seat in ipairs(seats) do seat.x, seat.y, seat.table = x, y, table_name ~= "" and table_name or nil end
+    for _, role in ipairs(FLAGS) do
+        for _, seat in ipairs(at[role] and self:flag(line, role) and seats or {}) do seat[role] = true end
+    end
+    if at.aisle and self:flag(line, "aisle") then seats[#seats].aisle_after = true end
 end
 
-local function add_seats(house, get, line, has_row)
-    local section = get "section" ~= "" and cleaned(house, get "section") or "main"
-    local name, text = split_seat((get("row"):gsub("^(%d+)%.0+$", "%1")), get "seat", has_row)
-    if has_row and name == "" and house.named then
-        bad("line %d: the row is missing; merged cells are saved once, so fill them down", line)
+-- ---- The seats of a line ----
+
+--- Splits a whole label such as "Stalls-A12" or "Row 3 Seat 7" into its section, row and number.
+local function split_label(text)
+    local row, number = text:match "^(%d+)%-?(%a)$"
+    if row then return { text = text, row = row, number = number, label = text } end
+    local prefix = text:match "^(.*%D)%d+$"
+    local parts = {}
+    for part in (prefix or ""):gmatch "[^%s%-_/%.,:]+" do
+        local folded = words.fold(part)
+        if not words.ROW[folded] and not words.SEAT[folded] then parts[#parts + 1] = part end
     end
-    house.named = house.named or name ~= ""
-    local list, fault = numbers.read(text)
-    if not list then bad("line %d: seat '%s' %s", line, text, fault) end
-    if get "label" ~= "" then list = { { number = text ~= "" and text or "1" } } end
-    local row = find_row(house, section, cleaned(house, name))
-    local x, y = coordinate(get "x", line, "x"), coordinate(get "y", line, "y")
-    if (x or y) and #list > 1 then bad("line %d: %d seats cannot have one place", line, #list) end
-    house.count(#list)
-    for i, seat in ipairs(list) do
-        seat.x, seat.y = x, y
-        seat.category = get "category" ~= "" and get "category" or "default"
-        if get "table" ~= "" then seat.table = get "table" end
-        for _, key in ipairs(FLAGS) do
-            if key ~= "aisle_after" or i == #list then seat[key] = flag(get(key), line, key) or seat[key] end
-        end
-        if #list == 1 then seat.alias = alias_of(get "alias") end
-        if get "label" ~= "" then seat.label = clean(get "label") end
-        row.seats[#row.seats + 1] = seat
-    end
+    row = table.remove(parts)
+    if not row or prefix:find "[?#]" then return nil end
+    return { text = text, row = row:match "^([Rr]%d+)[SsCc]$" or row, number = text:sub(#prefix + 1), label = text,
+        section = parts[1] and table.concat(parts, " ") }
 end
 
---- Spreadsheets that sort numbers as text put 10 in front of 2.
-local function is_sorted_as_text(seats)
-    local jumps = false
-    for i = 2, #seats do
-        local a, b = seats[i - 1].number, seats[i].number
-        if not (a:find "^%d+$" and b:find "^%d+$") or a > b then return false end
-        jumps = jumps or tonumber(a) > tonumber(b)
+--- Parses the text of a seat cell. Returns false if it is not understood.
+function Reader:parse_seats(text)
+    if self.label_form == "lettered" then
+        local row, letter = text:match "^(%d+)(%a)$"
+        return { { text = text, row = row, number = letter, letters = true } }
     end
-    return jumps
+    local runs = not self.label_form and seat_numbers.read(text)
+    if runs and (self.has_rows or #runs > 1 or not runs[1].unusual) then return runs end
+    local label = (self.label_form or not self.has_rows and not words.is_date(text) and not text:find "%d%-%a*%d+$")
+        and split_label(text)
+    return label and { label } or false
 end
 
-local function by_number(a, b) return tonumber(a.number) < tonumber(b.number) end
+function Reader:count_in(line, column)
+    local text = whole_number(line[column] or "")
+    local digits, unit = text:match "^(%d+)%s*(%D*)$"
+    local count = digits and #digits < 10 and (unit == "" or words.SEAT[words.fold(unit)]) and tonumber(digits)
+    if not count or count < 1 then
+        table_lines.check_cell(line, column, "seat")
+        reject(line, column, "write how many seats the row has, such as 12", "%s is not a number of seats", quote(text))
+    elseif count > LONG_ROW then
+        self.notes:note(line, column, "%d is a large number of seats for one row", count)
+    end
+    return count
+end
 
---- Seats 12 and 23 are no neighbours. A step of two is a missing 13, or a side with odd numbers.
-local function mark_gaps(row, gaps)
-    for i = 2, #row.seats do
-        local a, b = row.seats[i - 1], row.seats[i]
-        if not a.aisle_after and math.abs(tonumber(b.number) - tonumber(a.number)) > 2 then
-            a.aisle_after = true
-            gaps.count = gaps.count + 1
-            gaps.first = gaps.first or ("row %s between %s and %s"):format(row.name, a.number, b.number)
+--- Returns the seats of a line with first, last or count columns as the text of a range.
+function Reader:range_text(line)
+    local at = self.at
+    for _, role in ipairs { "first", "last" } do
+        if at[role] and (line[at[role]] or "") == "" and (role == "first" or not at.count) then
+            reject(line, at[role], "write the first and the last seat, even if they are the same",
+                "the %s seat is missing", role)
+        elseif at[role] then
+            table_lines.check_cell(line, at[role], "seat")
         end
     end
+    local first, last = whole_number(line[at.first] or "1"), whole_number(line[at.last] or "")
+    if last ~= "" then return first .. "-" .. last end
+    local prefix, digits = first:match "^(%D*)(%d%d?%d?%d?%d?%d?%d?%d?%d?)$"
+    if not digits then reject(line, at.first, SEAT_HINT, "%s is not a seat number", quote(first)) end
+    local step = self:numbering(line) ~= "" and 2 or 1
+    return ("%s-%s%d"):format(first, prefix, tonumber(digits) + step * (self:count_in(line, at.count) - 1))
 end
 
-local function order_seats(house, columns, notes)
-    local sorted, gaps = 0, { count = 0 }
-    for _, row in ipairs(house.rows) do
-        local placed, numbered = true, true
-        for _, seat in ipairs(row.seats) do
-            placed = placed and seat.x ~= nil and seat.y ~= nil
-            numbered = numbered and seat.number:find "^%d+$" ~= nil
+function Reader:numbering(line)
+    local text = line[self.at.numbering] or ""
+    local key = words.key(text)
+    return (key == "" or key == "all" or key == "both" or key == "consecutive") and "" or " " .. text
+end
+
+--- Returns the runs of seats that a line of an ordinary table names, and the column that they came from.
+function Reader:runs(line)
+    local at = self.at
+    local column = at.seat or at.first or at.last or at.count or at.label or at.capacity
+    local text, label = line[column] or "", line[at.label] or ""
+    if label ~= "" and not self.ranged then
+        table_lines.check_name(line, at.label, "seat")
+        local runs = self.parsed[at.seat and text or label]
+        if runs and runs[1].first and (at.seat and text ~= label or label:find "%-%a") then
+            if not at.seat then return runs, column end
+            reject(line, at.label, "give each seat its own line, or leave the label empty",
+                "the seats %s cannot share one label", quote(text))
         end
-        if placed then
-            if numbered then table.sort(row.seats, by_number) end -- a row begins at its lowest number
-            physical_order.arrange(row.seats)
-        elseif is_sorted_as_text(row.seats) then
-            table.sort(row.seats, by_number)
-            sorted = sorted + 1
+        local parts = not self.has_rows and not words.is_date(label) and split_label(label) or {}
+        local number = runs and at.seat and runs[1].number or parts.number or text ~= "" and at.seat and text
+        return { { text = label, label = label, number = number or "", row = parts.row, section = parts.section } },
+            at.label
+    end
+    if not column then return { { text = "", number = "" } }, nil end -- The seats have only coordinates.
+    if self.counts then
+        text = "1-" .. self:count_in(line, column)
+    elseif self.ranged then
+        text = self:range_text(line)
+    end
+    if at.numbering then text = text .. self:numbering(line) end
+    local runs = self.parsed[text]
+    if not runs then
+        table_lines.check_cell(line, column, "seat")
+        if text == "" then reject(line, column, SEAT_HINT, "the seat is missing") end
+        reject(line, column, SEAT_HINT, "%s is neither a seat number nor a range", quote(text))
+    end
+    return runs, column
+end
+
+--- Returns the row of a run, and the run itself unless its text has to be the seat's number, like S1 in row A.
+function Reader:place(run, row, line, column)
+    if row == "" then return run.row and self.cleaned[run.row] or "", run end
+    if not run.row or run.label or words.fold(run.row) == words.fold(row) then return row, run end
+    if run.first or self.layout.cells then
+        reject(line, column, "correct the row or the seats", "%s is not in row %s", quote(run.text), quote(row))
+    end
+    return row, { text = run.text, number = run.text }
+end
+
+--- Creates the seats of a run and appends them to `seats`.
+function Reader:add_run(line, column, section, row_name, run, aisle_before, seats)
+    local rows, label = self.rows, run.label
+    row_name, run = self:place(run, row_name, line, column)
+    if row_name == "" and self.has_rows and not label then
+        reject(line, self.row_column, "write the row in every line", "the row is missing")
+    end
+    if run.section and #self.section_columns == 0 then section = self.cleaned[run.section] end
+    local row, category = rows:row(section, row_name, line), self:category(line)
+    if not row.seats[1] then
+        row.drawn, row.explicit_aisles = self.layout.cells ~= nil, self.at.aisle ~= nil
+        row.counted, row.joined = run.first ~= nil, run.row and run.letters
+    elseif aisle_before then
+        row.seats[#row.seats].aisle_after = true
+    end
+    if label and self.cleaned[label] ~= label then
+        self.notes:note(line, column, "the label %s was changed to %s", quote(label), quote(self.cleaned[label]))
+    end
+    for _, number in ipairs(seat_numbers.numbers(run)) do
+        local seat = { number = number, category = category, label = label and self.cleaned[label] }
+        rows:add(row, seat, line, column)
+        seats[#seats + 1] = seat
+    end
+end
+
+--- Returns the rows that a line describes. A cell such as A-F is a range of rows if the line has several seats.
+function Reader:rows_of(line, text, count)
+    local names = self.row_ranges[text]
+    if self.at.first_row and not names and text:find "%-" then
+        reject(line, self.at.first_row, "write rows such as A and F, or 1 and 12", "%s is not a range of rows",
+            quote(text))
+    elseif names and (count > 1 or self.at.first_row) then
+        if not self.at.first_row or text:find "%a" then
+            self.notes:note(line, self.row_column, "%s was read as the rows %s", quote(text), table.concat(names, " "))
         end
-        if numbered and not placed and not columns.aisle_after then mark_gaps(row, gaps) end
+        return names
+    elseif names and not self.at.label then
+        self.notes:note(line, self.row_column, "%s was read as the name of one row", quote(text))
+    elseif count > 1 and text:find "^%w%w?%s*[,;&]" then
+        reject(line, self.row_column, "write one row per line, or a range such as A-F", "%s is a list of rows",
+            quote(text))
     end
-    if sorted > 0 then notes[#notes + 1] = ("%d rows were sorted as text (1, 10, 2): now by number"):format(sorted) end
-    if gaps.first then
-        notes[#notes + 1] = ("gaps in the numbers are aisles (%d, first in %s); a column 'aisle' says otherwise")
-            :format(gaps.count, gaps.first)
-    end
+    return { self.cleaned[text] }
 end
 
---- A column `seats` that has one plain number for each row says how many there are.
-local function counts_seats(text, header)
-    local c = header.columns
-    if not c.seat or not c.row or not header.cells[c.seat]:lower():find "^seats$" then return false end
-    local seen, counts = {}, true
-    each_line(text, header.separator, function(cells, line)
-        if line > header.line and (cells[c.seat] or "") ~= "" then
-            local key = (c.section and cells[c.section] or "") .. "\0" .. (cells[c.row] or "")
-            counts = counts and not seen[key] and cells[c.seat]:find "^%d+$" ~= nil
-            seen[key] = true
+--- Compares a line's count or capacity with the seats that it names.
+function Reader:check_count(line, count)
+    local at = self.at
+    if at.count and (line[at.count] or "") ~= "" and self:count_in(line, at.count) ~= count then
+        if self.ranged then
+            reject(line, at.count,
+                "correct it, or write the seats in one column 'seats', such as 1-11 odd or 1-12, 14-20",
+                "the count is %s, but there are %d seats from the first to the last", line[at.count], count)
         end
-        return not counts
-    end)
-    return counts
-end
-
-local function note_unused(names, notes)
-    if #names > 0 then notes[#notes + 1] = "columns that were left out: " .. table.concat(names, ", ") end
-end
-
-local TOTALS = { total = true, totals = true, subtotal = true, sum = true, summe = true, gesamt = true,
-    gesamtsumme = true }
-
---- A total has its word where the section or the row stands, and nothing in the other.
-local function is_total(section, row)
-    if section ~= "" and row ~= "" then return false end
-    for word in (section .. row):lower():gmatch "%a+" do
-        if TOTALS[word] then return true end
+        self.notes:note(line, at.count, "the count is %s, but the line has %d seats", line[at.count], count)
     end
-    return false
+    local capacity = self.has_seat_column and whole_number(line[at.capacity] or "") or ""
+    if capacity ~= "" and capacity ~= tostring(count) then
+        self.notes:note(line, at.capacity, "the capacity %s was ignored, because the line names seats", quote(capacity))
+    end
 end
 
---- The rows of a table, not labelled yet.
----@param text string with a header
----@param count fun(seats: integer) stops a plan that is too large
----@return LabelRow[] rows
----@return table[] areas
----@return string[] notes
-function M.read(text, count)
-    local header, notes = find_header(text), {}
-    local house = { rows = {}, areas = {}, found = {}, cleaned = {}, count = count }
-    local columns, cells = header.columns, nil
-    local counted = counts_seats(text, header)
-    local function get(column) return columns[column] and cells[columns[column]] or "" end
-    each_line(text, header.separator, function(found, line)
-        cells = found
-        if line <= header.line or table.concat(cells) == "" then return end
-        if is_total(get "section", get "row") then
-            notes[#notes + 1] = ("line %d is a total and was left out"):format(line)
-        elseif get "capacity" ~= "" then
-            add_area(house, get, line)
-        elseif table.concat(cells, "\0") ~= table.concat(header.cells, "\0") then -- printed pages repeat it
-            if counted then cells[columns.seat] = "1-" .. get "seat" end
-            add_seats(house, get, line, columns.row ~= nil)
-        end
-    end)
-    order_seats(house, columns, notes)
-    if counted then notes[#notes + 1] = "the column 'seats' was read as how many there are in each row" end
-    note_unused(header.unused, notes)
-    return house.rows, house.areas, notes
-end
-
---- The header that a list of objects would have as a table.
-local function member_names(objects)
-    local names, seen = {}, {}
-    for _, object in ipairs(objects) do
-        for key in pairs(type(object) == "table" and object or {}) do
-            if not seen[key] and type(key) == "string" then names[#names + 1], seen[key] = key, true end
+function Reader:read_seats(line)
+    local section, row_text, seats = self:section(line), self:row_text(line), {}
+    local entries, runs, column = nil, {}, nil
+    if self.read_grid then
+        entries = self.read_grid(line, row_text, self.parsed)
+        for i, entry in ipairs(entries) do runs[i] = entry.run end
+        if #runs == 0 then return self.notes:note(line, nil, "row %s has no seats and was ignored", quote(row_text)) end
+        local word, name = row_text:match "^(%S+)%s+(%S+)$"
+        if word and words.ROW[words.fold(word)] then row_text = name end
+        if row_text == "" and not self.has_rows and not runs[1].row then row_text = self:unnamed_row(line, section) end
+    else
+        runs, column = self:runs(line)
+    end
+    local count = seat_numbers.count(runs)
+    if self.at.count or self.at.capacity then self:check_count(line, count) end
+    local names = self:rows_of(line, row_text, count)
+    for _ = 1, #names do self.notes:count(count) end
+    for _, name in ipairs(names) do
+        for i, run in ipairs(runs) do
+            local entry = entries and entries[i] or run
+            self:add_run(line, entry.column or column, section, name, run, entry.aisle_before, seats)
+            seats[#seats].accessible = entry.accessible
         end
     end
-    table.sort(names)
-    return names
+    if self.has_attributes then self:set_attributes(line, seats) end
 end
 
---- Whether a decoded plan is a list of seats, each with its row: [{"row": 1, "number": 1}, {"row": 1, "number": 2}].
---- Where no row comes twice the members may be mistyped ones of the short form.
----@param source table
----@return boolean
-function M.is_list(source)
-    local first, seen = source[1], {}
-    if type(first) ~= "table" or first.seats ~= nil then return false end
-    local names = member_names { first }
-    local columns = find_columns(names)
-    if not columns.row or not columns.seat then return false end
-    for _, object in ipairs(source) do
-        local name = type(object) == "table" and object[names[columns.row]]
-        if name and seen[name] then return true end
-        if name then seen[name] = true end
+--- Names a line of a grid that has no row names by its position in the section.
+function Reader:unnamed_row(line, section)
+    if not next(self.positions) then
+        self.notes:note(line, nil, "the grid has no row names, so its lines were numbered from 1")
     end
-    return false
+    self.positions[section] = (self.positions[section] or 0) + 1
+    return tostring(self.positions[section])
 end
 
---- The rows of such a list, not labelled yet.
----@param source table
----@param count fun(seats: integer) stops a plan that is too large
----@return LabelRow[] rows
----@return table[] areas
----@return string[] notes
-function M.read_list(source, count)
-    local house, notes = { rows = {}, areas = {}, found = {}, cleaned = {}, count = count }, {}
-    local names, cells = member_names(source), nil
-    local columns, _, unused = find_columns(names)
-    local function get(column) return cells[column] or "" end
-    for i, object in ipairs(source) do
-        cells = {}
-        for column, place in pairs(type(object) == "table" and columns or {}) do
-            local value = object[names[place]]
-            if value ~= nil and type(value) ~= "table" then
-                cells[column] = tostring(math.type(value) == "float" and math.tointeger(value) or value)
+function Reader:is_area(line)
+    local at = self.at
+    if (line[at.capacity] or "") == "" or self.layout.cells then return false end
+    if (line[self.row_column] or "") == "" then return true end
+    return self.has_seat_column and not (line[at.seat or at.first or at.last or at.count or at.label] or ""):find "%d"
+end
+
+function Reader:read_area(line)
+    local at, name = self.at, ""
+    for _, role in ipairs { "label", "seat", "section", "level" } do
+        if name == "" and at[role] then
+            table_lines.check_name(line, at[role], "standing area")
+            name = words.clean(line[at[role]])
+        end
+    end
+    local capacity = math.tointeger(tonumber(line[at.capacity]))
+    if not capacity or capacity < 1 or capacity > 0x7fffffff then
+        reject(line, at.capacity, "write how many people the area holds", "the capacity is %s",
+            quote(line[at.capacity]))
+    end
+    if name == "" then reject(line, nil, "write it in the column 'label' or 'section'", "the area has no name") end
+    if (line[self.row_column] or "") ~= "" then
+        self.notes:note(line, at.capacity, "the line has a capacity and no seats, so it is the area %s", quote(name))
+    end
+    table.insert(self.rows.areas, { name = name, capacity = capacity, category = self:category(line) })
+end
+
+-- ---- The table as a whole ----
+
+function Reader:row_key(line)
+    local key = (line.heading or "") .. "\0" .. (line[self.row_column or self.at.first_row] or "")
+    for _, column in ipairs(self.section_columns) do key = key .. "\0" .. (line[column] or "") end
+    return key
+end
+
+--- Checks whether a column has one plain number for each value of `key_of`, which makes it a count.
+function Reader:has_one_number_each(data, column, key_of)
+    local seen, found = {}, false
+    for _, line in ipairs(data) do
+        local text = whole_number(line[column] or "")
+        if text ~= "" and not self:is_area(line) then
+            local key, unit = key_of(self, line), text:match "^%d+%s*(%D*)$"
+            if seen[key] or not unit or unit ~= "" and not words.SEAT[words.fold(unit)] then return false end
+            seen[key], found = true, true
+        end
+    end
+    return found
+end
+
+--- Detects columns in which every seat is a label such as 1A, or such as 1-12. On its own, each would be a seat
+--- number with a suffix, or a range.
+function Reader:find_label_form(data, cells)
+    local lettered, dashed, repeated, seen = true, true, false, {}
+    for _, line in ipairs(data) do
+        for _, column in ipairs(cells) do
+            local text, row = line[column], line[self.row_column]
+            if not text then break end
+            if text:find "%d" then
+                local number, prefix = text:match "^(%d+)%a$", text:match "^(.*%d)%-%d+$"
+                lettered = lettered and number and (not row or whole_number(row) == number)
+                dashed = dashed and prefix and (not row or prefix:sub(-#row) == row)
+                if not lettered and not dashed then return nil end
+                local key = self:row_key(line) .. "\0" .. (prefix or "")
+                repeated, seen[key] = repeated or seen[key], true
+            elseif text ~= "" and not self.layout.cells then
+                return nil
             end
         end
-        add_seats(house, get, i, true)
     end
-    order_seats(house, columns, notes)
-    note_unused(unused, notes)
-    return house.rows, house.areas, notes
+    return next(seen) and (lettered and "lettered" or dashed and repeated and "dashed") or nil
+end
+
+--- Decides how the seat columns are to be read, and rejects a table whose seats cannot be known.
+function Reader:choose_mode(data, header)
+    local at, layout = self.at, self.layout
+    if not (self.has_seat_column or at.capacity or layout.cells or at.x and at.y) and at.alias then
+        at.seat, at.alias, self.has_seat_column = at.alias, nil, true
+        self.notes:note(header, at.seat, "the column %s was read as 'seat'", quote(layout.names[at.seat]))
+    end
+    if not (self.has_seat_column or at.capacity or layout.cells or at.x and at.y) then
+        reject(header, nil,
+            "name a column 'seat', 'first seat' and 'last seat', or 'count', or use --columns seat=NAME",
+            "no column holds the seats; the columns are %s", report.list(layout.names))
+    elseif at.first and not at.last and not at.count then
+        reject(header, at.first, "add a column 'last seat' or 'count'", "the rows have a first seat but no last one")
+    end
+    self.ranged = not at.seat and not layout.cells and (at.first or at.last or at.count) ~= nil
+    local column = layout.plural and at.seat or not self.has_seat_column and at.capacity
+    self.counts = column and not layout.cells and not at.label and self:has_one_number_each(data, column, self.row_key)
+    if self.counts or self.ranged and not at.first then
+        if not self.has_rows then
+            reject(header, column or at.count, "add a column 'row', or name this column 'capacity' for standing areas",
+                "the table gives numbers of seats but no rows")
+        end
+        self.notes:note(header, column or at.last or at.count,
+            "this column was read as the number of seats in each row, numbered from 1")
+    elseif at.seat or layout.cells then
+        self.label_form = self:find_label_form(data, layout.cells or { at.seat })
+    end
+    if self.label_form == "dashed" then
+        self.notes:note(data[1], at.seat,
+            "seats such as 1-2 were read as labels with a row and a number, not as ranges")
+    end
+    if layout.plural_rows
+        and self:has_one_number_each(data, at.row, function(_, line) return self:section(line) end) then
+        reject(header, at.row, "write the names of the rows as a range, such as 1-10 or A-J",
+            "this column seems to give the number of rows, not their names")
+    end
+end
+
+--- Returns the columns that the reader does not use.
+function Reader:unused_columns(data)
+    local layout, used, width = self.layout, {}, #self.layout.names
+    for role, column in pairs(self.at) do used[column] = role ~= "level" or nil end
+    for _, list in ipairs { layout.halls, layout.cells or {}, self.section_columns } do
+        for _, column in ipairs(list) do used[column] = true end
+    end
+    for _, line in ipairs(data) do
+        if #line > width then width = #line end
+    end
+    local unused = {}
+    for column = 1, width do
+        if not used[column] and not layout.ignored[column] then unused[#unused + 1] = column end
+    end
+    return unused
+end
+
+function Reader:note_columns(data, header, unused)
+    local layout, named, unnamed = self.layout, {}, {}
+    for column, name in ipairs(layout.names) do
+        if layout.guessed[column] then
+            self.notes:note(header, column, "the column %s was read as '%s'", quote(name), layout.guessed[column])
+        end
+    end
+    for _, column in ipairs(unused) do
+        local name = layout.names[column] or ""
+        if name ~= "" and not layout.cells
+            and (name == layout.names[self.at.row] or name == layout.names[self.at.seat]) then
+            reject(header, column, "put the tables below each other", "there are two columns %s", quote(name))
+        end
+        table.insert(name ~= "" and named or unnamed, name ~= "" and name or column)
+    end
+    if #named > 0 then
+        self.notes:note(header, nil, "ignored the column%s %s; --columns can give a column a role",
+            #named > 1 and "s" or "",
+            report.list(named))
+    end
+    for _, line in ipairs(#unnamed > 0 and data or {}) do
+        for _, column in ipairs(unnamed) do
+            if not line[column] then break end
+            if line[column] ~= "" then
+                self.notes:note(line, column, "%s is in a column without a name and was ignored", quote(line[column]))
+            end
+        end
+    end
+end
+
+--- Suggests the unused column that most likely tells two lines with the same seat apart.
+function Reader:duplicate_hint(data, unused, line, other)
+    local best, fewest = nil, #data
+    for i = 1, math.min(#unused, 50) do
+        local column, seen, count = unused[i], {}, 0
+        for _, each in ipairs(line[column] ~= other[column] and data or {}) do
+            count, seen[each[column] or ""] = count + (seen[each[column] or ""] and 0 or 1), true
+        end
+        if count > 0 and count < fewest then best, fewest = column, count end
+    end
+    if best then
+        return ("if the column %s names a hall or a section, add --columns hall=%d or --columns section=%d")
+            :format(quote(self.layout.names[best] or ""), best, best)
+    end
+    return self.layout.cells and "write each seat's number once, or mark every seat with x"
+        or "correct the number, or add a column 'section' that tells the two seats apart"
+end
+
+--- Compares the numbers in a line of totals with the seats that were read.
+function Reader:check_total(total, since_last, all)
+    local text = whole_number(total[self.at.count or self.at.seat] or "")
+    local number = text:find "^%d+$" and tonumber(text)
+    if number and number ~= since_last and number ~= all then
+        self.notes:note(total, nil, "the total is %s, but %d seats were read above it", text, since_last)
+    end
+end
+
+local function new_reader(layout, data, section_columns, rows, default_section)
+    local at = layout.at
+    local self = setmetatable({ layout = layout, at = at, rows = rows, notes = rows.notes, checked = {}, filled = {},
+        categories = {}, positions = {}, section_columns = section_columns, default_section = default_section,
+        row_column = at.row or at.table, cleaned = memo(words.clean), row_names = memo(whole_number),
+        row_ranges = memo(function(text) return text:find "%W" and seat_numbers.row_range(text) or false end),
+        has_seat_column = (at.seat or at.first or at.last or at.count or at.label) ~= nil,
+        has_attributes = at.x or at.y or at.table or at.alias or at.accessible or at.companion or at.restricted
+            or at.aisle,
+    }, Reader)
+    self.parsed = memo(function(text) return self:parse_seats(text) end)
+    for _, column in pairs { at.section, at.level, at.category, self.row_column } do
+        for _, line in ipairs(data) do
+            self.filled[column] = (line[column] or "") ~= "" and not self:is_area(line)
+            if self.filled[column] then break end
+        end
+    end
+    self.has_rows = self.filled[self.row_column] or at.first_row ~= nil
+    return self
+end
+
+--- Reads a table and adds its seats and areas to `rows`.
+---@param lines PlanLine[]
+---@param layout PlanLayout
+---@param rows PlanRows
+---@param options { hall?: string, section?: string } `section` is for the lines that name none
+function M.read(lines, layout, rows, options)
+    local data, section_columns = table_lines.prepare(lines, layout, options.hall, rows.notes)
+    local self = new_reader(layout, data, section_columns, rows, options.section or "main")
+    local header = lines[layout.header]
+    self:choose_mode(data, header)
+    self.read_grid = layout.cells and grid.reader(data, layout, rows.notes)
+    local unused = self:unused_columns(data)
+    self:note_columns(data, header, unused)
+    function rows.duplicate_hint(line, other) return self:duplicate_hint(data, unused, line, other) end
+    local first, last_total = rows.seats, rows.seats
+    for _, line in ipairs(data) do
+        if layout.at.capacity and self:is_area(line) then self:read_area(line) else self:read_seats(line) end
+        if line.total then
+            self:check_total(line.total, rows.seats - last_total, rows.seats - first)
+            last_total = rows.seats
+        end
+    end
 end
 
 return M

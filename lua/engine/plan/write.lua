@@ -1,4 +1,4 @@
---- Charts as files: what engine.seating_plan reads again. Pure: a plan in, text out.
+--- Writes a chart in the forms that engine.seating_plan reads.
 local M = {}
 
 local COLUMNS = { "section", "row", "seat", "label", "alias", "category", "x", "y", "table", "accessible", "companion",
@@ -8,16 +8,17 @@ local function cell(value)
     if value == nil then return "" end
     if value == true then return "yes" end
     local text = math.type(value) == "float" and ("%.9g"):format(value) or tostring(value)
-    if type(value) == "string" and text:find "^'*[=+%-@]" then text = "'" .. text end -- no formula in a spreadsheet
+    -- The apostrophe stops a spreadsheet from treating the text as a formula.
+    if type(value) == "string" and text:find "^'*[=+%-@]" then text = "'" .. text end
     return text:find '[",;\n\r]' and '"' .. text:gsub('"', '""') .. '"' or text
 end
 
---- A table with a header, a seat in a line. Columns that nothing stands in are left out.
+--- Writes a table with a header and one line per seat. Empty columns are omitted.
 ---@param plan Plan
 ---@return string
 function M.csv(plan)
     local rows, lines = {}, {}
-    local used = { aisle = true } -- without it gaps in the numbers would be read as aisles
+    local used = { aisle = true } -- Without this column, gaps in the numbers would be read as aisles.
     for _, row in ipairs(plan.rows) do
         for _, seat in ipairs(row.seats) do
             rows[#rows + 1] = { section = row.section, row = row.name, seat = seat.label:match "%d+$" or seat.label,
@@ -45,7 +46,7 @@ function M.csv(plan)
     return table.concat(lines, "\n") .. "\n"
 end
 
---- Numbers of a row as "1-12, 14-20"; nil when a seat has none.
+--- Writes the numbers of a row as "1-12, 14-20". Returns nil if a label does not end in a number.
 local function ranges_of(seats)
     local out, first, last = {}, nil, nil
     local function close()
@@ -65,8 +66,8 @@ local function ranges_of(seats)
     return table.concat(out, ", ")
 end
 
---- A row in a line, as people type them: names, numbers and aisles, nothing else. Nil when seats have no
---- numbers or the chart has areas.
+--- Writes one line per row, with only names, numbers and aisles. Returns nil if the chart has areas or seats without
+--- numbers.
 ---@param plan Plan
 ---@return string|nil
 function M.ranges(plan)
@@ -82,7 +83,7 @@ function M.ranges(plan)
     return table.concat(lines, "\n") .. "\n"
 end
 
---- The full form, as a table for json.encode.
+--- Returns the full form as a table for json.encode().
 ---@param plan Plan
 ---@return table
 function M.full(plan)

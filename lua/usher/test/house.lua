@@ -184,7 +184,7 @@ end
 ---            policy.lua beside the spec, else the default policy
 ---   rows     text pictures, see usher.test.plan; they make the chart of event "1"
 ---   areas    { FLOOR = 100 }           places without numbers
----   charts   { ID = rows or a plan }   further charts (docs/charts.md)
+---   charts   { ID = rows or a plan }   further charts (docs/guides/seating-plans.md)
 ---   events   { "1", "2" } or { ["1"] = { chart=, rules=, attributes=, currency=, closed= } }
 ---   orders   command lines that come before the policy: nothing judges them
 ---   kv       { key = value }           the policy's own data

@@ -19,12 +19,18 @@ exports.file = async (tools) => {
     assert.equal((await command("charts")).length, charts, "nothing is added by a preview");
 
     // What cannot be read is said where it stands, and mended in place.
-    await page.getByLabel("or typed here").fill("A 1-8\nB eight");
-    await page.getByText("line 2, 'B eight', names no seats").waitFor();
+    await page.getByLabel("or typed here").fill("A 1-8\nBalcony");
+    await page.getByText("line 2: 'Balcony' has no seats").waitFor();
     await page.getByLabel("or typed here").fill("A 1-8\nB 8");
     await page.getByRole("alert").getByText("write a range such as A 1-24").waitFor();
     await page.getByLabel("or typed here").fill("A 1-8\nB 1-8");
     await page.getByText("16 seats in 2 rows").waitFor();
+
+    // A workbook replaces the typed plan. This one has two halls, so one must be chosen.
+    await page.getByLabel("Plan from a file").setInputFiles("spec/data/plans/two-halls.xlsx");
+    await page.getByRole("alert").getByText("2 halls").waitFor();
+    await page.getByLabel("Hall (--hall)").fill("Studio");
+    await page.getByText("14 seats in 2 rows").waitFor();
     await page.getByRole("button", { name: "Add the event" }).click();
     await page.getByRole("heading", { name: title }).waitFor();
     await page.getByText("Thu 1 May 2031, 19:30").waitFor();

@@ -27,8 +27,8 @@ static const struct usage {
     { "policy", "usher policy test|check|deploy|diff|rehearse PATH, list, show, rollback   (usher "
                 "policy --help)\n" },
     { "plan",
-      "usher plan check FILE | import ID FILE   reads a seating plan: JSON, CSV, lines such as "
-      "`A 1-24`\n" },
+      "usher plan check FILE | import ID FILE [--hall H] [--sheet S] [--columns C]   reads a "
+      "seating plan\n" },
     { "restore", "usher restore FILE [--data DIR] [--id N] [--config PROFILE]   a new cluster of a "
                  "backup\n" },
     { "recover",

@@ -1,11 +1,8 @@
-/* See plan_program.h.
+/* Implements `usher plan`. See plan_program.h.
  *
- *   the file -> a policy VM and a store of our own: add-chart, add-event, seats --full
- *     check:   what was understood, and the house as `seats` draws it
- *     import:  the chart as the store keeps it -> add-chart on the cluster
- *
- * The work of reading a large plan, some seconds for a stadium, is done here: a node only checks
- * the finished chart, and bookings go on. */
+ * Both subcommands run `add-chart` in a private policy VM with a private store. `check` then draws
+ * the chart, and `import` sends it to the cluster in its stored form. Reading a stadium's plan
+ * takes seconds, so doing it here means that the leader does not have to pause bookings. */
 #include "console/programs/venue/plan_program.h"
 
 #include <stdio.h>
@@ -13,15 +10,63 @@
 #include <unistd.h>
 
 #include "base/base64.h"
+#include "base/json_read.h"
 #include "base/limits.h"
-#include "base/text_decode.h"
 #include "console/client/client.h"
 #include "console/terminal/render.h"
 #include "policy/policy.h"
 
-#define CHART "plan"
+#define CHECKED_ID       "plan" /* of the chart and the event that `check` creates */
+#define OPTION_WORDS_MAX 6      /* --hall, --sheet and --columns, each with a value */
 
-/* ---- A house of our own ---- */
+/* ---- The command line ---- */
+
+struct plan_request {
+    bool import;
+    const char *id, *path;
+    struct span options[OPTION_WORDS_MAX]; /* passed on to add-chart */
+    size_t options_count;
+};
+
+/* Returns how many words the option that starts with `word` has, or 0 if it is not an option. */
+static int option_words(const char *word)
+{
+    static const char *const names[] = { "--hall", "--sheet", "--columns" };
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        size_t len = strlen(names[i]);
+        if (strncmp(word, names[i], len) == 0 && (word[len] == 0 || word[len] == '=')) {
+            return word[len] == 0 ? 2 : 1;
+        }
+    }
+    return 0;
+}
+
+/* Returns false if the words are neither `check FILE` nor `import ID FILE`, with options. */
+static bool parse_request(int argc, char **argv, struct plan_request *r)
+{
+    const char *words[3] = { "" };
+    size_t count = 0;
+    *r = (struct plan_request){ 0 };
+    for (int i = 0; i < argc;) {
+        int n = option_words(argv[i]);
+        if (n == 0 && count < 3) {
+            words[count++] = argv[i++];
+            continue;
+        }
+        if (n == 0 || i + n > argc || r->options_count + (size_t)n > OPTION_WORDS_MAX) {
+            return false;
+        }
+        for (; n > 0; n--) {
+            r->options[r->options_count++] = span_of(argv[i++]);
+        }
+    }
+    r->import = count == 3 && strcmp(words[0], "import") == 0;
+    r->id = r->import ? words[1] : CHECKED_ID;
+    r->path = words[r->import ? 2 : 1];
+    return r->import || (count == 2 && strcmp(words[0], "check") == 0);
+}
+
+/* ---- The private VM and store ---- */
 
 struct draft {
     struct registry *registry;
@@ -34,7 +79,7 @@ struct draft {
 
 static int draft_open(struct draft *d, struct error *e)
 {
-    /* No booking waits here, so the largest plan gets the time and memory that it needs. */
+    /* No booking waits for this VM, so even the largest plan gets enough time and memory. */
     const struct policy_options o = { .seed = { 1, 2 },
                                       .instructions_max = UINT32_MAX,
                                       .operator_ms_max = 600000,
@@ -58,7 +103,7 @@ static void draft_close(struct draft *d)
     registry_free(d->registry);
 }
 
-/* Carries one command out; its answer is in d->answer. */
+/* Runs one command and leaves its response in d->answer. */
 static int draft_run(struct draft *d, size_t count, const struct span *words, struct error *e)
 {
     const struct policy_user user = { .access = ACCESS_ADMIN };
@@ -78,49 +123,93 @@ static int draft_run(struct draft *d, size_t count, const struct span *words, st
     return d->answer.code;
 }
 
-static int read_plan(struct draft *d, const char *path, struct error *e)
+static int read_plan(struct draft *d, const struct plan_request *r, struct error *e)
 {
     struct buf text = BUF_INIT;
-    FILE *in = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    int code = text_read(in, path, TEXT_REFUSE_LEGACY, &text, e);
+    FILE *in = strcmp(r->path, "-") == 0 ? stdin : fopen(r->path, "re");
+    int code = client_read_file(in, r->path, TEXT_REFUSE_LEGACY, &text, e);
     if (code == 0) {
         code = draft_open(d, e);
     }
     if (code == 0) {
-        const struct span words[] = { span_of("add-chart"), span_of(CHART), span_of("--"),
-                                      buf_span(&text) };
-        code = draft_run(d, 4, words, e);
+        struct span words[4 + OPTION_WORDS_MAX] = { span_of("add-chart"), span_of(r->id) };
+        size_t count = 2 + r->options_count;
+        memcpy(words + 2, r->options, r->options_count * sizeof *words);
+        words[count++] = span_of("--");
+        words[count++] = buf_span(&text);
+        code = draft_run(d, count, words, e);
     }
     buf_free(&text);
     return code;
 }
 
-/* ---- The programs ---- */
+/* ---- The subcommands ---- */
 
-static int check_plan(struct draft *d, const char *path, const char *format, struct error *e)
+static void put_count(struct buf *out, uint32_t count, const char *noun, const char *then)
+{
+    buf_printf(out, "%u %s%s%s", count, noun, count == 1 ? "" : "s", then);
+}
+
+/* Appends the `notes` of add-chart's response, one per line. */
+static void put_doubts(struct buf *out, struct span response)
+{
+    struct json_scan scan;
+    enum json_token token;
+    json_scan_init(&scan, response);
+    do {
+        token = json_next(&scan);
+    } while (token != JSON_DONE && token != JSON_FAILED &&
+             !(token == JSON_KEY && span_is(scan.text, "notes")));
+    bool any = token == JSON_KEY && json_next(&scan) == JSON_LIST;
+    buf_put_str(out, any ? "Doubts:\n" : "No doubts.\n");
+    while (any && json_next(&scan) == JSON_STRING) {
+        buf_printf(out, "- %.*s\n", SPAN_ARG(scan.text));
+    }
+    json_scan_free(&scan);
+}
+
+/* Appends the text that `check` ends with. d->answer must be the response of add-chart. */
+static void put_summary(struct buf *out, const struct draft *d)
+{
+    const struct chart *chart = store_chart(d->store, span_of(CHECKED_ID));
+    put_count(out, chart_seats(chart), "seat", ", ");
+    put_count(out, chart_rows(chart), "row", ", ");
+    put_count(out, chart_sections(chart), "section", chart_areas(chart) > 0 ? ", " : "\n");
+    if (chart_areas(chart) > 0) {
+        put_count(out, chart_areas(chart), "area", "\n");
+    }
+    put_doubts(out, buf_span(&d->answer.json));
+}
+
+static int check_plan(struct draft *d, const struct plan_request *r, const char *format,
+                      struct error *e)
 {
     struct render *render;
-    int code = read_plan(d, path, e);
+    int code = read_plan(d, r, e);
     if (code != 0 || (code = render_new(format, stdout, &render, e)) != 0) {
         return code;
     }
-    const struct span event[] = { span_of("add-event"), span_of(CHART), span_of(CHART) };
-    const struct span seats[] = { span_of("seats"), span_of(CHART), span_of("--full") };
-    if (format == NULL || strcmp(format, "table") == 0) {
-        render_print(render, buf_span(&d->answer.json), SPAN_EMPTY);
-    }
-    code = draft_run(d, 3, event, e);
+    const struct span event[] = { span_of("add-event"), span_of(CHECKED_ID), span_of(CHECKED_ID) };
+    const struct span seats[] = { span_of("seats"), span_of(CHECKED_ID), span_of("--full") };
+    struct buf summary = BUF_INIT;
+    put_summary(&summary, d);
+    code = summary.failed ? error_set(e, ERR_NOMEM, "out of memory") : draft_run(d, 3, event, e);
     if (code == 0) {
         code = draft_run(d, 3, seats, e);
     }
     if (code == 0) {
         render_print(render, buf_span(&d->answer.json), SPAN_EMPTY);
+        (void)fflush(stdout);
+        /* Programs parse the other formats, so there the summary goes to standard error. */
+        bool for_people = format == NULL || strcmp(format, "table") == 0;
+        (void)fprintf(for_people ? stdout : stderr, "\n%.*s", SPAN_ARG(buf_span(&summary)));
     }
+    buf_free(&summary);
     render_free(render);
     return code;
 }
 
-/* Whether the cluster's policy has a command `plan`: it is older than ours, and wins. */
+/* Checks whether the cluster's policy defines a command `plan`, which wins over this program. */
 static bool cluster_has_plan(struct client *client)
 {
     const struct span words[] = { span_of("help"), span_of("plan") };
@@ -131,24 +220,24 @@ static bool cluster_has_plan(struct client *client)
     return found;
 }
 
-static int import_plan(struct draft *d, struct client *client, const char *id, const char *path,
+static int import_plan(struct draft *d, struct client *client, const struct plan_request *r,
                        const char *format, struct error *e)
 {
     struct buf plan = BUF_INIT, json = BUF_INIT;
     struct render *render = NULL;
-    int code = read_plan(d, path, e);
+    int code = read_plan(d, r, e);
     if (code == 0) {
         buf_put_str(&plan, "{\"encoded\":\"");
-        base64_put(&plan, chart_encoded(store_chart(d->store, span_of(CHART))));
-        buf_put_str(&plan, "\",\"answer\":"); /* for its notes */
+        base64_put(&plan, chart_encoded(store_chart(d->store, span_of(r->id))));
+        buf_put_str(&plan, "\",\"answer\":"); /* The cluster returns its notes. */
         buf_put(&plan, d->answer.json.data, d->answer.json.len);
         buf_put_u8(&plan, '}');
-        const struct span words[] = { span_of("add-chart"), span_of(id), span_of("--"),
+        const struct span words[] = { span_of("add-chart"), span_of(r->id), span_of("--"),
                                       buf_span(&plan) };
         code = plan.failed ? error_set(e, ERR_NOMEM, "out of memory")
                            : client_call(client, 4, words, &json, e);
-        if (code == ERR_BADARG && strstr(e->message, "unknown member") != NULL) {
-            error_hint(e, "the cluster runs an older release: use add-chart with a plan in JSON");
+        if (code == ERR_BADARG) { /* This release has just accepted the same ID and chart. */
+            error_hint(e, "if the cluster runs an older release, use add-chart with a JSON plan");
         }
     }
     if (code == 0) {
@@ -166,20 +255,24 @@ static int import_plan(struct draft *d, struct client *client, const char *id, c
 static int show_usage(void)
 {
     (void)fputs(
-        "usage: usher plan check FILE        what is understood of a seating plan, no cluster\n"
-        "       usher plan import ID FILE    adds it as the chart ID\n"
-        "FILE is JSON, a spreadsheet's CSV, or lines such as `A 1-24`; `-` is standard input\n",
+        "usage: usher plan check FILE       shows how a seating plan is read; needs no cluster\n"
+        "       usher plan import ID FILE   adds the plan as the chart ID\n"
+        "FILE is .xlsx, .ods, CSV, JSON, or lines such as `A 1-24`; `-` is standard input.\n"
+        "  --hall NAME                 the hall to read from a table that has several\n"
+        "  --sheet NAME[,NAME...]      the sheets to read from a workbook\n"
+        "  --columns ROLE=COLUMN,...   the meaning of columns, such as row=Line,seat=3\n",
         stderr);
     return EXIT_USAGE;
 }
 
 bool plan_is_local(int argc, char **argv)
 {
-    return argc == 2 && strcmp(argv[0], "check") == 0 &&
-           (strcmp(argv[1], "-") == 0 || access(argv[1], F_OK) == 0);
+    struct plan_request r;
+    return parse_request(argc, argv, &r) && !r.import &&
+           (strcmp(r.path, "-") == 0 || access(r.path, F_OK) == 0);
 }
 
-/* `usher plan ...` as a command of the cluster. */
+/* Sends `plan ...` to the cluster as an ordinary command. */
 static int run_command(const struct console_options *o, int argc, char **argv)
 {
     char word[] = "plan", *words[REQUEST_ARGS_MAX];
@@ -196,8 +289,7 @@ int plan_main(const struct console_options *o, const char *format, int argc, cha
     struct error e;
     struct draft draft = { 0 };
     struct client *client = NULL;
-    bool check = argc == 2 && strcmp(argv[0], "check") == 0;
-    bool import = argc == 3 && strcmp(argv[0], "import") == 0;
+    struct plan_request request;
     error_clear(&e);
     int code = 0;
     if (o != NULL) {
@@ -210,16 +302,16 @@ int plan_main(const struct console_options *o, const char *format, int argc, cha
             return run_command(o, argc, argv);
         }
     }
-    if (!check && !import) {
+    if (!parse_request(argc, argv, &request)) {
         if (client != NULL) {
             client_close(client);
         }
         return show_usage();
     }
-    if (check) {
-        code = check_plan(&draft, argv[1], format, &e);
+    if (!request.import) {
+        code = check_plan(&draft, &request, format, &e);
     } else if (code == 0) {
-        code = import_plan(&draft, client, argv[1], argv[2], format, &e);
+        code = import_plan(&draft, client, &request, format, &e);
     }
     draft_close(&draft);
     if (client != NULL) {

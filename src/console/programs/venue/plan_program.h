@@ -1,4 +1,4 @@
-/* `usher plan`: a seating plan is read on this machine, by the very commands of a node. */
+/* `usher plan`: reads a seating plan on this machine, with the same commands that a node uses. */
 #ifndef USHER_CONSOLE_PLAN_PROGRAM_H
 #define USHER_CONSOLE_PLAN_PROGRAM_H
 
@@ -6,10 +6,10 @@
 
 #include "console/console.h"
 
-/* True for `check FILE` with a file that is there: that needs no cluster. */
+/* Returns true for `check FILE [OPTION...]` if the file exists. That needs no cluster. */
 bool plan_is_local(int argc, char **argv);
-/* argv: check FILE | import ID FILE. With `o` NULL only what is local. A policy's own command
- * `plan` is carried out in place of ours. */
+/* Runs `check FILE` or `import ID FILE`, and returns the exit status. `o` is NULL if
+ * plan_is_local() is true. If the cluster's policy has a command `plan`, that runs instead. */
 int plan_main(const struct console_options *o, const char *format, int argc, char **argv);
 
 #endif

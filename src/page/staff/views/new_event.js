@@ -11,6 +11,8 @@ import { carryOut, problemBox } from "../parts/problem.js";
 /** @typedef {import("../../shared/map/house.js").Layout} Layout */
 
 const READ_AFTER_MS = 400, FILE_BYTES_MAX = 15 * 1024 * 1024;
+/** A workbook grows by a third when it is sent as base64. */
+const WORKBOOK_BYTES_MAX = 11 * 1024 * 1024;
 const EXAMPLE = "Stalls\nA 1-12\nB 1-14\nBalcony C: 1-8";
 
 /** "Hamlet, the film!" becomes "hamlet-the-film". @param {string} title */
@@ -28,6 +30,23 @@ async function textOf(file) {
     } catch {
         return new TextDecoder("windows-1252").decode(bytes);
     }
+}
+
+/** Returns whether a file is a ZIP archive (.xlsx, .ods) or an old .xls workbook. @param {File} file */
+async function isWorkbook(file) {
+    const start = new Uint8Array(await file.slice(0, 4).arrayBuffer()).join();
+    return start === "80,75,3,4" || start === "208,207,17,224";
+}
+
+/** Returns a file as a base64 data: URL, which is how the node accepts workbooks.
+ * @param {File} file @returns {Promise<string>} */
+function dataUrlOf(file) {
+    return new Promise((resolve, reject) => {
+        const reader = new FileReader();
+        reader.onload = () => resolve(String(reader.result));
+        reader.onerror = () => reject(reader.error);
+        reader.readAsDataURL(file);
+    });
 }
 
 /** The house as it will be, with counts and remarks. */
@@ -74,10 +93,20 @@ export async function open() {
         h("option", { value: one.chart }, `${one.chart} (${plural(one.seats, "seat")})`)));
     const plan = h("textarea", { id: "plan", rows: 8, spellcheck: "false", placeholder: EXAMPLE,
         "aria-describedby": "plan-help" });
-    const file = h("input", { type: "file", id: "file", accept: ".csv,.tsv,.txt,.json,text/*,application/json" });
+    const file = h("input", { type: "file", id: "file",
+        accept: ".xlsx,.ods,.csv,.tsv,.txt,.json,text/*,application/json" });
+    const hall = h("input", { id: "plan-hall", autocomplete: "off" });
+    const sheet = h("input", { id: "plan-sheet", autocomplete: "off" });
+    const columns = h("input", { id: "plan-columns", autocomplete: "off", placeholder: "row=Line,seat=3" });
+    const choices = h("details", null, h("summary", null, "Options for the plan"), h("label", null, "Hall (--hall)", hall),
+        h("label", null, "Sheet (--sheet)", sheet), h("label", null, "Columns (--columns)", columns));
+    /** The chosen workbook as a data: URL. Typing a plan replaces it. */
+    let workbook = "";
+    const planOptions = () => chart.value ? {} : { hall: hall.value.trim() || undefined,
+        sheet: sheet.value.trim() || undefined, columns: columns.value.trim() || undefined };
     const own = h("div", { class: "stack" }, h("label", null, "Plan from a file", file), h("label", null, "or typed here", plan),
         h("p", { class: "small soft", id: "plan-help" },
-            "A spreadsheet's table, a row in a line such as A 1-24, or a plan of pretix or seats.io."));
+            "A spreadsheet (.xlsx, .ods or CSV), lines such as A 1-24, or a plan from pretix or seats.io."), choices);
     const add = h("button", { class: "primary large" }, "Add the event");
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
@@ -86,34 +115,44 @@ export async function open() {
     async function read() {
         const mine = ++turn;
         own.hidden = chart.value !== "";
-        if (!chart.value && !plan.value.trim()) {
+        if (!chart.value && !workbook && !plan.value.trim()) {
             house.say(h("p", { class: "soft" }, "The house is drawn here."));
             return;
         }
         try {
             /** @type {{ plan?: any, notes?: string[] }} */
-            const answer = chart.value ? {} : await tryOut("add-chart", { id: `preview-${Date.now()}`, plan: plan.value,
-                full: true });
+            const answer = chart.value ? {} : await tryOut("add-chart", { id: `preview-${Date.now()}`,
+                plan: workbook || plan.value, full: true, ...planOptions() });
             const layout = chart.value ? await askLayout(chart.value) : layoutOf(answer.plan);
             if (mine === turn) house.show(layout, answer.notes);
         } catch (error) {
-            if (mine === turn) house.say(problemBox(error));
+            if (mine !== turn) return;
+            house.say(problemBox(error));
+            choices.open = true;
         }
     }
     function soonRead() {
         clearTimeout(timer);
         timer = setTimeout(read, READ_AFTER_MS);
     }
-    plan.oninput = soonRead;
+    plan.oninput = () => {
+        if (workbook) file.value = workbook = "";
+        soonRead();
+    };
+    hall.oninput = sheet.oninput = columns.oninput = soonRead;
     chart.onchange = () => void read();
     file.onchange = async () => {
         const chosen = file.files?.[0];
         if (!chosen) return;
-        if (chosen.size > FILE_BYTES_MAX) {
-            house.say(h("p", { class: "note bad", role: "alert" }, "This file is too large for a plan: at most 15 MB."));
+        const binary = await isWorkbook(chosen), limit = binary ? WORKBOOK_BYTES_MAX : FILE_BYTES_MAX;
+        if (chosen.size > limit) {
+            house.say(h("p", { class: "note bad", role: "alert" },
+                `This file is too large for a plan: at most ${limit >> 20} MB.`));
             return;
         }
-        plan.value = await textOf(chosen);
+        workbook = binary ? await dataUrlOf(chosen) : "";
+        plan.value = binary ? "" : await textOf(chosen);
+        hall.value = sheet.value = columns.value = "";
         await read();
     };
     /** A free id made of the title. @returns {Promise<string>} */
@@ -128,8 +167,8 @@ export async function open() {
     const form = h("form", { class: "stack", onsubmit(/** @type {SubmitEvent} */ event) {
         event.preventDefault();
         void carryOut(add, fault, async () => {
-            const made = await ask("add-event", { id: await freeId(), chart: chart.value || plan.value,
-                rules: rules.value.trim() || undefined,
+            const made = await ask("add-event", { id: await freeId(), chart: chart.value || workbook || plan.value,
+                ...planOptions(), rules: rules.value.trim() || undefined,
                 currency: currency.value.toUpperCase() || undefined, attributes: { title: title.value.trim(),
                     ...localStart(start.value) } });
             go(addressOf("events", made.event));

@@ -1,0 +1,88 @@
+--- Splits delimited text into lines and cells. Quoting follows RFC 4180.
+local report = require "engine.plan.report"
+local words = require "engine.plan.words"
+
+local M = {}
+
+M.SEPARATORS = { ";", "\t", ",", "|" }
+
+--- Reads the quoted text whose opening quote is at `at`. Returns it and the position after the closing quote.
+local function read_quoted(text, at)
+    local parts, from = {}, at + 1
+    while true do
+        local quote = text:find('"', from, true)
+        if not quote then return nil end
+        parts[#parts + 1] = text:sub(from, quote - 1)
+        if text:byte(quote + 1) ~= 34 then return table.concat(parts, '"'), quote + 1 end
+        from = quote + 2
+    end
+end
+
+--- Returns a table that maps a raw cell to its value. Most cells repeat, so each is cleaned only once.
+local function cell_values()
+    return setmetatable({}, { __index = function(values, raw)
+        local value = raw:find "[^%w]" and words.trim(raw) or raw
+        -- A leading apostrophe protects text that looks like a formula, and ="01" protects leading zeros.
+        value = value:match "^'('*[=+%-@].*)" or value:match '^="([^"]*)"$' or value
+        values[raw] = value
+        return value
+    end })
+end
+
+--- Reads a line that contains quotes, starting at `at`. Returns the position and the number of the next line.
+local function read_quoted_line(text, at, separator, line, values, notes)
+    local cell_pattern, number = "^([^\n" .. separator .. "]*)(.?)()", line.number
+    while true do
+        local quote, quoted = text:match('^ *()"', at), ""
+        if quote then
+            quoted, at = read_quoted(text, quote)
+            if not quoted then
+                report.reject(line, #line + 1, 'end the cell with a quote, and write "" for a quote inside it',
+                    "a quote is not closed")
+            end
+            local _, breaks = quoted:gsub("\n", "")
+            if breaks > 0 and quoted:find(separator:sub(-1), 1, true) then
+                notes:note(line, #line + 1, "a quoted cell continues over %d more lines", breaks)
+            end
+            number = number + breaks
+        end
+        local rest, stop, after = text:match(cell_pattern, at)
+        line[#line + 1], at = values[quoted .. rest], after
+        if stop == "\n" or stop == "" then return at, number + 1 end
+    end
+end
+
+--- Splits text into lines of cells. Lines without any text are dropped.
+---@param text string with "\n" line ends
+---@param separator string one character
+---@param notes PlanReport
+---@param lines_max? integer stop after this many lines
+---@return PlanLine[]
+function M.read(text, separator, notes, lines_max)
+    local escaped = separator:gsub("%p", "%%%0")
+    local cell_pattern, text_pattern = "[^" .. escaped .. "]*", "[^%s\"" .. escaped .. "]"
+    local lines, values, count = {}, cell_values(), 0
+    local at, number = 1, 1
+    if text:find "^sep=.\n" then at, number = 7, 2 end
+    while at <= #text and count ~= lines_max do
+        local raw, after = text:match("^([^\n]*)\n?()", at)
+        local line, n = { number = number }, 0
+        if raw:find('"', 1, true) then
+            at, number = read_quoted_line(text, at, escaped, line, values, notes)
+            raw = table.concat(line)
+        else
+            for cell in raw:gmatch(cell_pattern) do
+                n = n + 1
+                line[n] = values[cell]
+            end
+            at, number = after, number + 1
+        end
+        if raw:find(text_pattern) then
+            count = count + 1
+            lines[count] = line
+        end
+    end
+    return lines
+end
+
+return M

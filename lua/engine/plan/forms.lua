@@ -1,0 +1,252 @@
+--- Recognises the form of a plan that is made of lines, and passes it to its reader: a table, a grid or typed lines.
+--- The lines come from text, from a workbook or from a JSON list of seats.
+local columns = require "engine.plan.columns"
+local csv = require "engine.plan.csv"
+local grid = require "engine.plan.grid"
+local range_list = require "engine.plan.range_list"
+local report = require "engine.plan.report"
+local new_rows = require("engine.plan.rows").new
+local sheet = require "engine.plan.sheet"
+local words = require "engine.plan.words"
+
+local M = {}
+
+local HEAD_BYTES = 65536 -- The separator is chosen from this much of the text.
+local FORMS_HINT = "write a table with a header such as section,row,seat (--columns maps other names), a grid with one "
+    .. "cell per seat, or lines such as A 1-24"
+
+--- Returns the layout of a table or a grid, or nil if the lines have neither form.
+local function find_layout(lines, mapping)
+    local layout = columns.find_header(lines, mapping) or #mapping > 0 and columns.of_mapping(lines, mapping)
+    if layout then
+        grid.detect(lines, layout)
+        return layout
+    end
+    if grid.looks_typed(lines) then return nil end
+    layout = #lines[1] == 1 and lines[2] and columns.of_header(lines[1], mapping, 1)
+    if layout and (layout.at.seat or layout.at.label) then return layout end -- a list of labels
+    return grid.infer(lines)
+end
+
+local function reject_hall(options)
+    if options.hall then
+        report.reject("--hall", nil,
+            "name the column with --columns hall=NAME, or choose a workbook's sheet with --sheet",
+            "the plan has no column of halls")
+    end
+end
+
+local function read_lines(lines, layout, rows, options, section)
+    if not layout or #layout.halls == 0 then reject_hall(options) end
+    if not layout then
+        if range_list.read(lines, rows, section or "main") then return end
+        report.reject(lines[1], nil, FORMS_HINT, "%s does not start a seating plan in any known form",
+            report.quote(table.concat(lines[1], " ")))
+    end
+    if layout.cells and layout.header == 0 and layout.at.row then
+        rows.notes:note(nil, nil,
+            "there is no header, so the plan was read as a grid with its rows' names in column %d",
+            layout.at.row)
+    end
+    sheet.read(lines, layout, rows, { hall = options.hall, section = section })
+end
+
+--- Returns the separator that gives the best header or, without a header, the most cells.
+local function choose_separator(text, mapping)
+    local best, best_score = ",", 0
+    local declared = text:match "^sep=([%p\t])\n"
+    if declared then return declared end
+    local head = text:sub(1, HEAD_BYTES)
+    for _, separator in ipairs(csv.SEPARATORS) do
+        local ok, lines = pcall(csv.read, head, separator, report.new(), columns.HEADER_LINES)
+        if not ok then lines = csv.read(head:gsub('"', ""), separator, report.new(), columns.HEADER_LINES) end
+        local layout = head:find(separator, 1, true) and columns.find_header(lines, mapping)
+        local score = layout and layout.score * HEAD_BYTES or 0
+        for _, line in ipairs(layout and {} or lines) do score = score + #line - 1 end
+        if score > best_score then best, best_score = separator, score end
+    end
+    return best
+end
+
+--- Splits text into lines of one cell each.
+local function whole_lines(text)
+    local lines, number = {}, 0
+    for line in text:gmatch "[^\n]*" do
+        number = number + 1
+        if line:find "[^%s,;]" then lines[#lines + 1] = { line:match '^"(.*)"[,;%s]*$' or line, number = number } end
+    end
+    return lines
+end
+
+--- Reads a plan from text.
+---@param text string
+---@param options PlanOptions
+---@param notes PlanReport
+---@return PlanRows
+function M.read_text(text, options, notes)
+    if text:find "^%s*<" or text:find "^%%PDF" or text:find "[%z\1-\8]" then
+        report.reject(nil, nil, "save the plan as .xlsx, .ods or CSV", "this file format is not supported")
+    end
+    text = text:gsub("\r+\n?", { ["\r\n"] = "\n", ["\r\r\n"] = "\n" }):gsub("\r", "\n"):gsub("\26%s*$", "")
+    local mapping, rows = columns.parse_option(options.columns), new_rows(notes)
+    local lines = csv.read(text, choose_separator(text, mapping), notes)
+    if #lines == 0 then report.reject(nil, nil, "check that the file was saved", "the plan is empty") end
+    local layout = find_layout(lines, mapping)
+    read_lines(layout and lines or whole_lines(text), layout, rows, options)
+    rows:finish()
+    return rows
+end
+
+--- Returns a function that checks whether --sheet selects a sheet, and the entries that have selected none yet.
+local function sheet_selector(option)
+    local unmatched = {}
+    for part in (option or ""):gmatch "[^,]+" do unmatched[words.fold(words.trim(part))] = part end
+    local wanted = {}
+    for key in pairs(unmatched) do wanted[key] = true end
+    return function(each, index)
+        if not option then return not each.hidden end
+        local name = words.fold(each.name)
+        if name == words.fold(words.trim(option)) then
+            for key in pairs(wanted) do unmatched[key] = nil end
+            return true
+        end
+        local key = wanted[name] and name or wanted[tostring(index)] and tostring(index)
+        if key then unmatched[key] = nil end
+        return key ~= nil
+    end, unmatched
+end
+
+--- Returns the sheets to read. Without --sheet, exactly one visible sheet may look like a plan.
+local function choose_sheets(url, options, mapping, notes)
+    local is_wanted, unmatched = sheet_selector(options.sheet)
+    local all, names, filled = require("engine.plan.workbook").read(url, is_wanted), {}, {}
+    for index, each in ipairs(all) do
+        names[index] = each.name
+        if #each.lines > 0 then filled[#filled + 1] = each end
+    end
+    if next(unmatched) then
+        report.reject("--sheet", nil, "choose one of them", "there is no sheet %s; the sheets are %s",
+            report.quote(select(2, next(unmatched))), report.list(names))
+    end
+    local by_name = {}
+    for _, each in ipairs(filled) do
+        if words.fold(each.name) == words.fold(options.sheet or "") then by_name[#by_name + 1] = each end
+    end
+    if #by_name == 1 and options.sheet then return by_name end -- A sheet's name wins over another sheet's number.
+    if #filled == 0 then
+        report.reject(nil, nil, "choose a sheet that is hidden with --sheet",
+            "no visible sheet has any text; the sheets are %s", report.list(names))
+    end
+    if options.sheet then return filled end
+    local plans, plan_names = {}, {}
+    for _, each in ipairs(filled) do
+        if #filled == 1 or columns.find_header(each.lines, mapping) or grid.looks_typed(each.lines)
+            or grid.infer(each.lines) then
+            plans[#plans + 1], plan_names[#plans + 1] = each, each.name
+        end
+    end
+    if #plans ~= 1 then
+        report.reject(nil, nil, "choose one with --sheet NAME, or combine several as sections with --sheet NAME,NAME",
+            "the workbook has several sheets: %s", report.list(#plans > 0 and plan_names or names))
+    end
+    for _, each in ipairs(all) do
+        if each ~= plans[1] and (each.hidden or #each.lines > 0) then
+            notes:note("sheet " .. report.quote(each.name), nil,
+                "the sheet was ignored, because it %s; --sheet reads it",
+                each.hidden and "is hidden" or "does not look like a plan")
+        end
+    end
+    return plans
+end
+
+--- Reads a plan from a workbook.
+---@param url string the file as a base64 `data:` URL
+---@param options PlanOptions
+---@param notes PlanReport
+---@return PlanRows
+function M.read_workbook(url, options, notes)
+    local mapping, rows = columns.parse_option(options.columns), new_rows(notes)
+    local sheets = choose_sheets(url, options, mapping, notes)
+    for _, each in ipairs(sheets) do
+        if each.hidden_line then notes:note(each.hidden_line, nil, "hidden lines were read like the others") end
+        read_lines(each.lines, find_layout(each.lines, mapping), rows, options,
+            #sheets > 1 and words.clean(each.name) or nil)
+    end
+    rows:finish()
+    return rows
+end
+
+--- Returns the sorted member names of the objects in a list.
+local function member_names(objects)
+    local names, seen = {}, {}
+    for _, object in ipairs(objects) do
+        for key in pairs(type(object) == "table" and object or {}) do
+            if not seen[key] and type(key) == "string" then names[#names + 1], seen[key] = key, true end
+        end
+    end
+    table.sort(names)
+    return names
+end
+
+--- Checks whether decoded JSON is a table, such as [{"row": 1, "number": 1}, {"row": 1, "number": 2}]. If no row
+--- appears twice, "seat" is more likely a mistyped "seats" of the short form.
+---@param source table
+---@param options PlanOptions
+---@return boolean
+function M.is_list(source, options)
+    local first, seen = source[1], {}
+    if type(first) ~= "table" then return false end
+    if options.columns or options.hall then return true end
+    if first.seats ~= nil then return false end
+    local names = member_names { first }
+    local at = columns.of_header(names, {}, 0).at
+    if not at.row then return at.seat ~= nil and type(first[names[at.seat]]) == "string" and first.labels == nil end
+    if at.last or at.count then return true end
+    for _, object in ipairs(at.seat and source or {}) do
+        local name = type(object) == "table" and object[names[at.row]]
+        if name and seen[name] then return true end
+        if name then seen[name] = true end
+    end
+    return false
+end
+
+--- Reads a JSON list of objects as a table whose columns are the members.
+---@param source table
+---@param options PlanOptions
+---@param notes PlanReport
+---@return PlanRows
+function M.read_list(source, options, notes)
+    local names, rows = member_names(source), new_rows(notes)
+    if #names > 200 then
+        report.reject(nil, nil, FORMS_HINT, "the list's objects have more than 200 different members")
+    end
+    local mapping = columns.parse_option(options.columns)
+    local layout, missing = columns.of_header(names, mapping, 0)
+    if missing then
+        report.reject("--columns", nil, "the members are " .. report.list(names), "there is no member %s",
+            report.quote(missing))
+    end
+    local lines, used = {}, {}
+    for role, column in pairs(layout.at) do used[column] = role end
+    for i, object in ipairs(source) do
+        local line = { number = i, item = true }
+        if type(object) ~= "table" or not next(object) then
+            report.reject(line, nil, 'write an object such as {"row":"A","seat":1}', "this is not a seat")
+        end
+        for column, name in ipairs(names) do
+            local value = object[name]
+            if type(value) == "table" and used[column] and used[column] ~= "alias" then
+                report.reject(line, nil, "write text or a number", "the member %s is a list or an object",
+                    report.quote(name))
+            end
+            value = math.type(value) == "float" and math.tointeger(value) or value
+            line[column] = (value == nil or type(value) == "table") and "" or words.trim(tostring(value))
+        end
+        lines[i] = line
+    end
+    read_lines(lines, layout, rows, options)
+    rows:finish()
+    return rows
+end
+
+return M

@@ -1,0 +1,284 @@
+--- Reads plans that are drawn as a grid, with one line per row and one cell per seat:
+---
+---     A,1,2,3,,4,5          A1,A2,A3,,A4,A5          A,x,x,x,,x,x
+---
+--- An empty cell between two seats is an aisle. This module finds the seat columns and reads them;
+--- engine/plan/sheet.lua reads the other columns, as it does for any table.
+local columns = require "engine.plan.columns"
+local report = require "engine.plan.report"
+local seat_numbers = require "engine.plan.seat_numbers"
+local words = require "engine.plan.words"
+
+local M = {}
+
+local GAPS = words.set "- -- _ . | || aisle gangway gang allee couloir pasillo"
+local MARKS = words.set "x o s # * \u{d7} \u{2713} \u{2714} \u{25a0} \u{25a1} \u{25cf} \u{25cb} \u{2022}"
+local WHEELCHAIR_MARKS = words.set "w \u{267f}"
+local SAMPLE_LINES = 200
+local CELL_HINT = "a cell of a grid holds a seat number, a label such as A1, or x, and an aisle is an empty cell; "
+    .. "if this is a table, give it a header or use --columns"
+
+--- Returns a table that maps a cell's text to its kind, and to its seats if it names any.
+local function cell_kinds()
+    return setmetatable({}, { __index = function(kinds, text)
+        local folded = words.fold(text)
+        local runs = not GAPS[folded] and seat_numbers.read(text) or nil
+        local run = runs and runs[1]
+        kinds[text] = { runs = runs, wheelchair = WHEELCHAIR_MARKS[folded], mark = MARKS[folded] and folded,
+            kind = (text == "" or GAPS[folded]) and "gap" or MARKS[folded] and "mark"
+                or not run and "text" or run.first and "range" or run.letters and "letter"
+                or (run.unusual or text:find "^%a%a%a+%s") and "text"
+                or (run.row or run.number:find "%a$") and "label" or "number" }
+        return kinds[text]
+    end })
+end
+
+local IS_SEAT = words.set "mark number label range"
+
+local function width_of(lines)
+    local width = 0
+    for _, line in ipairs(lines) do width = math.max(width, #line) end
+    return width
+end
+
+--- Sets `layout.cells` if a table with a header is a grid.
+---@param lines PlanLine[]
+---@param layout PlanLayout
+function M.detect(lines, layout)
+    local at, names = layout.at, layout.names
+    local row = at.row or at.table
+    if not row or at.first or at.last or at.label or at.x then return end
+    local cells = {}
+    for column = at.seat or row + 1, width_of(lines) do
+        local name = names[column] or ""
+        if column == at.seat or name == "" or name == names[at.seat] or layout.ruler and layout.ruler[column] then
+            if not layout.ignored[column] then cells[#cells + 1] = column end
+        elseif at.seat then
+            break
+        end
+    end
+    local kinds, previous, repeats, filled = cell_kinds(), nil, 0, false
+    local last = math.min(#lines, layout.header + SAMPLE_LINES)
+    for i = layout.header + 1, #cells > 1 and last or 0 do
+        local line, extra = lines[i], 0
+        for _, column in ipairs(cells) do
+            local kind = column ~= at.seat and kinds[line[column] or ""].kind
+            extra = extra + (kind == "range" and 2 or (IS_SEAT[kind] or kind == "letter") and 1 or 0)
+        end
+        local key = table.concat(line, "\0", 1, math.min(#line, row))
+        repeats, filled = repeats + (key == previous and 1 or 0), filled or extra >= 2
+        previous = key
+    end
+    if layout.ruler or filled and 2 * repeats < last - layout.header then layout.cells = cells end
+end
+
+--- Checks whether any cell contains a range, or a name followed by seats. Such lines were typed, not drawn.
+---@param lines PlanLine[]
+---@return boolean
+function M.looks_typed(lines)
+    local typed, labels = false, 0
+    for i = 1, math.min(#lines, SAMPLE_LINES) do
+        local line = lines[i]
+        typed = typed or #line > 1 and line[1]:find "^%w%w?:?%s+%d+$" ~= nil and line[2]:find "^%d+$" ~= nil
+        for column, cell in ipairs(line) do
+            for _, token in ipairs(cell:find "%d" and #cell < 200 and seat_numbers.tokenize(cell) or {}) do
+                local run = seat_numbers.item(token)
+                typed = typed or run ~= nil and run.first ~= nil
+            end
+            local row = cell:match "^(%d+%-)%d+$"
+            if row and row == (line[column + 1] or ""):match "^(%d+%-)%d+$" then labels = labels + 1 end
+        end
+    end
+    return typed and labels == 0
+end
+
+--- Returns the lines that draw a row, and the first column that any of them uses.
+local function drawn_lines(lines, kinds)
+    local drawn, first = {}, math.huge
+    for _, line in ipairs(lines) do
+        local seats, from = 0, nil
+        for column, cell in ipairs(line) do
+            local kind = kinds[cell].kind
+            if kind ~= "gap" then from = from or column end
+            if IS_SEAT[kind] or kind == "letter" and column > from then seats = seats + 1 end
+        end
+        if seats >= 2 or seats == 1 and #line == 1 and kinds[line[1]].kind == "label" then
+            drawn[#drawn + 1], first = line, math.min(first, from)
+        end
+    end
+    return drawn, first
+end
+
+--- Checks whether the first line of a grid numbers the columns above lines of marks.
+local function is_ruler(drawn, kinds)
+    local function has(line, kind)
+        for _, cell in ipairs(line or {}) do
+            if kinds[cell].kind == kind then return true end
+        end
+        return false
+    end
+    return not has(drawn[1], "mark") and has(drawn[2], "mark")
+end
+
+--- Checks whether a column holds the names of rows rather than seats.
+local function names_rows(drawn, column, kinds)
+    local numbers, repeated, apart = {}, false, false
+    for i, line in ipairs(drawn) do
+        local text = line[column] or ""
+        local cell, following = kinds[text], kinds[line[column + 1] or ""]
+        if cell.kind == "letter" and not cell.wheelchair or cell.kind == "text" and not cell.wheelchair then
+            return true
+        end
+        if cell.kind == "label" and (following.kind == "number" or following.kind == "mark") then return true end
+        if cell.kind == "number" and (i > 1 or not is_ruler(drawn, kinds)) then
+            local step = following.kind == "number"
+                and tonumber(following.runs[1].number) - tonumber(cell.runs[1].number)
+            repeated, numbers[text] = repeated or numbers[text] and line.number == numbers[text] + 1, line.number
+            apart = apart or not step or step ~= 1 and step ~= -1 and step ~= 2 and step ~= -2
+        end
+    end
+    return apart and not repeated
+end
+
+--- Checks that most neighbouring numbers are consecutive. The columns of a table without a header are not.
+local function is_consecutive(drawn, from, kinds)
+    local near, far, widest = 0, 0, 0
+    for _, line in ipairs(drawn) do
+        local previous, seats = nil, 0
+        for column = from, #line do
+            local cell = kinds[line[column]]
+            local number = cell.kind == "number" and tonumber(cell.runs[1].number)
+            if number and previous then
+                local is_near = math.abs(number - previous) <= 2
+                near, far = near + (is_near and 1 or 0), far + (is_near and 0 or 1)
+            end
+            previous, seats = number, seats + (number and 1 or cell.kind == "gap" and 0 or 3)
+        end
+        widest = math.max(widest, seats)
+    end
+    return near >= 2 * far and widest >= 3
+end
+
+--- Works out the layout of a grid without a header. Returns nil if the lines are not a grid.
+---@param lines PlanLine[]
+---@return PlanLayout|nil
+function M.infer(lines)
+    local kinds = cell_kinds()
+    local drawn, first = drawn_lines(lines, kinds)
+    if #drawn == 0 then return nil end
+    local at = {}
+    if names_rows(drawn, first, kinds) then
+        at.row = first
+        local lead = kinds[drawn[#drawn][first] or ""].kind
+        if (lead == "text" or lead == "gap") and not words.ROW[words.key(drawn[#drawn][first]:match "^%S*")]
+            and names_rows(drawn, first + 1, kinds) and kinds[drawn[#drawn][first + 2] or ""].kind ~= "letter" then
+            at.section, at.row = first, first + 1
+        end
+    end
+    local layout, from = columns.of_roles(at), (at.row or first - 1) + 1
+    if #drawn > 1 and (is_ruler(drawn, kinds) or at.row and drawn[1][at.row] == "") then
+        layout.ruler, layout.names = {}, drawn[1]
+        for column = from, #drawn[1] do layout.ruler[column] = columns.ruler_number(drawn[1][column]) end
+        repeat layout.header = layout.header + 1 until lines[layout.header] == drawn[1]
+    end
+    if not is_consecutive(drawn, from, kinds) then return nil end
+    layout.cells = {}
+    for column = from, width_of(lines) do layout.cells[#layout.cells + 1] = column end
+    return layout
+end
+
+--- Notes a seat whose number does not follow its neighbour's.
+local function check_sequence(entries, line, notes)
+    local step
+    for i = 2, #entries do
+        local a, b = entries[i - 1].run, entries[i].run
+        if a.row ~= b.row then
+            notes:note(line, entries[i].column, "%s is in another row than %s beside it", report.quote(b.text),
+                report.quote(a.text))
+        elseif tonumber(a.number or "") and tonumber(b.number or "") then
+            local distance = math.abs(tonumber(b.number) - tonumber(a.number))
+            step = step or math.min(distance, 2)
+            if distance > step or i == 2 and entries[i].aisle_before and distance == 2 then
+                notes:note(line, entries[i].column, "the seat numbers jump from %s to %s", a.number, b.number)
+            end
+        end
+    end
+end
+
+---@alias GridSeat { run: SeatRun, column: integer, aisle_before?: boolean, accessible?: boolean }
+
+--- Returns a function that reads the seats of one line of the grid, from left to right.
+---@param lines PlanLine[] the lines below the header
+---@param layout PlanLayout
+---@param notes PlanReport
+---@return fun(line: PlanLine, row: string, parsed: table<string, SeatRun[]|false>): GridSeat[] `parsed` maps a
+---cell's text to its seats
+function M.reader(lines, layout, notes)
+    local kinds, ruler = cell_kinds(), layout.ruler
+    local marks, ones, letters, others = 0, 0, 0, 0
+    for _, line in ipairs(lines) do
+        for column = layout.cells[1], math.min(#line, layout.cells[#layout.cells]) do
+            local text, kind = line[column], kinds[line[column]].kind
+            if kind == "mark" then marks = marks + 1
+            elseif text == "1" then ones = ones + 1
+            elseif kind == "letter" then letters = letters + 1
+            elseif IS_SEAT[kind] then others = others + 1 end
+        end
+    end
+    local only_ones = marks + letters + others == 0
+    local marked, mark = only_ones or marks > ones + others + letters // 2, nil
+    local lettered = not marked and letters > ones + others
+    if marked and not ruler and lines[1] then
+        notes:note(lines[1], nil,
+            "the grid has marks instead of seat numbers, so each row was numbered from 1, from left to right")
+    end
+
+    local function marked_run(line, column, position)
+        local text, cell = line[column], kinds[line[column]]
+        if not (cell.mark or cell.wheelchair or only_ones) then return nil end
+        mark = mark or cell.mark
+        if cell.mark and cell.mark ~= mark then
+            report.reject(line, column, "mark every seat in the same way, and leave the other cells empty",
+                "the grid has two kinds of marks, %s and %s", report.quote(mark), report.quote(text))
+        elseif cell.wheelchair then
+            notes:note(line, column, "%s was read as a wheelchair place", report.quote(text))
+        end
+        if ruler and not ruler[column] then
+            report.reject(line, column, "write the seat's number in the header", "this seat's column has no number")
+        end
+        return { { text = text, number = ruler and ruler[column] or tostring(position) } }
+    end
+
+    return function(line, row, parsed)
+        local entries, gap = {}, nil
+        for _, column in ipairs(layout.cells) do
+            local text = line[column]
+            if not text then break end
+            local cell = kinds[text]
+            if cell.kind == "gap"
+                or text == row and not lettered and cell.kind ~= "number" and not (marked and cell.mark)
+            then -- Many grids repeat the row's name in the aisle or on the right.
+                gap = #entries > 0 or nil
+            else
+                local runs
+                if marked then
+                    runs = marked_run(line, column, #entries + 1)
+                elseif (cell.runs and cell.runs[1].letters or false) == lettered and cell.kind ~= "text" then
+                    runs = parsed[text]
+                end
+                if not runs then report.reject(line, column, CELL_HINT, "%s is not a seat", report.quote(text)) end
+                for i, run in ipairs(runs) do
+                    local after_range = i == 1 and run.first and #entries > 0
+                    entries[#entries + 1] = { run = run, column = column,
+                        accessible = marked and cell.wheelchair or nil,
+                        aisle_before = i == 1 and gap or after_range or run.aisle_before or nil }
+                end
+                gap = nil
+            end
+        end
+        if not marked then check_sequence(entries, line, notes) end
+        return entries
+    end
+end
+
+return M

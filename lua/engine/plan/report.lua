@@ -1,0 +1,132 @@
+--- Reports what the plan reader could not understand: an error rejects the plan, and a note records a doubt.
+--- Both start with the position in the file.
+local M = {}
+
+M.SEATS_MAX = 1000000
+local NOTES_OF_A_KIND_MAX = 10
+local QUOTE_BYTES_MAX = 60
+
+--- A line of a table. Its list part holds the cells; an empty cell is "".
+---@class PlanLine
+---@field [integer] string
+---@field number integer the line number in the file, from 1
+---@field sheet? string the name of the workbook's sheet
+---@field item? boolean true if the line is an item of a JSON list
+
+--- A line, a position that is already text (such as "zone Stalls, row 3"), or nil for the whole plan.
+---@alias PlanPosition PlanLine|string|nil
+
+local function column_letters(column)
+    local letter = string.char(65 + (column - 1) % 26)
+    return column > 26 and column_letters((column - 1) // 26) .. letter or letter
+end
+
+--- Describes a position as the file's author sees it.
+---@param line PlanLine|string
+---@param column? integer
+---@return string
+function M.where(line, column)
+    if type(line) == "string" then return line end
+    if line.item then return ("item %d"):format(line.number) end
+    if line.sheet then
+        return ("sheet %s, %s%d"):format(M.quote(line.sheet), column and "cell " .. column_letters(column) or "line ",
+            line.number)
+    end
+    return column and ("line %d, column %d"):format(line.number, column) or ("line %d"):format(line.number)
+end
+
+--- Puts the user's text in quotes, on one line and shortened.
+---@param text string
+---@return string
+function M.quote(text)
+    if #text > QUOTE_BYTES_MAX then
+        text = text:sub(1, QUOTE_BYTES_MAX):gsub("[\192-\255][\128-\191]*$", "") .. "..."
+    end
+    return "'" .. text:gsub("%c+", " ") .. "'"
+end
+
+--- Quotes the first few names of a list.
+---@param names string[]
+---@return string
+function M.list(names)
+    local quoted, bytes = {}, 0
+    for i, name in ipairs(names) do
+        if bytes > 160 then return ("%s and %d more"):format(table.concat(quoted, ", "), #names - i + 1) end
+        quoted[i] = M.quote(name)
+        bytes = bytes + #quoted[i] + 2
+    end
+    return table.concat(quoted, ", ")
+end
+
+local function sentence(line, column, format, ...)
+    return (line and M.where(line, column) .. ": " or "") .. format:format(...)
+end
+
+--- Rejects the plan with BADARG. It does not return.
+---@param line PlanPosition
+---@param column integer|nil
+---@param hint string|nil what to write instead
+---@param format string
+function M.reject(line, column, hint, format, ...)
+    error({ code = "BADARG", message = "chart: " .. sentence(line, column, format, ...), hint = hint }, 0)
+end
+
+--- Rejects the plan with TOOBIG. It does not return.
+---@param hint string|nil
+---@param format string
+function M.too_big(hint, format, ...)
+    error({ code = "TOOBIG", message = "chart: " .. format:format(...), hint = hint }, 0)
+end
+
+--- Collects the notes about one plan and counts its seats.
+---@class PlanReport
+---@field private notes string[]
+---@field private kinds table<string, { count: integer, last: integer }> by format string
+---@field private keys table<string, true>
+---@field private seats number
+local Report = {}
+Report.__index = Report
+
+---@return PlanReport
+function M.new() return setmetatable({ notes = {}, kinds = {}, keys = {}, seats = 0 }, Report) end
+
+--- Records a doubt. After ten notes with the same format, further ones are only counted.
+---@param line PlanPosition
+---@param column integer|nil
+---@param format string
+function Report:note(line, column, format, ...)
+    local kind = self.kinds[format] or { count = 0 }
+    self.kinds[format], kind.count = kind, kind.count + 1
+    if kind.count <= NOTES_OF_A_KIND_MAX then
+        kind.last = #self.notes + 1
+        self.notes[kind.last] = sentence(line, column, format, ...)
+    end
+end
+
+--- Returns true the first time that it is called with this key, so that a repeated doubt is noted only once.
+---@param key string
+---@return boolean
+function Report:is_new(key)
+    local known = self.keys[key]
+    self.keys[key] = true
+    return not known
+end
+
+--- Counts seats before they are created, so that an oversized plan is rejected at no cost.
+---@param seats number
+function Report:count(seats)
+    if seats > M.SEATS_MAX - self.seats then M.too_big(nil, "the plan has more than %d seats", M.SEATS_MAX) end
+    self.seats = self.seats + seats
+end
+
+--- Returns the notes, one sentence each. Call it once.
+---@return string[]
+function Report:finish()
+    for _, kind in pairs(self.kinds) do
+        local more = kind.count - NOTES_OF_A_KIND_MAX
+        if more > 0 then self.notes[kind.last] = ("%s (and %d more like this)"):format(self.notes[kind.last], more) end
+    end
+    return self.notes
+end
+
+return M

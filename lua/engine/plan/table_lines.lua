@@ -1,0 +1,346 @@
+--- Prepares the lines of a table for reading. It separates the lines with seats from titles, headings and totals,
+--- fills in merged cells, selects a hall, and works out each line's section.
+local report = require "engine.plan.report"
+local words = require "engine.plan.words"
+
+local M = {}
+
+local quote = report.quote
+
+--- Returns a table that calls `f` once for each key and remembers the result. `f` must not return nil.
+---@generic T
+---@param f fun(key: string): T
+---@return table<string, T>
+function M.memo(f)
+    return setmetatable({}, { __index = function(known, key)
+        local value = f(key)
+        known[key] = value
+        return value
+    end })
+end
+
+--- Rejects a cell that holds what a spreadsheet made of the user's input: an error value or a date.
+---@param line PlanLine
+---@param column integer
+---@param what string the cell's role, such as "seat"
+function M.check_cell(line, column, what)
+    local text = line[column] or ""
+    if words.is_error(text) then
+        report.reject(line, column,
+            "correct the formula, or open the workbook in a spreadsheet program and save it again",
+            "the %s is %s: a formula failed or has no stored result", what, quote(text))
+    elseif words.is_date(text) and (what == "seat" or text:find "^%d") then
+        report.reject(line, column,
+            "a spreadsheet turns a range such as 1-12 into a date; format the column as text and type it again",
+            "the %s %s is a date", what, quote(text))
+    end
+end
+
+--- Rejects a cell that cannot be the name of a section, a row or a table.
+---@param line PlanLine
+---@param column integer
+---@param what string
+function M.check_name(line, column, what)
+    M.check_cell(line, column, what)
+    local text = line[column] or ""
+    if text ~= "" and (#text > 128 or not text:find "[%w\128-\255]") then
+        report.reject(line, column, "write a name of at most 128 bytes with a letter or a digit in it",
+            "%s is not the name of a %s", quote(text), what)
+    end
+end
+
+local function text_of(line)
+    local cells = {}
+    for _, cell in ipairs(line) do
+        if cell ~= "" then cells[#cells + 1] = cell end
+    end
+    return table.concat(cells, " ")
+end
+
+--- Returns the first column that has text, and whether another one has text too.
+local function first_cell(line)
+    local first
+    for column = 1, #line do
+        if line[column] ~= "" then
+            if first then return first, true end
+            first = column
+        end
+    end
+    return first, false
+end
+
+local function is_header_again(line, names)
+    for column, name in ipairs(names) do
+        if (line[column] or "") ~= name then return false end
+    end
+    return #names > 0
+end
+
+--- Returns a function that recognises totals. A section may still be called "Total Arena".
+local function total_detector(at)
+    local sections = {}
+    local rest_of = M.memo(function(text) return #text < 100 and text:find "%a%a" and words.total_of(text) or false end)
+    return function(line, first)
+        local section, row = line[at.section] or "", line[at.row] or ""
+        local in_section = rest_of[section]
+        local rest = in_section or rest_of[row] or first ~= at.category and rest_of[line[first]]
+        if not rest then
+            sections[section] = true
+            return false
+        end
+        if in_section and row:find "^%a%a?$" then return false end
+        if rest == "" or section == "" or row == "" then return true end
+        if sections[section] and in_section then return false end
+        for name in pairs(in_section and sections or {}) do
+            if words.key(name):gsub("%d", "") == rest then return true end
+        end
+        sections[section] = true
+        return not in_section and rest == words.key(section)
+    end
+end
+
+--- Handles a line with a single cell of text. Returns the name of a section if the line is a heading.
+local function read_heading(line, column, layout, is_last, notes)
+    local at, text = layout.at, line[column]
+    local kind, name = words.classify(text)
+    if kind == "row" or column == at.row and #text <= 2 and kind ~= "rule" then
+        report.reject(line, column, "write the row's seats, or delete the line", "%s has no seats", quote(text))
+    elseif (kind == "section" or kind == "title") and not is_last and (not at.section or column == at.section) then
+        if kind == "title" and not at.section then
+            notes:note(line, column, "%s was read as the section of the lines below it", quote(text))
+        end
+        return name
+    elseif kind ~= "rule" then
+        notes:note(line, column, "%s has no seats and was ignored", quote(text))
+    end
+end
+
+--- Checks whether a line's only cell is a seat, as in a list of labels or below merged cells.
+local function is_lone_seat(line, column, layout)
+    local at, text = layout.at, line[column]
+    if layout.cells then
+        return column >= layout.cells[1] and not text:find "%a%a%a" and text:find "[%w?#]" ~= nil
+            and words.classify(text) ~= "comment"
+    end
+    return (column == at.seat or column == at.label)
+        and (column > 1 or text:find "^[^#].*%d%a?$" ~= nil or text:find "^%d%a?$" ~= nil)
+end
+
+--- Checks whether a number that is alone in the last line is a total: every other line names its row.
+local function is_bare_total(line, column, data, at)
+    if #data < 2 or not at.row or column ~= at.seat and column ~= at.count or not line[column]:find "^%d+$" then
+        return false
+    end
+    for _, other in ipairs(data) do
+        if (other[at.row] or "") == "" then return false end
+    end
+    return true
+end
+
+--- Returns the lines below the header that hold seats. A line gets `heading` if a heading applies to it, and
+--- `total` is set on the line before a total.
+local function select_lines(lines, layout, notes)
+    local data, is_total, heading, unused_heading = {}, total_detector(layout.at), nil, nil
+    local names, has_section = layout.names, layout.at.section
+    local function drop_unused_heading()
+        if unused_heading then notes:note(unused_heading, nil, "%s has no seats and was ignored", quote(heading)) end
+        unused_heading = nil
+    end
+    for i = layout.header + 1, #lines do
+        local line = lines[i]
+        local first, more = first_cell(line)
+        if line.item then
+            data[#data + 1] = line
+        elseif line[first] == names[first] and is_header_again(line, names) then
+            goto continue -- Printed pages repeat the header.
+        elseif is_total(line, first) or i == #lines and not more and is_bare_total(line, first, data, layout.at) then
+            notes:note(line, nil, "%s is a total and was ignored", quote(text_of(line)))
+            if data[#data] then data[#data].total = line end
+        elseif not more and not is_lone_seat(line, first, layout) then
+            local name = read_heading(line, first, layout, i == #lines, notes)
+            if name then
+                drop_unused_heading()
+                heading, unused_heading = name, line
+            end
+        elseif line[first]:find "^[%-:=#]" and (line[first]:find "^# " or not table.concat(line):find "[^%-:=]") then
+            if line[first]:find "^#" then
+                notes:note(line, nil, "%s is a comment and was ignored", quote(text_of(line)))
+            end
+        else
+            if not has_section then
+                line.heading, unused_heading = heading, nil
+            elseif unused_heading and (line[has_section] or "") == "" then
+                line[has_section], unused_heading = heading, nil
+            end
+            drop_unused_heading()
+            data[#data + 1] = line
+        end
+        ::continue::
+    end
+    drop_unused_heading()
+    return data
+end
+
+--- Reports the lines above the header. If the table has headings, the last title is the first of them.
+local function read_titles(lines, layout, data, notes)
+    for i = 1, layout.header - 1 do
+        local text = text_of(lines[i])
+        local kind, name = words.classify(text)
+        if i == layout.header - 1 and data[1] and data[#data].heading and not data[1].heading
+            and (kind == "section" or kind == "title") then
+            for _, line in ipairs(data) do line.heading = line.heading or name end
+        elseif kind ~= "rule" then
+            notes:note(lines[i], nil, "%s is above the header and was ignored", quote(text))
+        end
+    end
+end
+
+--- Fills the empty cells of a column from above if it looks merged. CSV stores a merged cell only in its first line,
+--- so in such a column no value is repeated in the next line.
+local function fill_merged(data, column, parent, layout, notes)
+    local capacity, previous, first_empty = layout.at.capacity, nil, nil
+    for _, line in ipairs(data) do
+        local text = line[column] or ""
+        if text == "" and (line[capacity] or "") == "" then
+            if not previous then return end
+            first_empty = first_empty or line
+        elseif text ~= "" and text == previous then
+            return
+        end
+        previous = text
+    end
+    if not first_empty then return end
+    local value, above = "", nil
+    for _, line in ipairs(data) do
+        if (line[column] or "") ~= "" then
+            value = line[column]
+        elseif (line[capacity] or "") == "" or (line[layout.at.row] or "") ~= "" then
+            if parent and line[parent] ~= above[parent] then value = "" end
+            for blank = #line + 1, column do line[blank] = "" end
+            line[column] = value
+        end
+        above = line
+    end
+    notes:note(first_empty, column, "the empty cells of this column were read as merged with the cell above")
+end
+
+local function values_of(line, list)
+    local values = {}
+    for i, column in ipairs(list) do values[i] = line[column] or "" end
+    return table.concat(values, "/")
+end
+
+--- Returns the hall columns that are needed to tell the halls apart.
+local function varying_columns(data, list)
+    local varying = {}
+    for _, column in ipairs(list) do
+        for _, line in ipairs(data) do
+            if line[column] ~= data[1][column] then
+                varying[#varying + 1] = column
+                break
+            end
+        end
+    end
+    return #varying > 0 and varying or list
+end
+
+local function find_hall(names, first_lines, list, wanted)
+    if first_lines[wanted] then return wanted end
+    local found, key = {}, words.key(wanted)
+    for _, name in ipairs(names) do
+        local matches = words.key(name) == key
+        for _, column in ipairs(list) do matches = matches or words.key(first_lines[name][column] or "") == key end
+        if matches then found[#found + 1] = name end
+    end
+    if #found ~= 1 then
+        report.reject("--hall", nil, "choose one of them", "%s does not identify a hall; the halls are %s",
+            quote(wanted),
+            report.list(names))
+    end
+    return found[1]
+end
+
+--- Returns the lines of the hall `wanted`. Without a choice, several halls form one chart only if they share no row.
+local function select_hall(data, layout, wanted, notes)
+    if #layout.halls == 0 or #data == 0 then return data end
+    local at, list = layout.at, varying_columns(data, layout.halls)
+    local names, first_lines, owners, clash = {}, {}, {}, nil
+    for _, line in ipairs(data) do
+        local name = values_of(line, list)
+        if not first_lines[name] then
+            for _, column in ipairs(list) do M.check_cell(line, column, "hall") end
+            names[#names + 1], first_lines[name] = name, line
+        end
+        local key = (line[at.section] or "") .. "\0" .. (line[at.row or at.table or at.seat or at.label] or "")
+        clash = clash or (owners[key] or name) ~= name and line or nil
+        line.hall, owners[key] = name, name
+    end
+    if first_lines[""] and #names > 1 and (wanted or clash) then
+        report.reject(first_lines[""], list[1], "write the hall in every line", "the hall is missing")
+    elseif not wanted and clash then
+        report.reject(clash, list[1], ("choose one with --hall, or read them as sections with --columns section=%d")
+            :format(list[1]), "the file has %d halls: %s", #names, report.list(names))
+    elseif not wanted then
+        if #names > 1 then
+            notes:note(first_lines[names[2]], list[1], "the halls %s were read as one chart; choose one with --hall",
+                report.list(names))
+        end
+        return data
+    end
+    local chosen, selected = find_hall(names, first_lines, layout.halls, wanted), {}
+    for _, line in ipairs(data) do
+        line.total = nil -- A total may include other halls.
+        if line.hall == chosen then selected[#selected + 1] = line end
+    end
+    return selected
+end
+
+--- Checks whether two lines have the same `key` but different values in `column`.
+local function divides(data, column, key_columns)
+    local seen = {}
+    for _, line in ipairs(data) do
+        local key, value = values_of(line, key_columns), line[column] or ""
+        if (seen[key] or value) ~= value then return true end
+        seen[key] = value
+    end
+    return false
+end
+
+--- Returns the columns that make up a section's name. A level or a block is included only if it is needed.
+local function section_columns(data, layout)
+    local at = layout.at
+    local list = { at.section or at.level }
+    if at.section and at.level and divides(data, at.level, list) then table.insert(list, 1, at.level) end
+    for _, column in ipairs(layout.blocks) do
+        local key = table.move(list, 1, #list, 1, {})
+        key[#key + 1] = at.row
+        key[#key + 1] = not layout.cells and not layout.plural and at.seat or nil
+        if divides(data, column, key) then
+            table.insert(list, column < at.section and 1 or #list + 1, column)
+        end
+    end
+    return list
+end
+
+--- Returns the lines that hold seats or areas, and the columns that make up a section's name.
+---@param lines PlanLine[] all lines of the table; their cells may be changed
+---@param layout PlanLayout
+---@param hall string|nil the hall to read
+---@param notes PlanReport
+---@return PlanLine[] data
+---@return integer[] section_columns
+function M.prepare(lines, layout, hall, notes)
+    local at, data = layout.at, select_lines(lines, layout, notes)
+    read_titles(lines, layout, data, notes)
+    local merged = table.move(layout.halls, 1, #layout.halls, 1, {})
+    merged[#merged + 1] = at.level
+    merged[#merged + 1] = at.section
+    for _, column in ipairs(merged) do fill_merged(data, column, nil, layout, notes) end
+    if (at.row or at.table) and not layout.cells then
+        fill_merged(data, at.row or at.table, at.section, layout, notes)
+    end
+    data = select_hall(data, layout, hall, notes)
+    return data, section_columns(data, layout)
+end
+
+return M

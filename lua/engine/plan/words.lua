@@ -1,0 +1,139 @@
+--- Text handling for seating plans: normalisation, and the words that plans use in English, German, French and
+--- Spanish. The word lists are folded: they are in lower case and have no accents.
+local M = {}
+
+M.LETTER = "[%a\128-\255]" -- a pattern item; every byte of a non-ASCII character counts as a letter
+
+--- Makes a set of the words in a text.
+---@param text string
+---@return table<string, true>
+function M.set(text)
+    local set = {}
+    for word in text:gmatch "%S+" do set[word] = true end
+    return set
+end
+
+M.ROW = M.set "row rows reihe reihen rang rangs rangee rangees fila filas"
+M.SEAT = M.set "seat seats platz platze sitz sitze sitzplatze place places siege sieges asiento asientos butaca butacas"
+M.AND = M.set "& + and und et y"
+
+local TOTAL = M.set [[total totals totaux totales subtotal subtotals sum summe gesamt gesamtsumme zwischensumme
+    insgesamt somme suma]]
+local TOTAL_FILLER = M.set "grand sub sous general number of no all capacity anzahl de"
+local STAGE = M.set "stage screen buhne leinwand scene ecran escenario pantalla entrance exit eingang ausgang aisle"
+local SECTION = M.set [[section block sector zone area stand level floor tier box boxes hall room screen stalls balcony
+    circle gallery orchestra mezzanine terrace loge pit main left right centre center front rear upper lower parkett
+    balkon galerie empore rang saal bereich tribune links rechts mitte orchestre parterre balcon corbeille salle bloc
+    platea palco patio anfiteatro sala sector zona]]
+local COMMENT = M.set "note notes nb remark remarks comment source hinweis anmerkung remarque nota"
+local MONTHS = M.set [[jan feb mar apr may jun jul aug sep sept oct nov dec january february march april june july
+    august
+    september october november december mrz mai okt dez janv fevr mars avr juin juil aout ene abr ago dic]]
+
+local INVISIBLE = { ["\u{a0}"] = " ", ["\u{2007}"] = " ", ["\u{2009}"] = " ", ["\u{202f}"] = " ", ["\u{3000}"] = " ",
+    ["\u{200b}"] = "", ["\u{200e}"] = "", ["\u{200f}"] = "", ["\u{2060}"] = "", ["\u{feff}"] = "" }
+
+--- Brings text into Unicode Normalization Form C, with ordinary spaces and without invisible characters.
+---@param text string
+---@return string
+function M.normalize(text)
+    if not text:find "[\128-\255]" then return text end
+    return require("engine.codecs").nfc((text:gsub(utf8.charpattern, INVISIBLE)))
+end
+
+--- Normalises text and removes the whitespace around it.
+---@param text string
+---@return string
+function M.trim(text)
+    text = M.normalize(text)
+    local first = text:find "%S"
+    return first and text:match("^.*%S", first) or ""
+end
+
+--- Returns text in lower case and without accents.
+---@param text string
+---@return string
+function M.fold(text)
+    return text:find "[\128-\255]" and require("engine.codecs").fold(text) or text:lower()
+end
+
+--- Returns the folded letters and digits of a text, for comparing names.
+---@param text string
+---@return string
+function M.key(text) return (M.fold(text):gsub("\u{b0}", ""):gsub("[^%w\128-\255]+", "")) end
+
+--- Replaces the characters that a label cannot contain with underscores.
+---@param text any
+---@return string
+function M.clean(text)
+    return (M.trim(tostring(text or "")):gsub("[%s%c:%*=/,]+", "_"):gsub("^%-+", ""))
+end
+
+local function each_word(text) return M.fold(text):gmatch "[%a\128-\255]+" end
+
+--- Checks whether the text is a date, which is what a spreadsheet makes of a range such as 1-12.
+---@param text string
+---@return boolean
+function M.is_date(text)
+    if text:find "^%d+[%./%-]%d+[%./%-]%d%d+$" or text:find "^%d%d%d%d%-%d%d%-%d%d[ T]" then return true end
+    local folded = M.fold(text)
+    local month = folded:match "^%d%d?[%-%./ ]+(%a+)[%-%./ %d]*$" or folded:match "^(%a+)[%-%./ ]+%d[%-, %d]*$"
+    return MONTHS[month or ""] == true
+end
+
+--- Checks whether the text is a spreadsheet's error value, such as #REF! or #N/A.
+---@param text string
+---@return boolean
+function M.is_error(text)
+    return text:find "^#[%u/%d]+[!?]$" ~= nil or text:find "^#N/?[AVD]$" ~= nil or text:find "^###+$" ~= nil
+        or text:find "^Err:%d+$" ~= nil
+end
+
+--- If the text contains a word such as "total", returns the key of its other words: "" for "Grand total",
+--- "stalls" for "Stalls total".
+---@param text string
+---@return string|nil
+function M.total_of(text)
+    local found, rest = false, {}
+    for word in each_word(text) do
+        found = found or TOTAL[word] == true
+        if not (TOTAL[word] or TOTAL_FILLER[word] or M.SEAT[word] or M.ROW[word]) then rest[#rest + 1] = word end
+    end
+    return found and table.concat(rest) or nil
+end
+
+--- Checks whether a word has the usual form of a row's name: A, BB or 12.
+---@param word string
+---@return boolean
+function M.is_row_name(word) return word:find "^%u%u?$" ~= nil or word:find "^%d%d?%d?$" ~= nil end
+
+--- Classifies a line without seats.
+---@param text string trimmed and not empty
+---@return "rule"|"total"|"comment"|"row"|"section"|"title" kind "rule" is a drawn line. "row" is a row whose seats
+---cannot be read. "section" clearly names a section. "title" is any other text that may name one.
+---@return string name the text without its decoration
+function M.classify(text)
+    local plain = text:gsub("\u{2500}", "-"):gsub("\u{2550}", "="):gsub("\u{2014}", "-")
+    if not plain:find "[%w?\128-\255]" then return "rule", text end
+    if text:find "^[#(]" or text:find "^//" or #text > 120 then return "comment", text end
+    local name = text:match "^[%-=%*_~%[%s]+(.-)[%-=%*_~%]:%s]*$" or text:match "^(.-)%s*:?$"
+    local count, known, first = 0, false, nil
+    for word in each_word(name) do
+        count, known, first = count + 1, known or SECTION[word] == true, first or word
+    end
+    local total = M.total_of(name)
+    if total == "" or total and name:find "%d" then return "total", name end
+    if text:find ":$" then return "section", name end
+    if COMMENT[first] or count > 6 or count > 2 and name:find "[%.!]$" then return "comment", name end
+    if count == 1 and not name:find "%d" and (STAGE[first] or M.ROW[first] and first ~= "rang") then
+        return "comment", name
+    end
+    if name:find "%d%s*%-%s*%d" or name:find "?" or name:find "#%u" or M.is_date(name) then return "row", name end
+    local starts_as_row = M.is_row_name(name:match "^([^%s:;,]+)[%s:;,]" or "") or M.ROW[first]
+    if known and (not (starts_as_row and name:find "%s.*%d") or first == "rang") then
+        return count <= 3 and not name:find "%s%w%w?%s" and "section" or "title", name
+    end
+    return starts_as_row and "row" or "title", name
+end
+
+return M

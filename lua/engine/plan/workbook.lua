@@ -1,0 +1,384 @@
+--- Reads the cells of .xlsx workbooks (ECMA-376, SpreadsheetML) and .ods workbooks (OASIS OpenDocument).
+---
+--- Every cell becomes text. A formula gives its stored result, a date becomes "2026-01-12", and a merged cell is
+--- repeated in the lines that it covers. Comments and drawings are not cells and are skipped.
+local codecs = require "engine.codecs"
+local report = require "engine.plan.report"
+local words = require "engine.plan.words"
+local zip = require "engine.plan.zip"
+
+local M = {}
+
+--- A workbook may have this many cells, counting the empty ones to the left of a cell with text.
+M.CELLS_MAX = 2000000
+local COLUMNS_MAX, LINES_MAX = 16384, 1 << 24
+local SHEETS_MAX = 1000
+local NO_RESULT = "#FORMULA!" -- stands for a formula that was never calculated
+
+---@class WorkbookSheet
+---@field name string
+---@field hidden boolean
+---@field lines PlanLine[]
+---@field hidden_line? PlanLine the first line with text that is hidden
+
+--- Iterates over an XML part like codecs.xml(), but rejects the workbook if the part is missing or malformed.
+local function events(document, name)
+    if not document then zip.damaged("its part %s is missing", report.quote(name)) end
+    local next_event = codecs.xml(document)
+    return function()
+        local kind, value, attributes = next_event()
+        if kind == "error" then zip.damaged("its part %s is not valid XML (%s)", report.quote(name), value) end
+        return kind, value, attributes
+    end
+end
+
+--- Parses an attribute that is a positive integer.
+local function positive(text, default, max)
+    if not text then return default end
+    local number = text:find "^%d+$" and math.tointeger(tonumber(text))
+    if not number or number < 1 or number > max then zip.damaged("%s is out of range", report.quote(text)) end
+    return number
+end
+
+local function is_true(text) return text == "1" or text == "true" end
+
+--- Writes a number as a spreadsheet shows it, without the noise of binary fractions.
+local function number_text(text)
+    local number = not text:find "^%d+$" and tonumber(text)
+    return number and ("%.15g"):format(number) or text
+end
+
+-- ---- Cells, for both formats ----
+
+local Book = {}
+Book.__index = Book
+
+function Book:add_sheet(name, hidden)
+    if #self.sheets == SHEETS_MAX then report.too_big(nil, "the workbook has more than %d sheets", SHEETS_MAX) end
+    local sheet = { name = words.trim(name or ""), hidden = hidden, lines = {}, by_number = {}, merges = {} }
+    self.sheets[#self.sheets + 1] = sheet
+    return sheet
+end
+
+function Book:count(cells)
+    self.cells = self.cells + cells
+    if self.cells > M.CELLS_MAX then
+        report.too_big("save the sheet as CSV", "the workbook has more than %d cells", M.CELLS_MAX)
+    end
+end
+
+function Book:set(sheet, number, column, text, hidden)
+    local line = sheet.by_number[number]
+    if not line then
+        self:count(4) -- A line takes as much memory as several cells.
+        line = { number = number, sheet = sheet.name }
+        local last = sheet.lines[#sheet.lines]
+        if last and last.number > number then
+            zip.damaged("the lines of %s are out of order", report.quote(sheet.name))
+        end
+        sheet.by_number[number], sheet.lines[#sheet.lines + 1] = line, line
+        sheet.hidden_line = sheet.hidden_line or hidden and line or nil
+    end
+    self:count(math.max(1, column - #line))
+    for blank = #line + 1, column - 1 do line[blank] = "" end
+    line[column] = text
+end
+
+--- Copies each merged cell into the lines below it that have other text.
+function Book:fill_merges(sheet)
+    local last_line = sheet.lines[#sheet.lines]
+    for _, merge in ipairs(sheet.merges) do
+        local text = (sheet.by_number[merge.top] or {})[merge.column] or ""
+        local bottom = text ~= "" and math.min(merge.bottom, last_line.number) or merge.top
+        self:count(math.max(0, bottom - merge.top))
+        for number = merge.top + 1, bottom do
+            if sheet.by_number[number] then self:set(sheet, number, merge.column, text) end
+        end
+    end
+    sheet.by_number, sheet.merges = nil, nil
+end
+
+-- ---- .xlsx ----
+
+--- Returns the relationships of a part, each with its type and the path of its target, by ID and in order.
+local function relationships(unpack, part)
+    local folder, file = part:match "^(.-)([^/]*)$"
+    local name, found = folder .. "_rels/" .. file .. ".rels", {}
+    for kind, element, attributes in events(unpack(name), name) do
+        if kind == "open" and element == "Relationship" and attributes.Id and #(attributes.Target or "") < 300 then
+            local target, path = attributes.Target or "", {}
+            for segment in (target:find "^/" and target or folder .. target):gmatch "[^/]+" do
+                if segment == ".." then path[#path] = nil elseif segment ~= "." then path[#path + 1] = segment end
+            end
+            local relationship = { type = (attributes.Type or ""):match "^.*/(.*)", path = table.concat(path, "/") }
+            found[attributes.Id], found[#found + 1] = relationship, relationship
+        end
+    end
+    return found
+end
+
+local function path_of_type(list, wanted)
+    for _, relationship in ipairs(list) do
+        if relationship.type == wanted then return relationship.path end
+    end
+end
+
+--- Reads a string up to the end of the element `parent`. It joins rich text and skips phonetic readings.
+local function read_string(next_event, parent)
+    local parts, in_text, phonetic = {}, false, false
+    for kind, value in next_event do
+        if kind == "text" then
+            if in_text and not phonetic then parts[#parts + 1] = value end
+        elseif value == "t" then
+            in_text = kind == "open"
+        elseif value == "rPh" then
+            phonetic = kind == "open"
+        elseif value == parent then
+            break
+        end
+    end
+    return words.trim((table.concat(parts):gsub("_x(%x%x%x%x)_", function(hex)
+        local code = tonumber(hex, 16)
+        return (code < 0xd800 or code > 0xdfff) and utf8.char(code) or nil
+    end)))
+end
+
+local function read_shared_strings(book, unpack, path)
+    local strings, next_event = {}, path and events(unpack(path), path)
+    for kind, element in next_event or next, {} do
+        if kind == "open" and element == "si" then
+            book:count(1)
+            strings[#strings + 1] = read_string(next_event, "si")
+        end
+    end
+    return strings
+end
+
+--- Classifies a number format. Returns "date", the number of digits that it pads to, or false.
+local function format_kind(id, code)
+    if not code then -- The built-in date formats, including those of Asian locales.
+        return (id >= 14 and id <= 22 or id >= 27 and id <= 36 or id >= 45 and id <= 47 or id >= 50 and id <= 58
+            or id >= 71 and id <= 81) and "date"
+    end
+    if #code > 255 then return false end
+    if code:find "^00+$" then return math.min(#code, 15) end
+    local symbols = code:gsub('"[^"]*"', ""):gsub("[\\_%*].", ""):gsub("%[[^%]]*%]", "")
+    return symbols:find "[dmyhsDMYHS]" ~= nil and "date"
+end
+
+--- Returns the kind of number format of each cell style, by the value of a cell's `s` attribute.
+local function read_formats(unpack, path)
+    local codes, kinds, count, inside = {}, {}, 0, nil
+    for kind, element, attributes in path and events(unpack(path), path) or next, {} do
+        if element == "numFmts" or element == "cellXfs" then
+            inside = kind == "open" and element
+        elseif kind == "open" and element == "numFmt" and inside == "numFmts" then
+            codes[attributes.numFmtId or ""] = attributes.formatCode
+        elseif kind == "open" and element == "xf" and inside == "cellXfs" then
+            local id = attributes.numFmtId or "0"
+            kinds[tostring(count)], count = format_kind(tonumber(id) or 0, codes[id]) or nil, count + 1
+        end
+    end
+    return kinds
+end
+
+--- Converts a date's serial number to text, so that a message can show it.
+local function date_text(serial, from_1904)
+    local days = math.tointeger(math.max(0, math.min(serial, 2958465)) // 1) or 0
+    -- This is the usual conversion from days to the Gregorian calendar, in eras of 400 years that start on 1 March.
+    local z = days + (from_1904 and 1462 or 0) + 693899
+    local day_of_era = z % 146097
+    local year = (day_of_era - day_of_era // 1460 + day_of_era // 36524 - day_of_era // 146096) // 365
+    local day_of_year = day_of_era - (365 * year + year // 4 - year // 100)
+    local month = (5 * day_of_year + 2) // 153
+    return ("%04d-%02d-%02d"):format(year + z // 146097 * 400 + (month >= 10 and 1 or 0), (month + 2) % 12 + 1,
+        day_of_year - (153 * month + 2) // 5 + 1)
+end
+
+--- Converts a reference such as "B3" to its column and line.
+local function cell_position(reference)
+    local letters, digits = reference:match "^%$?(%u%u?%u?)%$?(%d+)$"
+    if not letters then zip.damaged("%s is not a cell", report.quote(reference)) end
+    local column = 0
+    for i = 1, #letters do column = column * 26 + letters:byte(i) - 64 end
+    return column, positive(digits, nil, LINES_MAX)
+end
+
+--- Reads the content of a <c> element as text.
+local function read_xlsx_cell(next_event, attributes, context)
+    local parts, in_value, formula, inline = {}, false, false, nil
+    for kind, value in next_event do
+        if kind == "text" then
+            if in_value then parts[#parts + 1] = value end
+        elseif value == "v" then
+            in_value = kind == "open"
+        elseif value == "c" then
+            break
+        elseif value == "is" then
+            inline = read_string(next_event, "is")
+        elseif value == "f" then
+            formula = true
+        end
+    end
+    local text, cell_type = table.concat(parts), attributes.t or "n"
+    if inline or text == "" then return inline or formula and cell_type ~= "str" and NO_RESULT or "" end
+    if cell_type == "s" then
+        return context.strings[(tonumber(text) or -1) + 1] or zip.damaged("a shared string is missing")
+    elseif cell_type == "b" then
+        return is_true(text) and "true" or "false"
+    elseif cell_type ~= "n" then -- a formula's text, an error value, or an ISO 8601 date
+        return words.trim(text)
+    end
+    local format, number = context.formats[attributes.s or "0"], tonumber(text)
+    if format == "date" and number then return date_text(number, context.from_1904) end
+    text = words.trim(number_text(text))
+    return format and format ~= "date" and text:find "^%d+$" and ("0"):rep(format - #text) .. text or text
+end
+
+local function read_xlsx_sheet(book, sheet, next_event, context)
+    local number, column, hidden = 0, 0, false
+    for kind, element, attributes in next_event do
+        if kind == "open" and element == "c" then
+            column = attributes.r and cell_position(attributes.r) or column + 1
+            local text = read_xlsx_cell(next_event, attributes, context)
+            if text ~= "" then book:set(sheet, number, column, text, hidden) end
+        elseif kind == "open" and element == "row" then
+            number, column, hidden = positive(attributes.r, number + 1, LINES_MAX), 0, is_true(attributes.hidden)
+        elseif kind == "open" and element == "mergeCell" then
+            local from, to = (attributes.ref or ""):match "^([^:]*):?(.*)$"
+            local left, top = cell_position(from)
+            book:count(4)
+            table.insert(sheet.merges,
+                { column = left, top = top, bottom = select(2, cell_position(to ~= "" and to or from)) })
+        end
+    end
+end
+
+local function read_xlsx(book, unpack, is_wanted)
+    local main = path_of_type(relationships(unpack, ""), "officeDocument")
+    if not main or not main:find "%.xml$" then zip.damaged("it is not an .xlsx or .ods file") end
+    local parts, paths = relationships(unpack, main), {}
+    local context = { strings = read_shared_strings(book, unpack, path_of_type(parts, "sharedStrings")),
+        formats = read_formats(unpack, path_of_type(parts, "styles")) }
+    for kind, element, attributes in events(unpack(main), main) do
+        if kind == "open" and element == "workbookPr" then
+            context.from_1904 = context.from_1904 or is_true(attributes.date1904)
+        elseif kind == "open" and element == "sheet" then
+            local part = parts[attributes.id or ""] or zip.damaged("a sheet is missing")
+            local sheet = book:add_sheet(attributes.name, (attributes.state or "visible") ~= "visible")
+            paths[sheet] = part.type == "worksheet" and part.path or nil
+        end
+    end
+    for index, sheet in ipairs(book.sheets) do
+        local path = is_wanted(sheet, index) and paths[sheet]
+        if path then read_xlsx_sheet(book, sheet, events(unpack(path), path), context) end
+    end
+end
+
+-- ---- .ods ----
+
+local INLINE = words.set "p h span a s tab line-break"
+
+--- Reads the content of a <table:table-cell> element as text.
+local function read_ods_cell(next_event, attributes)
+    local parts, depth, skip_below = {}, 0, nil
+    for kind, value in next_event do
+        if kind == "open" then
+            depth = depth + 1
+            if not INLINE[value] then
+                skip_below = skip_below or depth
+            elseif not skip_below and value ~= "span" and value ~= "a" then
+                parts[#parts + 1] = " "
+            end
+        elseif kind == "close" then
+            if depth == 0 then break end
+            if depth == skip_below then skip_below = nil end
+            depth = depth - 1
+        elseif depth > 0 and not skip_below then
+            parts[#parts + 1] = value
+        end
+    end
+    local text, value_type = #parts > 0 and words.trim(table.concat(parts)) or "", attributes["value-type"]
+    if value_type == "date" or value_type == "time" then
+        return (attributes["date-value"] or "1899-12-30"):sub(1, 10)
+    end
+    if value_type == "boolean" then return is_true(attributes["boolean-value"]) and "true" or "false" end
+    if attributes.value and value_type ~= "string" and value_type ~= "error" then
+        -- The displayed text keeps leading zeros and a prefix, as in 01 or A1, but it may be rounded.
+        local shown = value_type == "float" and text:match "^%a*(%d+)$"
+        return shown and tonumber(shown) == tonumber(attributes.value) and text
+            or words.trim(number_text(attributes.value))
+    end
+    text = text ~= "" and text or words.trim(attributes["string-value"] or "")
+    return text == "" and attributes.formula and not value_type and #parts == 0 and NO_RESULT or text
+end
+
+--- Reads a <table:table-row> element, which stands for `repeats` lines from line `number` on.
+local function read_ods_row(book, sheet, next_event, number, repeats, hidden)
+    local column, cells = 1, {}
+    for kind, element, attributes in next_event do
+        if kind == "open" then
+            local count = positive(attributes["number-columns-repeated"], 1, LINES_MAX)
+            local text = read_ods_cell(next_event, attributes)
+            if text ~= "" and element == "table-cell" and sheet then
+                if column + count - 1 > COLUMNS_MAX then zip.damaged("a line has more than %d cells", COLUMNS_MAX) end
+                for at = column, column + count - 1 do cells[#cells + 1] = { at, text } end
+                local height = positive(attributes["number-rows-spanned"], 1, LINES_MAX)
+                if height > 1 then
+                    table.insert(sheet.merges, { column = column, top = number, bottom = number + height - 1 })
+                end
+            end
+            column = column + count
+        elseif kind == "close" then
+            break
+        end
+    end
+    if #cells * repeats > M.CELLS_MAX then book:count(#cells * repeats) end
+    for line = number, #cells > 0 and number + repeats - 1 or 0 do
+        for _, cell in ipairs(cells) do book:set(sheet, line, cell[1], cell[2], hidden) end
+    end
+end
+
+local function read_ods(book, content, is_wanted)
+    local next_event = events(content, "content.xml")
+    local hidden_styles, style, sheet, number, is_spreadsheet = {}, nil, nil, 1, false
+    for kind, element, attributes in next_event do
+        if kind ~= "open" then
+            element = nil
+        end
+        if element == "style" then
+            style = attributes.name
+        elseif element == "table-properties" and style then
+            hidden_styles[style] = attributes.display == "false"
+        elseif element == "spreadsheet" then
+            is_spreadsheet = true
+        elseif element == "table" and is_spreadsheet and attributes.name then
+            sheet, number = book:add_sheet(attributes.name, hidden_styles[attributes["style-name"] or ""] == true), 1
+            sheet = is_wanted(sheet, #book.sheets) and sheet or nil
+        elseif element == "table-row" then
+            local repeats = positive(attributes["number-rows-repeated"], 1, LINES_MAX)
+            read_ods_row(book, sheet, next_event, number, repeats, (attributes.visibility or "visible") ~= "visible")
+            number = number + repeats
+        end
+    end
+end
+
+--- Reads a workbook. Sheets that `is_wanted` does not select are listed without lines.
+---@param url string the file as a base64 `data:` URL
+---@param is_wanted fun(sheet: WorkbookSheet, index: integer): boolean
+---@return WorkbookSheet[]
+function M.read(url, is_wanted)
+    local bytes = codecs.base64(url:match "^data:[^,]*;base64,(%S*)%s*$" or "?")
+    if not bytes then zip.damaged("the data: URL is not in base64") end
+    if bytes:sub(1, 4) == "\xd0\xcf\x11\xe0" then
+        zip.damaged("it is in the old .xls format or is protected by a password")
+    end
+    local book, unpack = setmetatable({ sheets = {}, cells = 0 }, Book), zip.open(bytes)
+    local content = unpack "content.xml"
+    if content then read_ods(book, content, is_wanted) else read_xlsx(book, unpack, is_wanted) end
+    if #book.sheets == 0 then zip.damaged("it has no sheets") end
+    for _, sheet in ipairs(book.sheets) do book:fill_merges(sheet) end
+    return book.sheets
+end
+
+return M

@@ -1,0 +1,98 @@
+--- Reads files from a ZIP archive, as PKWARE's APPNOTE.TXT specifies it.
+local codecs = require "engine.codecs"
+local report = require "engine.plan.report"
+
+local M = {}
+
+--- The files that are read from one workbook may unpack to this many bytes in total.
+M.UNPACKED_BYTES_MAX = 60 * 1024 * 1024
+
+local DIRECTORY_END, ZIP64_LOCATOR, DIRECTORY_ENTRY, LOCAL_HEADER = "PK\5\6", "PK\6\7", "PK\1\2", "PK\3\4"
+local STORED, DEFLATED = 0, 8
+local IN_ZIP64 = 0xffffffff -- A field with this value is stored in the ZIP64 extension.
+
+--- Rejects a workbook that is damaged. It does not return.
+---@param format string
+function M.damaged(format, ...)
+    report.reject(nil, nil, "open it in a spreadsheet program, and save it again as .xlsx, .ods or CSV",
+        "the workbook cannot be read: " .. format, ...)
+end
+
+--- Reads an unsigned little-endian integer. Offsets count from 0.
+local function integer(bytes, offset, size)
+    if offset < 0 or offset > #bytes - size then M.damaged("the file is incomplete") end
+    local value = 0
+    for i = size, 1, -1 do value = value << 8 | bytes:byte(offset + i) end
+    return value >= 0 and math.min(value, 1 << 53) or 1 << 53
+end
+
+local function has_signature(bytes, offset, signature)
+    return offset >= 0 and bytes:sub(offset + 1, offset + 4) == signature
+end
+
+--- Returns the offset of the central directory.
+local function find_directory(bytes)
+    local tail = math.max(0, #bytes - 22 - 0xffff) -- The last record has 22 bytes and a comment.
+    local position = bytes:match("^.*()" .. DIRECTORY_END, tail + 1)
+    if not position then M.damaged("the file is incomplete") end
+    local record = position - 1
+    if has_signature(bytes, record - 20, ZIP64_LOCATOR) then
+        return integer(bytes, integer(bytes, record - 12, 8) + 48, 8)
+    end
+    return integer(bytes, record + 16, 4)
+end
+
+local function read_zip64_fields(bytes, at, stop, entry)
+    while at + 4 <= stop and integer(bytes, at, 2) ~= 1 do at = at + 4 + integer(bytes, at + 2, 2) end
+    at = at + 4
+    for _, field in ipairs { "size", "packed_size", "offset" } do
+        if entry[field] == IN_ZIP64 and at + 8 <= stop then entry[field], at = integer(bytes, at, 8), at + 8 end
+    end
+end
+
+local function read_directory(bytes)
+    local entries, at = {}, find_directory(bytes)
+    while has_signature(bytes, at, DIRECTORY_ENTRY) do
+        local name_end = at + 46 + integer(bytes, at + 28, 2)
+        local extra_end = name_end + integer(bytes, at + 30, 2)
+        local entry = { encrypted = integer(bytes, at + 8, 2) & 1 == 1, method = integer(bytes, at + 10, 2),
+            crc = integer(bytes, at + 16, 4), packed_size = integer(bytes, at + 20, 4),
+                size = integer(bytes, at + 24, 4),
+            offset = integer(bytes, at + 42, 4) }
+        read_zip64_fields(bytes, name_end, extra_end, entry)
+        entries[bytes:sub(at + 47, name_end):lower():gsub("\\", "/")] = entry
+        at = extra_end + integer(bytes, at + 32, 2)
+    end
+    return entries
+end
+
+--- Opens an archive. Returns a function that unpacks the file with a given name, or returns nil if there is none.
+--- Names are compared without regard to case, as in Office Open XML.
+---@param bytes string
+---@return fun(name: string): string|nil
+function M.open(bytes)
+    local entries, unpacked = read_directory(bytes), 0
+    return function(name)
+        local entry = entries[name:lower()]
+        if not entry then return nil end
+        unpacked = unpacked + entry.size
+        if unpacked > M.UNPACKED_BYTES_MAX then
+            report.too_big("save the sheet as CSV", "the workbook is larger than %d MiB when unpacked",
+                M.UNPACKED_BYTES_MAX >> 20)
+        end
+        if entry.encrypted then M.damaged("it is protected by a password") end
+        local offset, content = entry.offset, nil
+        if has_signature(bytes, offset, LOCAL_HEADER) then
+            local start = offset + 30 + integer(bytes, offset + 26, 2) + integer(bytes, offset + 28, 2)
+            local packed = bytes:sub(start + 1, start + entry.packed_size)
+            content = entry.method == STORED and packed
+                or entry.method == DEFLATED and codecs.inflate(packed, entry.size)
+        end
+        if not content or #content ~= entry.size or codecs.crc32(content) ~= entry.crc then
+            M.damaged("its part %s is damaged", report.quote(name))
+        end
+        return content
+    end
+end
+
+return M
