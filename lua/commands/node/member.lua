@@ -176,6 +176,9 @@ local add = command {
     options = { { "timeout", "duration", default = "60", help = TIMEOUT_HELP }, DRY_RUN },
     errors = {
         BADARG = "An address is not of the form host:port.",
+        NOTFOUND = "The new node could not be reached before the timeout.",
+        NOAUTH = "The new node has a different secret.",
+        LIMIT = "The new node did not catch up before the timeout.",
         CONFLICT = "The node is already a member, or belongs to another cluster.",
         NOQUORUM = "No majority of the voters is reachable.",
     },
@@ -265,7 +268,9 @@ local replace = command {
     },
     errors = {
         BADARG = "An address is not of the form host:port.",
-        NOTFOUND = "The old node is not a member.",
+        NOTFOUND = "The old node is not a member, or the new one could not be reached before the timeout.",
+        NOAUTH = "The new node has a different secret.",
+        LIMIT = "The new node did not catch up before the timeout.",
         CONFLICT = "The new node cannot join, or too few reachable voters would remain.",
         NOQUORUM = "No majority of the voters is reachable.",
     },
@@ -318,6 +323,7 @@ local transfer = command {
     errors = {
         BADARG = "An address is not of the form host:port.",
         NOTFOUND = "The node is not a member.",
+        CONFLICT = "The node cannot become the leader, for example because it is drained.",
         NOQUORUM = "No majority of the voters is reachable.",
     },
     run = function(ctx, req)

@@ -278,7 +278,7 @@ object("ChartChange", "What would happen to an event's taken seats with another 
 
 object("SeatMapping", "How the taken seats of one chart map to another.", {
     { "kept", "integer", "The number of seats that stay as they are." },
-    { "moved", "MappedSeat[]", "Seats that are in a different position in the new chart." },
+    { "moved", "MappedSeat[]", "Seats that are in a different row or section of the new chart." },
     { "renamed", "MappedSeat[]", "Seats that have a different label in the new chart." },
     { "lost", "MappedSeat[]", "Seats that the new chart lacks." },
 })

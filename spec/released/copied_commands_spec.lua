@@ -1,0 +1,27 @@
+--- The copies of built-in commands that `policy show 0` prints also load on nodes that are not upgraded yet.
+local cluster = require "spec.support.cluster"
+local json = require "cjson"
+
+describe("a policy with copies of this version's commands", function()
+    local bundle
+    setup(function()
+        local c = cluster.new { n = 1 }
+        local files, modules = c:must(1, "policies", "0").files, {}
+        c:close()
+        files["policies.lua"], files["policy.lua"] = nil, nil -- A bundle cannot replace the policy commands.
+        files["charts.lua"] = nil -- Its plan argument accepts text, which version 0.1.0 does not support.
+        for name in pairs(files) do modules[#modules + 1] = ("(require %q)"):format(name:match "^(.*)%.lua$") end
+        files["policy.lua"] = ("return policy { commands = { %s } }"):format(table.concat(modules, ", "))
+        bundle = json.encode(files)
+    end)
+
+    for _, release in ipairs(require "spec.support.released") do
+        it("loads on version " .. release.version, function()
+            local c = cluster.new { n = 1, program = release.program }
+            finally(function() c:close() end)
+            c:must(1, "deploy-policy", bundle)
+            c:must(1, "add-event", "1", '[{"row":"A","seats":2}]')
+            assert.equal("booked", c:must(1, "book", "1", "ann", "A1").status)
+        end)
+    end
+end)
