@@ -600,7 +600,7 @@ return {
     },
     {
         name = "index-of-the-future", breaks = "no answer names an index that has not come",
-        file = "src/policy/answer/answer.c",
+        file = "src/policy/response/response.c",
         from = "    if (future) {", to = "    if (false) {",
         test = "test_policy", case = "test_response_index_is_never_in_future",
     },

@@ -12,7 +12,7 @@
 #include "base/json.h"
 #include "base/json_read.h"
 #include "net/webhooks/order_acts.h"
-#include "policy/answer/answer_json.h"
+#include "policy/response/response_json.h"
 
 static const char *const words[] = {
 #define X(name, word, type) word,

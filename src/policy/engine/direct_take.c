@@ -7,14 +7,13 @@
  * may have been overridden.
  *
  * DT1: The response and effects equal those of the Lua command (see test_direct_take.c). */
-#include "policy/engine/direct_take.h"
+#include "policy/engine/engine.h"
 
 #include <string.h>
 
-#include "policy/answer/answer.h"
-#include "policy/engine/engine.h"
-#include "policy/engine/loading/command_table.h"
-#include "policy/tx/orders/tx_take.h"
+#include "policy/engine/loading/load.h"
+#include "policy/response/response.h"
+#include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
 struct direct_call {

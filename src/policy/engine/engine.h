@@ -2,6 +2,10 @@
 #ifndef USHER_POLICY_ENGINE_H
 #define USHER_POLICY_ENGINE_H
 
+#include <lauxlib.h>
+#include <lua.h>
+#include <stdbool.h>
+
 #include "policy/vm/vm.h"
 
 struct policy_engine {
@@ -55,5 +59,27 @@ void engine_end(struct policy *p);
  * `return engine_answer(L, f)` in the function passed to engine_run(), because Lua does not return
  * to the caller after a yield. */
 int engine_answer(lua_State *L, lua_CFunction f);
+
+/* ---- The fast path for `book` and `hold` (direct_take.c) ------------------------------------- */
+
+/* Executes the current call and writes its response, or raises its rejection. Returns false, with
+ * the store unchanged, if the command's Lua `run` function must handle the call. [-0, +0] */
+bool direct_take(lua_State *L);
+
+/* ---- Waiting lists (waiting_list.c); none of these raises ------------------------------------ */
+
+/* Serves the waiting lists of the events at which the current call released seats. This is a
+ * separate Lua run: if it fails, only its own effects are undone. */
+void waiting_serve(struct policy *p);
+/* Selects an unfinished round (a pass over one waiting list), rotating among the events. Returns
+ * false if there is none. */
+bool waiting_find_round(struct policy *p, const struct store *s);
+/* Continues the round that waiting_find_round() selected, or drops it if it cannot make
+ * progress. */
+void waiting_go_on(struct policy *p);
+
+/* ---- The `tx` methods for deployed policies (policy_versions.c) ------------------------------ */
+
+extern const luaL_Reg policy_version_methods[]; /* Terminated by a NULL name. */
 
 #endif

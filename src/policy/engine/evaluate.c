@@ -13,14 +13,11 @@
 
 #include "base/json.h"
 #include "command/answer_facts.h"
-#include "policy/answer/answer.h"
-#include "policy/answer/answer_json.h"
-#include "policy/answer/dry_run_trace.h"
-#include "policy/engine/direct_take.h"
-#include "policy/engine/loading/command_table.h"
-#include "policy/engine/waiting_list.h"
-#include "policy/objects/request_table.h"
-#include "policy/vm/refuse.h"
+#include "policy/engine/engine.h"
+#include "policy/engine/loading/load.h"
+#include "policy/objects/places.h"
+#include "policy/response/response.h"
+#include "policy/response/response_json.h"
 #include "policy/vm/vm_values.h"
 
 /* Raises the rejection for a command that returned nil, message[, code]. Its three results are on

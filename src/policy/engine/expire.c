@@ -1,9 +1,8 @@
 /* Expires holds whose deadline has passed (policy_expire()). */
 #include <string.h>
 
-#include "policy/engine/waiting_list.h"
-#include "policy/rules/freed_seats.h"
-#include "policy/rules/order_hooks.h"
+#include "policy/engine/engine.h"
+#include "policy/rules/rules.h"
 
 static struct span expiring_id(struct policy *p)
 {

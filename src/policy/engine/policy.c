@@ -6,12 +6,10 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "policy/answer/answer_json.h"
-#include "policy/engine/bundles/policy_versions.h"
-#include "policy/engine/loading/builtins.h"
+#include "policy/engine/engine.h"
 #include "policy/engine/loading/load.h"
-#include "policy/engine/loading/modules.h"
 #include "policy/objects/object_class.h"
+#include "policy/response/response_json.h"
 #include "policy/tx/tx.h"
 #include "sandbox/lua_json.h"
 

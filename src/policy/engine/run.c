@@ -7,9 +7,8 @@
  * - An error escapes because memory or C stack ran out. The coroutine is dead and is replaced. */
 #include <lauxlib.h>
 
-#include "policy/answer/dry_run_trace.h"
-#include "policy/answer/refusal.h"
 #include "policy/engine/engine.h"
+#include "policy/response/response.h"
 
 /* ---- The coroutine ---- */
 

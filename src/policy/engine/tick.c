@@ -6,7 +6,7 @@
  * repeats them within the same minute. */
 #include <string.h>
 
-#include "policy/engine/waiting_list.h"
+#include "policy/engine/engine.h"
 #include "policy/rules/rules.h"
 
 #define WAITS      "wait:"

@@ -15,7 +15,7 @@
  * rejected.
  * W3: Every round ends, because each transaction either advances by at least one entry or drops the
  * round. */
-#include "policy/engine/waiting_list.h"
+#include "policy/engine/engine.h"
 
 #include <stdio.h>
 #include <string.h>

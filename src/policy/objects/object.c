@@ -9,7 +9,6 @@
 #include <lauxlib.h>
 #include <string.h>
 
-#include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
 /* The object cache is discarded between calls once it has more entries than this. */

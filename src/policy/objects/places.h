@@ -3,6 +3,8 @@
 #ifndef USHER_POLICY_PLACES_H
 #define USHER_POLICY_PLACES_H
 
+#include <lua.h>
+
 #include "policy/objects/object.h"
 
 /* A list of `count` places. Its memory is owned by a userdata on the Lua stack. */
@@ -67,5 +69,11 @@ uint32_t place_category(const struct event *ev, uint32_t number);
  * returns. */
 int vm_refuse_category(lua_State *L, const struct event *ev, struct span name)
     __attribute__((cold));
+
+/* ---- A command's `req` table (request_table.c) ----------------------------------------------- */
+
+/* Pushes a table of the current call's arguments by name, resolved against the store. Raises
+ * NOTFOUND if an argument names something that does not exist. [-0, +1] */
+void request_table_push(lua_State *L);
 
 #endif

@@ -1,13 +1,11 @@
 /* Builds a command's `req` table. Each argument is resolved against the store, so run(tx, req)
  * receives event, order and place objects, and unknown ones fail with NOTFOUND before any policy
  * code runs. */
-#include "policy/objects/request_table.h"
+#include "policy/objects/places.h"
 
 #include <lauxlib.h>
 #include <string.h>
 
-#include "policy/objects/places.h"
-#include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
 /* The most recent event or order argument, in which later seat labels are looked up. */

@@ -1,5 +1,5 @@
 /* Builds the Lua table `ask`, which describes a request to rules and price functions. */
-#include "policy/rules/ask.h"
+#include "policy/rules/rules.h"
 
 #include "policy/vm/vm_values.h"
 

@@ -1,10 +1,8 @@
 /* Runs order hooks. A hook's effects can trigger further hooks, up to POLICY_HOOK_DEPTH_MAX
  * deep. */
-#include "policy/rules/order_hooks.h"
+#include "policy/rules/rules.h"
 
 #include <lauxlib.h>
-
-#include "policy/rules/rules.h"
 
 /* Maximum number of rulesets whose hook runs for one order. An order may span more events than
  * this, but they rarely have that many different rulesets. */

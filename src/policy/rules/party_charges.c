@@ -1,11 +1,9 @@
 /* Determines the charges (fees, taxes and discounts) for a request. A fixed list is read when the
  * policy loads. A function is called for each request, through engine/rule_runner.lua. */
-#include "policy/rules/party_charges.h"
+#include "policy/rules/rules.h"
 
 #include <string.h>
 
-#include "policy/rules/rules.h"
-#include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
 static lua_Integer member(lua_State *L, const char *name)

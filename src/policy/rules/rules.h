@@ -1,11 +1,41 @@
-/* Evaluates a request against the rules and price functions of its events.
- *
- * Rules and price functions may only read; attempting an effect raises an error. In this header,
- * `ask` is always the stack index of an ask table. */
+/* Runs a policy's rules, price functions, charges and hooks, and applies effects for Lua code. */
 #ifndef USHER_POLICY_RULES_H
 #define USHER_POLICY_RULES_H
 
+#include "policy/objects/orders/charges.h"
 #include "policy/objects/places.h"
+#include "policy/vm/vm.h"
+
+/* ---- Asks (ask.c) ---------------------------------------------------------------------------- */
+
+/* An ask is the description of a request that rules, price functions and scores receive. */
+
+struct ask {
+    enum verb verb;
+    /* The resulting status, "held" or "booked", or NULL if the status does not change. */
+    const char *after;
+    struct span customer, metadata;
+    int order;                   /* Stack index of the order, or 0 if there is none yet. */
+    const struct places *seats;  /* All places of the order after the request. */
+    const struct places *gains;  /* The places that the request adds. */
+    const struct places *leaves; /* The places that the request releases, or NULL. */
+    uint64_t until_ms;           /* The expiry time if the request is for a hold, or 0. */
+    uint32_t count;              /* The party size while tx:best has not chosen seats yet. */
+    const struct event *waits;   /* For VERB_WAIT, the event at which `size` places are wanted. */
+    lua_Integer size;
+    /* The request is a swap that has already been applied, so no seat becomes free. */
+    bool exchange;
+};
+
+/* Pushes the Lua table for `ask`. [-0, +1] */
+void rules_push_ask(lua_State *L, const struct ask *ask);
+
+/* ---- Rules and prices (rules.c) -------------------------------------------------------------- */
+
+/* Evaluates a request against the rules and price functions of its events.
+ *
+ * Rules and price functions may only read; attempting an effect raises an error. In this section,
+ * `ask` is always the stack index of an ask table. */
 
 /* Stores references to the functions of engine/rule_runner.lua, whose table is on top. [-0, +0] */
 void rules_open(lua_State *L);
@@ -37,5 +67,48 @@ void rules_call(lua_State *L, int args, int results);
 /* Like lua_call(), but increments `*depth` for the duration of the call, even if it raises an
  * error. [-(args + 1), +results] */
 void rules_call_nested(lua_State *L, int args, int results, int *depth);
+
+/* ---- Fees, taxes and discounts (party_charges.c) --------------------------------------------- */
+
+/* Appends to `out` the Lua list at `index`, which engine/charges.lua has normalized. [-0, +0] */
+void charges_read(lua_State *L, int index, uint32_t event, struct charges *out);
+
+/* Pushes the charges as a Lua list in the form that charges_read() accepts. [-0, +1] */
+void charges_push(lua_State *L, const struct charges *c);
+
+/* Returns whether any of the places belongs to an event with charges. */
+bool charges_wanted(lua_State *L, const struct places *seats);
+/* Finds the charges for an ask whose seats are already priced. If all events share a ruleset, its
+ * charges apply to the whole order. Otherwise each event is charged like a separate order, so that
+ * a seat at one event cannot earn a discount at another. A `charges` function may raise a
+ * rejection. [-0, +0] */
+void charges_find(lua_State *L, const struct ask *ask, struct charges *out);
+/* Like charges_find(), but pushes the rejection, or nil, instead of raising it. [-0, +1] */
+void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
+
+/* ---- Hooks that run after an order changes (order_hooks.c) ----------------------------------- */
+
+/* Runs `hook` for each ruleset that applies to the order at stack index `order`. Errors propagate.
+ *
+ * `gone` lists the places that the order lost. NULL means none, or all of them if the order has
+ * ended. `other` is the stack index of an extra argument (the new order of a split, or the previous
+ * customer of a transferred order), or 0. [-0, +0] */
+void hooks_run(lua_State *L, enum hook hook, int order, const struct places *gone, int other);
+/* Calls `f`, the body of a `tx` method, and returns its result count. Hooks can add effects to the
+ * method's own. If an error is raised, all of these effects are undone, even if the script catches
+ * it. */
+int hooks_atomic(lua_State *L, lua_CFunction f);
+
+/* ---- Effects (do_effect.c) ------------------------------------------------------------------- */
+
+/* Applies an effect, or raises the store's rejection. Raises an error inside rules and read-only
+ * commands. Invalidates all pointers to events and orders, because they may move. [-0, +0] */
+void do_effect(lua_State *L, const struct effect *f);
+
+/* Records the events at which the effect will release seats. Call it before applying the effect,
+ * because afterwards a moved order no longer shows its old seats. */
+void freed_note_effect(struct policy *p, const struct effect *f);
+/* Records all events of the order as having released seats. */
+void freed_note_order(struct policy *p, const struct order *o);
 
 #endif

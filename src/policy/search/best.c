@@ -31,7 +31,6 @@
 
 #include "base/assert.h"
 #include "policy/search/search.h"
-#include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
 /* The `tries` option also limits the `seat` rules, to this many seats per try. */

@@ -3,7 +3,7 @@
 #ifndef USHER_POLICY_BEST_H
 #define USHER_POLICY_BEST_H
 
-#include "policy/rules/ask.h"
+#include "policy/rules/rules.h"
 #include "policy/search/best_order.h"
 
 /* Events in one search, such as the legs of a journey, which all get the same seats. */

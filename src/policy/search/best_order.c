@@ -3,6 +3,7 @@
 
 #include <lauxlib.h>
 
+#include "base/heap.h"
 #include "policy/vm/vm_values.h"
 
 uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
@@ -67,43 +68,31 @@ void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uin
     }
 }
 
-static bool comes_before(const struct best_block *a, const struct best_block *b)
+static bool comes_before(const void *context, const void *left, const void *right)
 {
+    (void)context;
+    const struct best_block *a = left, *b = right;
     if (a->key != b->key) {
         return a->key < b->key;
     }
     return a->then != b->then ? a->then < b->then : a->seat < b->seat;
 }
 
-static void sink_block(struct best_block *h, size_t n, size_t at)
+static const struct heap_rules block_heap = { sizeof(struct best_block), comes_before, NULL };
+
+void best_heap_push(struct best_block *heap, size_t *n, const struct best_block *block)
 {
-    for (;;) {
-        size_t child = at * 2 + 1;
-        if (child + 1 < n && comes_before(&h[child + 1], &h[child])) {
-            child++;
-        }
-        if (child >= n || !comes_before(&h[child], &h[at])) {
-            return;
-        }
-        struct best_block t = h[at];
-        h[at] = h[child];
-        h[child] = t;
-        at = child;
-    }
+    size_t last = (*n)++;
+    heap_put(&block_heap, NULL, heap, *n, last, block);
 }
 
-void best_heapify(struct best_block *h, size_t n)
+uint32_t best_heap_pop(struct best_block *heap, size_t *n)
 {
-    for (size_t i = n / 2; i-- > 0;) {
-        sink_block(h, n, i);
+    uint32_t seat = heap[0].seat;
+    struct best_block last = heap[--*n];
+    if (*n > 0) {
+        heap_put(&block_heap, NULL, heap, *n, 0, &last);
     }
-}
-
-uint32_t best_pop(struct best_block *h, size_t *n)
-{
-    uint32_t seat = h[0].seat;
-    h[0] = h[--*n];
-    sink_block(h, *n, 0);
     return seat;
 }
 

@@ -35,10 +35,10 @@ uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n);
  * lies in a run of `run_len` free seats. */
 void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uint32_t start,
               uint32_t n, uint32_t room, struct best_block *out);
-/* best_heapify() turns `n` blocks into a min-heap. best_pop() removes the best block and returns
- * its first seat. */
-void best_heapify(struct best_block *h, size_t n);
-uint32_t best_pop(struct best_block *h, size_t *n);
+/* Adds a block to a min-heap of `*n` blocks, which must have space for it. */
+void best_heap_push(struct best_block *heap, size_t *n, const struct best_block *block);
+/* Removes the best block from a nonempty heap and returns its first seat. */
+uint32_t best_heap_pop(struct best_block *heap, size_t *n);
 /* Reads {by = "front|back|focal|tight", x =, y =} from the table at `index`. MAY_RAISE */
 void best_order_read(lua_State *L, int index, struct best_order *out);
 

@@ -148,15 +148,16 @@ static bool try_ordered_blocks(struct search *s, enum singles singles)
         while (row.count >= s->count && next_run(s, &row, s->count, &at, &end)) {
             for (uint32_t a = at; a + s->count <= end; a++) {
                 if (is_in_tier(s, &row, a, a + s->count, singles)) {
-                    best_key(&s->order, s->chart, r, a, s->count, end - at, &s->heap[n++]);
+                    struct best_block block;
+                    best_key(&s->order, s->chart, r, a, s->count, end - at, &block);
+                    best_heap_push(s->heap, &n, &block);
                 }
             }
             at = end;
         }
     }
-    best_heapify(s->heap, n);
     while (n > 0) {
-        if (try_block_at(s, best_pop(s->heap, &n))) {
+        if (try_block_at(s, best_heap_pop(s->heap, &n))) {
             return true;
         }
     }

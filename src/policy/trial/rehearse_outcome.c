@@ -1,5 +1,5 @@
 /* Computes the seats, money and hold time that a transaction's effects amount to. */
-#include "policy/trial/rehearse_outcome.h"
+#include "policy/trial/rehearse_report.h"
 
 #include <stdio.h>
 #include <string.h>

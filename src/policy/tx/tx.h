@@ -4,6 +4,7 @@
 
 #include <lauxlib.h>
 
+#include "policy/objects/places.h"
 #include "policy/vm/vm.h"
 
 /* Creates the `tx` object. `more` is a NULL-terminated list of extra methods that the engine
@@ -11,5 +12,38 @@
 void tx_open(lua_State *L, const luaL_Reg *more);
 /* Makes the next access to tx.user rebuild the table. Does not raise. */
 static inline void tx_forget_user(struct policy *p) { p->user_table.epoch = 0; }
+
+/* ---- The C interface to tx:take -------------------------------------------------------------- */
+
+/* Specifies whether a new order is a hold, and how long it lasts. */
+struct hold {
+    uint64_t ms;
+    bool held, asked; /* Whether the order is a hold, and whether the caller set `ms`. */
+};
+
+/* Describes an order to create. The caller owns all members and has validated them: the customer is
+ * a valid ID, the metadata is JSON within its size limit, and the places have no prices. */
+struct new_order {
+    struct span customer, metadata;
+    struct places *places;
+    struct hold hold;
+};
+
+/* Evaluates the rules, prices and creates the order, runs its hooks, and writes its ID to `id`. If
+ * this raises an error, the caller must undo any effects. [-0, +0] */
+void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_ID_BYTES]);
+
+/* ---- Methods --------------------------------------------------------------------------------- */
+
+/* The methods of `tx`, grouped by source file. Each list is terminated by a NULL name. */
+
+extern const luaL_Reg tx_read_methods[], tx_write_methods[], tx_order_methods[], tx_admin_methods[],
+    tx_attempt_methods[], tx_codes_methods[];
+int tx_chart_put(lua_State *L);
+int tx_event_rechart(lua_State *L);
+int tx_chart_remove(lua_State *L);
+int tx_chart_plan(lua_State *L);
+int tx_swap(lua_State *L);
+int tx_give(lua_State *L);
 
 #endif

@@ -1,11 +1,11 @@
 /* Creates the `tx` object, implements its fields and registers its methods. */
 #include <lauxlib.h>
 
-#include "policy/answer/answer_seats.h"
+#include "policy/objects/object.h"
 #include "policy/objects/object_class.h"
+#include "policy/response/response.h"
 #include "policy/search/search.h"
 #include "policy/tx/tx.h"
-#include "policy/tx/tx_methods.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
@@ -97,15 +97,10 @@ void tx_open(lua_State *L, const luaL_Reg *more)
         { "seats_view", tx_seats_view }, { "best", tx_best },     { "near", tx_near },
         { "single", tx_single },         { "within", tx_within }, { NULL, NULL }
     };
-    const luaL_Reg *const lists[] = { tx_read_methods,
-                                      tx_write_methods,
-                                      tx_order_methods,
-                                      tx_admin_methods,
-                                      tx_attempt_methods,
-                                      tx_codes_methods,
-                                      tx_secret_methods,
-                                      looking,
-                                      more };
+    const luaL_Reg *const lists[] = {
+        tx_read_methods,    tx_write_methods, tx_order_methods, tx_admin_methods,
+        tx_attempt_methods, tx_codes_methods, looking,          more
+    };
     struct policy *p = vm_of(L);
     /* Every command looks up methods, so __index is a table, which Lua searches without a function
      * call. The fields can be that table's fallback because there is only one tx. */
@@ -124,3 +119,42 @@ void tx_open(lua_State *L, const luaL_Reg *more)
     lua_newtable(L);
     p->user_table.ref = luaL_ref(L, LUA_REGISTRYINDEX);
 }
+
+/* ---- Managing the budget --------------------------------------------------------------------- */
+
+/* tx:attempt(f, ...) calls f(...) and returns true and its results. If f fails or would exhaust the
+ * budget, its effects are undone, and this returns false and the error. */
+static int tx_attempt(lua_State *L)
+{
+    struct policy *p = vm_of(L);
+    object_check_tx(L);
+    luaL_checktype(L, 2, LUA_TFUNCTION);
+    struct store *s = vm_store(L);
+    if (p->read_only) {
+        return luaL_error(L, "this command only reads: it has nothing to attempt");
+    }
+    size_t mark = store_tx_mark(s);
+    if (sandbox_pcall(L, lua_gettop(L) - 2, POLICY_ATTEMPT_PERCENT) != LUA_OK) {
+        store_tx_undo_to(s, mark);
+        lua_pushboolean(L, 0);
+        lua_insert(L, -2);
+        return 2;
+    }
+    lua_pushboolean(L, 1);
+    lua_replace(L, 1);
+    return lua_gettop(L);
+}
+
+/* tx:used() returns the percentage of the budget that has been used. */
+static int tx_used(lua_State *L)
+{
+    object_check_tx(L);
+    lua_pushinteger(L, sandbox_used(sandbox_of(L)));
+    return 1;
+}
+
+const luaL_Reg tx_attempt_methods[] = {
+    { "attempt", tx_attempt },
+    { "used", tx_used },
+    { NULL, NULL },
+};

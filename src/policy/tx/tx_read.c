@@ -2,8 +2,7 @@
 #include <lauxlib.h>
 
 #include "policy/objects/object.h"
-#include "policy/tx/tx_methods.h"
-#include "policy/vm/refuse.h"
+#include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 

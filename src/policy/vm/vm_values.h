@@ -9,6 +9,7 @@
 #include <lua.h>
 
 #include "base/buf.h"
+#include "base/error.h"
 #include "sandbox/sandbox.h"
 
 void vm_push_span(lua_State *L, struct span s); /* [-0, +1] */
@@ -39,5 +40,21 @@ int vm_fields_next(lua_State *L, int table, const char *const *names, const char
 int vm_misuse(lua_State *L, const char *fmt, ...) __attribute__((cold, format(printf, 2, 3)));
 /* Writes where the function at `index` is defined, such as "policy.lua:5". [-0, +0] */
 void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES]);
+
+/* ---- Rejections ------------------------------------------------------------------------------ */
+
+/* Raises rejections, which end a request that is not granted.
+ *
+ * Every rejection, whether from a rule, a command or the store, is a Lua table with `code`,
+ * `message`, `hint` and optional details (seat, rule, alternative). Scripts may catch it with
+ * pcall. An uncaught rejection becomes the response.
+ *
+ * None of these functions returns. */
+
+int vm_refuse(lua_State *L, const struct error *e) __attribute__((cold));
+int vm_refusef(lua_State *L, int code, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4), cold));
+/* Raises a rejection whose response also names the seat. */
+int vm_refuse_seat(lua_State *L, const struct error *e, struct span seat) __attribute__((cold));
 
 #endif

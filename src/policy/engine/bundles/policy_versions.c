@@ -1,19 +1,160 @@
-/* Implements the `tx` methods for deployed policies: policy_put, policy_record, policy_files and
- * policy_default. */
-#include "policy/engine/bundles/policy_versions.h"
-
+/* Implements the `tx` methods that validate, deploy and read the policy versions stored in the
+ * cluster: policy_put, policy_record, policy_files and policy_default. */
 #include <lauxlib.h>
 #include <string.h>
 
 #include "base/embed.h"
 #include "base/hash.h"
-#include "policy/engine/bundles/bundle_history.h"
-#include "policy/engine/bundles/bundle_try.h"
-#include "policy/engine/loading/command_table.h"
+#include "base/limits.h"
+#include "base/text.h"
+#include "policy/engine/engine.h"
+#include "policy/engine/loading/load.h"
 #include "policy/objects/object.h"
-#include "policy/rules/do_effect.h"
-#include "policy/vm/refuse.h"
+#include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
+#include "store/store.h"
+
+/* ---- History --------------------------------------------------------------------------------- */
+
+/* Records the name of each retained policy version and, for a rollback, the version that it
+ * restored.
+ *
+ * The store keeps only a version's files and author. These extra details live in the cluster record
+ * "policy-history" (docs/internals/storage-formats.md), so data written by older releases still
+ * opens and simply lacks them. */
+
+#define HISTORY_RECORD "policy-history"
+#define RECORD_VERSION 1
+
+struct history_entry {
+    uint32_t version;
+    int64_t restored; /* The version that a rollback restored, or -1 for a normal deployment. */
+    struct span name; /* The name that the policy declares. */
+};
+
+static void open_record(const struct store *s, struct reader *r)
+{
+    struct span bytes = store_record(s, span_of(HISTORY_RECORD));
+    reader_init(r, bytes.data, bytes.len);
+    r->failed = reader_u8(r) != RECORD_VERSION || r->failed;
+}
+
+static bool read_entry(struct reader *r, struct history_entry *out)
+{
+    if (r->failed || reader_left(r) == 0) {
+        return false;
+    }
+    uint64_t version = reader_varint(r), restored = reader_varint(r);
+    out->name = reader_bytes(r);
+    out->version = (uint32_t)version;
+    out->restored = (int64_t)restored - 1;
+    return !r->failed && version <= UINT32_MAX && restored <= UINT32_MAX;
+}
+
+static void put_entry(struct buf *out, const struct history_entry *h)
+{
+    bool fits = h->name.len <= ID_BYTES_MAX && text_is_utf8(h->name);
+    buf_put_varint(out, h->version);
+    buf_put_varint(out, (uint64_t)(h->restored + 1));
+    buf_put_bytes(out, h->name.data, fits ? h->name.len : 0);
+}
+
+/* Looks up a version. Returns false if it has no entry. out->name points into the store. */
+static bool history_find(const struct store *s, uint32_t version, struct history_entry *out)
+{
+    struct reader r;
+    open_record(s, &r);
+    while (read_entry(&r, out)) {
+        if (out->version == version) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Writes to `out` the history record with `add` appended and the versions that are no longer
+ * retained removed. A name that is too long or not UTF-8 is stored as empty. Sets out->failed if
+ * memory runs out. */
+static void history_with(const struct store *s, const struct history_entry *add, struct buf *out)
+{
+    struct reader r;
+    struct history_entry h;
+    buf_clear(out);
+    buf_put_u8(out, RECORD_VERSION);
+    open_record(s, &r);
+    while (read_entry(&r, &h)) {
+        if (h.version < add->version && h.version + POLICIES_KEPT > add->version) {
+            put_entry(out, &h);
+        }
+    }
+    put_entry(out, add);
+}
+
+/* ---- Validating a bundle before deployment --------------------------------------------------- */
+
+/* Rejects, before deployment, command names that registry_add() would later reject on every
+ * node. */
+static void check_commands(lua_State *L, const struct loaded_policy *tried)
+{
+    const struct registry *registry = engine_of(vm_of(L))->registry;
+    lua_rawgeti(L, LUA_REGISTRYINDEX, tried->commands);
+    lua_pushnil(L);
+    while (lua_next(L, -2)) {
+        struct span name = vm_check_span(L, -2, "a command's name");
+        const struct command_def *def = registry_owner(registry, name);
+        if (def != NULL && (def->kind == COMMAND_NODE || strcmp(def->group, "policy") == 0)) {
+            luaL_error(L, "command '%s': that name belongs to the node; choose another",
+                       lua_tostring(L, -2));
+        }
+        lua_pushliteral(L, "group");
+        lua_rawget(L, -2);
+        if (span_is(lua_isstring(L, -1) ? vm_to_span(L, -1) : span_of(""), "policy")) {
+            luaL_error(L, "command '%s': the group `policy` belongs to the node; choose another",
+                       lua_tostring(L, -3));
+        }
+        lua_pop(L, 2);
+    }
+    lua_pop(L, 1);
+}
+
+/* Pushes the ID of an event whose ruleset the bundle lacks, or nil. Every request for such an event
+ * would fail with CONFLICT. [-0, +1] */
+static void push_event_without_rules(lua_State *L, const struct loaded_policy *tried)
+{
+    const struct event *ev = NULL;
+    while ((ev = store_event_next(vm_store(L), ev)) != NULL) {
+        sandbox_charge(L, 1);
+        if (!ruleset_exists(tried, ev->ruleset)) {
+            vm_push_span(L, ev->id);
+            return;
+        }
+    }
+    lua_pushnil(L);
+}
+
+/* Loads a bundle without activating it, and raises any error found. Pushes the ID of an event whose
+ * ruleset the bundle lacks (or nil), and then the policy's name. [-0, +2] */
+static void bundle_try(lua_State *L, struct span bundle)
+{
+    struct policy *p = vm_of(L);
+    struct loaded_policy *tried = &engine_of(p)->tried;
+    load_free(p, tried); /* An earlier attempt may have been aborted before it could free this. */
+    (void)lua_gc(L, LUA_GCCOLLECT);
+    size_t before = p->sb.memory_bytes;
+    load_bundle(L, bundle, tried);
+    check_commands(L, tried);
+    push_event_without_rules(L, tried);
+    lua_pushstring(L, tried->name);
+    (void)lua_gc(L, LUA_GCCOLLECT);
+    size_t kept = p->sb.memory_bytes > before ? p->sb.memory_bytes - before : 0;
+    load_free(p, tried);
+    if (kept > POLICY_LOADED_BYTES_MAX) {
+        luaL_error(L, "policy.lua: it keeps %d MiB once loaded; at most %d are allowed",
+                   (int)(kept >> 20), (int)(POLICY_LOADED_BYTES_MAX >> 20));
+    }
+}
+
+/* ---- Methods --------------------------------------------------------------------------------- */
 
 static int tx_policy_record(lua_State *L)
 {

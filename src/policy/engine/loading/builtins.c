@@ -1,14 +1,12 @@
 /* Sets up what a policy can use when it loads: the globals policy{...}, rule{...}, deny{...} and
  * command{...}, and the built-in commands. */
-#include "policy/engine/loading/builtins.h"
+#include "policy/engine/loading/load.h"
 
 #include <lauxlib.h>
 #include <string.h>
 
 #include "base/embed.h"
 #include "command/command_lua.h"
-#include "policy/engine/loading/command_table.h"
-#include "policy/engine/loading/modules.h"
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 

@@ -1,12 +1,11 @@
 /* Stores and looks up the Lua tables of transaction commands, and implements tx:completion. */
-#include "policy/engine/loading/command_table.h"
+#include "policy/engine/loading/load.h"
 
 #include <lauxlib.h>
 #include <string.h>
 
 #include "policy/engine/engine.h"
 #include "policy/objects/object.h"
-#include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 
 void command_table_push(lua_State *L, const char *name)

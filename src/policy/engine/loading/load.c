@@ -1,16 +1,14 @@
 /* Loads a bundle. Its policy.lua returns the table built by policy{...}, which is copied into C
  * structs once so that requests do not have to search it. Loading runs under the normal budget, so
  * a bundle that loops forever is rejected. */
-#include "policy/engine/loading/load.h"
-
 #include <lauxlib.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "command/command_lua.h"
-#include "policy/engine/loading/command_table.h"
-#include "policy/engine/loading/modules.h"
-#include "policy/rules/party_charges.h"
+#include "policy/engine/loading/load.h"
+#include "policy/policy.h"
+#include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 
 static char *copy_name(lua_State *L, struct span name)
@@ -286,4 +284,27 @@ void load_defs(lua_State *L, int commands, struct load_defs *out)
         lua_pop(L, 1);
     }
     lua_pop(L, 1);
+}
+
+/* ---- The bundle format ----------------------------------------------------------------------- */
+
+/* Serializes bundles. Each file is stored as its name and its text, both prefixed by a varint
+ * length. */
+
+void policy_bundle_begin(struct buf *out) { buf_clear(out); }
+
+void policy_bundle_add(struct buf *out, struct span name, struct span text)
+{
+    buf_put_span(out, name);
+    buf_put_span(out, text);
+}
+
+int policy_bundle_next(struct reader *r, struct span *name, struct span *text)
+{
+    if (r->failed || reader_left(r) == 0) {
+        return -1;
+    }
+    *name = reader_bytes(r);
+    *text = reader_bytes(r);
+    return r->failed ? -1 : 0;
 }

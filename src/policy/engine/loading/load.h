@@ -1,8 +1,13 @@
-/* Turns the bytes of a bundle into a struct loaded_policy. */
+/* Loads Lua code into the policy VM: bundles, compiled-in modules and commands. */
 #ifndef USHER_POLICY_LOAD_H
 #define USHER_POLICY_LOAD_H
 
+#include <lua.h>
+#include <stdbool.h>
+
 #include "policy/engine/engine.h"
+
+/* ---- Bundles (load.c) ------------------------------------------------------------------------ */
 
 /* Compiles and runs a bundle and fills `out`, which must be empty. A bundle with NULL data means
  * the default policy. The caller must free `out` even if this raises an error. [-0, +0] */
@@ -18,5 +23,41 @@ struct load_defs {
     size_t count;
 };
 void load_defs(lua_State *L, int commands, struct load_defs *out);
+
+/* ---- Compiled-in Lua code (builtins.c) ------------------------------------------------------- */
+
+/* Runs the compiled-in files, defines the globals that policies use, and stores the built-in
+ * commands. [-0, +0] */
+void builtins_open(lua_State *L);
+
+/* ---- `require` (modules.c) ------------------------------------------------------------------- */
+
+/* Sets the global `require` that compiled-in files use. [-0, +0] */
+void modules_open(lua_State *L);
+/* Pushes a `require` function for the chunks of a bundle. `files` is the stack index of {name =
+ * text}, and `loaded` that of the table that caches the bundle's modules. [-0, +1] */
+void modules_push_require(lua_State *L, int files, int loaded);
+/* Compiles a compiled-in file, or its override in lua_dir, and pushes the chunk. `name` is a path
+ * without ".lua". [-0, +1] */
+void modules_push_builtin(lua_State *L, const char *name);
+
+/* ---- Commands (command_table.c) -------------------------------------------------------------- */
+
+/* Looks up the Lua tables that define transaction commands. A bundle's commands take precedence
+ * over the built-in ones. */
+
+/* Pushes the table of the command `name`, with a temporary value below it. Raises NOTFOUND if there
+ * is no such command. Never pass the table to a script, which could modify it. [-0, +2] */
+void command_table_push(lua_State *L, const char *name);
+/* Returns true if neither the policy nor lua_dir can have replaced the built-in command. [-0,
+ * +0] */
+bool command_is_compiled_in(lua_State *L, const char *name);
+
+/* Pops a command or a list of commands and adds them to the table at index `to`. Lists may be
+ * nested up to `depth` levels. `from` names their source in error messages. [-1, +0] */
+void command_table_add(lua_State *L, int to, const char *from, int depth);
+
+/* tx:completion(command, argument) returns an argument's completion function, or nil. */
+int tx_completion(lua_State *L);
 
 #endif

@@ -4,7 +4,7 @@
  * of the requiring bundle. If the bundle has no such file, "engine.x" falls back to the compiled-in
  * module, which copies of built-in commands need. A bundle's modules run once per bundle, and
  * compiled-in modules once per VM. */
-#include "policy/engine/loading/modules.h"
+#include "policy/engine/loading/load.h"
 
 #include <lauxlib.h>
 #include <stdio.h>

@@ -3,7 +3,6 @@
 #include "policy/objects/orders/order_lines.h"
 #include "policy/objects/orders/order_purchase.h"
 #include "policy/objects/places.h"
-#include "policy/vm/refuse.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 

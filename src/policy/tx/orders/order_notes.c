@@ -1,10 +1,9 @@
 /* Reads and writes order notes in the policy's key-value data. */
-#include "policy/tx/orders/order_notes.h"
+#include "policy/tx/orders/order_changes.h"
 
 #include <string.h>
 
-#include "policy/rules/do_effect.h"
-#include "policy/vm/refuse.h"
+#include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 

@@ -8,10 +8,10 @@
  *
  * P1: A place without a ticket type selects the order's first matching entries, of any type.
  * P2: The removed places have the prices and types that the order recorded for them. */
-#include "policy/tx/orders/order_parts.h"
+#include "policy/tx/orders/order_changes.h"
 
-#include "policy/rules/do_effect.h"
-#include "policy/vm/refuse.h"
+#include "policy/rules/rules.h"
+#include "policy/vm/vm_values.h"
 
 struct division {
     const struct order *o;

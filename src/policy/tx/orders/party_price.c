@@ -1,15 +1,11 @@
 /* Reprices an order after its seats change. New prices are written as a reseat that changes nothing
  * else, which every release can read. */
-#include "policy/tx/orders/party_price.h"
+#include "policy/tx/orders/order_changes.h"
 
 #include <string.h>
 
-#include "policy/rules/do_effect.h"
-#include "policy/rules/party_charges.h"
 #include "policy/rules/rules.h"
-#include "policy/tx/orders/order_notes.h"
-#include "policy/tx/orders/order_parts.h"
-#include "policy/vm/refuse.h"
+#include "policy/vm/vm_values.h"
 
 static int64_t sum_prices(const struct place *places, uint32_t count)
 {

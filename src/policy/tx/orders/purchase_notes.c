@@ -1,9 +1,8 @@
 /* Records an order's booking time and refunds in its note. */
-#include "policy/tx/orders/purchase_notes.h"
+#include "policy/tx/orders/order_changes.h"
 
 #include "policy/objects/orders/order_lines.h"
 #include "policy/objects/orders/order_purchase.h"
-#include "policy/tx/orders/order_notes.h"
 #include "policy/vm/vm_values.h"
 
 /* These limits keep the note within the maximum value size, because a cancellation must never fail.

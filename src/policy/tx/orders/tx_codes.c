@@ -4,9 +4,8 @@
 #include <string.h>
 
 #include "policy/objects/object.h"
-#include "policy/tx/orders/order_notes.h"
+#include "policy/tx/orders/order_changes.h"
 #include "policy/tx/tx.h"
-#include "policy/tx/tx_methods.h"
 #include "policy/vm/vm_values.h"
 
 /* Only the address is used, as the registry key of the codes set by tx:with_codes(). */

@@ -3,13 +3,9 @@
 #include <lauxlib.h>
 
 #include "base/text.h"
-#include "policy/rules/ask.h"
-#include "policy/rules/do_effect.h"
-#include "policy/rules/order_hooks.h"
 #include "policy/rules/rules.h"
-#include "policy/tx/orders/purchase_notes.h"
-#include "policy/tx/tx_methods.h"
-#include "policy/vm/refuse.h"
+#include "policy/tx/orders/order_changes.h"
+#include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
 #define LEVEL 2 /* The lowest feature level at which EFFECT_GIVE may be written. */

@@ -7,22 +7,15 @@
  *
  * A taken seat is reported before any rule runs, because "B4 is booked" is more helpful than "B5
  * would be left alone". */
-#include "policy/tx/orders/tx_take.h"
+#include "policy/tx/tx.h"
 
 #include <lauxlib.h>
 #include <stddef.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "policy/rules/do_effect.h"
-#include "policy/rules/order_hooks.h"
-#include "policy/rules/party_charges.h"
 #include "policy/rules/rules.h"
-#include "policy/tx/orders/order_notes.h"
-#include "policy/tx/orders/party_price.h"
-#include "policy/tx/orders/purchase_notes.h"
-#include "policy/tx/tx_methods.h"
-#include "policy/vm/refuse.h"
+#include "policy/tx/orders/order_changes.h"
 #include "policy/vm/vm_values.h"
 
 /* The state of one request while it is evaluated, priced and applied. */

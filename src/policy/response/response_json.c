@@ -3,7 +3,7 @@
  *
  * Every booking renders an order, so no Lua table is created for it. Other responses go through the
  * json library, which calls render_object() for the objects inside them. */
-#include "policy/answer/answer_json.h"
+#include "policy/response/response_json.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* Reports the result of each rule that was evaluated during a dry run. */
-#include "policy/answer/dry_run_trace.h"
+#include "policy/response/response.h"
 
 #include <string.h>
 
 #include "base/json.h"
-#include "policy/answer/answer_json.h"
+#include "policy/response/response_json.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 

@@ -2,8 +2,7 @@
 #include <lauxlib.h>
 
 #include "policy/objects/object.h"
-#include "policy/tx/tx_methods.h"
-#include "policy/vm/refuse.h"
+#include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
 static void set_text(lua_State *L, const char *name, struct span text)

@@ -14,9 +14,8 @@
 
 #include "base/hash.h"
 #include "policy/objects/object.h"
-#include "policy/rules/do_effect.h"
-#include "policy/tx/tx_methods.h"
-#include "policy/vm/refuse.h"
+#include "policy/rules/rules.h"
+#include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
 #define LEVEL    2        /* The lowest feature level at which these effects may be written. */

@@ -2,8 +2,8 @@
  *
  * The fields are part of the public protocol. A log `index` of 0 is omitted from the output. If
  * memory runs out, the buffer's `failed` flag is set. */
-#ifndef USHER_POLICY_ANSWER_JSON_H
-#define USHER_POLICY_ANSWER_JSON_H
+#ifndef USHER_POLICY_RESPONSE_JSON_H
+#define USHER_POLICY_RESPONSE_JSON_H
 
 #include "policy/objects/object.h"
 

@@ -1,14 +1,14 @@
 /* Implements tx:seats_view, which builds the response of the `seats` command. It is written in C
  * because creating Lua tables for 20,000 seats would block the leader's event loop for
  * milliseconds. */
-#include "policy/answer/answer_seats.h"
+#include "policy/response/response.h"
 
 #include <lauxlib.h>
 
 #include "base/json.h"
 #include "base/json_read.h"
 #include "policy/objects/object.h"
-#include "policy/vm/refuse.h"
+#include "policy/vm/vm_values.h"
 
 static void put_counts(struct buf *out, const struct event *ev)
 {

@@ -1,13 +1,11 @@
 /* Converts a command's return value into the JSON response and its facts. */
-#include "policy/answer/answer.h"
+#include "policy/response/response.h"
 
 #include <string.h>
 
 #include "base/json.h"
 #include "command/answer_facts.h"
-#include "policy/answer/answer_json.h"
-#include "policy/answer/answer_seats.h"
-#include "policy/answer/dry_run_trace.h"
+#include "policy/response/response_json.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 

@@ -10,9 +10,8 @@
 #include "base/base64.h"
 #include "base/text.h"
 #include "policy/objects/object.h"
-#include "policy/rules/do_effect.h"
-#include "policy/tx/tx_methods.h"
-#include "policy/vm/refuse.h"
+#include "policy/rules/rules.h"
+#include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
 struct chart_box {

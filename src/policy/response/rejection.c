@@ -3,7 +3,7 @@
  * A table is a rejection: its `code`, `message` and `hint` become the error, and its other members
  * become fields of the response. Any other value is a bug in Lua code and is reported as INTERNAL,
  * with the file and line that Lua gives. */
-#include "policy/answer/refusal.h"
+#include "policy/response/response.h"
 
 #include <ctype.h>
 #include <lauxlib.h>
@@ -12,9 +12,8 @@
 
 #include "base/json.h"
 #include "command/answer_facts.h"
-#include "policy/answer/answer_json.h"
-#include "policy/answer/dry_run_trace.h"
 #include "policy/objects/places.h"
+#include "policy/response/response_json.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 

@@ -1,0 +1,45 @@
+/* Builds the response to the current call from its result or error. */
+#ifndef USHER_POLICY_RESPONSE_H
+#define USHER_POLICY_RESPONSE_H
+
+#include <lua.h>
+
+#include "base/buf.h"
+
+/* ---- Successful calls (response.c) ----------------------------------------------------------- */
+
+struct order;
+
+/* Encodes the command's return value at `index` as the JSON response, and records which orders it
+ * names. [-0, +0] */
+void answer_put(lua_State *L, int index);
+/* Writes the order with this ID as the response. The call must not be a dry run. [-0, +0] */
+void answer_put_order(lua_State *L, struct span id);
+/* Appends the facts for a response that consists of this order. */
+void answer_put_order_facts(struct buf *facts, const struct order *o);
+
+/* ---- Failed calls (rejection.c) -------------------------------------------------------------- */
+
+/* Fills the response's code, error and fields from the error value on top of the stack. Call it
+ * with pcall, because it may run out of memory. [-1, +0] */
+int refusal_answer(lua_State *L);
+
+/* ---- The dry-run trace of each rule's result (dry_run_trace.c) ------------------------------- */
+
+/* Starts an empty trace. This is a lua_CFunction. [-0, +0] */
+int trace_begin(lua_State *L);
+/* Appends the members "dry_run" and "rules" to an open JSON object. [-0, +0] */
+void trace_put(lua_State *L, struct buf *out);
+/* Formats the trace as one line, such as "dry run: one ok, two no", truncated to `cap` bytes.
+ * Returns its length, or 0 if no rule was evaluated. [-0, +0] */
+size_t trace_text(lua_State *L, char *out, size_t cap);
+
+/* ---- The `seats` command (response_seats.c) -------------------------------------------------- */
+
+/* The `number` of an OBJECT_JSON whose text has the current log index as its last member. */
+#define JSON_ENDS_WITH_INDEX 1
+
+/* tx:seats_view(event[, full[, own]]) returns the state of all seats as preformatted JSON. */
+int tx_seats_view(lua_State *L);
+
+#endif

@@ -1,0 +1,95 @@
+/* Helpers that the `tx` methods share to change an order: its note, places and price. */
+#ifndef USHER_POLICY_ORDER_CHANGES_H
+#define USHER_POLICY_ORDER_CHANGES_H
+
+#include "policy/objects/orders/charges.h"
+#include "policy/objects/places.h"
+#include "policy/vm/vm.h"
+
+/* ---- Notes (order_notes.c) ------------------------------------------------------------------- */
+
+/* Reads and writes an order's note, a JSON object with data that the order record lacks, such as
+ * its charges and the codes used to buy it.
+ *
+ * The note is stored in the policy's key-value data under a key that no command can name, so every
+ * release stores and replicates it. It is deleted when the order is dropped. */
+
+/* Pushes the order's note as a table, or nil if it has none. [-0, +1] */
+void notes_push(lua_State *L, struct span id);
+/* Pops a table and stores it as the order's note. [-1, +0] */
+void notes_write(lua_State *L, struct span id);
+/* Copies an order's note, except for the refunds, to an order that was split off it. [-0, +0] */
+void notes_copy(lua_State *L, struct span from, struct span to);
+/* Deletes the order's note, if it has one. [-0, +0] */
+void notes_drop(lua_State *L, struct span id);
+
+/* Replaces the charges in the order's note. [-0, +0] */
+void charges_keep(lua_State *L, struct span id, const struct charges *c);
+/* Adds the request's codes to the note of the order that it created or changed. [-0, +0] */
+void codes_keep(lua_State *L, struct span id);
+
+/* ---- Booking time and refunds (purchase_notes.c) --------------------------------------------- */
+
+/* Saves an order's booking time in its note. Call this before changing the order, because until
+ * then the booking time is the time of its last change. [-0, +0] */
+void purchase_keep_time(lua_State *L, struct span id);
+
+/* An order's value before a cancellation, from which the refund is computed. */
+struct refundable {
+    uint64_t booked_ms; /* The booking time, or 0 if the order was not booked. */
+    int64_t price, refund;
+};
+struct refundable purchase_value(lua_State *L, const struct order *o);
+/* Records the refund of a cancellation, which is the drop in the order's value since `before`.
+ * `gone` lists the cancelled places, or is NULL if all were cancelled. [-0, +0] */
+void purchase_keep_refund(lua_State *L, struct span id, const struct refundable *before,
+                          const struct places *gone);
+
+/* ---- Partial releases and splits (order_parts.c) --------------------------------------------- */
+
+/* Moves the places `want` to the front of the order's entries if their ticket types require it, and
+ * returns their total price. Raises NOTFOUND for a ticket type that the order lacks. [-0, +0] */
+int64_t parts_arrange(lua_State *L, struct span id, const struct places *want);
+/* Rewrites the order's places in a different order, or with different ticket types and prices, as a
+ * reseat without rules or pricing. The ticket types in `all` are given by number. [-0, +0] */
+void parts_put(lua_State *L, struct span id, const struct places *all, int64_t price);
+
+/* ---- Repricing after a change of seats (party_price.c) --------------------------------------- */
+
+/* Returns the order's price minus the prices of its places, that is, its charges plus any manual
+ * adjustment. */
+int64_t price_beside(const struct order *o);
+/* Returns the manual adjustment (tx:amend): the part of the price that neither places nor charges
+ * explain. */
+int64_t price_adjustment(lua_State *L, const struct order *o);
+/* Returns the lowest total that a change may leave: 0, or the previous total if an older release
+ * left it negative. */
+static inline int64_t lowest_price(int64_t before) { return before < 0 ? before : 0; }
+
+/* The prices and charges that a set of places would have in a new sale. */
+struct quote {
+    /* The priced places, or NULL if the policy has no prices or rejects them. */
+    struct places *places;
+    struct charges charges;
+};
+/* Quotes the places `party` for the order at stack index `order`. Pushes the userdata that owns the
+ * quoted places, and then the rejection or nil. [-0, +2] */
+void party_quote(lua_State *L, int order, const struct places *party, struct quote *out);
+
+/* Adjusts each place and charge of the order by the difference between the quotes `was` and `is`.
+ * Both quotes use today's prices, so changes due to time, demand or a new policy cancel out.
+ *
+ * `by_hand` is the order's price_adjustment() before the change. A negative total is rejected if
+ * `strict`, and otherwise raised to lowest_price(). [-0, +0] */
+void party_settle(lua_State *L, struct span id, const struct quote *was, const struct quote *is,
+                  int64_t by_hand, bool strict);
+
+/* Reprices a live order after some of its places were removed. If the price function fails, the
+ * remaining places keep their prices, because releasing seats must never fail. [-0, +0] */
+void party_shrunk(lua_State *L, struct span id, struct places *before, int64_t by_hand);
+
+/* Carries the paid prices over from `before` to `after` in a move, for events that have no price
+ * function. */
+void party_keep_prices(lua_State *L, struct places *after, const struct places *before);
+
+#endif
