@@ -726,7 +726,7 @@ return {
     {
         name = "drawn-id-kept", breaks = "an id that was drawn ahead names one order",
         file = "src/policy/vm/vm.c",
-        from = "[--p->drawn.count]", to = "[p->drawn.count - 1]",
+        from = "[--p->pregenerated.count]", to = "[p->pregenerated.count - 1]",
         test = "test_look_ahead", case = "test_ids_are_used_once",
     },
     {

@@ -90,7 +90,7 @@ void policy_answer_again(struct policy *p, struct store *s, const struct call *c
 /* The command names under which the transactions of policy_expire() are logged. */
 #define POLICY_EXPIRE "expire"
 #define POLICY_SERVE  "serve-waiting"
-typedef bool policy_expire_cb(void *arg, const char *command, struct span effects);
+typedef bool policy_transaction_cb(void *arg, const char *command, struct span effects);
 
 /* Expires up to `most` holds that are due, and continues one waiting list that was too long to
  * serve in the transaction that freed its seats. A hold expires even if its `expire` hook fails.
@@ -99,7 +99,7 @@ typedef bool policy_expire_cb(void *arg, const char *command, struct span effect
  * log, and returns whether there is time for another. Returns the number of transactions. A result
  * of 0 although work was due means that memory ran out, and the caller should retry later. */
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
-                     size_t most, policy_expire_cb *cb, void *arg);
+                     size_t most, policy_transaction_cb *cb, void *arg);
 /* policy_tick() does the once-a-minute work: it runs the `tick` hook and offers free seats to
  * waiting lists. Pass `begin` at the start of a minute; otherwise it resumes where the last call
  * stopped. Transactions are reported as in policy_expire(). Returns true when the minute's work is
@@ -107,7 +107,7 @@ size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_
 #define POLICY_TICK_MS 60000
 #define POLICY_TICK    "tick"
 bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index, bool begin,
-                 policy_expire_cb *cb, void *arg);
+                 policy_transaction_cb *cb, void *arg);
 /* Returns whether policy_tick() has anything to do. */
 bool policy_wants_tick(const struct policy *p, const struct store *s);
 
@@ -120,10 +120,10 @@ bool policy_waiting_due(const struct store *s);
 
 /* Prefix of the keys that Usher itself stores in the policy's key-value data. Key listings omit
  * them. */
-#define POLICY_OWN_PREFIX     "\1"
+#define POLICY_INTERNAL_PREFIX "\1"
 /* policy_note_key() returns the key of an order's note, the JSON object with its charges, codes and
  * refunds. The note must be deleted with the order. The result points into `out`. */
-#define POLICY_NOTE_KEY_BYTES (ID_BYTES_MAX + 8)
+#define POLICY_NOTE_KEY_BYTES  (ID_BYTES_MAX + 8)
 struct span policy_note_key(struct span order, char out[POLICY_NOTE_KEY_BYTES]);
 
 /* These functions write and read a bundle: a set of named Lua files, serialized as the payload of

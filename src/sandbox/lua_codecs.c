@@ -27,7 +27,7 @@
 
 static void charge(lua_State *L, size_t instructions)
 {
-    if (sandbox_guards(L)) {
+    if (sandbox_is_sandboxed(L)) {
         sandbox_charge(L, instructions);
     }
 }

@@ -383,7 +383,7 @@ static void encode_root(lua_State *L, int index, struct buf *out, lua_json_other
                          .L = L,
                          .out = out,
                          .other = other,
-                         .guarded = sandbox_guards(L),
+                         .guarded = sandbox_is_sandboxed(L),
                          .bytes_paid = out->len };
     struct frame root = { 0 };
     luaL_checkstack(L, 10, "JSON");
@@ -458,7 +458,7 @@ static void charge_input(lua_State *L, const struct json_scan *s, const char **p
     size_t bytes = (size_t)(s->p - *paid);
     if (bytes >= 4096) {
         *paid = s->p;
-        if (sandbox_guards(L)) {
+        if (sandbox_is_sandboxed(L)) {
             sandbox_charge(L, bytes / 4);
         }
     }

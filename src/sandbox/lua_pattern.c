@@ -97,9 +97,9 @@ static bool in_letter_class(int c, int class)
 /* Returns true if `c` is in the set that extends from the '[' at `p` to the ']' at `end`. */
 static bool in_set(struct pattern *m, int c, const char *p, const char *end)
 {
-    bool yes = true;
+    bool included = true;
     if (p[1] == '^') {
-        yes = false;
+        included = false;
         p++;
     }
     while (++p < end) {
@@ -107,18 +107,18 @@ static bool in_set(struct pattern *m, int c, const char *p, const char *end)
         if (*p == ESCAPE) {
             p++;
             if (in_letter_class(c, byte_of(p))) {
-                return yes;
+                return included;
             }
         } else if (p + 2 < end && p[1] == '-') {
             if (byte_of(p) <= c && c <= byte_of(p + 2)) {
-                return yes;
+                return included;
             }
             p += 2;
         } else if (byte_of(p) == c) {
-            return yes;
+            return included;
         }
     }
-    return !yes;
+    return !included;
 }
 
 /* Returns true if the character at `s` matches the class that extends from `p` to `end`. */
@@ -146,15 +146,15 @@ static const char *match_balance(struct pattern *m, const char *s, const char *p
         return NULL;
     }
     unsigned char open = byte_of(p), close = byte_of(p + 1);
-    int deep = 1;
+    int nesting = 1;
     while (++s < m->src_end) {
         charge_step(m);
         if (byte_of(s) == close) {
-            if (--deep == 0) {
+            if (--nesting == 0) {
                 return s + 1;
             }
         } else if (byte_of(s) == open) {
-            deep++;
+            nesting++;
         }
     }
     return NULL;

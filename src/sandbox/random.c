@@ -17,7 +17,7 @@ typedef uint32_t lanes __attribute__((vector_size(16)));
 static inline lanes rotl(lanes v, int n) { return v << n | v >> (32 - n); }
 
 /* Performs the quarter round on all four columns (RFC 8439, section 2.1). */
-static inline void quarters(lanes x[4])
+static inline void quarter_rounds(lanes x[4])
 {
     x[0] += x[1];
     x[3] = rotl(x[3] ^ x[0], 16);
@@ -30,7 +30,7 @@ static inline void quarters(lanes x[4])
 }
 
 /* Rotates the rows so that the diagonals become columns, or undoes that if `back` is set. */
-static inline void turn_rows(lanes x[4], bool back)
+static inline void rotate_rows(lanes x[4], bool back)
 {
     lanes left1 = __builtin_shufflevector(x[1], x[1], 1, 2, 3, 0);
     lanes right1 = __builtin_shufflevector(x[1], x[1], 3, 0, 1, 2);
@@ -51,10 +51,10 @@ static void next_block(struct random *r)
     memcpy(first, in, sizeof(in));
     memcpy(x, in, sizeof(in));
     for (int i = 0; i < ROUNDS / 2; i++) {
-        quarters(x);
-        turn_rows(x, false);
-        quarters(x);
-        turn_rows(x, true);
+        quarter_rounds(x);
+        rotate_rows(x, false);
+        quarter_rounds(x);
+        rotate_rows(x, true);
     }
     for (int i = 0; i < 4; i++) {
         x[i] += first[i];

@@ -21,7 +21,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-bool sandbox_guards(lua_State *L) { return lua_getallocf(L, NULL) == sandbox_alloc; }
+bool sandbox_is_sandboxed(lua_State *L) { return lua_getallocf(L, NULL) == sandbox_alloc; }
 
 struct sandbox *sandbox_of(lua_State *L)
 {
@@ -48,15 +48,15 @@ static uint64_t wall_ns(void)
 
 /* Reading the CPU clock is a system call, so it is read only after this much time has passed on the
  * cheaper monotonic clock. */
-#define LOOK_NS 200000
+#define CPU_READ_INTERVAL_NS 200000
 /* The interval between calls of sb->busy, which is well below the shortest heartbeat interval. */
-#define BUSY_NS 2000000
+#define BUSY_NS              2000000
 
-/* Memory use counts as high above 1/FULL_PART of the limit. The threshold is low so that a string
- * that keeps doubling passes it in time to be noticed. */
-#define FULL_PART        32
+/* Memory use counts as high above 1/HIGH_MEMORY_DIVISOR of the limit. The threshold is low so that
+ * a string that keeps doubling passes it in time to be noticed. */
+#define HIGH_MEMORY_DIVISOR 32
 /* C code that runs without the hook checks the clock after charging this many instructions. */
-#define CHARGES_PER_LOOK 50000
+#define CHARGES_PER_CHECK   50000
 
 static uint64_t cpu_ms_max(const struct sandbox *sb)
 {
@@ -69,13 +69,13 @@ static bool over_budget(struct sandbox *sb)
         return true;
     }
     uint64_t wall = wall_ns();
-    sb->looked = sb->spent;
+    sb->spent_at_check = sb->spent;
     if (sb->busy != NULL && wall - sb->busy_ns >= BUSY_NS) {
         sb->busy_ns = wall;
         sb->busy(sb->busy_arg);
     }
-    if (sb->cpu_start_ns == 0 || wall - sb->looked_ns >= LOOK_NS) {
-        sb->looked_ns = wall;
+    if (sb->cpu_start_ns == 0 || wall - sb->cpu_read_ns >= CPU_READ_INTERVAL_NS) {
+        sb->cpu_read_ns = wall;
         sb->cpu_now_ns = cpu_ns();
         sb->cpu_start_ns = sb->cpu_start_ns != 0 ? sb->cpu_start_ns : sb->cpu_now_ns;
     }
@@ -95,7 +95,7 @@ static void arm_hook(struct sandbox *sb, lua_State *L, int quantum)
 /* Lua allows setting a hook at any time, even from a signal handler. This never lengthens the
  * interval, because a script that allocates and frees long strings could then postpone the hook
  * forever. */
-void sandbox_look_closer(struct sandbox *sb)
+void sandbox_shorten_interval(struct sandbox *sb)
 {
     if (sb->running != NULL && sb->quantum < sb->quantum_armed) {
         arm_hook(sb, sb->running, sb->quantum);
@@ -115,7 +115,7 @@ void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES])
 
 /* Records where the budget ran out. Only the first location is kept, because later ones are just
  * code that the error passes through. */
-static void note_overrun(struct sandbox *sb, lua_State *L)
+static void record_overrun_location(struct sandbox *sb, lua_State *L)
 {
     if (sb->where[0] == 0) {
         sandbox_where(L, sb->where);
@@ -138,20 +138,21 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
         if (lua_getstack(L, SANDBOX_CALLS_MAX, ar)) {
             raise_too_deep(L);
         }
-        if (sb->memory_bytes > sb->memory_max / FULL_PART && !sb->no_memory) {
-            sandbox_where(L, sb->full); /* Lua's out-of-memory error has no location. */
+        if (sb->memory_bytes > sb->memory_max / HIGH_MEMORY_DIVISOR && !sb->no_memory) {
+            sandbox_where(L, sb->high_memory_at); /* Lua's out-of-memory error has no location. */
         }
         if (sb->quantum != sb->quantum_armed) {
             arm_hook(sb, L, sb->quantum);
         }
-        bool whole = sb->spent >= sb->slice || sb->cpu_now_ns - sb->cpu_start_ns > sb->slice_ns;
-        if (sb->slice != 0 && whole && lua_isyieldable(L)) {
+        bool slice_used =
+            sb->spent >= sb->slice || sb->cpu_now_ns - sb->cpu_start_ns > sb->slice_ns;
+        if (sb->slice != 0 && slice_used && lua_isyieldable(L)) {
             sb->sliced = true;
             lua_yield(L, 0);
         }
         return;
     }
-    note_overrun(sb, L);
+    record_overrun_location(sb, L);
     if (lua_isyieldable(L)) {
         lua_yield(L, 0); /* This returns, and the interpreter yields after the hook. */
         return;
@@ -162,13 +163,13 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
 
 void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget)
 {
-    sb->spent = sb->looked = 0;
+    sb->spent = sb->spent_at_check = 0;
     sb->budget = budget;
     sb->cpu_start_ns = 0;
     sb->sliced = false;
     sb->over = false;
     sb->no_memory = false;
-    sb->where[0] = sb->full[0] = 0;
+    sb->where[0] = sb->high_memory_at[0] = 0;
     sb->running = co;
     arm_hook(sb, co, sb->quantum);
 }
@@ -183,9 +184,9 @@ void sandbox_charge(lua_State *L, uint64_t n)
 {
     struct sandbox *sb = sandbox_of(L);
     sb->spent += n;
-    bool look = sb->spent > sb->budget || sb->spent - sb->looked > CHARGES_PER_LOOK;
+    bool look = sb->spent > sb->budget || sb->spent - sb->spent_at_check > CHARGES_PER_CHECK;
     if (look && over_budget(sb) && lua_gethook(L) == budget_hook) {
-        note_overrun(sb, L);
+        record_overrun_location(sb, L);
         arm_hook(sb, L, 1);
         luaL_error(L, "over budget");
     }
@@ -251,7 +252,7 @@ static int base_tostring(lua_State *L)
     return 1;
 }
 
-static int refuse_write(lua_State *L)
+static int reject_write(lua_State *L)
 {
     if (lua_type(L, 2) == LUA_TSTRING) {
         return luaL_error(L, "cannot set '%s': this table is read-only (use 'local')",
@@ -265,7 +266,7 @@ bool sandbox_is_locked(lua_State *L, int index)
     if (luaL_getmetafield(L, index, "__newindex") == LUA_TNIL) {
         return false;
     }
-    bool is = lua_tocfunction(L, -1) == refuse_write;
+    bool is = lua_tocfunction(L, -1) == reject_write;
     lua_pop(L, 1);
     return is;
 }
@@ -302,7 +303,7 @@ static int base_setmetatable(lua_State *L)
     return 1;
 }
 
-static int lock_pairs(lua_State *L)
+static int locked_table_pairs(lua_State *L)
 {
     lua_settop(L, 1);
     lua_getmetatable(L, 1);
@@ -318,9 +319,9 @@ void sandbox_lock(lua_State *L)
     lua_createtable(L, 0, 4); /* Stack: table, view, metatable. */
     lua_pushvalue(L, -3);
     lua_setfield(L, -2, "__index");
-    lua_pushcfunction(L, refuse_write);
+    lua_pushcfunction(L, reject_write);
     lua_setfield(L, -2, "__newindex");
-    lua_pushcfunction(L, lock_pairs);
+    lua_pushcfunction(L, locked_table_pairs);
     lua_setfield(L, -2, "__pairs");
     lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");
@@ -445,7 +446,7 @@ static int open_protected(lua_State *L)
     lua_newtable(L); /* The metatable of every _ENV. */
     lua_pushvalue(L, -2);
     lua_setfield(L, -2, "__index");
-    lua_pushcfunction(L, refuse_write);
+    lua_pushcfunction(L, reject_write);
     lua_setfield(L, -2, "__newindex");
     lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");
@@ -462,7 +463,7 @@ static int open_protected(lua_State *L)
 
 /* Returns the global whose name is closest to `name`, or NULL if none is close. Ties are resolved
  * alphabetically. */
-static const char *near_global(lua_State *L, int globals, const char *name)
+static const char *nearest_global(lua_State *L, int globals, const char *name)
 {
     const char *best = NULL;
     unsigned least = TEXT_DISTANCE_MAX;
@@ -484,12 +485,12 @@ static const char *near_global(lua_State *L, int globals, const char *name)
 
 /* The __index metamethod of the globals in strict mode. It raises an error for the undefined
  * name. */
-static int refuse_global(lua_State *L)
+static int reject_undefined_global(lua_State *L)
 {
     if (lua_type(L, 2) != LUA_TSTRING) {
         return luaL_error(L, "globals have names");
     }
-    const char *name = lua_tostring(L, 2), *near = near_global(L, 1, name);
+    const char *name = lua_tostring(L, 2), *near = nearest_global(L, 1, name);
     if (near != NULL) {
         return luaL_error(L, "there is no global '%s'; did you mean '%s'?", name, near);
     }
@@ -500,7 +501,7 @@ void sandbox_strict(lua_State *L)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, sandbox_of(L)->globals);
     lua_createtable(L, 0, 1);
-    lua_pushcfunction(L, refuse_global);
+    lua_pushcfunction(L, reject_undefined_global);
     lua_setfield(L, -2, "__index");
     lua_setmetatable(L, -2);
     lua_pop(L, 1);

@@ -27,24 +27,24 @@
 
 struct sandbox_pool;
 
-#define SANDBOX_QUANTUM     1000              /* The most instructions between two budget checks. */
-#define SANDBOX_WHERE_BYTES (LUA_IDSIZE + 16) /* The buffer size for "FILE:LINE". */
+#define SANDBOX_QUANTUM       1000 /* The most instructions between two budget checks. */
+#define SANDBOX_WHERE_BYTES   (LUA_IDSIZE + 16) /* The buffer size for "FILE:LINE". */
 /* The number of size classes for large blocks: the powers of two from 64 KiB to
  * SANDBOX_BLOCK_BYTES_MAX. */
-#define SANDBOX_LONG_SIZES  11
+#define SANDBOX_LARGE_CLASSES 11
 
 struct sandbox {
     lua_State *L; /* The main thread. It loads code, but never runs a script without a budget. */
     size_t memory_bytes, memory_max;
     struct sandbox_pool *pool;
-    uint64_t spent, budget; /* The instructions used and allowed in the current run. */
-    uint64_t cpu_start_ns;  /* CPU time at the run's first budget check, or 0 before that. */
-    uint64_t cpu_now_ns;    /* CPU time at the last budget check. */
-    uint64_t cpu_ms_max;    /* The CPU time limit of a run. 0 means SANDBOX_CPU_MS_MAX. */
-    uint64_t looked;        /* The value of `spent` at the last budget check. */
-    uint64_t looked_ns;     /* Monotonic time at which the CPU clock was last read. */
-    lua_State *running;     /* The coroutine whose hook is armed, or NULL. */
-    int quantum;            /* Instructions between budget checks, given the blocks in use. */
+    uint64_t spent, budget;  /* The instructions used and allowed in the current run. */
+    uint64_t cpu_start_ns;   /* CPU time at the run's first budget check, or 0 before that. */
+    uint64_t cpu_now_ns;     /* CPU time at the last budget check. */
+    uint64_t cpu_ms_max;     /* The CPU time limit of a run. 0 means SANDBOX_CPU_MS_MAX. */
+    uint64_t spent_at_check; /* The value of `spent` at the last budget check. */
+    uint64_t cpu_read_ns;    /* Monotonic time at which the CPU clock was last read. */
+    lua_State *running;      /* The coroutine whose hook is armed, or NULL. */
+    int quantum;             /* Instructions between budget checks, given the blocks in use. */
     /* The interval that the hook currently has. A longer `quantum` takes effect at its next
      * call. */
     int quantum_armed;
@@ -55,7 +55,7 @@ struct sandbox {
     bool no_memory;    /* Whether the current run hit the memory limit. */
     char where[SANDBOX_WHERE_BYTES]; /* Where the budget ran out, such as "policy.lua:12". */
     /* Where the script was at the last budget check with high memory use, or "". */
-    char full[SANDBOX_WHERE_BYTES];
+    char high_memory_at[SANDBOX_WHERE_BYTES];
     /* Called every few milliseconds during a long run. May be NULL. It must not use this Lua
      * state. */
     void (*busy)(void *arg);
@@ -64,7 +64,7 @@ struct sandbox {
     /* The source for math.random. It returns 0 or raises an error. */
     int (*random)(lua_State *L, uint64_t *out);
     /* The number of live large blocks in each size class. */
-    uint32_t long_blocks[SANDBOX_LONG_SIZES];
+    uint32_t large_blocks[SANDBOX_LARGE_CLASSES];
     int globals;  /* A registry reference to the real table of globals. */
     int env_meta; /* A registry reference to the metatable of every chunk's _ENV. */
 };
@@ -74,7 +74,7 @@ int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e);
 void sandbox_close(struct sandbox *sb);
 /* Returns the sandbox that the Lua thread belongs to. */
 struct sandbox *sandbox_of(lua_State *L);
-bool sandbox_guards(lua_State *L); /* Returns false for a Lua state without a sandbox. */
+bool sandbox_is_sandboxed(lua_State *L); /* Returns false for a Lua state without a sandbox. */
 
 /* Starts a run with the given budget and sets the hook on its coroutine. If sb->slice is set, the
  * coroutine yields with sb->sliced as soon as possible after that many instructions. It can be
@@ -86,7 +86,7 @@ void sandbox_disarm(lua_State *co);
 void sandbox_where(lua_State *L, char where[SANDBOX_WHERE_BYTES]);
 /* Shortens the hook's interval if a newly allocated block requires it. The allocator may call this
  * at any time. */
-void sandbox_look_closer(struct sandbox *sb);
+void sandbox_shorten_interval(struct sandbox *sb);
 /* Charges work done in C as `n` instructions, and raises an error if the budget is exhausted.
  * MAY_RAISE */
 void sandbox_charge(lua_State *L, uint64_t n);

@@ -17,12 +17,12 @@
 #include "base/mem.h"
 #include "sandbox/sandbox.h"
 
-#define CLASS_BYTES   16
-#define CLASSES       32 /* Blocks of up to 512 bytes are pooled. */
-#define CHUNK_BYTES   (64 * 1024)
-#define BYTES_PER_INS 32 /* Allocating this many bytes costs one instruction. */
-#define LONG_BYTES    (64 * 1024)
-#define QUANTUM_MIN   16
+#define CLASS_BYTES           16
+#define CLASSES               32 /* Blocks of up to 512 bytes are pooled. */
+#define CHUNK_BYTES           (64 * 1024)
+#define BYTES_PER_INSTRUCTION 32 /* Allocating this many bytes costs one instruction. */
+#define LARGE_BYTES           (64 * 1024)
+#define QUANTUM_MIN           16
 
 struct pool_chunk {
     struct pool_chunk *next;
@@ -147,8 +147,8 @@ static void *resize_block(struct sandbox *sb, void *ptr, size_t osize, size_t ns
  * block, so the interval is chosen to scan at most 64 MiB, but it is at least QUANTUM_MIN. */
 static int quantum_of(const struct sandbox *sb)
 {
-    int longest = SANDBOX_LONG_SIZES - 1;
-    while (longest >= 0 && sb->long_blocks[longest] == 0) {
+    int longest = SANDBOX_LARGE_CLASSES - 1;
+    while (longest >= 0 && sb->large_blocks[longest] == 0) {
         longest--;
     }
     int quantum = SANDBOX_QUANTUM >> (longest + 1);
@@ -157,14 +157,14 @@ static int quantum_of(const struct sandbox *sb)
 
 /* Adds `change` (1 or -1) to the count of large blocks in the size class of `bytes`, and updates
  * the interval of budget checks. Small sizes are ignored. */
-static void count_long(struct sandbox *sb, size_t bytes, int change)
+static void count_large_block(struct sandbox *sb, size_t bytes, int change)
 {
     int size = -1;
-    for (size_t n = bytes / LONG_BYTES; n > 0; n /= 2) {
+    for (size_t n = bytes / LARGE_BYTES; n > 0; n /= 2) {
         size++;
     }
     if (size >= 0) {
-        sb->long_blocks[size] += (uint32_t)change;
+        sb->large_blocks[size] += (uint32_t)change;
         sb->quantum = quantum_of(sb);
     }
 }
@@ -176,7 +176,7 @@ static void *alloc_any(struct sandbox *sb, void *ptr, size_t osize, size_t nsize
         if (ptr != NULL) {
             free_block(sb, ptr, osize);
             sb->memory_bytes -= osize;
-            count_long(sb, osize, -1);
+            count_large_block(sb, osize, -1);
         }
         return NULL;
     }
@@ -187,14 +187,14 @@ static void *alloc_any(struct sandbox *sb, void *ptr, size_t osize, size_t nsize
             sb->no_memory = true;
             return NULL;
         }
-        sb->spent += more / BYTES_PER_INS;
+        sb->spent += more / BYTES_PER_INSTRUCTION;
     }
     void *block = ptr == NULL ? alloc_block(sb, nsize) : resize_block(sb, ptr, osize, nsize);
     if (block != NULL) {
         sb->memory_bytes = sb->memory_bytes - osize + nsize;
-        count_long(sb, osize, -1);
-        count_long(sb, nsize, 1);
-        sandbox_look_closer(sb);
+        count_large_block(sb, osize, -1);
+        count_large_block(sb, nsize, 1);
+        sandbox_shorten_interval(sb);
     }
     return block;
 }
@@ -215,7 +215,7 @@ void *sandbox_alloc(void *arg, void *ptr, size_t osize, size_t nsize)
         /* The next free block is probably not in the cache. */
         __builtin_prefetch(sb->pool->free[class_of(nsize)], 1);
         sb->memory_bytes += nsize;
-        sb->spent += nsize / BYTES_PER_INS;
+        sb->spent += nsize / BYTES_PER_INSTRUCTION;
         return block;
     }
     if (nsize == 0 && is_small(osize)) {

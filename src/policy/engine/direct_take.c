@@ -19,16 +19,16 @@
 struct direct_call {
     const struct event *event;
     struct new_order order;
-    struct places_room room;
+    struct places_storage storage;
 };
 
 /* Adds a seat argument to the order. Returns false if it is not a plain label, is not free, is a
- * duplicate, or exceeds PLACES_FEW. */
+ * duplicate, or exceeds PLACES_INLINE_MAX. */
 static bool add_seat(struct store *s, struct direct_call *d, const struct call_value *v)
 {
-    struct places *list = &d->room.places;
+    struct places *list = &d->storage.places;
     int64_t seat = v->plain && d->event != NULL ? chart_find(d->event->chart, v->text) : -1;
-    if (seat < 0 || list->count == PLACES_FEW ||
+    if (seat < 0 || list->count == PLACES_INLINE_MAX ||
         store_seat(s, d->event, (uint32_t)seat) != SEAT_FREE) {
         return false;
     }
@@ -51,7 +51,7 @@ static bool read_value(struct store *s, struct direct_call *d, const struct call
     case ARG_CUSTOMER: d->order.customer = v->text; return true;
     case ARG_SEAT: return add_seat(s, d, v);
     case ARG_DURATION:
-        d->order.hold.asked = true;
+        d->order.hold.has_duration = true;
         d->order.hold.ms = (uint64_t)v->number;
         return v->number >= 0;
     case ARG_JSON:
@@ -68,31 +68,31 @@ static bool read_call(lua_State *L, struct direct_call *d)
     const struct call *call = p->call;
     bool held = strcmp(call->def->name, "hold") == 0;
     if ((!held && strcmp(call->def->name, "book") != 0) || call->dry_run ||
-        !command_is_compiled_in(L, call->def->name)) {
+        !command_is_unmodified(L, call->def->name)) {
         return false;
     }
     d->event = NULL;
-    d->room.places = (struct places){ .place = d->room.place, .type = d->room.type };
-    d->order = (struct new_order){ .places = &d->room.places, .hold.held = held };
+    d->storage.places = (struct places){ .place = d->storage.place, .type = d->storage.type };
+    d->order = (struct new_order){ .places = &d->storage.places, .hold.held = held };
     for (size_t i = 0; i < call->values_count; i++) {
         if (!read_value(p->store, d, &call->values[i])) {
             return false;
         }
     }
-    return d->room.places.count > 0;
+    return d->storage.places.count > 0;
 }
 
 /* Creates the order and writes the response. Stack index 1 points to a struct new_order. */
-static int take_and_answer(lua_State *L)
+static int take_and_respond(lua_State *L)
 {
     char id[ORDER_ID_BYTES];
     take_new_order(L, lua_touserdata(L, 1), id);
-    answer_put_order(L, span_make(id, sizeof id));
+    response_put_order(L, span_make(id, sizeof id));
     return 0;
 }
 
 /* Returns whether the error value on top of the stack is a TAKEN rejection. [-0, +0] */
-static bool is_taken(lua_State *L)
+static bool is_taken_error(lua_State *L)
 {
     int top = lua_gettop(L);
     bool taken = lua_istable(L, top) && lua_getfield(L, top, "code") == LUA_TSTRING &&
@@ -109,12 +109,12 @@ bool direct_take(lua_State *L)
     }
     struct store *s = vm_store(L);
     size_t mark = store_tx_mark(s);
-    lua_pushcfunction(L, take_and_answer);
+    lua_pushcfunction(L, take_and_respond);
     lua_pushlightuserdata(L, &d.order);
     if (lua_pcall(L, 1, 0, 0) == LUA_OK) {
         return true;
     }
-    if (!is_taken(L)) {
+    if (!is_taken_error(L)) {
         lua_error(L);
     }
     /* A rule or hook raised TAKEN. Let the Lua command handle it, because it suggests other

@@ -22,20 +22,20 @@ struct policy_engine {
     int builtin_commands; /* Tables of the built-in commands, by name. */
     int serve;            /* The function serve() of engine/waiting_list.lua. */
 
-    struct loading *loading;    /* Set while policy_load() is running. */
-    struct loaded_policy tried; /* The bundle that bundle_try() is validating. */
-    bool no_memory;             /* The memory limit was hit since the last policy_exhausted(). */
-    struct error untold;        /* The error that policy_failed() will return. */
+    struct loading *loading;        /* Set while policy_load() is running. */
+    struct loaded_policy candidate; /* The bundle that validate_bundle() is validating. */
+    bool no_memory;                /* The memory limit was hit since the last policy_exhausted(). */
+    struct error unreported_error; /* The error that policy_failed() will return. */
 
     /* The stored result whose response is being rebuilt, or NULL for a new request. */
-    const struct result *again;
-    bool found_again;            /* The command defines an `again` function. */
+    const struct result *repeated_result;
+    bool has_again_function;     /* The command defines an `again` function. */
     char expiring[ID_BYTES_MAX]; /* ID of the order being expired. */
     size_t expiring_len;
     char round[KV_KEY_BYTES_MAX]; /* Key of the waiting list round that was continued last. */
     size_t round_len;
-    char ticked[KV_KEY_BYTES_MAX]; /* The key after which policy_tick() resumes. */
-    size_t ticked_len;
+    char tick_cursor[KV_KEY_BYTES_MAX]; /* The key after which policy_tick() resumes. */
+    size_t tick_cursor_len;
 };
 
 static inline struct policy_engine *engine_of(struct policy *p)
@@ -44,7 +44,7 @@ static inline struct policy_engine *engine_of(struct policy *p)
 }
 
 /* Runs `f` in the VM's coroutine with a budget of instructions. Returns 0, or an error code and
- * details in `e`. A rejection caught by engine_answer() goes into the response instead. Never
+ * details in `e`. A rejection caught by engine_catch_errors() goes into the response instead. Never
  * raises. */
 int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error *e);
 
@@ -56,9 +56,9 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
                   struct policy_answer *out);
 void engine_end(struct policy *p);
 /* Calls `f` without arguments and turns any error that it raises into the response. Use it only as
- * `return engine_answer(L, f)` in the function passed to engine_run(), because Lua does not return
- * to the caller after a yield. */
-int engine_answer(lua_State *L, lua_CFunction f);
+ * `return engine_catch_errors(L, f)` in the function passed to engine_run(), because Lua does not
+ * return to the caller after a yield. */
+int engine_catch_errors(lua_State *L, lua_CFunction f);
 
 /* ---- The fast path for `book` and `hold` (direct_take.c) ------------------------------------- */
 
@@ -76,7 +76,7 @@ void waiting_serve(struct policy *p);
 bool waiting_find_round(struct policy *p, const struct store *s);
 /* Continues the round that waiting_find_round() selected, or drops it if it cannot make
  * progress. */
-void waiting_go_on(struct policy *p);
+void waiting_continue_round(struct policy *p);
 
 /* ---- The `tx` methods for deployed policies (policy_versions.c) ------------------------------ */
 

@@ -22,7 +22,7 @@
 
 /* Raises the rejection for a command that returned nil, message[, code]. Its three results are on
  * top of the stack. Never returns. */
-static int refuse_text(lua_State *L)
+static int raise_returned_rejection(lua_State *L)
 {
     struct span code = lua_type(L, -1) == LUA_TSTRING ? vm_to_span(L, -1) : span_of("DENIED");
     if (error_from_wire(code.data, code.len) == 0) {
@@ -40,7 +40,7 @@ static int refuse_text(lua_State *L)
 /* Handles the three results of the command's `run`, which are on top of the stack. This is a Lua
  * continuation: if a pcall in the script has caught an error, the C frame of run_command() is gone
  * and Lua resumes here. */
-static int take_results(lua_State *L, int status, lua_KContext k)
+static int handle_results(lua_State *L, int status, lua_KContext k)
 {
     (void)status;
     (void)k;
@@ -49,7 +49,7 @@ static int take_results(lua_State *L, int status, lua_KContext k)
         return lua_error(L);
     }
     if (lua_isnil(L, -3) && lua_type(L, -2) == LUA_TSTRING) {
-        return refuse_text(L);
+        return raise_returned_rejection(L);
     }
     /* The command meant to reject the request, so its effects must not stay. */
     if (lua_isnil(L, -3) && !lua_isnil(L, -2)) {
@@ -57,7 +57,7 @@ static int take_results(lua_State *L, int status, lua_KContext k)
                           vm_of(L)->call->def->name, luaL_typename(L, -2));
     }
     lua_pop(L, 2);
-    answer_put(L, -1);
+    response_put(L, -1);
     return 0;
 }
 
@@ -66,23 +66,24 @@ static int run_command(lua_State *L)
     struct policy *p = vm_of(L);
     /* The request was forwarded by a node on which the command is not defined by a script. */
     if (p->call->def->kind != COMMAND_TRANSACTION) {
-        return vm_refusef(L, ERR_CONFLICT, "on the leader '%s' is a script's command",
+        return vm_rejectf(L, ERR_CONFLICT, "on the leader '%s' is a script's command",
                           p->call->def->name);
     }
-    if (engine_of(p)->again == NULL && direct_take(L)) {
+    if (engine_of(p)->repeated_result == NULL && direct_take(L)) {
         return 0;
     }
     command_table_push(L, p->call->def->name);
-    if (lua_getfield(L, -1, engine_of(p)->again != NULL ? "again" : "run") != LUA_TFUNCTION) {
+    if (lua_getfield(L, -1, engine_of(p)->repeated_result != NULL ? "again" : "run") !=
+        LUA_TFUNCTION) {
         return luaL_error(L, "command '%s' has nothing to run", p->call->def->name);
     }
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     request_table_push(L);
-    lua_callk(L, 2, 3, 0, take_results);
-    return take_results(L, LUA_OK, 0);
+    lua_callk(L, 2, 3, 0, handle_results);
+    return handle_results(L, LUA_OK, 0);
 }
 
-static int evaluate_entry(lua_State *L) { return engine_answer(L, run_command); }
+static int evaluate_entry(lua_State *L) { return engine_catch_errors(L, run_command); }
 
 /* Returns the instruction budget of a call, which grows with the size of the request. */
 static uint64_t budget_for(struct policy *p, const struct call *call)
@@ -91,7 +92,7 @@ static uint64_t budget_for(struct policy *p, const struct call *call)
 }
 
 /* Resets a response for reuse without freeing its buffers. */
-static void clear_answer(struct policy_answer *out)
+static void clear_response(struct policy_answer *out)
 {
     out->code = 0;
     error_clear(&out->error);
@@ -107,7 +108,7 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
                      const struct policy_user *user, uint64_t now_ms, uint64_t index,
                      struct policy_answer *out)
 {
-    clear_answer(out);
+    clear_response(out);
     engine_begin(p, s, call, user, now_ms, index, out);
     p->read_only = call->def->read != READ_NONE;
     p->dry_run = call->dry_run;
@@ -129,7 +130,7 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
         buf_clear(&out->json);
         out->order = out->order2 = span_make(NULL, 0);
     } else {
-        out->index = vm_index_shown(p);
+        out->index = vm_response_index(p);
     }
     if ((out->code != 0 || p->dry_run) && p->wrote) { /* V2 */
         store_tx_undo_to(s, mark);
@@ -152,10 +153,10 @@ void policy_answer_free(struct policy_answer *a)
 /* ---- Responses to repeated requests ---------------------------------------------------------- */
 
 /* Writes a response from the current state of the orders that the stored result names. */
-static void put_result(const struct policy *p, struct store *s, const struct result *r,
-                       struct policy_answer *out)
+static void put_stored_result(const struct policy *p, struct store *s, const struct result *r,
+                              struct policy_answer *out)
 {
-    uint64_t index = vm_index_shown(p);
+    uint64_t index = vm_response_index(p);
     const struct order *a = r->order.len > 0 ? store_order(s, r->order) : NULL;
     const struct order *b = r->order2.len > 0 ? store_order(s, r->order2) : NULL;
     if (b != NULL && a != NULL) {
@@ -168,7 +169,7 @@ static void put_result(const struct policy *p, struct store *s, const struct res
         buf_put_str(&out->json, "}");
     } else if (a != NULL) {
         render_order(&out->json, s, a, index);
-        answer_put_order_facts(&out->facts, a);
+        response_put_order_facts(&out->facts, a);
     } else {
         buf_put_str(&out->json, "{");
         if (r->order.len > 0) {
@@ -180,19 +181,20 @@ static void put_result(const struct policy *p, struct store *s, const struct res
     }
 }
 
-/* Records whether the command defines `again`, the function that rebuilds its earlier responses. */
+/* Records whether the command defines `again`, the function that rebuilds its earlier
+ * responses. */
 static int find_again(lua_State *L)
 {
     struct policy *p = vm_of(L);
     command_table_push(L, p->call->def->name);
-    engine_of(p)->found_again = lua_getfield(L, -1, "again") == LUA_TFUNCTION;
+    engine_of(p)->has_again_function = lua_getfield(L, -1, "again") == LUA_TFUNCTION;
     return 0;
 }
 
 void policy_answer_again(struct policy *p, struct store *s, const struct call *call,
                          const struct result *r, uint64_t index, struct policy_answer *out)
 {
-    clear_answer(out);
+    clear_response(out);
     if (r->code != 0) {
         out->code = error_set(&out->error, r->code, "%s", error_text(r->code));
         error_hint(&out->error, "this request id was answered before, with this refusal");
@@ -201,26 +203,26 @@ void policy_answer_again(struct policy *p, struct store *s, const struct call *c
     struct policy_engine *engine = engine_of(p);
     engine_begin(p, s, call, NULL, store_time_ms(s), index, out);
     p->read_only = true;
-    engine->again = r;
-    engine->found_again = false;
+    engine->repeated_result = r;
+    engine->has_again_function = false;
     struct error e;
     error_clear(&e);
-    bool shown = false;
-    /* If the result names exactly one order, that order is the response and `again` is not called.
-     * For a longer list of orders, the result stores only the first two. */
+    bool rebuilt = false;
+    /* If the result names exactly one order, that order is the response and `again` is
+     * not called. For a longer list of orders, the result stores only the first two. */
     if ((r->order.len == 0 || r->order2.len > 0) &&
-        engine_run(p, find_again, engine->budget, &e) == 0 && engine->found_again) {
-        shown = engine_run(p, evaluate_entry, budget_for(p, call), &e) == 0 && out->code == 0;
+        engine_run(p, find_again, engine->budget, &e) == 0 && engine->has_again_function) {
+        rebuilt = engine_run(p, evaluate_entry, budget_for(p, call), &e) == 0 && out->code == 0;
     }
-    if (!shown) {
+    if (!rebuilt) {
         buf_clear(&out->json);
         buf_clear(&out->fields);
         buf_clear(&out->facts);
         out->code = 0;
         error_clear(&out->error);
-        put_result(p, s, r, out);
+        put_stored_result(p, s, r, out);
     }
-    out->index = vm_index_shown(p);
+    out->index = vm_response_index(p);
     out->order = r->order;
     out->order2 = r->order2;
     engine_end(p);

@@ -21,7 +21,7 @@ static int run_expire_hook(lua_State *L)
     return 0;
 }
 
-static int expire_entry(lua_State *L) { return engine_answer(L, run_expire_hook); }
+static int expire_entry(lua_State *L) { return engine_catch_errors(L, run_expire_hook); }
 
 static bool has_expire_hook(const struct policy *p)
 {
@@ -45,15 +45,15 @@ static void call_expire_hook(struct policy *p, struct policy_answer *out)
     if (rc == 0 && out->code == 0) {
         return;
     }
-    engine->untold = rc != 0 ? e : out->error;
-    error_prefix(&engine->untold, "the hook `expire`");
+    engine->unreported_error = rc != 0 ? e : out->error;
+    error_prefix(&engine->unreported_error, "the hook `expire`");
     if (p->wrote) {
         store_tx_undo_to(p->store, mark);
     }
 }
 
 /* Runs the hook of an order that has just expired, then offers its seats to the waiting lists. */
-static void finish_expiry(struct policy *p, struct store *s, bool hooked, uint64_t now_ms,
+static void finish_expiry(struct policy *p, struct store *s, bool has_hook, uint64_t now_ms,
                           uint64_t index)
 {
     struct policy_answer out;
@@ -61,9 +61,9 @@ static void finish_expiry(struct policy *p, struct store *s, bool hooked, uint64
     engine_begin(p, s, NULL, NULL, now_ms, index, &out);
     const struct order *o = store_order(s, expiring_id(p));
     if (o != NULL) {
-        freed_note_order(p, o);
+        freed_record_order(p, o);
     }
-    if (hooked) {
+    if (has_hook) {
         call_expire_hook(p, &out);
     }
     waiting_serve(p);
@@ -73,8 +73,8 @@ static void finish_expiry(struct policy *p, struct store *s, bool hooked, uint64
 
 /* Continues an unfinished waiting list round in a new transaction. Returns the number of
  * transactions, 0 or 1. */
-static size_t serve_round(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
-                          policy_expire_cb *cb, void *arg)
+static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t now_ms,
+                                     uint64_t index, policy_transaction_cb *cb, void *arg)
 {
     struct policy_answer out;
     memset(&out, 0, sizeof(out));
@@ -83,7 +83,7 @@ static size_t serve_round(struct policy *p, struct store *s, uint64_t now_ms, ui
     }
     store_tx_begin(s);
     engine_begin(p, s, NULL, NULL, now_ms, index, &out);
-    waiting_go_on(p);
+    waiting_continue_round(p);
     engine_end(p);
     policy_answer_free(&out);
     if (store_tx_effects(s).len == 0) {
@@ -96,11 +96,11 @@ static size_t serve_round(struct policy *p, struct store *s, uint64_t now_ms, ui
 }
 
 size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index,
-                     size_t most, policy_expire_cb *cb, void *arg)
+                     size_t most, policy_transaction_cb *cb, void *arg)
 {
     struct policy_engine *engine = engine_of(p);
     size_t n = 0;
-    bool hooked = has_expire_hook(p), more = true;
+    bool has_hook = has_expire_hook(p), more = true;
     for (; n < most && more; n++) {
         const struct order *o = store_next_expiry(s);
         if (o == NULL || o->expires_ms > now_ms) {
@@ -117,9 +117,9 @@ size_t policy_expire(struct policy *p, struct store *s, uint64_t now_ms, uint64_
             store_tx_undo(s);
             break; /* Memory ran out, so the next event loop iteration retries. */
         }
-        finish_expiry(p, s, hooked, now_ms, index);
+        finish_expiry(p, s, has_hook, now_ms, index);
         more = cb(arg, POLICY_EXPIRE, store_tx_effects(s));
         store_tx_end(s);
     }
-    return n + serve_round(p, s, now_ms, index, cb, arg);
+    return n + continue_waiting_round(p, s, now_ms, index, cb, arg);
 }

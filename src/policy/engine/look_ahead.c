@@ -35,8 +35,9 @@ static void prefetch_notes(const struct policy *p, const struct store *s, size_t
     char texts[POLICY_LOOK_AHEAD][POLICY_NOTE_KEY_BYTES];
     struct span keys[POLICY_LOOK_AHEAD];
     size_t count = 0;
-    for (size_t i = first; p->active.version != 0 && i < p->drawn.count; i++, count++) {
-        keys[count] = policy_note_key(span_make(p->drawn.ids[i], ORDER_ID_BYTES), texts[count]);
+    for (size_t i = first; p->active.version != 0 && i < p->pregenerated.count; i++, count++) {
+        keys[count] =
+            policy_note_key(span_make(p->pregenerated.ids[i], ORDER_ID_BYTES), texts[count]);
     }
     store_prefetch_keys(s, keys, count);
 }
@@ -46,16 +47,16 @@ void policy_look_ahead(struct policy *p, const struct store *s, const struct cal
 {
     struct prefetch list;
     const struct event *ev = NULL;
-    size_t drawn = p->drawn.count;
+    size_t pregenerated = p->pregenerated.count;
     list.count = 0;
     for (size_t i = 0; i < count; i++) {
         add_values(s, calls[i], &ev, &list);
     }
-    while (p->drawn.count < count && p->drawn.count < POLICY_LOOK_AHEAD) {
-        char *id = p->drawn.ids[p->drawn.count++];
+    while (p->pregenerated.count < count && p->pregenerated.count < POLICY_LOOK_AHEAD) {
+        char *id = p->pregenerated.ids[p->pregenerated.count++];
         random_order_id(&p->random, id);
         store_prefetch_order(s, span_make(id, ORDER_ID_BYTES), &list);
     }
     prefetch_flush(&list);
-    prefetch_notes(p, s, drawn);
+    prefetch_notes(p, s, pregenerated);
 }

@@ -46,7 +46,7 @@ static bool push_message(lua_State *L)
 
 /* The Lua message handler for a load. It converts the error value to a string with a source
  * location. Rejection tables carry no location, and the stack is still intact only here. */
-static int add_place(lua_State *L)
+static int add_source_location(lua_State *L)
 {
     lua_settop(L, 1);
     if (lua_type(L, 1) == LUA_TSTRING) {
@@ -64,7 +64,7 @@ static int add_place(lua_State *L)
 }
 
 /* Records the outcome of a load. If it failed, the error value is on top of the stack. */
-static int keep_outcome(lua_State *L, int status, lua_KContext k)
+static int record_load_status(lua_State *L, int status, lua_KContext k)
 {
     (void)k;
     struct error *e = &engine_of(vm_of(L))->loading->error;
@@ -73,7 +73,7 @@ static int keep_outcome(lua_State *L, int status, lua_KContext k)
     }
     if (status == LUA_ERRMEM) {
         (void)error_set(e, ERR_BADARG, "%s: it ran out of memory while it was loaded",
-                        vm_place_of_memory(L));
+                        vm_out_of_memory_location(L));
         return 0;
     }
     bool text = lua_type(L, -1) == LUA_TSTRING;
@@ -83,12 +83,12 @@ static int keep_outcome(lua_State *L, int status, lua_KContext k)
 
 static int load_entry(lua_State *L)
 {
-    lua_pushcfunction(L, add_place);
+    lua_pushcfunction(L, add_source_location);
     lua_pushcfunction(L, read_bundle);
-    return keep_outcome(L, lua_pcallk(L, 0, 0, 1, 0, keep_outcome), 0);
+    return record_load_status(L, lua_pcallk(L, 0, 0, 1, 0, record_load_status), 0);
 }
 
-static void drop_defs(struct load_defs *defs, size_t first)
+static void free_defs_from(struct load_defs *defs, size_t first)
 {
     for (size_t i = first; i < defs->count; i++) {
         command_def_free(defs->def[i]);
@@ -104,7 +104,7 @@ static int replace_defs(struct registry *registry, struct load_defs *defs, struc
     for (size_t i = 0; i < defs->count; i++) {
         int rc = registry_add(registry, defs->def[i], e);
         if (rc != 0) {
-            drop_defs(defs, i);
+            free_defs_from(defs, i);
             return rc;
         }
     }
@@ -147,7 +147,7 @@ static int load_all(struct policy *p, struct loading *l, struct error *e)
             restore_defs(p, &l->defs);
         }
     }
-    drop_defs(&l->defs, 0);
+    free_defs_from(&l->defs, 0);
     if (rc != 0) {
         load_free(p, &l->active);
     }
@@ -157,7 +157,7 @@ static int load_all(struct policy *p, struct loading *l, struct error *e)
 
 /* Extra memory allowed during a load, so that a new bundle loads even if the old one has filled the
  * VM. */
-#define LOAD_ROOM_BYTES POLICY_LOADED_BYTES_MAX
+#define LOAD_EXTRA_BYTES POLICY_LOADED_BYTES_MAX
 
 int policy_load(struct policy *p, uint32_t version, struct span bundle, struct error *e)
 {
@@ -165,7 +165,7 @@ int policy_load(struct policy *p, uint32_t version, struct span bundle, struct e
     memset(&l, 0, sizeof(l));
     l.active.commands = LUA_NOREF;
     l.bundle = bundle;
-    p->sb.memory_max += LOAD_ROOM_BYTES;
+    p->sb.memory_max += LOAD_EXTRA_BYTES;
     int rc = load_all(p, &l, e);
     if (rc == 0) {
         struct loaded_policy old = p->active;
@@ -173,7 +173,7 @@ int policy_load(struct policy *p, uint32_t version, struct span bundle, struct e
         p->active.version = version;
         load_free(p, &old);
     }
-    p->sb.memory_max -= LOAD_ROOM_BYTES;
+    p->sb.memory_max -= LOAD_EXTRA_BYTES;
     return rc;
 }
 
@@ -200,9 +200,9 @@ bool policy_exhausted(struct policy *p)
 
 bool policy_failed(struct policy *p, struct error *e)
 {
-    struct error *untold = &engine_of(p)->untold;
-    *e = *untold;
-    error_clear(untold);
+    struct error *unreported_error = &engine_of(p)->unreported_error;
+    *e = *unreported_error;
+    error_clear(unreported_error);
     return e->code != 0;
 }
 
@@ -240,7 +240,7 @@ static int open_vm(lua_State *L)
 static int open_entry(lua_State *L)
 {
     lua_pushcfunction(L, open_vm);
-    return keep_outcome(L, lua_pcallk(L, 0, 0, 0, 0, keep_outcome), 0);
+    return record_load_status(L, lua_pcallk(L, 0, 0, 0, 0, record_load_status), 0);
 }
 
 /* Installs the libraries into the VM's open sandbox and loads the default policy. */
@@ -294,7 +294,7 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
     engine->budget = o->instructions_max != 0 ? o->instructions_max : POLICY_INSTRUCTIONS;
     engine->operator_ms_max = o->operator_ms_max;
     engine->co_ref = LUA_NOREF;
-    p->active.commands = engine->tried.commands = LUA_NOREF;
+    p->active.commands = engine->candidate.commands = LUA_NOREF;
     random_init(&p->random, o->seed);
     int rc = open_policy(p, o, e);
     if (rc != 0) {
@@ -308,7 +308,7 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
 void policy_reseed(struct policy *p, const uint64_t seed[2])
 {
     random_init(&p->random, seed);
-    p->drawn.count = 0;
+    p->pregenerated.count = 0;
 }
 
 void policy_when_busy(struct policy *p, void (*busy)(void *arg), void *arg)
@@ -325,7 +325,7 @@ void policy_free(struct policy *p)
     struct policy_engine *engine = engine_of(p);
     if (p->sb.L != NULL) {
         load_free(p, &p->active);
-        load_free(p, &engine->tried);
+        load_free(p, &engine->candidate);
         sandbox_close(&p->sb);
     }
     buf_free(&p->scratch);

@@ -24,7 +24,7 @@ static int make_coroutine(lua_State *L)
     return 0;
 }
 
-static int renew_coroutine(struct policy_engine *engine, struct error *e)
+static int replace_coroutine(struct policy_engine *engine, struct error *e)
 {
     lua_State *L = engine->vm.sb.L;
     engine->co = NULL;
@@ -41,11 +41,12 @@ static int renew_coroutine(struct policy_engine *engine, struct error *e)
  * cannot stall the node. Operators get more, because they upload entire seating charts. */
 static uint64_t cpu_ms_max(struct policy *p)
 {
-    bool operators = p->call != NULL && p->call->def->access > ACCESS_CLIENT;
-    return p->store != NULL && !operators ? POLICY_CPU_MS_MAX : engine_of(p)->operator_ms_max;
+    bool is_operator_command = p->call != NULL && p->call->def->access > ACCESS_CLIENT;
+    return p->store != NULL && !is_operator_command ? POLICY_CPU_MS_MAX
+                                                    : engine_of(p)->operator_ms_max;
 }
 
-static void say_over_budget(const struct sandbox *sb, uint64_t budget, struct error *e)
+static void set_budget_error(const struct sandbox *sb, uint64_t budget, struct error *e)
 {
     const char *where = sb->where[0] != 0 ? sb->where : "its start";
     if (sb->spent <= budget && sb->cpu_ms_max != 0) {
@@ -61,7 +62,7 @@ static void say_over_budget(const struct sandbox *sb, uint64_t budget, struct er
 int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);
-    if (engine->co == NULL && renew_coroutine(engine, e) != 0) {
+    if (engine->co == NULL && replace_coroutine(engine, e) != 0) {
         return e->code;
     }
     lua_State *co = engine->co;
@@ -78,12 +79,12 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
         return 0;
     }
     if (p->sb.over) {
-        say_over_budget(&p->sb, budget, e);
+        set_budget_error(&p->sb, budget, e);
     } else {
         const char *why = lua_type(co, -1) == LUA_TSTRING ? lua_tostring(co, -1) : "unknown error";
         (void)error_set(e, ERR_INTERNAL, "%s", why);
     }
-    (void)renew_coroutine(engine, NULL);
+    (void)replace_coroutine(engine, NULL);
     return ERR_INTERNAL;
 }
 
@@ -104,8 +105,8 @@ void engine_begin(struct policy *p, struct store *s, const struct call *call,
     p->read_only = false;
     p->dry_run = false;
     p->with_codes = false;
-    p->judging.depth = 0;
-    p->judging.hook_depth = 0;
+    p->rule_state.depth = 0;
+    p->rule_state.hook_depth = 0;
     p->freed.count = 0;
 }
 
@@ -115,12 +116,12 @@ void engine_end(struct policy *p)
     p->call = NULL;
     p->user = NULL;
     p->out = NULL;
-    engine_of(p)->again = NULL;
+    engine_of(p)->repeated_result = NULL;
 }
 
-/* The continuation of engine_answer(). If the function failed, it converts the error value on top
- * of the stack into the response. */
-static int take_outcome(lua_State *L, int status, lua_KContext k)
+/* The continuation of engine_catch_errors(). If the function failed, it converts the error value on
+ * top of the stack into the response. */
+static int handle_status(lua_State *L, int status, lua_KContext k)
 {
     (void)k;
     struct policy *p = vm_of(L);
@@ -133,10 +134,11 @@ static int take_outcome(lua_State *L, int status, lua_KContext k)
     if (status == LUA_ERRMEM) {
         out->code = error_set(&out->error, ERR_INTERNAL,
                               "ran out of memory%s%s: the policy may use %zu MiB",
-                              p->sb.full[0] != 0 ? " at " : "", p->sb.full, p->sb.memory_max >> 20);
+                              p->sb.high_memory_at[0] != 0 ? " at " : "", p->sb.high_memory_at,
+                              p->sb.memory_max >> 20);
         return 0;
     }
-    lua_pushcfunction(L, refusal_answer);
+    lua_pushcfunction(L, response_put_error);
     lua_insert(L, -2);
     if (lua_pcall(L, 1, 0, 0) != LUA_OK) {
         out->code = error_set(&out->error, ERR_INTERNAL, "an error that cannot be shown");
@@ -149,8 +151,8 @@ static int take_outcome(lua_State *L, int status, lua_KContext k)
     return 0;
 }
 
-int engine_answer(lua_State *L, lua_CFunction f)
+int engine_catch_errors(lua_State *L, lua_CFunction f)
 {
     lua_pushcfunction(L, f);
-    return take_outcome(L, lua_pcallk(L, 0, 0, 0, 0, take_outcome), 0);
+    return handle_status(L, lua_pcallk(L, 0, 0, 0, 0, handle_status), 0);
 }

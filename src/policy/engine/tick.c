@@ -9,12 +9,12 @@
 #include "policy/engine/engine.h"
 #include "policy/rules/rules.h"
 
-#define WAITS      "wait:"
+#define WAIT_PREFIX "wait:"
 /* Maximum number of waiting lists served per call, because client requests are delayed
  * meanwhile. */
-#define SERVED_MAX 8
+#define SERVED_MAX  8
 
-static int hook_of(const struct policy *p)
+static int tick_hook_ref(const struct policy *p)
 {
     return p->active.sets_count > 0 ? p->active.sets[0].hooks[HOOK_TICK] : LUA_NOREF;
 }
@@ -22,15 +22,15 @@ static int hook_of(const struct policy *p)
 static int run_tick_hook(lua_State *L)
 {
     struct policy *p = vm_of(L);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, hook_of(p));
+    lua_rawgeti(L, LUA_REGISTRYINDEX, tick_hook_ref(p));
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_call(L, 1, 0);
     return 0;
 }
 
-static int tick_entry(lua_State *L) { return engine_answer(L, run_tick_hook); }
+static int tick_entry(lua_State *L) { return engine_catch_errors(L, run_tick_hook); }
 
-static void call_hook(struct policy *p)
+static void call_tick_hook(struct policy *p)
 {
     struct policy_engine *engine = engine_of(p);
     struct error e;
@@ -38,31 +38,32 @@ static void call_hook(struct policy *p)
     size_t mark = store_tx_mark(p->store);
     int rc = engine_run(p, tick_entry, engine->budget, &e);
     if (rc != 0 || p->out->code != 0) {
-        engine->untold = rc != 0 ? e : p->out->error;
-        error_prefix(&engine->untold, "the hook `tick`");
+        engine->unreported_error = rc != 0 ? e : p->out->error;
+        error_prefix(&engine->unreported_error, "the hook `tick`");
         store_tx_undo_to(p->store, mark);
         p->freed.count = 0;
     }
 }
 
 /* The arguments of one policy_tick() call. */
-struct ticking {
+struct tick_args {
     struct store *store;
     uint64_t now_ms, index;
-    policy_expire_cb *cb;
+    policy_transaction_cb *cb;
     void *arg;
 };
 
 /* Runs one transaction: the `tick` hook if `ev` is NULL, otherwise that event's waiting list.
  * Returns whether there is time for another. */
-static bool run_alone(struct policy *p, const struct ticking *t, const struct event *ev)
+static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
+                                 const struct event *ev)
 {
     struct policy_answer out;
     memset(&out, 0, sizeof(out));
     store_tx_begin(t->store);
     engine_begin(p, t->store, NULL, NULL, t->now_ms, t->index, &out);
     if (ev == NULL) {
-        call_hook(p);
+        call_tick_hook(p);
     } else {
         p->freed.event[p->freed.count++] = ev->number;
     }
@@ -80,11 +81,11 @@ static bool run_alone(struct policy *p, const struct ticking *t, const struct ev
 
 /* ---- Events with a waiting list -------------------------------------------------------------- */
 
-static bool keep_key(void *arg, const struct kv *kv)
+static bool save_cursor(void *arg, const struct kv *kv)
 {
     struct policy_engine *engine = arg;
-    memcpy(engine->ticked, kv->key.data, kv->key.len);
-    engine->ticked_len = kv->key.len;
+    memcpy(engine->tick_cursor, kv->key.data, kv->key.len);
+    engine->tick_cursor_len = kv->key.len;
     return false;
 }
 
@@ -92,61 +93,62 @@ static bool keep_key(void *arg, const struct kv *kv)
  * Returns false if there are no more lists. */
 static bool next_list(struct policy_engine *engine, const struct store *s, struct span *event)
 {
-    const size_t skip = sizeof(WAITS) - 1;
+    const size_t skip = sizeof(WAIT_PREFIX) - 1;
     char last[KV_KEY_BYTES_MAX] = { 0 };
-    memcpy(last, engine->ticked, engine->ticked_len);
-    struct span after = span_make(last, engine->ticked_len);
-    engine->ticked_len = 0;
-    store_keys(s, span_of(WAITS), after, keep_key, engine);
-    if (engine->ticked_len == 0) {
+    memcpy(last, engine->tick_cursor, engine->tick_cursor_len);
+    struct span after = span_make(last, engine->tick_cursor_len);
+    engine->tick_cursor_len = 0;
+    store_keys(s, span_of(WAIT_PREFIX), after, save_cursor, engine);
+    if (engine->tick_cursor_len == 0) {
         return false;
     }
-    char *end = memchr(engine->ticked + skip, ':', engine->ticked_len - skip);
+    char *end = memchr(engine->tick_cursor + skip, ':', engine->tick_cursor_len - skip);
     *event = span_make(NULL, 0);
     if (end != NULL) {
-        *event = span_make(engine->ticked + skip, (size_t)(end - engine->ticked) - skip);
+        *event = span_make(engine->tick_cursor + skip, (size_t)(end - engine->tick_cursor) - skip);
         *end = ':' + 1; /* This sorts after every key with the list's prefix. */
-        engine->ticked_len = (size_t)(end - engine->ticked) + 1;
+        engine->tick_cursor_len = (size_t)(end - engine->tick_cursor) + 1;
     }
     return true;
 }
 
 /* Returns whether the event is open and may have places for its waiting list. An event with an
  * unfinished round is skipped, because policy_expire() serves it. */
-static bool has_room(const struct store *s, const struct event *ev)
+static bool may_serve_waiting(const struct store *s, const struct event *ev)
 {
-    char key[KV_KEY_BYTES_MAX] = WAITS ":";
+    char key[KV_KEY_BYTES_MAX] = WAIT_PREFIX ":";
     struct span round;
     if (ev == NULL || !ev->open || (ev->counts[SEAT_FREE] == 0 && chart_areas(ev->chart) == 0)) {
         return false;
     }
-    memcpy(key + sizeof(WAITS), ev->id.data, ev->id.len);
-    return !store_kv(s, span_make(key, sizeof(WAITS) + ev->id.len), &round);
+    memcpy(key + sizeof(WAIT_PREFIX), ev->id.data, ev->id.len);
+    return !store_kv(s, span_make(key, sizeof(WAIT_PREFIX) + ev->id.len), &round);
 }
 
 bool policy_tick(struct policy *p, struct store *s, uint64_t now_ms, uint64_t index, bool begin,
-                 policy_expire_cb *cb, void *arg)
+                 policy_transaction_cb *cb, void *arg)
 {
-    const struct ticking t = { s, now_ms, index, cb, arg };
+    const struct tick_args t = { s, now_ms, index, cb, arg };
     struct policy_engine *engine = engine_of(p);
     struct span id;
     bool more = true;
     int served = 0;
     if (begin) {
-        engine->ticked_len = 0;
-        more = hook_of(p) == LUA_NOREF || run_alone(p, &t, NULL);
+        engine->tick_cursor_len = 0;
+        more = tick_hook_ref(p) == LUA_NOREF || run_tick_transaction(p, &t, NULL);
     }
     while (more) {
         if (!next_list(engine, s, &id)) {
             return true;
         }
         const struct event *ev = store_event(s, id);
-        more = !has_room(s, ev) || (run_alone(p, &t, ev) && ++served < SERVED_MAX);
+        more =
+            !may_serve_waiting(s, ev) || (run_tick_transaction(p, &t, ev) && ++served < SERVED_MAX);
     }
     return false;
 }
 
-static bool note_any(void *arg, const struct kv *kv)
+static bool set_found(void *arg, const struct kv *kv)
 {
     (void)kv;
     *(bool *)arg = true;
@@ -155,9 +157,9 @@ static bool note_any(void *arg, const struct kv *kv)
 
 bool policy_wants_tick(const struct policy *p, const struct store *s)
 {
-    bool any = hook_of(p) != LUA_NOREF;
+    bool any = tick_hook_ref(p) != LUA_NOREF;
     if (!any) {
-        store_keys(s, span_of(WAITS), span_make(NULL, 0), note_any, &any);
+        store_keys(s, span_of(WAIT_PREFIX), span_make(NULL, 0), set_found, &any);
     }
     return any;
 }

@@ -24,29 +24,29 @@
 #include "policy/tx/tx.h"
 
 /* The key "wait::EVENT" stores the position of a round that spans several transactions. */
-#define ROUNDS "wait::"
+#define ROUND_PREFIX "wait::"
 
-static bool note_any(void *arg, const struct kv *kv)
+static bool set_found(void *arg, const struct kv *kv)
 {
     (void)kv;
     *(bool *)arg = true;
     return false;
 }
 
-static bool anybody_waits(const struct policy *p, const struct event *ev)
+static bool has_waiting_list(const struct policy *p, const struct event *ev)
 {
     char prefix[ID_BYTES_MAX + 8];
     bool any = false;
     int n = snprintf(prefix, sizeof(prefix), "wait:%.*s:", (int)ev->id.len, ev->id.data);
-    store_keys(p->store, span_make(prefix, (size_t)n), span_make(NULL, 0), note_any, &any);
+    store_keys(p->store, span_make(prefix, (size_t)n), span_make(NULL, 0), set_found, &any);
     return any;
 }
 
 /* Returns whether the event is open and has a waiting list. `ev` is NULL if the event was
  * removed. */
-static bool to_serve(const struct policy *p, const struct event *ev)
+static bool should_serve(const struct policy *p, const struct event *ev)
 {
-    return ev != NULL && ev->open && anybody_waits(p, ev);
+    return ev != NULL && ev->open && has_waiting_list(p, ev);
 }
 
 /* Calls serve(tx, event) for each event at which seats have been released. Events that are added
@@ -57,7 +57,7 @@ static int serve_entry(lua_State *L)
     uint32_t count = p->freed.count;
     for (uint32_t i = 0; i < count; i++) {
         const struct event *ev = store_event_number(p->store, p->freed.event[i]);
-        if (to_serve(p, ev)) {
+        if (should_serve(p, ev)) {
             lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(p)->serve);
             lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
             object_push_event(L, ev);
@@ -67,18 +67,18 @@ static int serve_entry(lua_State *L)
     return 0;
 }
 
-static void keep_error(struct policy *p, const struct error *e)
+static void save_error(struct policy *p, const struct error *e)
 {
-    struct error *untold = &engine_of(p)->untold;
-    *untold = *e;
-    error_prefix(untold, "serving a waiting list");
+    struct error *unreported_error = &engine_of(p)->unreported_error;
+    *unreported_error = *e;
+    error_prefix(unreported_error, "serving a waiting list");
 }
 
 void waiting_serve(struct policy *p)
 {
     bool any = false;
     for (uint32_t i = 0; i < p->freed.count && !any; i++) {
-        any = to_serve(p, store_event_number(p->store, p->freed.event[i]));
+        any = should_serve(p, store_event_number(p->store, p->freed.event[i]));
     }
     if (!any) {
         return;
@@ -87,11 +87,11 @@ void waiting_serve(struct policy *p)
     error_clear(&e);
     p->call = NULL; /* The request's codes and user must not apply to the waiting customers. */
     p->user = NULL;
-    tx_forget_user(p);
+    tx_invalidate_user(p);
     size_t mark = store_tx_mark(p->store);
     if (engine_run(p, serve_entry, engine_of(p)->budget, &e) != 0) {
         store_tx_undo_to(p->store, mark); /* W2 */
-        keep_error(p, &e);
+        save_error(p, &e);
     }
 }
 
@@ -100,11 +100,11 @@ void waiting_serve(struct policy *p)
 bool policy_waiting_due(const struct store *s)
 {
     bool any = false;
-    store_keys(s, span_of(ROUNDS), span_make(NULL, 0), note_any, &any);
+    store_keys(s, span_of(ROUND_PREFIX), span_make(NULL, 0), set_found, &any);
     return any;
 }
 
-static bool keep_round(void *arg, const struct kv *kv)
+static bool save_round_key(void *arg, const struct kv *kv)
 {
     struct policy_engine *engine = arg;
     memcpy(engine->round, kv->key.data, kv->key.len);
@@ -121,9 +121,9 @@ bool waiting_find_round(struct policy *p, const struct store *s)
     struct span after = span_make(last, engine->round_len);
     memcpy(last, engine->round, engine->round_len);
     engine->round_len = 0;
-    store_keys(s, span_of(ROUNDS), after, keep_round, engine);
+    store_keys(s, span_of(ROUND_PREFIX), after, save_round_key, engine);
     if (engine->round_len == 0 && after.len > 0) {
-        store_keys(s, span_of(ROUNDS), span_make(NULL, 0), keep_round, engine);
+        store_keys(s, span_of(ROUND_PREFIX), span_make(NULL, 0), save_round_key, engine);
     }
     return engine->round_len > 0;
 }
@@ -135,12 +135,12 @@ static struct span round_key(struct policy *p)
 
 static const struct event *round_event(struct policy *p)
 {
-    const size_t skip = sizeof(ROUNDS) - 1;
+    const size_t skip = sizeof(ROUND_PREFIX) - 1;
     struct span key = round_key(p);
     return store_event(p->store, span_make(key.data + skip, key.len - skip));
 }
 
-static int go_on_entry(lua_State *L)
+static int continue_round_entry(lua_State *L)
 {
     struct policy *p = vm_of(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(p)->serve);
@@ -151,19 +151,19 @@ static int go_on_entry(lua_State *L)
     return 0;
 }
 
-void waiting_go_on(struct policy *p)
+void waiting_continue_round(struct policy *p)
 {
     struct error e;
     error_clear(&e);
     const struct event *ev = round_event(p);
     size_t mark = store_tx_mark(p->store);
     bool open = ev != NULL && ev->open;
-    if (open && engine_run(p, go_on_entry, engine_of(p)->budget, &e) == 0 &&
+    if (open && engine_run(p, continue_round_entry, engine_of(p)->budget, &e) == 0 &&
         store_tx_effects(p->store).len > 0) {
         return;
     }
     if (e.code != 0) {
-        keep_error(p, &e);
+        save_error(p, &e);
     }
     /* Drop the round (W3). If the event reopens, it starts a new one. */
     store_tx_undo_to(p->store, mark);

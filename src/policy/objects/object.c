@@ -52,7 +52,7 @@ static void push_cache(lua_State *L)
 }
 
 /* Pushes this call's unique object for (kind, event, number), creating it if necessary. [-0, +1] */
-static void push_named(lua_State *L, enum object_kind kind, uint32_t event, uint32_t number)
+static void push_interned(lua_State *L, enum object_kind kind, uint32_t event, uint32_t number)
 {
     struct policy *p = vm_of(L);
     lua_Integer key =
@@ -77,22 +77,22 @@ static void push_named(lua_State *L, enum object_kind kind, uint32_t event, uint
 
 void object_push_event(lua_State *L, const struct event *ev)
 {
-    push_named(L, OBJECT_EVENT, ev->number, 0);
+    push_interned(L, OBJECT_EVENT, ev->number, 0);
 }
 
 void object_push_row(lua_State *L, uint32_t event, uint32_t row)
 {
-    push_named(L, OBJECT_ROW, event, row);
+    push_interned(L, OBJECT_ROW, event, row);
 }
 
 void object_push_seat(lua_State *L, uint32_t event, uint32_t seat)
 {
-    push_named(L, OBJECT_SEAT, event, seat);
+    push_interned(L, OBJECT_SEAT, event, seat);
 }
 
 void object_push_area(lua_State *L, uint32_t event, uint32_t area)
 {
-    push_named(L, OBJECT_AREA, event, area);
+    push_interned(L, OBJECT_AREA, event, area);
 }
 
 void object_push_place(lua_State *L, const struct place *place, struct span type, struct span data)
@@ -133,7 +133,10 @@ void object_push_json(lua_State *L, const struct buf *text)
     lua_setiuservalue(L, -2, 1);
 }
 
-void object_push_nameless(lua_State *L, enum object_kind kind) { (void)push_object(L, kind, 0, 0); }
+void object_push_singleton(lua_State *L, enum object_kind kind)
+{
+    (void)push_object(L, kind, 0, 0);
+}
 
 /* ---- Checking arguments ---------------------------------------------------------------------- */
 
@@ -173,7 +176,7 @@ const struct event *vm_event(lua_State *L, uint32_t number)
 {
     const struct event *ev = store_event_number(vm_store(L), number);
     if (ev == NULL) {
-        vm_refusef(L, ERR_NOTFOUND, "the event has been removed");
+        vm_rejectf(L, ERR_NOTFOUND, "the event has been removed");
     }
     return ev;
 }
@@ -189,7 +192,7 @@ const struct event *vm_check_event(lua_State *L, int index)
         struct span id = vm_to_span(L, index);
         const struct event *ev = store_event(vm_store(L), id);
         if (ev == NULL) {
-            vm_refusef(L, ERR_NOTFOUND, "there is no event '%.*s'", (int)id.len, id.data);
+            vm_rejectf(L, ERR_NOTFOUND, "there is no event '%.*s'", (int)id.len, id.data);
         }
         return ev;
     }
@@ -200,7 +203,7 @@ const struct order *vm_order(lua_State *L, struct span id)
 {
     const struct order *order = store_order(vm_store(L), id);
     if (order == NULL) {
-        vm_refusef(L, ERR_NOTFOUND, "there is no such order");
+        vm_rejectf(L, ERR_NOTFOUND, "there is no such order");
     }
     return order;
 }

@@ -62,6 +62,6 @@ bool object_place(lua_State *L, int index, uint32_t *event, uint32_t *number);
 bool object_seat(lua_State *L, int index, uint32_t *event, uint32_t *seat);
 
 /* Pushes an object that identifies nothing in the store, such as `tx`. [-0, +1] */
-void object_push_nameless(lua_State *L, enum object_kind kind);
+void object_push_singleton(lua_State *L, enum object_kind kind);
 
 #endif

@@ -45,13 +45,13 @@ static int by_size(const void *a, const void *b)
 /* Returns an array with each table's position in the result of event:tables (from 1, smallest
  * first), or 0 if it is filtered out. Sets `*found` to the number of matching tables. The memory is
  * userdata, so an error cannot leak it. [-0, +2] */
-static uint32_t *place_tables(lua_State *L, const struct event *ev, bool free_only, lua_Integer min,
-                              int *found)
+static uint32_t *rank_tables(lua_State *L, const struct event *ev, bool free_only, lua_Integer min,
+                             int *found)
 {
     uint32_t tables = chart_tables(ev->chart), seats = chart_seats(ev->chart);
     sandbox_charge(L, tables + seats / 4 + 1);
     struct table_use *uses = lua_newuserdatauv(L, (tables + 1) * sizeof *uses, 0);
-    uint32_t *places = lua_newuserdatauv(L, (tables + 1) * sizeof *places, 0);
+    uint32_t *ranks = lua_newuserdatauv(L, (tables + 1) * sizeof *ranks, 0);
     for (uint32_t t = 0; t < tables; t++) {
         uses[t] = (struct table_use){ .table = t };
     }
@@ -67,9 +67,9 @@ static uint32_t *place_tables(lua_State *L, const struct event *ev, bool free_on
     *found = 0;
     for (uint32_t t = 0; t < tables; t++) {
         bool wanted = uses[t].seats > 0 && uses[t].seats >= min && !(free_only && uses[t].taken);
-        places[uses[t].table] = wanted ? (uint32_t)++ * found : 0;
+        ranks[uses[t].table] = wanted ? (uint32_t)++ * found : 0;
     }
-    return places;
+    return ranks;
 }
 
 /* event:tables{free=, min=} returns the seats of each table, smallest table first. `free` selects
@@ -93,7 +93,7 @@ int event_tables(lua_State *L)
         }
     }
     int found;
-    const uint32_t *places = place_tables(L, ev, free_only, min, &found);
+    const uint32_t *ranks = rank_tables(L, ev, free_only, min, &found);
     lua_createtable(L, found, 0);
     for (int i = 1; i <= found; i++) {
         lua_newtable(L);
@@ -102,8 +102,8 @@ int event_tables(lua_State *L)
     for (uint32_t i = 0; i < chart_seats(ev->chart); i++) {
         struct chart_seat seat;
         chart_seat(ev->chart, i, &seat);
-        if (seat.table >= 0 && places[seat.table] > 0) {
-            lua_rawgeti(L, -1, places[seat.table]);
+        if (seat.table >= 0 && ranks[seat.table] > 0) {
+            lua_rawgeti(L, -1, ranks[seat.table]);
             object_push_seat(L, ev->number, i);
             lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
             lua_pop(L, 1);

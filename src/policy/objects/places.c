@@ -11,7 +11,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-#define SHOWN(s) (int)((s).len < 64 ? (s).len : 64), (s).data != NULL ? (s).data : ""
+#define TRUNCATED_ARG(s) (int)((s).len < 64 ? (s).len : 64), (s).data != NULL ? (s).data : ""
 
 struct span place_label(const struct event *ev, uint32_t number)
 {
@@ -27,32 +27,34 @@ uint32_t place_category(const struct event *ev, uint32_t number)
 
 /* ---- Looking up labels ---------------------------------------------------------- */
 
-static int refuse_label(lua_State *L, const struct event *ev, struct span label)
+static int reject_unknown_label(lua_State *L, const struct event *ev, struct span label)
 {
     struct error e;
     error_clear(&e);
-    (void)error_set(&e, ERR_NOTFOUND, "event %.*s has no seat '%.*s'", SHOWN(ev->id), SHOWN(label));
+    (void)error_set(&e, ERR_NOTFOUND, "event %.*s has no seat '%.*s'", TRUNCATED_ARG(ev->id),
+                    TRUNCATED_ARG(label));
     struct span near = chart_nearest(ev->chart, label);
     if (near.len > 0) {
-        error_hint(&e, "did you mean %.*s?", SHOWN(near));
+        error_hint(&e, "did you mean %.*s?", TRUNCATED_ARG(near));
     }
-    return vm_refuse_seat(L, &e, label);
+    return vm_reject_seat(L, &e, label);
 }
 
-int vm_refuse_category(lua_State *L, const struct event *ev, struct span name)
+int vm_reject_category(lua_State *L, const struct event *ev, struct span name)
 {
     struct error e;
     char list[ERROR_HINT_BYTES / 2] = "";
     size_t n = 0;
     for (uint32_t i = 0; i < chart_categories(ev->chart) && n < sizeof list; i++) {
         struct span one = chart_category_name(ev->chart, i);
-        n += (size_t)snprintf(list + n, sizeof list - n, "%s%.*s", i > 0 ? ", " : "", SHOWN(one));
+        n += (size_t)snprintf(list + n, sizeof list - n, "%s%.*s", i > 0 ? ", " : "",
+                              TRUNCATED_ARG(one));
     }
     error_clear(&e);
-    (void)error_set(&e, ERR_NOTFOUND, "event %.*s has no category '%.*s'", SHOWN(ev->id),
-                    SHOWN(name));
+    (void)error_set(&e, ERR_NOTFOUND, "event %.*s has no category '%.*s'", TRUNCATED_ARG(ev->id),
+                    TRUNCATED_ARG(name));
     error_hint(&e, "it has %s", list);
-    return vm_refuse(L, &e);
+    return vm_reject(L, &e);
 }
 
 /* Returns the number of the seat or area (PLACE_AREA | area) with this label, or -1 if there is
@@ -84,9 +86,9 @@ static const struct event *find_in_order(lua_State *L, const struct order *o, st
             continue;
         }
         if (found != NULL && found != ev) {
-            vm_refusef(L, ERR_BADARG,
-                       "the order has seats '%.*s' of several events: say EVENT:%.*s", SHOWN(label),
-                       SHOWN(label));
+            vm_rejectf(L, ERR_BADARG,
+                       "the order has seats '%.*s' of several events: say EVENT:%.*s",
+                       TRUNCATED_ARG(label), TRUNCATED_ARG(label));
         }
         found = ev;
         *number = (uint32_t)n;
@@ -118,17 +120,18 @@ static const struct event *find_place(lua_State *L, struct span label, const str
         ev = only_event(L, o);
     }
     if (ev == NULL && script) {
-        vm_misuse(L, "seat '%.*s': of which event? Give event = ..., or the seat as an object",
-                  SHOWN(label));
+        vm_script_error(L,
+                        "seat '%.*s': of which event? Give event = ..., or the seat as an object",
+                        TRUNCATED_ARG(label));
     }
     if (ev == NULL) {
-        vm_refusef(L, ERR_BADARG, "seat '%.*s': of which event? Say EVENT:%.*s", SHOWN(label),
-                   SHOWN(label));
+        vm_rejectf(L, ERR_BADARG, "seat '%.*s': of which event? Say EVENT:%.*s",
+                   TRUNCATED_ARG(label), TRUNCATED_ARG(label));
         return NULL;
     }
     int64_t n = find_number(ev, label);
     if (n < 0) {
-        refuse_label(L, ev, label);
+        reject_unknown_label(L, ev, label);
     }
     *number = (uint32_t)n;
     return ev;
@@ -140,10 +143,10 @@ static void append_place(lua_State *L, struct place_list *list, const struct pla
                          struct span type, struct span data)
 {
     if (list->n >= ORDER_SEATS_MAX) {
-        vm_refusef(L, ERR_TOOBIG, "at most %d places at once", ORDER_SEATS_MAX);
+        vm_rejectf(L, ERR_TOOBIG, "at most %d places at once", ORDER_SEATS_MAX);
     }
     uint64_t at = (uint64_t)p->event << 32 | p->number;
-    list->rising = list->n == 0 || (list->rising && at > list->last);
+    list->ascending = list->n == 0 || (list->ascending && at > list->last);
     list->last = at;
     object_push_place(L, p, type, data);
     lua_rawseti(L, list->index, (lua_Integer)++list->n);
@@ -154,12 +157,12 @@ static void append_range(lua_State *L, struct place_list *list, const struct eve
 {
     int64_t last = chart_find(ev->chart, w->to);
     if (last < 0) {
-        refuse_label(L, ev, w->to);
+        reject_unknown_label(L, ev, w->to);
     }
     if ((first & PLACE_AREA) ||
         chart_seat_row(ev->chart, first) != chart_seat_row(ev->chart, (uint32_t)last)) {
-        vm_refusef(L, ERR_BADARG, "%.*s..%.*s: a range stays within one row", SHOWN(w->label),
-                   SHOWN(w->to));
+        vm_rejectf(L, ERR_BADARG, "%.*s..%.*s: a range stays within one row",
+                   TRUNCATED_ARG(w->label), TRUNCATED_ARG(w->to));
     }
     uint32_t low = first < (uint32_t)last ? first : (uint32_t)last;
     uint32_t high = first < (uint32_t)last ? (uint32_t)last : first;
@@ -169,14 +172,14 @@ static void append_range(lua_State *L, struct place_list *list, const struct eve
     }
 }
 
-static void append_word(lua_State *L, struct place_list *list, const struct seat_word *w,
-                        const struct event *ev, const struct order *o)
+static void append_seat_argument(lua_State *L, struct place_list *list, const struct seat_word *w,
+                                 const struct event *ev, const struct order *o)
 {
     uint32_t number = 0;
     if (w->event.len > 0) {
         ev = store_event(vm_store(L), w->event);
         if (ev == NULL) {
-            vm_refusef(L, ERR_NOTFOUND, "there is no event '%.*s'", SHOWN(w->event));
+            vm_rejectf(L, ERR_NOTFOUND, "there is no event '%.*s'", TRUNCATED_ARG(w->event));
         }
     }
     ev = find_place(L, w->label, ev, o, list->script, &number);
@@ -185,7 +188,8 @@ static void append_word(lua_State *L, struct place_list *list, const struct seat
         return;
     }
     if (w->count > 1 && !(number & PLACE_AREA)) {
-        vm_refusef(L, ERR_BADARG, "'%.*s' is a seat: a count is for areas", SHOWN(w->label));
+        vm_rejectf(L, ERR_BADARG, "'%.*s' is a seat: a count is for areas",
+                   TRUNCATED_ARG(w->label));
     }
     struct place p = { ev->number, number, w->count > 0 ? w->count : 1, 0, 0 };
     append_place(L, list, &p, w->type, w->data);
@@ -207,9 +211,9 @@ void places_resolve(lua_State *L, struct place_list *list, struct span word, boo
     error_clear(&e);
     buf_clear(&p->scratch);
     if (seat_word_parse(word, &p->scratch, &w, &e) != 0) {
-        vm_refuse(L, &e);
+        vm_reject(L, &e);
     }
-    append_word(L, list, &w, ev, o);
+    append_seat_argument(L, list, &w, ev, o);
 }
 
 /* ---- From Lua values to places --------------------------------------------------------------- */
@@ -231,41 +235,41 @@ struct places *places_new(lua_State *L, uint32_t count)
     return places_init(p, count, place, (struct span *)(place + count));
 }
 
-/* Creates the table at index `texts` on first use. It keeps the strings that the places point to
+/* Creates the table at index `anchors` on first use. It keeps the strings that the places point to
  * alive, because a rule could remove their objects from the script's list. */
-static void need_texts(lua_State *L, int texts)
+static void ensure_anchor_table(lua_State *L, int anchors)
 {
-    if (lua_isnil(L, texts)) {
+    if (lua_isnil(L, anchors)) {
         lua_newtable(L);
-        lua_replace(L, texts);
+        lua_replace(L, anchors);
     }
 }
 
 /* Pops a string and makes it the ticket type of place `i`. [-1, +0] */
-static void keep_type(lua_State *L, struct places *out, uint32_t i, int texts)
+static void set_place_type(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
-    need_texts(L, texts);
+    ensure_anchor_table(L, anchors);
     out->typed = true;
     out->type[i] = vm_to_span(L, -1);
-    lua_rawseti(L, texts, (lua_Integer)i + 1);
+    lua_rawseti(L, anchors, (lua_Integer)i + 1);
 }
 
 /* Pops a string and makes it the data of place `i`. The array is allocated on first use, because
  * few places have data. [-1, +0] */
-static void keep_data(lua_State *L, struct places *out, uint32_t i, int texts)
+static void set_place_data(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
-    need_texts(L, texts);
+    ensure_anchor_table(L, anchors);
     if (out->data == NULL) {
         out->data = lua_newuserdatauv(L, out->count * sizeof(*out->data), 0);
         memset(out->data, 0, out->count * sizeof(*out->data));
-        lua_rawseti(L, texts, 0);
+        lua_rawseti(L, anchors, 0);
     }
     out->data[i] = vm_to_span(L, -1);
-    lua_rawseti(L, texts, -(lua_Integer)i - 1);
+    lua_rawseti(L, anchors, -(lua_Integer)i - 1);
 }
 
 /* Fills place `i` from the seat, area or place object on top of the stack. */
-static void place_of_object(lua_State *L, struct places *out, uint32_t i, int texts)
+static void place_of_object(lua_State *L, struct places *out, uint32_t i, int anchors)
 {
     const struct object *o = lua_touserdata(L, -1);
     if (o == NULL ||
@@ -285,16 +289,16 @@ static void place_of_object(lua_State *L, struct places *out, uint32_t i, int te
     int top = lua_gettop(L);
     int type = lua_getiuservalue(L, top, 1);
     if (type == LUA_TSTRING) {
-        keep_type(L, out, i, texts);
+        set_place_type(L, out, i, anchors);
     }
     if (type != LUA_TNONE && lua_getiuservalue(L, top, 2) == LUA_TSTRING) {
-        keep_data(L, out, i, texts);
+        set_place_data(L, out, i, anchors);
     }
     lua_settop(L, top);
 }
 
 /* Encodes the value on top of the stack as JSON and pushes the string. [-0, +1] */
-static struct span data_text(lua_State *L)
+static struct span push_json_text(lua_State *L)
 {
     struct policy *p = vm_of(L);
     buf_clear(&p->scratch);
@@ -316,7 +320,7 @@ static void place_of_table(lua_State *L, const struct event *ev)
         ev = vm_check_event(L, -1);
     }
     if (lua_getfield(L, table, "data") != LUA_TNIL) {
-        data = data_text(L);
+        data = push_json_text(L);
     }
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, table, names, "a seat")) >= 0; lua_pop(L, 1)) {
@@ -339,7 +343,7 @@ static void place_of_table(lua_State *L, const struct event *ev)
         } else if (i == 4) {
             lua_Integer n = vm_check_integer(L, -1, "count");
             if (n < 1 || n > ORDER_SEATS_MAX) {
-                vm_refusef(L, ERR_BADARG, "a count is from 1 to %d", ORDER_SEATS_MAX);
+                vm_rejectf(L, ERR_BADARG, "a count is from 1 to %d", ORDER_SEATS_MAX);
             }
             p.count = (uint32_t)n;
         }
@@ -356,7 +360,7 @@ static void place_of_table(lua_State *L, const struct event *ev)
 }
 
 /* Replaces the list at `index`, which may contain labels and tables, with a list of objects. */
-static void resolve_words(lua_State *L, int index, const struct event *ev)
+static void resolve_to_objects(lua_State *L, int index, const struct event *ev)
 {
     lua_newtable(L);
     struct place_list list = { .index = lua_gettop(L), .script = true };
@@ -372,14 +376,14 @@ static void resolve_words(lua_State *L, int index, const struct event *ev)
             place_of_table(L, ev);
         }
         if (++list.n > ORDER_SEATS_MAX) {
-            vm_refusef(L, ERR_TOOBIG, "at most %d places at once", ORDER_SEATS_MAX);
+            vm_rejectf(L, ERR_TOOBIG, "at most %d places at once", ORDER_SEATS_MAX);
         }
         lua_rawseti(L, list.index, list.n);
     }
     lua_replace(L, index);
 }
 
-static bool holds_objects(lua_State *L, int index, lua_Integer n)
+static bool contains_only_objects(lua_State *L, int index, lua_Integer n)
 {
     bool objects = true;
     for (lua_Integer i = 1; i <= n && objects; i++) {
@@ -395,7 +399,7 @@ struct places *places_read(lua_State *L, int index, const struct event *ev)
 }
 
 struct places *places_read_into(lua_State *L, int index, const struct event *ev,
-                                struct places_room *room)
+                                struct places_storage *storage)
 {
     index = lua_absindex(L, index);
     int type = lua_type(L, index);
@@ -408,24 +412,25 @@ struct places *places_read_into(lua_State *L, int index, const struct event *ev,
         luaL_error(L, "seats must be a list, not %s", luaL_typename(L, index));
     }
     lua_Integer n = (lua_Integer)lua_rawlen(L, index);
-    if (!holds_objects(L, index, n)) {
-        resolve_words(L, index, ev);
+    if (!contains_only_objects(L, index, n)) {
+        resolve_to_objects(L, index, ev);
         n = (lua_Integer)lua_rawlen(L, index);
     }
     if (n == 0) {
-        vm_refusef(L, ERR_BADARG, "no seats are given");
+        vm_rejectf(L, ERR_BADARG, "no seats are given");
     }
     if (n > ORDER_SEATS_MAX) {
-        vm_refusef(L, ERR_TOOBIG, "at most %d places at once", ORDER_SEATS_MAX);
+        vm_rejectf(L, ERR_TOOBIG, "at most %d places at once", ORDER_SEATS_MAX);
     }
-    bool own = room == NULL || n > PLACES_FEW;
-    struct places *p = own ? places_new(L, (uint32_t)n)
-                           : places_init(&room->places, (uint32_t)n, room->place, room->type);
+    bool own = storage == NULL || n > PLACES_INLINE_MAX;
+    struct places *p =
+        own ? places_new(L, (uint32_t)n)
+            : places_init(&storage->places, (uint32_t)n, storage->place, storage->type);
     lua_pushnil(L);
-    int texts = lua_gettop(L);
+    int anchors = lua_gettop(L);
     for (uint32_t i = 0; i < (uint32_t)n; i++) {
         lua_rawgeti(L, index, (lua_Integer)i + 1);
-        place_of_object(L, p, i, texts);
+        place_of_object(L, p, i, anchors);
         lua_pop(L, 1);
     }
     if (own) {
@@ -488,8 +493,8 @@ static bool same_type(const struct places *a, uint32_t i, const struct places *b
 
 /* Subtracts the matching places of `other` from place `i` of `out`. left[k] is the count of other's
  * place k that is still unmatched. If `typed`, the ticket types must match too. */
-static void set_off(struct places *out, uint32_t i, const struct places *other, uint32_t *left,
-                    bool typed)
+static void subtract_matches(struct places *out, uint32_t i, const struct places *other,
+                             uint32_t *left, bool typed)
 {
     struct place *p = &out->place[i];
     for (uint32_t k = 0; k < other->count && p->count > 0; k++) {
@@ -534,7 +539,7 @@ struct places *places_minus(lua_State *L, const struct places *all, const struct
     }
     for (int typed = 1; typed >= 0; typed--) {
         for (uint32_t i = 0; i < out->count; i++) {
-            set_off(out, i, other, left, typed != 0);
+            subtract_matches(out, i, other, left, typed != 0);
         }
     }
     lua_pop(L, 1);

@@ -26,17 +26,17 @@ struct places *places_new(lua_State *L, uint32_t count);
 /* Reads the argument at `index`, which is one seat or a list of seats. Labels are looked up in
  * `ev`, which may be NULL. [-0, +1] */
 struct places *places_read(lua_State *L, int index, const struct event *ev);
-/* places_read_into() is like places_read(), but stores up to PLACES_FEW places in the caller's
- * struct, which saves an allocation per booking. The result must not outlive that struct. [-0,
- * +1] */
-#define PLACES_FEW 8
-struct places_room {
+/* places_read_into() is like places_read(), but stores up to PLACES_INLINE_MAX places in the
+ * caller's struct, which saves an allocation per booking. The result must not outlive that struct.
+ * [-0, +1] */
+#define PLACES_INLINE_MAX 8
+struct places_storage {
     struct places places;
-    struct place place[PLACES_FEW];
-    struct span type[PLACES_FEW];
+    struct place place[PLACES_INLINE_MAX];
+    struct span type[PLACES_INLINE_MAX];
 };
 struct places *places_read_into(lua_State *L, int index, const struct event *ev,
-                                struct places_room *room);
+                                struct places_storage *storage);
 /* Returns a copy of the order's places. [-0, +1] */
 struct places *places_of_order(lua_State *L, const struct order *o);
 /* Returns the places in `all` that are not in `other`. The result borrows its ticket types from
@@ -51,9 +51,9 @@ void places_push_order(lua_State *L, const struct order *o);
 struct place_list {
     int index; /* Stack index of the list. */
     uint32_t n;
-    bool rising;   /* The places are in strictly ascending order, so there are no duplicates. */
-    uint64_t last; /* The event and number of the last place, as one sort key. */
-    bool script;   /* The labels came from a script, so a missing event is a script error. */
+    bool ascending; /* The places are in strictly ascending order, so there are no duplicates. */
+    uint64_t last;  /* The event and number of the last place, as one sort key. */
+    bool script;    /* The labels came from a script, so a missing event is a script error. */
 };
 /* Appends the places that the seat argument `word` denotes. It is looked up in `ev` or, if that is
  * NULL, in the order `o`. `plain` means that it is a bare label, which needs no parsing. [-0,
@@ -67,7 +67,7 @@ struct span place_label(const struct event *ev, uint32_t number);
 uint32_t place_category(const struct event *ev, uint32_t number);
 /* Raises NOTFOUND for an unknown category, with a hint that lists the event's categories. Never
  * returns. */
-int vm_refuse_category(lua_State *L, const struct event *ev, struct span name)
+int vm_reject_category(lua_State *L, const struct event *ev, struct span name)
     __attribute__((cold));
 
 /* ---- A command's `req` table (request_table.c) ----------------------------------------------- */

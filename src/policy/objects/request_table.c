@@ -14,9 +14,9 @@ struct context {
     const struct order *order;
 };
 
-static int refuse_missing(lua_State *L, const char *what, struct span id)
+static int reject_missing(lua_State *L, const char *what, struct span id)
 {
-    return vm_refusef(L, ERR_NOTFOUND, "there is no %s '%.*s'", what,
+    return vm_rejectf(L, ERR_NOTFOUND, "there is no %s '%.*s'", what,
                       (int)(id.len < 128 ? id.len : 128), id.data);
 }
 
@@ -36,7 +36,7 @@ static void check_category(lua_State *L, struct span name, const struct context 
         found = has_category(ev, name);
     }
     if (ev != NULL && !found) {
-        vm_refuse_category(L, ev, name);
+        vm_reject_category(L, ev, name);
     }
 }
 
@@ -53,7 +53,7 @@ static void push_value(lua_State *L, const struct call_value *v, struct context 
     case ARG_EVENT: {
         const struct event *ev = store_event(s, v->text);
         if (ev == NULL) {
-            refuse_missing(L, "event", v->text);
+            reject_missing(L, "event", v->text);
             return;
         }
         c->ev = ev;
@@ -64,7 +64,7 @@ static void push_value(lua_State *L, const struct call_value *v, struct context 
     case ARG_ORDER: {
         const struct order *o = store_order(s, v->text);
         if (o == NULL) {
-            refuse_missing(L, "order", v->text);
+            reject_missing(L, "order", v->text);
             return;
         }
         c->ev = NULL;
@@ -78,7 +78,7 @@ static void push_value(lua_State *L, const struct call_value *v, struct context 
         break;
     case ARG_CHART:
         if (store_chart(s, v->text) == NULL) {
-            refuse_missing(L, "chart", v->text);
+            reject_missing(L, "chart", v->text);
         }
         vm_push_span(L, v->text);
         break;
@@ -99,7 +99,7 @@ static bool same_type(lua_State *L, int list, uint32_t i, uint32_t k)
     return same;
 }
 
-static void refuse_twice(lua_State *L, const struct object *o)
+static void reject_duplicate(lua_State *L, const struct object *o)
 {
     struct error e;
     struct span label = place_label(vm_event(L, o->event), o->number);
@@ -108,14 +108,14 @@ static void refuse_twice(lua_State *L, const struct object *o)
     if (o->number & PLACE_AREA) {
         error_hint(&e, "give one count for all its places of one ticket type");
     }
-    vm_refuse_seat(L, &e, label);
+    vm_reject_seat(L, &e, label);
 }
 
 /* Raises BADARG if the Lua list of `n` places contains a seat twice, because that is the caller's
  * mistake and not a conflict with another customer. An area may appear once per ticket type. If the
  * list consists of FROM TO `pairs`, a seat may appear once on each side, and an area any number of
  * times. */
-static void check_twice(lua_State *L, int list, uint32_t n, bool pairs)
+static void check_duplicates(lua_State *L, int list, uint32_t n, bool pairs)
 {
     const struct object *few[16];
     const struct object **seen = few;
@@ -131,7 +131,7 @@ static void check_twice(lua_State *L, int list, uint32_t n, bool pairs)
         for (uint32_t k = i % step; k < i && !(area && pairs); k += step) {
             if (seen[k]->number == o->number && seen[k]->event == o->event &&
                 (!area || same_type(L, list, i, k))) {
-                refuse_twice(L, o);
+                reject_duplicate(L, o);
             }
         }
     }
@@ -150,12 +150,12 @@ static void push_seats(lua_State *L, const struct call *call, size_t i, size_t e
         const struct call_value *v = &call->values[k];
         places_resolve(L, &list, v->text, v->plain, c->ev, c->order);
     }
-    if (!list.rising) {
-        check_twice(L, list.index, list.n, def->pairs);
+    if (!list.ascending) {
+        check_duplicates(L, list.index, list.n, def->pairs);
     }
     if (!def->many) {
         if (list.n != 1) {
-            vm_refusef(L, ERR_BADARG, "%s: one seat is expected, not %u", def->name, list.n);
+            vm_rejectf(L, ERR_BADARG, "%s: one seat is expected, not %u", def->name, list.n);
         }
         lua_rawgeti(L, list.index, 1);
         lua_remove(L, list.index);

@@ -53,7 +53,7 @@ static bool is_word_byte(const struct span *s, size_t i)
 }
 
 /* Returns whether the whole word SEAT starts at offset `i`. */
-static bool is_seat(const struct span *s, size_t i)
+static bool is_seat_placeholder(const struct span *s, size_t i)
 {
     return s->len - i >= 4 && memcmp(s->data + i, "SEAT", 4) == 0 && !is_word_byte(s, i + 4) &&
            (i == 0 || !is_word_byte(s, i - 1));
@@ -68,7 +68,7 @@ static void set_message(struct error *e, int code, struct span message, struct s
         seat = span_of("a seat");
     }
     for (size_t i = 0; i < message.len && n + 1 < sizeof(text); i++) {
-        if (is_seat(&message, i)) {
+        if (is_seat_placeholder(&message, i)) {
             for (size_t k = 0; k < seat.len && n + 1 < sizeof(text); k++) {
                 text[n++] = seat.data[k];
             }
@@ -137,15 +137,15 @@ static void put_fields(lua_State *L, struct policy_answer *out, struct span seat
 static void add_hint(struct error *e, const char *more)
 {
     char old[ERROR_HINT_BYTES];
-    size_t room = sizeof old - 1, len = strlen(more) + 2;
+    size_t capacity = sizeof old - 1, len = strlen(more) + 2;
     (void)snprintf(old, sizeof old, "%s", e->hint);
-    error_hint(e, "%.*s%s%s", (int)(len < room ? room - len : 0), old, old[0] != 0 ? "; " : "",
-               more);
+    error_hint(e, "%.*s%s%s", (int)(len < capacity ? capacity - len : 0), old,
+               old[0] != 0 ? "; " : "", more);
 }
 
 /* Adds the rule's name and the policy version to the hint, and in a dry run each rule's result.
  * RESP clients get only one line for a rejection, so they cannot read these from its fields. */
-static void name_rules(lua_State *L, struct error *e)
+static void add_rule_hint(lua_State *L, struct error *e)
 {
     char text[ERROR_HINT_BYTES / 2];
     struct span rule = push_text(L, "rule");
@@ -165,7 +165,7 @@ static void name_rules(lua_State *L, struct error *e)
     }
 }
 
-int refusal_answer(lua_State *L)
+int response_put_error(lua_State *L)
 {
     struct policy_answer *out = vm_of(L)->out;
     lua_settop(L, 1);
@@ -190,7 +190,7 @@ int refusal_answer(lua_State *L)
     if (hint.len > 0) {
         error_hint(&out->error, "%.*s", (int)hint.len, hint.data);
     }
-    name_rules(L, &out->error);
+    add_rule_hint(L, &out->error);
     out->code = code;
     luaL_checkstack(L, 12, NULL);
     put_offers(L, out, hint);

@@ -10,13 +10,13 @@
 #include "sandbox/lua_json.h"
 
 /* Copies the ID of an order in the response into the VM's storage, and points `*to` at the copy. */
-static void note_order(struct policy *p, struct span *to, int slot, struct span id)
+static void record_order_id(struct policy *p, struct span *to, int slot, struct span id)
 {
-    memcpy(p->answer_ids[slot], id.data, id.len);
-    *to = span_make(p->answer_ids[slot], id.len);
+    memcpy(p->response_ids[slot], id.data, id.len);
+    *to = span_make(p->response_ids[slot], id.len);
 }
 
-void answer_put_order_facts(struct buf *facts, const struct order *o)
+void response_put_order_facts(struct buf *facts, const struct order *o)
 {
     uint64_t seats = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
@@ -37,7 +37,7 @@ static void put_named_order_facts(struct policy *p, struct span id)
 {
     const struct order *o = store_order(p->store, id);
     if (o != NULL) {
-        answer_put_order_facts(&p->out->facts, o);
+        response_put_order_facts(&p->out->facts, o);
     } else {
         facts_put_text(&p->out->facts, FACT_ORDER, id);
     }
@@ -59,30 +59,30 @@ static void put_list_facts(lua_State *L, int index, struct buf *facts)
 }
 
 /* Whether the object at `index` is rendered with the log index as its last member. [-0, +0] */
-static bool ends_with_index(lua_State *L, int index, uint64_t shown)
+static bool ends_with_index(lua_State *L, int index, uint64_t log_index)
 {
     const struct object *json = object_test(L, index, OBJECT_JSON);
     if (json != NULL) {
         return json->number == JSON_ENDS_WITH_INDEX;
     }
-    return shown > 0 && (object_test(L, index, OBJECT_ORDER) != NULL ||
-                         object_test(L, index, OBJECT_EVENT) != NULL);
+    return log_index > 0 && (object_test(L, index, OBJECT_ORDER) != NULL ||
+                             object_test(L, index, OBJECT_EVENT) != NULL);
 }
 
 /* Records the table's `order`, or the first two of its `orders`, for the stored result of the
  * request. */
-static void note_members(lua_State *L, int index, struct policy_answer *out)
+static void record_order_members(lua_State *L, int index, struct policy_answer *out)
 {
     struct policy *p = vm_of(L);
     lua_pushliteral(L, "order");
     lua_rawget(L, index);
     const struct object *o = object_test(L, -1, OBJECT_ORDER);
     if (o != NULL) {
-        note_order(p, &out->order, 0, span_make(o->id, o->id_len));
+        record_order_id(p, &out->order, 0, span_make(o->id, o->id_len));
     } else if (lua_type(L, -1) == LUA_TSTRING && lua_rawlen(L, -1) <= ID_BYTES_MAX) {
-        note_order(p, &out->order, 0,
-                   /* The command built a table of the form {order = id, ...}. */
-                   vm_to_span(L, -1));
+        record_order_id(p, &out->order, 0,
+                        /* The command built a table of the form {order = id, ...}. */
+                        vm_to_span(L, -1));
         put_named_order_facts(p, out->order);
     }
     lua_pop(L, 1);
@@ -92,7 +92,8 @@ static void note_members(lua_State *L, int index, struct policy_answer *out)
             lua_rawgeti(L, -1, i + 1);
             o = object_test(L, -1, OBJECT_ORDER);
             if (o != NULL) {
-                note_order(p, i == 0 ? &out->order : &out->order2, i, span_make(o->id, o->id_len));
+                record_order_id(p, i == 0 ? &out->order : &out->order2, i,
+                                span_make(o->id, o->id_len));
             }
             lua_pop(L, 1);
         }
@@ -141,47 +142,47 @@ static void add_trace(lua_State *L, struct buf *json, bool object)
     buf_put(json, "}", 1);
 }
 
-void answer_put(lua_State *L, int index)
+void response_put(lua_State *L, int index)
 {
     struct policy *p = vm_of(L);
     struct policy_answer *out = p->out;
-    uint64_t shown = vm_index_shown(p);
+    uint64_t log_index = vm_response_index(p);
     index = lua_absindex(L, index);
     const struct object *o = object_test(L, index, OBJECT_ORDER);
     if (o != NULL) {
-        note_order(p, &out->order, 0, span_make(o->id, o->id_len));
-        answer_put_order_facts(&out->facts, object_order(L, index));
+        record_order_id(p, &out->order, 0, span_make(o->id, o->id_len));
+        response_put_order_facts(&out->facts, object_order(L, index));
     }
     bool table = lua_type(L, index) == LUA_TTABLE;
-    bool own = table && has_own_index(L, index, shown);
+    bool has_index = table && has_own_index(L, index, log_index);
     if (lua_isnil(L, index)) {
         buf_put(&out->json, "{}", 2);
-    } else if (!render_object_at(L, index, &out->json, shown)) {
+    } else if (!render_object_at(L, index, &out->json, log_index)) {
         lua_json_encode(L, index, &out->json, render_object);
     }
     if (table) {
-        note_members(L, index, out);
+        record_order_members(L, index, out);
         put_list_facts(L, index, &out->facts);
     }
     bool object = out->json.len > 0 && out->json.data[0] == '{';
-    bool add_index = object && (lua_isnil(L, index) || (table && !own));
+    bool add_index = object && (lua_isnil(L, index) || (table && !has_index));
     if (add_index) {
         reopen_object(&out->json);
-        json_field_int(&out->json, "index", (int64_t)shown);
+        json_field_int(&out->json, "index", (int64_t)log_index);
         buf_put(&out->json, "}", 1);
     }
     if (p->dry_run) {
         add_trace(L, &out->json, object);
-    } else if (add_index || ends_with_index(L, index, shown)) {
-        facts_put_index_member(&out->facts, out->json.len, shown);
+    } else if (add_index || ends_with_index(L, index, log_index)) {
+        facts_put_index_member(&out->facts, out->json.len, log_index);
     }
 }
 
-void answer_put_order(lua_State *L, struct span id)
+void response_put_order(lua_State *L, struct span id)
 {
     struct policy *p = vm_of(L);
-    note_order(p, &p->out->order, 0, id);
+    record_order_id(p, &p->out->order, 0, id);
     const struct order *o = vm_order(L, id);
-    render_order(&p->out->json, p->store, o, vm_index_shown(p));
-    answer_put_order_facts(&p->out->facts, o);
+    render_order(&p->out->json, p->store, o, vm_response_index(p));
+    response_put_order_facts(&p->out->facts, o);
 }

@@ -12,17 +12,17 @@ struct order;
 
 /* Encodes the command's return value at `index` as the JSON response, and records which orders it
  * names. [-0, +0] */
-void answer_put(lua_State *L, int index);
+void response_put(lua_State *L, int index);
 /* Writes the order with this ID as the response. The call must not be a dry run. [-0, +0] */
-void answer_put_order(lua_State *L, struct span id);
+void response_put_order(lua_State *L, struct span id);
 /* Appends the facts for a response that consists of this order. */
-void answer_put_order_facts(struct buf *facts, const struct order *o);
+void response_put_order_facts(struct buf *facts, const struct order *o);
 
 /* ---- Failed calls (rejection.c) -------------------------------------------------------------- */
 
 /* Fills the response's code, error and fields from the error value on top of the stack. Call it
  * with pcall, because it may run out of memory. [-1, +0] */
-int refusal_answer(lua_State *L);
+int response_put_error(lua_State *L);
 
 /* ---- The dry-run trace of each rule's result (dry_run_trace.c) ------------------------------- */
 

@@ -23,21 +23,21 @@
  *
  * `to` is the write position, at or after b->len. It becomes NULL when memory runs out. */
 
-#define LIT(to, text)    ((uint8_t *)memcpy(to, text, sizeof(text) - 1) + sizeof(text) - 1)
+#define PUT_LITERAL(to, text)    ((uint8_t *)memcpy(to, text, sizeof(text) - 1) + sizeof(text) - 1)
 /* Worst-case size of a string in JSON, where one byte can become six (\u00xx). */
-#define TEXT_ROOM(bytes) (6 * (bytes))
+#define ESCAPED_BYTES_MAX(bytes) (6 * (bytes))
 /* Space for the keys, quotes and numbers of one part. The longest needs about 160 bytes. */
-#define PART_ROOM        256
+#define PART_BYTES_MAX           256
 
-static uint8_t *make_room(struct buf *b, uint8_t *to, size_t more)
+static uint8_t *grow_buffer(struct buf *b, uint8_t *to, size_t more)
 {
     b->len = (size_t)(to - b->data);
     return buf_reserve(b, more) ? b->data + b->len : NULL;
 }
 
-static inline uint8_t *ensure_room(struct buf *b, uint8_t *to, size_t more)
+static inline uint8_t *reserve_space(struct buf *b, uint8_t *to, size_t more)
 {
-    return (size_t)(b->data + b->cap - to) >= more ? to : make_room(b, to, more);
+    return (size_t)(b->data + b->cap - to) >= more ? to : grow_buffer(b, to, more);
 }
 
 /* Indexed by c - ' '. Holds the character if it needs no escaping in a JSON string, and 0
@@ -48,10 +48,10 @@ static const char plain_json[256] = " !\0#$%&'()*+,-./0123456789:;<=>?"
 
 static uint8_t *put_escaped(uint8_t *to, struct span s)
 {
-    struct buf room = { to, 0, TEXT_ROOM(s.len) + 2, false };
-    json_put_string(&room, s);
-    ASSERT(room.data == to && !room.failed);
-    return to + room.len;
+    struct buf view = { to, 0, ESCAPED_BYTES_MAX(s.len) + 2, false };
+    json_put_string(&view, s);
+    ASSERT(view.data == to && !view.failed);
+    return to + view.len;
 }
 
 /* Writes a JSON string, falling back to the generic encoder if it needs escaping. */
@@ -76,14 +76,14 @@ static inline uint8_t *put_number(uint8_t *to, int64_t v)
         *to = (uint8_t)('0' + v);
         return to + 1;
     }
-    struct buf room = { to, 0, 24, false };
-    json_put_int(&room, v);
-    return to + room.len;
+    struct buf view = { to, 0, 24, false };
+    json_put_int(&view, v);
+    return to + view.len;
 }
 
 static inline uint8_t *put_text_or_null(uint8_t *to, struct span s)
 {
-    return s.len > 0 ? put_text(to, s) : LIT(to, "null");
+    return s.len > 0 ? put_text(to, s) : PUT_LITERAL(to, "null");
 }
 
 /* Writes {"event":..,"seat":..[,"count":..][,"type":..]}. */
@@ -93,23 +93,23 @@ static uint8_t *put_place(struct buf *out, uint8_t *to, const struct event *ev, 
     struct span none = { NULL, 0 };
     struct span id = ev != NULL ? ev->id : none,
                 label = ev != NULL ? place_label(ev, number) : none;
-    to = ensure_room(out, to, PART_ROOM + TEXT_ROOM(id.len + label.len + type.len));
+    to = reserve_space(out, to, PART_BYTES_MAX + ESCAPED_BYTES_MAX(id.len + label.len + type.len));
     if (to == NULL) {
         return NULL;
     }
-    to = LIT(to, "{\"event\":");
+    to = PUT_LITERAL(to, "{\"event\":");
     to = put_text_or_null(to, id);
-    to = LIT(to, ",\"seat\":");
+    to = PUT_LITERAL(to, ",\"seat\":");
     to = put_text_or_null(to, label);
     if (number & PLACE_AREA) {
-        to = LIT(to, ",\"count\":");
+        to = PUT_LITERAL(to, ",\"count\":");
         to = put_number(to, count);
     }
     if (type.len > 0) {
-        to = LIT(to, ",\"type\":");
+        to = PUT_LITERAL(to, ",\"type\":");
         to = put_text(to, type);
     }
-    return LIT(to, "}");
+    return PUT_LITERAL(to, "}");
 }
 
 /* Writes {"event":..,"category":..[,"type":..],"count":..,"price":..,"total":..}. A charge has
@@ -125,41 +125,41 @@ static uint8_t *put_line(struct buf *out, uint8_t *to, struct store *s, const st
         type = store_name(s, l->type);
     }
     size_t texts = (ev != NULL ? ev->id.len : 0) + category.len + type.len + l->text.len;
-    to = ensure_room(out, to, PART_ROOM + TEXT_ROOM(texts));
+    to = reserve_space(out, to, PART_BYTES_MAX + ESCAPED_BYTES_MAX(texts));
     if (to == NULL) {
         return NULL;
     }
     if (ev != NULL) {
-        to = LIT(to, "{\"event\":");
+        to = PUT_LITERAL(to, "{\"event\":");
         to = put_text(to, ev->id);
     } else {
-        to = LIT(to, "{\"event\":null");
+        to = PUT_LITERAL(to, "{\"event\":null");
     }
     if (l->text.len > 0) {
-        to = LIT(to, ",\"text\":");
+        to = PUT_LITERAL(to, ",\"text\":");
         to = put_text(to, l->text);
     } else if (ev != NULL) {
-        to = LIT(to, ",\"category\":");
+        to = PUT_LITERAL(to, ",\"category\":");
         to = put_text(to, category);
     }
     if (l->type != 0) {
-        to = LIT(to, ",\"type\":");
+        to = PUT_LITERAL(to, ",\"type\":");
         to = put_text(to, type);
     }
-    to = LIT(to, ",\"count\":");
+    to = PUT_LITERAL(to, ",\"count\":");
     to = put_number(to, l->count);
-    to = LIT(to, ",\"price\":");
+    to = PUT_LITERAL(to, ",\"price\":");
     to = put_number(to, l->each);
-    to = LIT(to, ",\"total\":");
+    to = PUT_LITERAL(to, ",\"total\":");
     to = put_number(to, l->total);
     if (l->included != 0) {
-        to = LIT(to, ",\"included\":");
+        to = PUT_LITERAL(to, ",\"included\":");
         to = put_number(to, l->included);
     }
     if (l->kept) {
-        to = LIT(to, ",\"refundable\":false");
+        to = PUT_LITERAL(to, ",\"refundable\":false");
     }
-    return LIT(to, "}");
+    return PUT_LITERAL(to, "}");
 }
 
 /* Writes the order's price lines. The space reserved for the previous part covers each comma. */
@@ -193,19 +193,19 @@ static uint8_t *put_seats(struct buf *out, uint8_t *to, struct store *s, const s
 static uint8_t *put_head(struct buf *out, const struct order *o)
 {
     struct span id = order_id(o), customer = order_customer(o);
-    if (!buf_reserve(out, PART_ROOM + TEXT_ROOM(id.len + customer.len))) {
+    if (!buf_reserve(out, PART_BYTES_MAX + ESCAPED_BYTES_MAX(id.len + customer.len))) {
         return NULL;
     }
     uint8_t *to = out->data + out->len;
-    to = LIT(to, "{\"order\":");
+    to = PUT_LITERAL(to, "{\"order\":");
     to = put_text(to, id);
-    to = LIT(to, ",\"status\":");
+    to = PUT_LITERAL(to, ",\"status\":");
     to = put_text(to, span_of(order_status_name(o->status)));
-    to = LIT(to, ",\"customer\":");
+    to = PUT_LITERAL(to, ",\"customer\":");
     to = put_text(to, customer);
-    to = LIT(to, ",\"expires_at\":");
-    to = o->expires_ms > 0 ? put_number(to, (int64_t)o->expires_ms) : LIT(to, "null");
-    return LIT(to, ",\"seats\":[");
+    to = PUT_LITERAL(to, ",\"expires_at\":");
+    to = o->expires_ms > 0 ? put_number(to, (int64_t)o->expires_ms) : PUT_LITERAL(to, "null");
+    return PUT_LITERAL(to, ",\"seats\":[");
 }
 
 /* Writes the rest of an order without the closing brace:
@@ -216,32 +216,33 @@ static uint8_t *put_tail(struct buf *out, uint8_t *to, const struct store *s, co
     struct span metadata = order_metadata(o), currency = order_currency(s, o);
     struct purchase purchase;
     order_purchase(s, o, &purchase);
-    to = ensure_room(out, to,
-                     PART_ROOM + TEXT_ROOM(currency.len) + metadata.len + purchase.refunds.len);
+    to = reserve_space(out, to,
+                       PART_BYTES_MAX + ESCAPED_BYTES_MAX(currency.len) + metadata.len +
+                           purchase.refunds.len);
     if (to == NULL) {
         return NULL;
     }
-    to = LIT(to, "],\"price\":");
+    to = PUT_LITERAL(to, "],\"price\":");
     to = put_number(to, o->price);
-    to = LIT(to, ",\"currency\":");
+    to = PUT_LITERAL(to, ",\"currency\":");
     to = put_text_or_null(to, currency);
-    to = LIT(to, ",\"metadata\":");
+    to = PUT_LITERAL(to, ",\"metadata\":");
     if (metadata.len > 0) {
         to = (uint8_t *)memcpy(to, metadata.data, metadata.len) + metadata.len;
     } else {
-        to = LIT(to, "null");
+        to = PUT_LITERAL(to, "null");
     }
     if (purchase.booked_ms > 0) {
-        to = LIT(to, ",\"booked_at\":");
+        to = PUT_LITERAL(to, ",\"booked_at\":");
         to = put_number(to, (int64_t)purchase.booked_ms);
     }
     if (purchase.refunds.len > 0) {
-        to = LIT(to, ",\"refunds\":");
+        to = PUT_LITERAL(to, ",\"refunds\":");
         to = (uint8_t *)memcpy(to, purchase.refunds.data, purchase.refunds.len) +
              purchase.refunds.len;
     }
     if (index > 0) {
-        to = LIT(to, ",\"index\":");
+        to = PUT_LITERAL(to, ",\"index\":");
         to = put_number(to, (int64_t)index);
     }
     return to;
@@ -251,8 +252,8 @@ void render_order_unclosed(struct buf *out, struct store *s, const struct order 
 {
     uint8_t *to = put_head(out, o);
     to = to != NULL ? put_seats(out, to, s, o) : NULL;
-    to = to != NULL ? ensure_room(out, to, PART_ROOM) : NULL;
-    to = to != NULL ? put_lines(out, LIT(to, "],\"lines\":["), s, o) : NULL;
+    to = to != NULL ? reserve_space(out, to, PART_BYTES_MAX) : NULL;
+    to = to != NULL ? put_lines(out, PUT_LITERAL(to, "],\"lines\":["), s, o) : NULL;
     to = to != NULL ? put_tail(out, to, s, o, index) : NULL;
     if (to != NULL) {
         out->len = (size_t)(to - out->data);
@@ -355,7 +356,7 @@ static struct span place_type(lua_State *L, int index)
 static void render_place(struct buf *out, const struct event *ev, uint32_t number, uint32_t count,
                          struct span type)
 {
-    if (!buf_reserve(out, PART_ROOM)) {
+    if (!buf_reserve(out, PART_BYTES_MAX)) {
         return;
     }
     uint8_t *to = put_place(out, out->data + out->len, ev, number, count, type);

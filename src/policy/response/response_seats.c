@@ -145,10 +145,10 @@ int tx_seats_view(lua_State *L)
     if (full) {
         put_rows(out, s, ev);
     }
-    json_field_int(out, "index", (int64_t)vm_index_shown(p));
+    json_field_int(out, "index", (int64_t)vm_response_index(p));
     buf_put(out, "}", 1);
     if (out->failed) {
-        vm_refusef(L, ERR_NOMEM, "no memory for the seats");
+        vm_rejectf(L, ERR_NOMEM, "no memory for the seats");
     }
     object_push_json(L, out);
     ((struct object *)lua_touserdata(L, -1))->number = JSON_ENDS_WITH_INDEX;

@@ -38,7 +38,7 @@ static void push_events(lua_State *L, const struct ask *ask)
 static void set_events(lua_State *L, const struct ask *ask)
 {
     lua_Integer size = ask->size;
-    if (ask->waits == NULL && !at_one_event(ask->seats)) {
+    if (ask->wait_event == NULL && !at_one_event(ask->seats)) {
         push_events(L, ask);
         lua_setfield(L, -2, "events");
         return;
@@ -46,7 +46,8 @@ static void set_events(lua_State *L, const struct ask *ask)
     for (uint32_t i = 0; i < ask->seats->count; i++) {
         size += ask->seats->place[i].count;
     }
-    object_push_event(L, ask->waits != NULL ? ask->waits : vm_event(L, ask->seats->place[0].event));
+    object_push_event(L, ask->wait_event != NULL ? ask->wait_event
+                                                 : vm_event(L, ask->seats->place[0].event));
     lua_setfield(L, -2, "event");
     lua_pushinteger(L, size);
     lua_setfield(L, -2, "size");

@@ -6,7 +6,7 @@
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 
-static void note_event(struct policy *p, uint32_t event)
+static void record_event(struct policy *p, uint32_t event)
 {
     struct freed_events *f = &p->freed;
     for (uint32_t i = 0; i < f->count; i++) {
@@ -19,34 +19,34 @@ static void note_event(struct policy *p, uint32_t event)
     }
 }
 
-static void note_places(struct policy *p, const struct place *places, uint32_t count)
+static void record_places(struct policy *p, const struct place *places, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (i == 0 || places[i].event != places[i - 1].event) {
-            note_event(p, places[i].event);
+            record_event(p, places[i].event);
         }
     }
 }
 
-void freed_note_order(struct policy *p, const struct order *o)
+void freed_record_order(struct policy *p, const struct order *o)
 {
-    note_places(p, o->places, o->places_count);
+    record_places(p, o->places, o->places_count);
 }
 
-void freed_note_effect(struct policy *p, const struct effect *f)
+void freed_record_effect(struct policy *p, const struct effect *f)
 {
     if (f->kind == EFFECT_FINISH || f->kind == EFFECT_RESEAT) {
         const struct order *o = store_order(p->store, f->id);
         if (o != NULL) {
-            freed_note_order(p, o);
+            freed_record_order(p, o);
         }
     } else if (f->kind == EFFECT_UNBLOCK) {
-        note_places(p, f->places, f->places_count);
+        record_places(p, f->places, f->places_count);
     } else if (f->kind == EFFECT_EVENT_RECHART ||
                (f->kind == EFFECT_EVENT_SET && (f->set & (SET_OPEN | SET_CHART | SET_RULESET)))) {
         const struct event *ev = store_event(p->store, f->id);
         if (ev != NULL) {
-            note_event(p, ev->number);
+            record_event(p, ev->number);
         }
     }
 }
@@ -58,7 +58,7 @@ static bool is_order(const struct order *o, struct span id)
 
 /* Returns the label of the first seat in a take or reseat that is neither free nor the order's own,
  * or an empty span if there is none. */
-static struct span find_taken(struct store *s, const struct effect *f)
+static struct span find_taken_seat(struct store *s, const struct effect *f)
 {
     for (uint32_t i = 0; i < f->places_count; i++) {
         const struct event *ev = store_event_number(s, f->places[i].event);
@@ -75,7 +75,7 @@ void do_effect(lua_State *L, const struct effect *f)
 {
     struct policy *p = vm_of(L);
     struct store *s = vm_store(L);
-    if (p->judging.depth > 0) {
+    if (p->rule_state.depth > 0) {
         luaL_error(L, "rules, prices and scores only look: they may not change anything");
     }
     if (p->read_only) {
@@ -85,17 +85,17 @@ void do_effect(lua_State *L, const struct effect *f)
     error_clear(&e);
     sandbox_charge(L, POLICY_INSTRUCTIONS_PER_EFFECT + f->text.len / 16);
     if (f->kind != EFFECT_TAKE) { /* A take never releases seats. */
-        freed_note_effect(p, f);
+        freed_record_effect(p, f);
     }
     if (store_do(s, f, &e) == 0) {
         p->wrote = true;
         return;
     }
     if (e.code == ERR_TAKEN) {
-        struct span seat = find_taken(s, f);
+        struct span seat = find_taken_seat(s, f);
         if (seat.len > 0) {
-            vm_refuse_seat(L, &e, seat);
+            vm_reject_seat(L, &e, seat);
         }
     }
-    vm_refuse(L, &e);
+    vm_reject(L, &e);
 }

@@ -25,11 +25,11 @@ int hooks_atomic(lua_State *L, lua_CFunction f)
 }
 
 /* Pushes the list of places that the order has lost. [-0, +1] */
-static void push_gone(lua_State *L, int order, const struct places *gone)
+static void push_removed_places(lua_State *L, int order, const struct places *removed)
 {
     const struct order *o = object_order(L, order);
-    if (gone != NULL) {
-        places_push(L, gone);
+    if (removed != NULL) {
+        places_push(L, removed);
     } else if (!order_live(o)) {
         places_push_order(L, o);
     } else {
@@ -37,24 +37,24 @@ static void push_gone(lua_State *L, int order, const struct places *gone)
     }
 }
 
-static void run_hook(lua_State *L, const struct ruleset *set, enum hook hook, int order, int gone,
-                     int other)
+static void run_hook(lua_State *L, const struct ruleset *set, enum hook hook, int order,
+                     int removed, int other)
 {
     struct policy *p = vm_of(L);
-    if (p->judging.hook_depth >= POLICY_HOOK_DEPTH_MAX) {
+    if (p->rule_state.hook_depth >= POLICY_HOOK_DEPTH_MAX) {
         luaL_error(L, "hooks run hooks more than %d deep", POLICY_HOOK_DEPTH_MAX);
     }
     lua_rawgeti(L, LUA_REGISTRYINDEX, set->hooks[hook]);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, order);
-    lua_pushvalue(L, gone);
+    lua_pushvalue(L, removed);
     if (other != 0) {
         lua_pushvalue(L, other);
     }
-    rules_call_nested(L, other != 0 ? 4 : 3, 0, &p->judging.hook_depth);
+    rules_call_nested(L, other != 0 ? 4 : 3, 0, &p->rule_state.hook_depth);
 }
 
-static bool has_set(const struct ruleset *const *list, size_t n, const struct ruleset *set)
+static bool contains_ruleset(const struct ruleset *const *list, size_t n, const struct ruleset *set)
 {
     for (size_t i = 0; i < n; i++) {
         if (list[i] == set) {
@@ -65,8 +65,8 @@ static bool has_set(const struct ruleset *const *list, size_t n, const struct ru
 }
 
 /* Collects the order's distinct rulesets that define `hook`, and returns their number. */
-static size_t list_sets(lua_State *L, enum hook hook, const struct order *o,
-                        const struct ruleset *out[ORDER_HOOKS_MAX])
+static size_t collect_rulesets(lua_State *L, enum hook hook, const struct order *o,
+                               const struct ruleset *out[ORDER_HOOKS_MAX])
 {
     size_t n = 0;
     for (uint32_t i = 0; i < o->places_count && n < ORDER_HOOKS_MAX; i++) {
@@ -75,14 +75,14 @@ static size_t list_sets(lua_State *L, enum hook hook, const struct order *o,
         }
         const struct event *ev = store_event_number(vm_store(L), o->places[i].event);
         const struct ruleset *set = ev != NULL ? ruleset_of(L, ev) : NULL;
-        if (set != NULL && set->hooks[hook] != LUA_NOREF && !has_set(out, n, set)) {
+        if (set != NULL && set->hooks[hook] != LUA_NOREF && !contains_ruleset(out, n, set)) {
             out[n++] = set;
         }
     }
     return n;
 }
 
-void hooks_run(lua_State *L, enum hook hook, int order, const struct places *gone, int other)
+void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other)
 {
     if (!vm_of(L)->active.hooks) {
         return;
@@ -90,11 +90,11 @@ void hooks_run(lua_State *L, enum hook hook, int order, const struct places *gon
     order = lua_absindex(L, order);
     /* Collect the rulesets first, because a hook may change or delete the order. */
     const struct ruleset *sets[ORDER_HOOKS_MAX];
-    size_t n = list_sets(L, hook, object_order(L, order), sets);
+    size_t n = collect_rulesets(L, hook, object_order(L, order), sets);
     if (n == 0) {
         return;
     }
-    push_gone(L, order, gone);
+    push_removed_places(L, order, removed);
     int list = lua_gettop(L);
     for (size_t i = 0; i < n; i++) {
         run_hook(L, sets[i], hook, order, list, other);

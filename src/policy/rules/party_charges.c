@@ -6,7 +6,7 @@
 
 #include "policy/vm/vm_values.h"
 
-static lua_Integer member(lua_State *L, const char *name)
+static lua_Integer integer_field(lua_State *L, const char *name)
 {
     lua_getfield(L, -1, name);
     lua_Integer value = lua_isboolean(L, -1) ? lua_toboolean(L, -1) : lua_tointeger(L, -1);
@@ -19,7 +19,7 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
     index = lua_absindex(L, index);
     for (lua_Integer i = 1; lua_rawgeti(L, index, i) == LUA_TTABLE; i++) {
         if (out->count == ORDER_CHARGES_MAX) {
-            vm_refusef(L, ERR_TOOBIG, "more than %d charges for one order", ORDER_CHARGES_MAX);
+            vm_rejectf(L, ERR_TOOBIG, "more than %d charges for one order", ORDER_CHARGES_MAX);
         }
         struct charge *one = &out->list[out->count++];
         lua_getfield(L, -1, "text");
@@ -27,12 +27,12 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
         one->text_len = (uint8_t)(text.len < sizeof one->text ? text.len : sizeof one->text);
         memcpy(one->text, text.data, one->text_len);
         lua_pop(L, 1);
-        one->price = member(L, "price");
-        one->rate = (int32_t)member(L, "rate");
+        one->price = integer_field(L, "price");
+        one->rate = (int32_t)integer_field(L, "rate");
         one->event = event;
-        one->per_ticket = member(L, "per_ticket") != 0;
-        one->included = member(L, "included") != 0;
-        one->kept = member(L, "kept") != 0;
+        one->per_ticket = integer_field(L, "per_ticket") != 0;
+        one->included = integer_field(L, "included") != 0;
+        one->kept = integer_field(L, "kept") != 0;
         lua_pop(L, 1);
     }
     lua_pop(L, 1);
@@ -64,32 +64,33 @@ void charges_push(lua_State *L, const struct charges *c)
     }
 }
 
-static const struct ruleset *set_at(lua_State *L, const struct places *seats, uint32_t i)
+static const struct ruleset *ruleset_at(lua_State *L, const struct places *seats, uint32_t i)
 {
     return ruleset_of(L, vm_event(L, seats->place[i].event));
 }
 
 static bool has_charges(const struct ruleset *set)
 {
-    return set->charges != NULL || set->charges_of != LUA_NOREF;
+    return set->charges != NULL || set->charges_function != LUA_NOREF;
 }
 
-bool charges_wanted(lua_State *L, const struct places *seats)
+bool charges_apply(lua_State *L, const struct places *seats)
 {
     bool any = false;
     for (uint32_t i = 0; i < seats->count && !any; i++) {
         any = (i == 0 || seats->place[i].event != seats->place[i - 1].event) &&
-              has_charges(set_at(L, seats, i));
+              has_charges(ruleset_at(L, seats, i));
     }
     return any;
 }
 
 /* Returns the ruleset that all places share, or NULL if they use several. */
-static const struct ruleset *only_set(lua_State *L, const struct places *seats)
+static const struct ruleset *shared_ruleset(lua_State *L, const struct places *seats)
 {
-    const struct ruleset *first = set_at(L, seats, 0);
+    const struct ruleset *first = ruleset_at(L, seats, 0);
     for (uint32_t i = 1; i < seats->count; i++) {
-        if (seats->place[i].event != seats->place[i - 1].event && set_at(L, seats, i) != first) {
+        if (seats->place[i].event != seats->place[i - 1].event &&
+            ruleset_at(L, seats, i) != first) {
             return NULL;
         }
     }
@@ -98,8 +99,8 @@ static const struct ruleset *only_set(lua_State *L, const struct places *seats)
 
 /* Calls the ruleset's `charges` function and appends the result to `out`. `event` is 0 if the
  * charges apply to the whole order. */
-static void ask_function(lua_State *L, const struct ask *ask, const struct ruleset *set,
-                         uint32_t event, struct charges *out)
+static void call_charges_function(lua_State *L, const struct ask *ask, const struct ruleset *set,
+                                  uint32_t event, struct charges *out)
 {
     struct policy *p = vm_of(L);
     int top = lua_gettop(L);
@@ -108,10 +109,10 @@ static void ask_function(lua_State *L, const struct ask *ask, const struct rules
         const struct place *one = &ask->seats->place[i];
         price += event == 0 || one->event == event ? one->price : 0;
     }
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->judging.charges);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.charges);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     rules_push_ask(L, ask);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_of);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, set->charges_function);
     object_push_event(L, vm_event(L, event != 0 ? event : ask->seats->place[0].event));
     lua_pushinteger(L, price);
     rules_call(L, 5, 1);
@@ -122,13 +123,13 @@ static void ask_function(lua_State *L, const struct ask *ask, const struct rules
 static void add_charges(lua_State *L, const struct ask *ask, const struct ruleset *set,
                         uint32_t event, struct charges *out)
 {
-    if (set->charges_of != LUA_NOREF) {
-        ask_function(L, ask, set, event, out);
+    if (set->charges_function != LUA_NOREF) {
+        call_charges_function(L, ask, set, event, out);
         return;
     }
     for (uint32_t i = 0; set->charges != NULL && i < set->charges->count; i++) {
         if (out->count == ORDER_CHARGES_MAX) {
-            vm_refusef(L, ERR_TOOBIG, "more than %d charges for one order", ORDER_CHARGES_MAX);
+            vm_rejectf(L, ERR_TOOBIG, "more than %d charges for one order", ORDER_CHARGES_MAX);
         }
         out->list[out->count] = set->charges->list[i];
         out->list[out->count++].event = event;
@@ -136,7 +137,7 @@ static void add_charges(lua_State *L, const struct ask *ask, const struct rulese
 }
 
 /* Returns whether place `i` is the first one of its event in the list. */
-static bool is_first(const struct places *seats, uint32_t i)
+static bool is_first_of_event(const struct places *seats, uint32_t i)
 {
     uint32_t k = 0;
     while (seats->place[k].event != seats->place[i].event) {
@@ -149,17 +150,17 @@ void charges_find(lua_State *L, const struct ask *ask, struct charges *out)
 {
     const struct places *seats = ask->seats;
     out->count = 0;
-    if (seats->count == 0 || !charges_wanted(L, seats)) {
+    if (seats->count == 0 || !charges_apply(L, seats)) {
         return;
     }
-    const struct ruleset *only = only_set(L, seats);
+    const struct ruleset *only = shared_ruleset(L, seats);
     if (only != NULL) {
         add_charges(L, ask, only, 0, out);
         return;
     }
     for (uint32_t i = 0; i < seats->count; i++) {
-        if (is_first(seats, i)) {
-            add_charges(L, ask, set_at(L, seats, i), seats->place[i].event, out);
+        if (is_first_of_event(seats, i)) {
+            add_charges(L, ask, ruleset_at(L, seats, i), seats->place[i].event, out);
         }
     }
 }

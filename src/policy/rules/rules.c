@@ -13,7 +13,7 @@
 #include "policy/vm/vm_values.h"
 
 /* Returns a registry reference to the function `name` in the table on top. [-0, +0] */
-static int keep_function(lua_State *L, const char *name)
+static int ref_function(lua_State *L, const char *name)
 {
     if (lua_getfield(L, -1, name) != LUA_TFUNCTION) {
         return luaL_error(L, "engine/rule_runner.lua has no function '%s'", name);
@@ -23,12 +23,12 @@ static int keep_function(lua_State *L, const char *name)
 
 void rules_open(lua_State *L)
 {
-    struct judging *judging = &vm_of(L)->judging;
-    judging->complete = keep_function(L, "complete");
-    judging->judge = keep_function(L, "judge");
-    judging->filter = keep_function(L, "filter");
-    judging->alternative = keep_function(L, "alternative");
-    judging->charges = keep_function(L, "charges");
+    struct rule_state *rule_state = &vm_of(L)->rule_state;
+    rule_state->complete = ref_function(L, "complete");
+    rule_state->judge = ref_function(L, "judge");
+    rule_state->filter = ref_function(L, "filter");
+    rule_state->alternative = ref_function(L, "alternative");
+    rule_state->charges = ref_function(L, "charges");
 }
 
 void rules_call_nested(lua_State *L, int args, int results, int *depth)
@@ -44,18 +44,18 @@ void rules_call_nested(lua_State *L, int args, int results, int *depth)
 void rules_call(lua_State *L, int args, int results)
 {
     struct policy *p = vm_of(L);
-    if (p->judging.depth >= POLICY_JUDGE_DEPTH_MAX) {
+    if (p->rule_state.depth >= POLICY_JUDGE_DEPTH_MAX) {
         luaL_error(
             L,
             "rules ask rules more than %d deep: what tx:best and tx:judge find is put before "
             "this rule, too",
             POLICY_JUDGE_DEPTH_MAX);
     }
-    rules_call_nested(L, args, results, &p->judging.depth);
+    rules_call_nested(L, args, results, &p->rule_state.depth);
 }
 
-void rules_wanted(lua_State *L, const struct places *seats, enum verb verb, bool *judge,
-                  bool *price)
+void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *judge,
+                      bool *price)
 {
     uint32_t last = 0;
     *judge = *price = false;
@@ -63,9 +63,9 @@ void rules_wanted(lua_State *L, const struct places *seats, enum verb verb, bool
         if (i == 0 || seats->place[i].event != last) {
             last = seats->place[i].event;
             const struct ruleset *set = ruleset_of(L, vm_event(L, last));
-            *judge = *judge || set->judges[verb];
+            *judge = *judge || set->has_rules[verb];
             *price = *price || set->price != LUA_NOREF || set->charges != NULL ||
-                     set->charges_of != LUA_NOREF;
+                     set->charges_function != LUA_NOREF;
         }
     }
 }
@@ -90,7 +90,7 @@ void rules_try(lua_State *L, int ask, bool traced)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->judging.judge);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.judge);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, ask);
     if (traced && p->dry_run) {
@@ -101,14 +101,14 @@ void rules_try(lua_State *L, int ask, bool traced)
     rules_call(L, 3, 1);
 }
 
-void rules_judge(lua_State *L, int ask)
+void rules_enforce(lua_State *L, int ask)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
     rules_try(L, ask, true);
     if (!lua_isnil(L, -1)) {
         int denial = lua_gettop(L);
-        lua_rawgeti(L, LUA_REGISTRYINDEX, p->judging.alternative);
+        lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.alternative);
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
         lua_pushvalue(L, ask);
         lua_pushvalue(L, denial);
@@ -122,7 +122,7 @@ void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat)
 {
     struct policy *p = vm_of(L);
     ask = lua_absindex(L, ask);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->judging.filter);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.filter);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, ask);
     object_push_seat(L, event, seat);
@@ -131,7 +131,7 @@ void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat)
 
 /* Raises an error because the price function returned the invalid value on top of the stack. Never
  * returns. */
-static void refuse_price(lua_State *L, const struct ruleset *set)
+static void raise_invalid_price(lua_State *L, const struct ruleset *set)
 {
     char where[SANDBOX_WHERE_BYTES];
     bool text = lua_type(L, -1) == LUA_TSTRING;
@@ -158,21 +158,21 @@ static int64_t price_place(lua_State *L, int ask, const struct ruleset *set,
     int exact = lua_type(L, -1) == LUA_TNUMBER;
     lua_Integer each = exact ? lua_tointegerx(L, -1, &exact) : 0;
     if (!exact || each < 0 || each > INT64_MAX / 1000000) {
-        refuse_price(L, set);
+        raise_invalid_price(L, set);
     }
     lua_pop(L, 1);
     return each * all->place[i].count;
 }
 
 /* Adds the methods to an ask table, unless evaluating rules has already done so. */
-static void complete_ask(lua_State *L, int ask)
+static void add_ask_methods(lua_State *L, int ask)
 {
     struct policy *p = vm_of(L);
     if (lua_getmetatable(L, ask)) {
         lua_pop(L, 1);
         return;
     }
-    lua_rawgeti(L, LUA_REGISTRYINDEX, p->judging.complete);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, p->rule_state.complete);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     lua_pushvalue(L, ask);
     rules_call(L, 2, 0);
@@ -185,7 +185,7 @@ int64_t rules_price(lua_State *L, int ask, struct places *seats)
     for (uint32_t i = 0; i < seats->count; i++) {
         const struct ruleset *set = ruleset_of(L, vm_event(L, seats->place[i].event));
         if (set->price != LUA_NOREF) {
-            complete_ask(L, ask);
+            add_ask_methods(L, ask);
             seats->place[i].price = price_place(L, ask, set, seats, i);
         }
         if (total > INT64_MAX - seats->place[i].price) {

@@ -21,7 +21,8 @@ struct ask {
     const struct places *leaves; /* The places that the request releases, or NULL. */
     uint64_t until_ms;           /* The expiry time if the request is for a hold, or 0. */
     uint32_t count;              /* The party size while tx:best has not chosen seats yet. */
-    const struct event *waits;   /* For VERB_WAIT, the event at which `size` places are wanted. */
+    const struct event
+        *wait_event; /* For VERB_WAIT, the event at which `size` places are wanted. */
     lua_Integer size;
     /* The request is a swap that has already been applied, so no seat becomes free. */
     bool exchange;
@@ -42,8 +43,8 @@ void rules_open(lua_State *L);
 
 /* Sets `*judge` if any event of the places has rules for `verb`, and `*price` if any has a price
  * function or charges. */
-void rules_wanted(lua_State *L, const struct places *seats, enum verb verb, bool *judge,
-                  bool *price);
+void rules_applicable(lua_State *L, const struct places *seats, enum verb verb, bool *judge,
+                      bool *price);
 /* Returns true if the places include areas and the ruleset of each of them allows overbooking. */
 bool rules_overbook(lua_State *L, const struct places *seats);
 
@@ -51,7 +52,7 @@ bool rules_overbook(lua_State *L, const struct places *seats);
  * than a candidate, so that a dry run reports each rule's result. [-0, +1] */
 void rules_try(lua_State *L, int ask, bool traced);
 /* Evaluates the rules and raises any rejection, with an alternative if there is one. [-0, +0] */
-void rules_judge(lua_State *L, int ask);
+void rules_enforce(lua_State *L, int ask);
 /* Evaluates the `seat` rules for one candidate seat of a search. Pushes whether the seat is allowed
  * and, if it is not, the name of the rule that rejects it. [-0, +2] */
 void rules_try_seat(lua_State *L, int ask, uint32_t event, uint32_t seat);
@@ -77,7 +78,7 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out);
 void charges_push(lua_State *L, const struct charges *c);
 
 /* Returns whether any of the places belongs to an event with charges. */
-bool charges_wanted(lua_State *L, const struct places *seats);
+bool charges_apply(lua_State *L, const struct places *seats);
 /* Finds the charges for an ask whose seats are already priced. If all events share a ruleset, its
  * charges apply to the whole order. Otherwise each event is charged like a separate order, so that
  * a seat at one event cannot earn a discount at another. A `charges` function may raise a
@@ -90,10 +91,10 @@ void charges_try(lua_State *L, const struct ask *ask, struct charges *out);
 
 /* Runs `hook` for each ruleset that applies to the order at stack index `order`. Errors propagate.
  *
- * `gone` lists the places that the order lost. NULL means none, or all of them if the order has
+ * `removed` lists the places that the order lost. NULL means none, or all of them if the order has
  * ended. `other` is the stack index of an extra argument (the new order of a split, or the previous
  * customer of a transferred order), or 0. [-0, +0] */
-void hooks_run(lua_State *L, enum hook hook, int order, const struct places *gone, int other);
+void hooks_run(lua_State *L, enum hook hook, int order, const struct places *removed, int other);
 /* Calls `f`, the body of a `tx` method, and returns its result count. Hooks can add effects to the
  * method's own. If an error is raised, all of these effects are undone, even if the script catches
  * it. */
@@ -107,8 +108,8 @@ void do_effect(lua_State *L, const struct effect *f);
 
 /* Records the events at which the effect will release seats. Call it before applying the effect,
  * because afterwards a moved order no longer shows its old seats. */
-void freed_note_effect(struct policy *p, const struct effect *f);
+void freed_record_effect(struct policy *p, const struct effect *f);
 /* Records all events of the order as having released seats. */
-void freed_note_order(struct policy *p, const struct order *o);
+void freed_record_order(struct policy *p, const struct order *o);
 
 #endif

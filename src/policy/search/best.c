@@ -41,10 +41,10 @@ static void add_event(struct search *s, int index)
     lua_State *L = s->L;
     const struct event *ev = vm_check_event(L, index);
     if (s->events == BEST_EVENTS_MAX) {
-        vm_refusef(L, ERR_TOOBIG, "tx:best: at most %d events", BEST_EVENTS_MAX);
+        vm_rejectf(L, ERR_TOOBIG, "tx:best: at most %d events", BEST_EVENTS_MAX);
     }
     if (s->events > 0 && !span_eq(ev->chart_id, s->event[0]->chart_id)) {
-        vm_refusef(L, ERR_BADARG,
+        vm_rejectf(L, ERR_BADARG,
                    "events %.*s and %.*s have different charts: only events of one "
                    "chart have the same seats",
                    (int)s->event[0]->id.len, s->event[0]->id.data, (int)ev->id.len, ev->id.data);
@@ -69,7 +69,7 @@ static void read_events(struct search *s, int index)
     }
     ASSERT(s->events > 0);
     s->chart = s->event[0]->chart;
-    s->shown = s->events;
+    s->returned_events = s->events;
 }
 
 /* Initializes s->seat. A seat is open if it is free, or released by the request, at all events. It
@@ -110,9 +110,9 @@ static void read_rules(struct search *s)
     lua_State *L = s->L;
     for (uint32_t e = 0; e < s->events; e++) {
         const struct ruleset *set = ruleset_of(L, s->event[e]);
-        s->judged = s->judged || set->judges[s->verb];
+        s->verb_has_rules = s->verb_has_rules || set->has_rules[s->verb];
         s->priced = s->priced || set->price != LUA_NOREF;
-        s->seat_rules = s->seat_rules || (set->judges[s->verb] && set->seat_rules);
+        s->seat_rules = s->seat_rules || (set->has_rules[s->verb] && set->seat_rules);
     }
     if (s->seat_rules) {
         struct places *none = places_new(L, 0);
@@ -145,8 +145,8 @@ static void read_tries(struct search *s, lua_Integer tries)
     if (tries < 1 || tries > BEST_CANDIDATES_MAX) {
         luaL_error(s->L, "tx:best: tries is from 1 to %d", BEST_CANDIDATES_MAX);
     }
-    s->most = (unsigned)tries;
-    s->asks = s->most * BEST_SEATS_PER_TRY;
+    s->tries_max = (unsigned)tries;
+    s->seats_checked_max = s->tries_max * BEST_SEATS_PER_TRY;
 }
 
 /* Reads the list of ticket types at stack index 10, one per person and "" for none. Replaces it
@@ -158,7 +158,7 @@ static void read_types(struct search *s)
         return;
     }
     if (lua_rawlen(L, 10) != s->count) {
-        vm_misuse(L, "tx:best: types has one text for each of the party, \"\" for no type");
+        vm_script_error(L, "tx:best: types has one text for each of the party, \"\" for no type");
     }
     struct span *types = lua_newuserdatauv(L, s->count * sizeof(*types), 1);
     lua_createtable(L, (int)s->count, 0);
@@ -225,10 +225,10 @@ static int read_arguments(struct search *s)
         }
     }
     if (!counted) {
-        vm_misuse(L, "tx:best: count is missing");
+        vm_script_error(L, "tx:best: count is missing");
     }
     if (count < 1 || count > ORDER_SEATS_MAX) {
-        vm_refusef(L, ERR_BADARG, "a party has 1 to %d members", ORDER_SEATS_MAX);
+        vm_rejectf(L, ERR_BADARG, "a party has 1 to %d members", ORDER_SEATS_MAX);
     }
     s->count = (uint32_t)count;
     read_types(s);
@@ -260,19 +260,19 @@ static void read_order(struct search *s)
     if (o == NULL) {
         return;
     }
-    s->whose = 9;
+    s->order_index = 9;
     vm_push_span(L, order_customer(o));
     lua_replace(L, 8);
     s->customer = vm_to_span(L, 8);
     object_push_order(L, order_id(o));
     lua_replace(L, 9);
     s->before = places_of_order(L, o);
-    s->stays = s->leaves != NULL ? places_minus(L, s->before, s->leaves) : s->before;
+    s->kept_places = s->leaves != NULL ? places_minus(L, s->before, s->leaves) : s->before;
 }
 
 /* Pushes the name with the highest count in the table {name = count}, and returns that count, or 0
  * if the table is empty. [-0, +1] */
-static lua_Integer push_most(lua_State *L, int table)
+static lua_Integer push_most_frequent(lua_State *L, int table)
 {
     lua_Integer most = 0;
     lua_pushliteral(L, "");
@@ -290,12 +290,12 @@ static lua_Integer push_most(lua_State *L, int table)
 
 /* Pushes the name of the rule that rejected the most blocks, and returns its count. If no block was
  * rejected, it uses the rule that rejected the most individual seats. [-0, +1] */
-static lua_Integer push_strictest(const struct search *s)
+static lua_Integer push_strictest_rule(const struct search *s)
 {
-    lua_Integer most = push_most(s->L, s->refusals);
+    lua_Integer most = push_most_frequent(s->L, s->block_rejections);
     if (most == 0) {
         lua_pop(s->L, 1);
-        most = push_most(s->L, s->seat_refusals);
+        most = push_most_frequent(s->L, s->seat_rejections);
     }
     return most;
 }
@@ -303,12 +303,12 @@ static lua_Integer push_strictest(const struct search *s)
 /* Pushes the results of a failed search: nil, reason[, {rule=, refused=, tried=[, denial=]}]. The
  * table is present if rules caused the failure. `denial` is the first rejection, and is set only if
  * one rule rejected every block. */
-static int say_why(const struct search *s, int orphans)
+static int push_failure(const struct search *s, int orphans)
 {
     lua_State *L = s->L;
     bool singles = orphans == 0 && s->single_seen;
     lua_pushnil(L);
-    lua_Integer most = push_strictest(s);
+    lua_Integer most = push_strictest_rule(s);
     if (most == 0) {
         lua_pushfstring(L, "there are no %d free seats %s%s", (int)s->count,
                         s->split ? "for a party" : "next to each other",
@@ -316,10 +316,10 @@ static int say_why(const struct search *s, int orphans)
         lua_remove(L, -2);
         return 2;
     }
-    if (s->limit) {
+    if (s->limit_reached) {
         lua_pushfstring(L,
                         "none of the first %d choices is allowed; the rule %s refuses most of them",
-                        (int)s->most, lua_tostring(L, -1));
+                        (int)s->tries_max, lua_tostring(L, -1));
     } else {
         lua_pushfstring(L, "the rules leave no choice for %d: %s refuses most of them",
                         (int)s->count, lua_tostring(L, -1));
@@ -331,7 +331,7 @@ static int say_why(const struct search *s, int orphans)
     lua_setfield(L, -2, "refused");
     lua_pushinteger(L, s->tried);
     lua_setfield(L, -2, "tried");
-    if (s->refused > 0 && most == s->refused) {
+    if (s->rejected > 0 && most == s->rejected) {
         lua_pushvalue(L, s->denial);
         lua_setfield(L, -2, "denial");
     }
@@ -344,21 +344,21 @@ int tx_best(lua_State *L)
     struct search s;
     memset(&s, 0, sizeof(s));
     s.L = L;
-    s.most = BEST_CANDIDATES_MAX;
-    s.asks = UINT_MAX;
+    s.tries_max = BEST_CANDIDATES_MAX;
+    s.seats_checked_max = UINT_MAX;
     object_check_tx(L);
     int orphans = read_arguments(&s);
     read_events(&s, 3);
     if (!lua_isnil(L, 7)) {
-        uint32_t shown = s.shown;
+        uint32_t returned_events = s.returned_events;
         read_events(&s, 7);
-        s.shown = shown;
+        s.returned_events = returned_events;
     }
     int64_t category = -1;
     if (!lua_isnil(L, 6)) {
         category = chart_find_category(s.chart, vm_to_span(L, 6));
         if (category < 0) {
-            return vm_refuse_category(L, s.event[0], vm_to_span(L, 6));
+            return vm_reject_category(L, s.event[0], vm_to_span(L, 6));
         }
     }
     if (!lua_isnil(L, 4)) {
@@ -371,9 +371,9 @@ int tx_best(lua_State *L)
         s.heap = lua_newuserdatauv(L, (size_t)chart_seats(s.chart) * sizeof(*s.heap), 0);
     }
     lua_newtable(L);
-    s.refusals = lua_gettop(L);
+    s.block_rejections = lua_gettop(L);
     lua_newtable(L);
-    s.seat_refusals = lua_gettop(L);
+    s.seat_rejections = lua_gettop(L);
     lua_pushnil(L);
     s.denial = lua_gettop(L);
     read_rules(&s);
@@ -382,13 +382,13 @@ int tx_best(lua_State *L)
         s.scored = lua_gettop(L);
     }
     bool done = best_search(&s, orphans);
-    if (!done && s.special_seen) {
-        s.special = true;
+    if (!done && s.accessible_seen) {
+        s.use_accessible = true;
         (void)best_search(&s, orphans);
     }
     if (s.found) {
         best_push_block(&s);
         return 1;
     }
-    return say_why(&s, orphans);
+    return push_failure(&s, orphans);
 }

@@ -10,43 +10,45 @@
 #define BEST_EVENTS_MAX 32
 
 /* Flags per seat: it is eligible, it is free, and the `seat` rules have checked it. */
-enum { SEAT_OK = 1, SEAT_OPEN = 2, SEAT_ASKED = 4 };
+enum { SEAT_OK = 1, SEAT_OPEN = 2, SEAT_CHECKED = 4 };
 
 struct search {
     lua_State *L;
     const struct chart *chart;
     const struct event *event[BEST_EVENTS_MAX];
     uint32_t events, count;
-    uint32_t shown; /* Number of events whose seats are returned, which excludes those in `also`. */
-    uint8_t *seat;  /* The SEAT_ flags of each seat. */
-    bool seat_rules;   /* Some ruleset has `seat` functions. */
-    bool judged;       /* Some ruleset has rules for `verb`. */
-    bool priced;       /* Some ruleset has a price function, which may reject a block. */
-    bool special;      /* This pass includes wheelchair and companion seats. */
-    bool special_seen; /* A wheelchair or companion seat was skipped. */
-    bool split;        /* The party may be split into groups. */
-    bool single_seen;  /* Some block would have left a single seat. */
-    int ask;           /* Stack index of the ask for the `seat` rules. */
+    uint32_t returned_events; /* Number of events whose seats are returned, which excludes those in
+                                 `also`. */
+    uint8_t *seat;            /* The SEAT_ flags of each seat. */
+    bool seat_rules;          /* Some ruleset has `seat` functions. */
+    bool verb_has_rules;      /* Some ruleset has rules for `verb`. */
+    bool priced;              /* Some ruleset has a price function, which may reject a block. */
+    bool use_accessible;      /* This pass includes wheelchair and companion seats. */
+    bool accessible_seen;     /* A wheelchair or companion seat was skipped. */
+    bool split;               /* The party may be split into groups. */
+    bool single_seen;         /* Some block would have left a single seat. */
+    int ask;                  /* Stack index of the ask for the `seat` rules. */
     /* Stack indexes of the score function and of the list of {score, block bytes}, or 0 if there is
      * no function. */
     int score, scored;
     struct span customer;
     uint64_t until_ms;           /* The hold's expiry time, or 0 for a booking. */
     enum verb verb;              /* VERB_TAKE or VERB_RESEAT. */
-    int whose;                   /* Stack index of the order being reseated, or 0. */
+    int order_index;             /* Stack index of the order being reseated, or 0. */
     const struct span *types;    /* The party's `count` ticket types, or NULL if unknown. */
     const struct places *leaves; /* The places that the order releases, or NULL. */
     const struct places *before; /* The order's current places, or NULL if there is no order. */
-    const struct places *stays;  /* The places that the order keeps, or NULL. */
-    unsigned tried, most;        /* Number of blocks tried, and its limit. */
-    unsigned asked, asks;        /* Number of seats checked by `seat` rules, and its limit. */
-    uint32_t *block;             /* The current candidate's `count` seat numbers. */
+    const struct places *kept_places; /* The places that the order keeps, or NULL. */
+    unsigned tried, tries_max;        /* Number of blocks tried, and its limit. */
+    unsigned seats_checked,
+        seats_checked_max; /* Number of seats checked by `seat` rules, and its limit. */
+    uint32_t *block;       /* The current candidate's `count` seat numbers. */
     bool found;
-    bool limit;
-    int refusals;            /* Stack index of {rule name = number of blocks rejected}. */
-    int seat_refusals;       /* Stack index of {rule name = number of seats rejected}. */
+    bool limit_reached;
+    int block_rejections;    /* Stack index of {rule name = number of blocks rejected}. */
+    int seat_rejections;     /* Stack index of {rule name = number of seats rejected}. */
     int denial;              /* Stack index of the first block's rejection. */
-    unsigned refused;        /* Number of blocks rejected. */
+    unsigned rejected;       /* Number of blocks rejected. */
     struct best_order order; /* The ranking. BEST_FRONT scans row by row and needs no heap. */
     struct best_block *heap; /* The blocks of the current tier, for the other rankings. */
 };
@@ -60,9 +62,9 @@ void best_push_block(const struct search *s);
 bool best_try(struct search *s);
 /* Finishes a tier. With a score function, this evaluates the collected candidates from the highest
  * score down. Returns true if a block was found or the search had already `ended`. */
-bool best_settle(struct search *s, bool ended);
+bool best_finish_tier(struct search *s, bool ended);
 /* Counts one rejected seat for the rule whose name is on top of the stack. [-0, +0] */
-void best_count_seat(const struct search *s);
+void best_count_rejected_seat(const struct search *s);
 /* Searches the tiers in order, and returns true if a block was found or the limit was reached.
  * `orphans` is -1 to avoid single seats if possible, 0 to forbid them, or 1 to ignore them. */
 bool best_search(struct search *s, int orphans);

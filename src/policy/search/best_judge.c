@@ -26,15 +26,15 @@ static struct places *push_places(const struct search *s)
 }
 
 /* Returns the places that the order keeps, followed by `block`. [-0, +1 or 0] */
-static struct places *add_stays(const struct search *s, struct places *block)
+static struct places *add_kept_places(const struct search *s, struct places *block)
 {
-    uint32_t kept = s->stays != NULL ? s->stays->count : 0;
+    uint32_t kept = s->kept_places != NULL ? s->kept_places->count : 0;
     if (kept == 0) {
         return block;
     }
     struct places *p = places_new(s->L, kept + block->count);
-    memcpy(p->place, s->stays->place, kept * sizeof(*p->place));
-    memcpy(p->type, s->stays->type, kept * sizeof(*p->type));
+    memcpy(p->place, s->kept_places->place, kept * sizeof(*p->place));
+    memcpy(p->type, s->kept_places->type, kept * sizeof(*p->type));
     memcpy(p->place + kept, block->place, block->count * sizeof(*p->place));
     memcpy(p->type + kept, block->type, block->count * sizeof(*p->type));
     return p;
@@ -44,12 +44,12 @@ struct ask best_ask(const struct search *s, const struct places *seats, const st
 {
     struct ask ask = { .verb = s->verb,
                        .customer = s->customer,
-                       .order = s->whose,
+                       .order = s->order_index,
                        .seats = seats,
                        .gains = gains,
                        .leaves = s->leaves };
-    if (s->whose != 0) {
-        ask.metadata = order_metadata(object_order(s->L, s->whose));
+    if (s->order_index != 0) {
+        ask.metadata = order_metadata(object_order(s->L, s->order_index));
     } else {
         ask.after = s->until_ms != 0 ? "held" : "booked";
         ask.until_ms = s->until_ms;
@@ -72,7 +72,7 @@ static void count_name(lua_State *L, int table)
     }
 }
 
-void best_count_seat(const struct search *s) { count_name(s->L, s->seat_refusals); }
+void best_count_rejected_seat(const struct search *s) { count_name(s->L, s->seat_rejections); }
 
 /* Pushes a member of the rejection on top of the stack. [-0, +1] */
 static void push_member(lua_State *L, const char *name)
@@ -83,10 +83,10 @@ static void push_member(lua_State *L, const char *name)
 
 /* Counts the rejection on top of the stack under its rule's name, and saves it if it is the
  * first. */
-static void count_denial(struct search *s)
+static void count_rejection(struct search *s)
 {
     lua_State *L = s->L;
-    if (s->refused++ == 0) {
+    if (s->rejected++ == 0) {
         lua_pushvalue(L, -1);
         lua_replace(L, s->denial);
     }
@@ -95,12 +95,12 @@ static void count_denial(struct search *s)
     if (lua_isnil(L, -1)) {
         lua_pushliteral(L, "price");
     }
-    count_name(L, s->refusals);
+    count_name(L, s->block_rejections);
 }
 
 /* Returns whether the rejection on top is about an invalid ticket type (BADARG). That does not
  * disqualify untyped seats, because the command may still assign types. */
-static bool is_about_type(lua_State *L)
+static bool is_ticket_type_error(lua_State *L)
 {
     push_member(L, "code");
     bool type = lua_type(L, -1) == LUA_TSTRING && span_is(vm_to_span(L, -1), "BADARG");
@@ -110,17 +110,17 @@ static bool is_about_type(lua_State *L)
 
 /* Runs the rules and price functions on the ask on top of the stack, and pushes the rejection or
  * nil. [-0, +1] */
-static void push_denial(const struct search *s, struct places *seats)
+static void push_rejection(const struct search *s, struct places *seats)
 {
     lua_State *L = s->L;
     int ask = lua_gettop(L);
     lua_pushnil(L);
-    if (s->judged) {
+    if (s->verb_has_rules) {
         rules_try(L, ask, false);
     }
     if (s->priced && lua_isnil(L, -1)) {
         rules_try_price(L, ask, seats);
-        if (!lua_isnil(L, -1) && s->types == NULL && is_about_type(L)) {
+        if (!lua_isnil(L, -1) && s->types == NULL && is_ticket_type_error(L)) {
             lua_pushnil(L);
         }
     }
@@ -128,25 +128,25 @@ static void push_denial(const struct search *s, struct places *seats)
     lua_settop(L, ask + 1);
 }
 
-static bool judge_block(struct search *s)
+static bool evaluate_block(struct search *s)
 {
     lua_State *L = s->L;
-    if (!s->judged && !s->priced) {
+    if (!s->verb_has_rules && !s->priced) {
         return true;
     }
     int top = lua_gettop(L);
     struct places *block = push_places(s);
-    struct places *seats = add_stays(s, block);
+    struct places *seats = add_kept_places(s, block);
     struct ask ask = best_ask(s, seats, block);
     if (s->before != NULL) { /* The block may include seats that the order already has. */
         ask.gains = places_minus(L, seats, s->before);
         ask.leaves = places_minus(L, s->before, seats);
     }
     rules_push_ask(L, &ask);
-    push_denial(s, seats);
+    push_rejection(s, seats);
     bool ok = lua_isnil(L, -1);
     if (!ok) {
-        count_denial(s);
+        count_rejection(s);
     }
     lua_settop(L, top);
     return ok;
@@ -155,8 +155,8 @@ static bool judge_block(struct search *s)
 void best_push_block(const struct search *s)
 {
     lua_State *L = s->L;
-    lua_createtable(L, (int)(s->count * s->shown), 0);
-    for (uint32_t e = 0; e < s->shown; e++) {
+    lua_createtable(L, (int)(s->count * s->returned_events), 0);
+    for (uint32_t e = 0; e < s->returned_events; e++) {
         for (uint32_t i = 0; i < s->count; i++) {
             object_push_seat(L, s->event[e]->number, s->block[i]);
             lua_rawseti(L, -2, (lua_Integer)(e * s->count + i) + 1);
@@ -190,8 +190,8 @@ static void score_block(struct search *s)
 
 bool best_try(struct search *s)
 {
-    if (s->tried >= s->most) {
-        s->limit = true;
+    if (s->tried >= s->tries_max) {
+        s->limit_reached = true;
         return true;
     }
     s->tried++;
@@ -200,7 +200,7 @@ bool best_try(struct search *s)
         score_block(s);
         return false;
     }
-    s->found = judge_block(s);
+    s->found = evaluate_block(s);
     return s->found;
 }
 
@@ -222,7 +222,7 @@ static void read_block(const struct search *s)
     lua_pop(L, 1);
 }
 
-bool best_settle(struct search *s, bool ended)
+bool best_finish_tier(struct search *s, bool ended)
 {
     lua_State *L = s->L;
     if (s->scored == 0) {
@@ -235,7 +235,7 @@ bool best_settle(struct search *s, bool ended)
     lua_call(L, 2, 0);
     for (lua_Integer i = 1; !s->found && lua_rawgeti(L, s->scored, i) == LUA_TTABLE; i++) {
         read_block(s);
-        s->found = judge_block(s);
+        s->found = evaluate_block(s);
         lua_pop(L, 1);
     }
     lua_settop(L, top);

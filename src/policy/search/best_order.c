@@ -25,7 +25,7 @@ uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n)
     return (sum < 0xffffffff ? sum : 0xffffffff) << 32 | (uint64_t)(at & 0xffff) << 16 | right;
 }
 
-void seat_where(const struct chart *c, uint32_t number, double *x, double *y)
+void seat_coordinates(const struct chart *c, uint32_t number, double *x, double *y)
 {
     struct chart_seat seat;
     chart_seat(c, number, &seat);
@@ -42,28 +42,28 @@ static double focal_key(const struct best_order *o, const struct chart *c, uint3
     if (o->any_x) {
         struct chart_row row = chart_row(c, r);
         double left, right, y;
-        seat_where(c, row.first, &left, &y);
-        seat_where(c, row.first + row.count - 1, &right, &y);
+        seat_coordinates(c, row.first, &left, &y);
+        seat_coordinates(c, row.first + row.count - 1, &right, &y);
         middle = (left + right) / 2;
     }
     for (uint32_t i = 0; i < n; i++) {
         double x, y;
-        seat_where(c, start + i, &x, &y);
+        seat_coordinates(c, start + i, &x, &y);
         sum += (x - middle) * (x - middle) + (y - o->y) * (y - o->y);
     }
     return sum;
 }
 
 void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uint32_t start,
-              uint32_t n, uint32_t room, struct best_block *out)
+              uint32_t n, uint32_t run_len, struct best_block *out)
 {
     struct chart_row row = chart_row(c, r);
     out->seat = start;
-    out->then = best_row_key(&row, start, n);
+    out->tie_breaker = best_row_key(&row, start, n);
     switch (o->by) {
     case BEST_BACK: out->key = -(double)r; break;
     case BEST_FOCAL: out->key = focal_key(o, c, r, start, n); break;
-    case BEST_TIGHT: out->key = (double)(room - n) * (1 << 20) + r; break;
+    case BEST_TIGHT: out->key = (double)(run_len - n) * (1 << 20) + r; break;
     default: out->key = r; break;
     }
 }
@@ -75,7 +75,7 @@ static bool comes_before(const void *context, const void *left, const void *righ
     if (a->key != b->key) {
         return a->key < b->key;
     }
-    return a->then != b->then ? a->then < b->then : a->seat < b->seat;
+    return a->tie_breaker != b->tie_breaker ? a->tie_breaker < b->tie_breaker : a->seat < b->seat;
 }
 
 static const struct heap_rules block_heap = { sizeof(struct best_block), comes_before, NULL };

@@ -23,7 +23,7 @@ struct best_order {
 /* A candidate block that starts at `seat`. Blocks are sorted by their keys in ascending order. */
 struct best_block {
     double key;
-    uint64_t then;
+    uint64_t tie_breaker;
     uint32_t seat;
 };
 
@@ -34,7 +34,7 @@ uint64_t best_row_key(const struct chart_row *row, uint32_t start, uint32_t n);
 /* Computes the sort keys for the block of `n` seats that begins at `start` in row `r`. The block
  * lies in a run of `run_len` free seats. */
 void best_key(const struct best_order *o, const struct chart *c, uint32_t r, uint32_t start,
-              uint32_t n, uint32_t room, struct best_block *out);
+              uint32_t n, uint32_t run_len, struct best_block *out);
 /* Adds a block to a min-heap of `*n` blocks, which must have space for it. */
 void best_heap_push(struct best_block *heap, size_t *n, const struct best_block *block);
 /* Removes the best block from a nonempty heap and returns its first seat. */
@@ -44,6 +44,6 @@ void best_order_read(lua_State *L, int index, struct best_order *out);
 
 /* Gets a seat's coordinates. If the chart has none, x is the position in the row and y is the row
  * number, both counted from 1. */
-void seat_where(const struct chart *c, uint32_t number, double *x, double *y);
+void seat_coordinates(const struct chart *c, uint32_t number, double *x, double *y);
 
 #endif

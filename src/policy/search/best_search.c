@@ -10,8 +10,9 @@ static bool is_usable(struct search *s, uint32_t i)
     if (!(s->seat[i] & SEAT_OK)) {
         return false;
     }
-    if (!s->special && (chart_seat_flags(s->chart, i) & (CHART_ACCESSIBLE | CHART_COMPANION))) {
-        s->special_seen = true;
+    if (!s->use_accessible &&
+        (chart_seat_flags(s->chart, i) & (CHART_ACCESSIBLE | CHART_COMPANION))) {
+        s->accessible_seen = true;
         return false;
     }
     return true;
@@ -19,25 +20,25 @@ static bool is_usable(struct search *s, uint32_t i)
 
 /* Evaluates the `seat` rules for the seats [first, end) that have not been checked yet. Returns
  * true if all of them are allowed. */
-static bool ask_seats(struct search *s, uint32_t first, uint32_t end)
+static bool check_seat_rules(struct search *s, uint32_t first, uint32_t end)
 {
     lua_State *L = s->L;
     bool all = true;
     for (uint32_t i = first; i < end; i++) {
-        if (s->seat[i] & SEAT_ASKED) {
+        if (s->seat[i] & SEAT_CHECKED) {
             continue;
         }
-        s->seat[i] |= SEAT_ASKED;
-        if (s->asked++ >= s->asks) {
+        s->seat[i] |= SEAT_CHECKED;
+        if (s->seats_checked++ >= s->seats_checked_max) {
             s->seat[i] &= (uint8_t)~SEAT_OK;
-            s->limit = true;
+            s->limit_reached = true;
             all = false;
         }
         for (uint32_t e = 0; e < s->events && (s->seat[i] & SEAT_OK); e++) {
             rules_try_seat(L, s->ask, s->event[e]->number, i);
             if (!lua_toboolean(L, -2)) {
                 s->seat[i] &= (uint8_t)~SEAT_OK;
-                best_count_seat(s);
+                best_count_rejected_seat(s);
                 all = false;
             }
             lua_pop(L, 2);
@@ -66,7 +67,7 @@ static bool next_run(struct search *s, const struct chart_row *row, uint32_t min
             i = k;
             continue;
         }
-        if (s->seat_rules && !ask_seats(s, i, k)) {
+        if (s->seat_rules && !check_seat_rules(s, i, k)) {
             continue; /* The rules rejected some seats, so scan this part of the row again. */
         }
         *at = i;
@@ -94,7 +95,7 @@ static bool is_in_tier(struct search *s, const struct chart_row *row, uint32_t a
     if (singles == SINGLES_EITHER) {
         return true;
     }
-    enum single single = single_beside(s->chart, row, a, b, is_open, s);
+    enum single single = single_left_by_block(s->chart, row, a, b, is_open, s);
     s->single_seen = s->single_seen || single != SINGLE_NOT;
     switch (singles) {
     case SINGLES_NEVER: return single == SINGLE_NOT;
@@ -198,10 +199,10 @@ static uint32_t part_start(const struct chart_row *row, uint32_t at, uint32_t en
 
 /* Returns how many of the `left` remaining people to put into a run of free seats. No person may
  * end up sitting alone and, if `tidy`, no single seat may remain. */
-static uint32_t part_size(uint32_t room, uint32_t left, bool tidy)
+static uint32_t part_size(uint32_t run_len, uint32_t left, bool tidy)
 {
-    uint32_t n = room < left ? room : left;
-    while (n >= 2 && (left - n == 1 || (tidy && room - n == 1))) {
+    uint32_t n = run_len < left ? run_len : left;
+    while (n >= 2 && (left - n == 1 || (tidy && run_len - n == 1))) {
         n--;
     }
     return n >= 2 ? n : 0;
@@ -248,8 +249,8 @@ static bool try_parts(struct search *s, bool sections, bool tidy)
 static bool try_all_parts(struct search *s, int orphans)
 {
     for (int sections = 0; sections < 2; sections++) {
-        if ((orphans != 1 && best_settle(s, try_parts(s, sections == 1, true))) ||
-            (orphans != 0 && best_settle(s, try_parts(s, sections == 1, false)))) {
+        if ((orphans != 1 && best_finish_tier(s, try_parts(s, sections == 1, true))) ||
+            (orphans != 0 && best_finish_tier(s, try_parts(s, sections == 1, false)))) {
             return true;
         }
     }
@@ -260,7 +261,7 @@ static bool try_all_parts(struct search *s, int orphans)
  * blocks come first. Otherwise rejected blocks could use up the limit on tries. */
 static bool try_with_singles(struct search *s)
 {
-    if (!s->judged) {
+    if (!s->verb_has_rules) {
         return try_blocks(s, SINGLES_ANYWHERE);
     }
     return try_blocks(s, SINGLES_AT_ENDS) || try_blocks(s, SINGLES_INSIDE);
@@ -270,10 +271,10 @@ bool best_search(struct search *s, int orphans)
 {
     bool done;
     if (orphans == 1) {
-        done = best_settle(s, try_blocks(s, SINGLES_EITHER));
+        done = best_finish_tier(s, try_blocks(s, SINGLES_EITHER));
     } else {
-        done = best_settle(s, try_blocks(s, SINGLES_NEVER)) ||
-               (orphans != 0 && best_settle(s, try_with_singles(s)));
+        done = best_finish_tier(s, try_blocks(s, SINGLES_NEVER)) ||
+               (orphans != 0 && best_finish_tier(s, try_with_singles(s)));
     }
     return done || (s->split && try_all_parts(s, orphans));
 }

@@ -63,33 +63,35 @@ static bool is_open_after(const void *arg, uint32_t seat)
     return open && !is_listed(v->gains, v->ev->number, seat);
 }
 
-static bool is_alone(const struct view *v, const struct chart_row *row, uint32_t seat, bool aisles)
+static bool is_isolated(const struct view *v, const struct chart_row *row, uint32_t seat,
+                        bool aisles)
 {
     if (!is_open_after(v, seat)) {
         return false;
     }
-    enum single single = single_seat(v->ev->chart, row, seat, is_open_after, v);
+    enum single single = classify_single(v->ev->chart, row, seat, is_open_after, v);
     return single == SINGLE_INSIDE || (single == SINGLE_AT_END && !aisles);
 }
 
 /* Returns the free seat that the request isolates, or -1. For a `gained` seat it checks the
  * neighbors, and for a released seat it checks the seat itself. */
-static int64_t find_alone_beside(const struct view *v, uint32_t seat, bool gained, bool aisles)
+static int64_t find_isolated_near(const struct view *v, uint32_t seat, bool gained, bool aisles)
 {
     const struct chart *c = v->ev->chart;
     struct chart_row row = chart_row(c, chart_seat_row(c, seat));
     if (!gained) {
-        return is_alone(v, &row, seat, aisles) ? (int64_t)seat : (int64_t)-1;
+        return is_isolated(v, &row, seat, aisles) ? (int64_t)seat : (int64_t)-1;
     }
-    if (seat > row.first && !single_aisle(c, seat - 1) && is_alone(v, &row, seat - 1, aisles)) {
+    if (seat > row.first && !has_aisle_after(c, seat - 1) &&
+        is_isolated(v, &row, seat - 1, aisles)) {
         return seat - 1;
     }
-    bool next = seat + 1 < row.first + row.count && !single_aisle(c, seat);
-    return next && is_alone(v, &row, seat + 1, aisles) ? (int64_t)seat + 1 : (int64_t)-1;
+    bool next = seat + 1 < row.first + row.count && !has_aisle_after(c, seat);
+    return next && is_isolated(v, &row, seat + 1, aisles) ? (int64_t)seat + 1 : (int64_t)-1;
 }
 
-static int64_t find_alone(lua_State *L, struct view *v, const struct places *list, bool gained,
-                          bool aisles)
+static int64_t find_isolated(lua_State *L, struct view *v, const struct places *list, bool gained,
+                             bool aisles)
 {
     for (uint32_t i = 0; i < list->count; i++) {
         const struct place *p = &list->place[i];
@@ -99,7 +101,7 @@ static int64_t find_alone(lua_State *L, struct view *v, const struct places *lis
         if (v->ev == NULL || v->ev->number != p->event) {
             v->ev = vm_event(L, p->event);
         }
-        int64_t seat = find_alone_beside(v, p->number, gained, aisles);
+        int64_t seat = find_isolated_near(v, p->number, gained, aisles);
         if (seat >= 0) {
             return seat;
         }
@@ -138,9 +140,9 @@ int tx_single(lua_State *L)
     struct places *leaves = exchange ? NULL : read_list(L, "leaves");
     v.gains = gains != NULL ? gains : &none;
     v.leaves = leaves;
-    int64_t seat = gains != NULL ? find_alone(L, &v, gains, true, aisles) : -1;
+    int64_t seat = gains != NULL ? find_isolated(L, &v, gains, true, aisles) : -1;
     if (seat < 0 && leaves != NULL) {
-        seat = find_alone(L, &v, leaves, false, aisles);
+        seat = find_isolated(L, &v, leaves, false, aisles);
     }
     if (seat < 0) {
         lua_pushnil(L);
@@ -175,7 +177,7 @@ int tx_within(lua_State *L)
     uint32_t first = same_row ? row.first : 0;
     uint32_t end = same_row ? row.first + row.count : chart_seats(ev->chart);
     double x, y;
-    seat_where(ev->chart, seat, &x, &y);
+    seat_coordinates(ev->chart, seat, &x, &y);
     sandbox_charge(L, (end - first) / 8 + 1);
     lua_newtable(L);
     for (uint32_t i = first; i < end; i++) {
@@ -186,7 +188,7 @@ int tx_within(lua_State *L)
         double away = i > seat ? (double)(i - seat) : (double)(seat - i);
         if (!same_row) {
             double ox, oy;
-            seat_where(ev->chart, i, &ox, &oy);
+            seat_coordinates(ev->chart, i, &ox, &oy);
             away = measure_distance(x, y, ox, oy);
         }
         if (away < distance) {

@@ -11,19 +11,19 @@
 enum single { SINGLE_NOT, SINGLE_AT_END, SINGLE_INSIDE };
 
 /* Returns whether the seat would be free after the request is granted. */
-typedef bool (*single_open)(const void *arg, uint32_t seat);
+typedef bool (*seat_is_open_cb)(const void *arg, uint32_t seat);
 
-static inline bool single_aisle(const struct chart *c, uint32_t left)
+static inline bool has_aisle_after(const struct chart *c, uint32_t left)
 {
     return (chart_seat_flags(c, left) & CHART_AISLE_AFTER) != 0;
 }
 
 /* Classifies a free seat by whether, and where, it is single. */
-static inline enum single single_seat(const struct chart *c, const struct chart_row *row,
-                                      uint32_t seat, single_open open, const void *arg)
+static inline enum single classify_single(const struct chart *c, const struct chart_row *row,
+                                          uint32_t seat, seat_is_open_cb open, const void *arg)
 {
-    bool first = seat == row->first || single_aisle(c, seat - 1);
-    bool last = seat + 1 == row->first + row->count || single_aisle(c, seat);
+    bool first = seat == row->first || has_aisle_after(c, seat - 1);
+    bool last = seat + 1 == row->first + row->count || has_aisle_after(c, seat);
     if ((!first && open(arg, seat - 1)) || (!last && open(arg, seat + 1))) {
         return SINGLE_NOT;
     }
@@ -36,17 +36,18 @@ static inline enum single single_unless(bool has_company)
 }
 
 /* Returns the worst kind of single seat that taking the block [a, b) would leave on either side. */
-static inline enum single single_beside(const struct chart *c, const struct chart_row *row,
-                                        uint32_t a, uint32_t b, single_open open, const void *arg)
+static inline enum single single_left_by_block(const struct chart *c, const struct chart_row *row,
+                                               uint32_t a, uint32_t b, seat_is_open_cb open,
+                                               const void *arg)
 {
     uint32_t end = row->first + row->count;
     enum single worst = SINGLE_NOT;
-    if (a > row->first && !single_aisle(c, a - 1) && open(arg, a - 1)) {
-        bool edge = a - 1 == row->first || single_aisle(c, a - 2);
+    if (a > row->first && !has_aisle_after(c, a - 1) && open(arg, a - 1)) {
+        bool edge = a - 1 == row->first || has_aisle_after(c, a - 2);
         worst = edge ? SINGLE_AT_END : single_unless(open(arg, a - 2));
     }
-    if (b < end && !single_aisle(c, b - 1) && open(arg, b)) {
-        bool edge = b + 1 == end || single_aisle(c, b);
+    if (b < end && !has_aisle_after(c, b - 1) && open(arg, b)) {
+        bool edge = b + 1 == end || has_aisle_after(c, b);
         enum single right = edge ? SINGLE_AT_END : single_unless(open(arg, b + 1));
         worst = right > worst ? right : worst;
     }

@@ -24,8 +24,8 @@ struct near {
     const struct store *store;
     const struct event *ev;
     const struct places *leaves; /* Places to treat as free, or NULL. */
-    uint32_t count, category, looked, section;
-    lua_Integer most;
+    uint32_t count, category, examined, section;
+    lua_Integer results_max;
     bool any, far, one_section;
     enum single worst;               /* The worst kind of single seat that a block may leave. */
     uint8_t special;                 /* The wheelchair and companion flags that a seat may have. */
@@ -70,45 +70,46 @@ static bool is_block(const struct near *n, const struct chart_row *row, uint32_t
         }
     }
     return n->worst == SINGLE_INSIDE ||
-           single_beside(n->ev->chart, row, seat, seat + n->count, is_open, n) <= n->worst;
+           single_left_by_block(n->ev->chart, row, seat, seat + n->count, is_open, n) <= n->worst;
 }
 
 /* Collects the blocks of one row, starting with those closest to position `at`. */
-static void look_in_row(struct near *n, uint32_t number, uint32_t at)
+static void search_row(struct near *n, uint32_t number, uint32_t at)
 {
     struct chart_row row = chart_row(n->ev->chart, number);
     if (n->one_section && row.section != n->section) {
         return;
     }
     at = at < row.count ? at : row.count - 1;
-    for (uint32_t away = 0; away < row.count && n->found < n->most; away++) {
-        uint32_t after = at + away;
+    for (uint32_t distance = 0; distance < row.count && n->found < n->results_max; distance++) {
+        uint32_t after = at + distance;
         if (after < row.count && is_block(n, &row, row.first + after)) {
             n->first[n->found++] = row.first + after;
         }
-        if (away > 0 && away <= at && n->found < n->most &&
-            is_block(n, &row, row.first + at - away)) {
-            n->first[n->found++] = row.first + at - away;
+        if (distance > 0 && distance <= at && n->found < n->results_max &&
+            is_block(n, &row, row.first + at - distance)) {
+            n->first[n->found++] = row.first + at - distance;
         }
     }
-    n->looked += row.count;
+    n->examined += row.count;
 }
 
 /* Searches the seat's row, and then alternately the rows in front of and behind it. */
-static void look_around(struct near *n, uint32_t seat)
+static void search_nearby_rows(struct near *n, uint32_t seat)
 {
     const struct chart *c = n->ev->chart;
     uint32_t own = chart_seat_row(c, seat), rows = chart_rows(c);
     uint32_t at = seat - chart_row(c, own).first;
-    look_in_row(n, own, at);
-    for (uint32_t away = 1; away < rows && (n->far || n->looked < NEAR_SEATS_MAX); away++) {
-        if (own >= away && n->found < n->most) {
-            look_in_row(n, own - away, at);
+    search_row(n, own, at);
+    for (uint32_t distance = 1; distance < rows && (n->far || n->examined < NEAR_SEATS_MAX);
+         distance++) {
+        if (own >= distance && n->found < n->results_max) {
+            search_row(n, own - distance, at);
         }
-        if (own + away < rows && n->found < n->most) {
-            look_in_row(n, own + away, at);
+        if (own + distance < rows && n->found < n->results_max) {
+            search_row(n, own + distance, at);
         }
-        if (n->found == n->most || (own < away && own + away >= rows)) {
+        if (n->found == n->results_max || (own < distance && own + distance >= rows)) {
             return;
         }
     }
@@ -139,7 +140,7 @@ static void read_options(lua_State *L, int index, struct near *n)
         return;
     }
     if (lua_type(L, index) == LUA_TNUMBER) {
-        n->most = luaL_checkinteger(L, index);
+        n->results_max = luaL_checkinteger(L, index);
         return;
     }
     luaL_checktype(L, index, LUA_TTABLE);
@@ -147,7 +148,7 @@ static void read_options(lua_State *L, int index, struct near *n)
     lua_pushnil(L);
     for (int i; (i = vm_fields_next(L, index, names, "tx:near")) >= 0; lua_pop(L, 1)) {
         switch (i) {
-        case 0: n->most = vm_check_integer(L, -1, "most"); break;
+        case 0: n->results_max = vm_check_integer(L, -1, "most"); break;
         case 1: n->worst = check_singles(L); break;
         case 2: n->one_section = lua_toboolean(L, -1); break;
         case 3: n->far = lua_toboolean(L, -1); break;
@@ -166,60 +167,61 @@ static void read_options(lua_State *L, int index, struct near *n)
 struct near_areas {
     const struct store *store;
     const struct event *ev;
-    uint32_t count, most, category;
+    uint32_t count, results_max, category;
     uint32_t same[NEAR_BLOCKS_MAX], other[NEAR_BLOCKS_MAX];
     uint32_t same_count, other_count;
 };
 
-static void look_at_area(struct near_areas *n, uint32_t number)
+static void consider_area(struct near_areas *n, uint32_t number)
 {
     struct chart_area area = chart_area(n->ev->chart, number);
     struct area_use use = store_area(n->store, n->ev, number);
     if ((uint64_t)use.held + use.booked + n->count > area.capacity) {
         return;
     }
-    if (area.category != n->category && n->other_count < n->most) {
+    if (area.category != n->category && n->other_count < n->results_max) {
         n->other[n->other_count++] = number;
-    } else if (area.category == n->category && n->same_count < n->most) {
+    } else if (area.category == n->category && n->same_count < n->results_max) {
         n->same[n->same_count++] = number;
     }
 }
 
 /* Searches outwards from the requested area in chart order, because areas have no coordinates.
  * Returns the number of areas examined. */
-static uint32_t look_at_areas(struct near_areas *n, uint32_t wanted)
+static uint32_t search_areas(struct near_areas *n, uint32_t wanted)
 {
-    uint32_t areas = chart_areas(n->ev->chart), looked = 0;
-    for (uint32_t away = 1; away < areas && looked < NEAR_SEATS_MAX; away++) {
-        if (away <= wanted) {
-            look_at_area(n, wanted - away);
-            looked++;
+    uint32_t areas = chart_areas(n->ev->chart), examined = 0;
+    for (uint32_t distance = 1; distance < areas && examined < NEAR_SEATS_MAX; distance++) {
+        if (distance <= wanted) {
+            consider_area(n, wanted - distance);
+            examined++;
         }
-        if (wanted + away < areas) {
-            look_at_area(n, wanted + away);
-            looked++;
+        if (wanted + distance < areas) {
+            consider_area(n, wanted + distance);
+            examined++;
         }
-        if (n->same_count == n->most) {
+        if (n->same_count == n->results_max) {
             break;
         }
     }
-    return looked;
+    return examined;
 }
 
 /* tx:near(area, count[, most]) returns other areas that have at least `count` free places. */
 static int near_areas(lua_State *L, const struct object *area)
 {
     lua_Integer count = luaL_checkinteger(L, 3);
-    lua_Integer most = luaL_optinteger(L, 4, NEAR_BLOCKS_MAX);
+    lua_Integer results_max = luaL_optinteger(L, 4, NEAR_BLOCKS_MAX);
     luaL_argcheck(L, count >= 1 && count <= ORDER_SEATS_MAX, 3, "a number of places expected");
-    luaL_argcheck(L, most >= 1 && most <= NEAR_BLOCKS_MAX, 4, "1 to 16 areas expected");
+    luaL_argcheck(L, results_max >= 1 && results_max <= NEAR_BLOCKS_MAX, 4,
+                  "1 to 16 areas expected");
     struct near_areas n = { .store = vm_store(L), .ev = vm_event(L, area->event) };
     n.count = (uint32_t)count;
-    n.most = (uint32_t)most;
+    n.results_max = (uint32_t)results_max;
     n.category = chart_area(n.ev->chart, area->number).category;
-    sandbox_charge(L, look_at_areas(&n, area->number));
+    sandbox_charge(L, search_areas(&n, area->number));
     lua_newtable(L);
-    for (uint32_t i = 0; i < n.most && i < n.same_count + n.other_count; i++) {
+    for (uint32_t i = 0; i < n.results_max && i < n.same_count + n.other_count; i++) {
         uint32_t number = i < n.same_count ? n.same[i] : n.other[i - n.same_count];
         object_push_area(L, n.ev->number, number);
         lua_rawseti(L, -2, (lua_Integer)i + 1);
@@ -240,17 +242,18 @@ int tx_near(lua_State *L)
     luaL_argcheck(L, count >= 1 && count <= ORDER_SEATS_MAX, 3, "a number of seats expected");
     struct near n = { .store = vm_store(L), .ev = vm_event(L, event) };
     n.count = (uint32_t)count;
-    n.most = NEAR_BLOCKS_MAX;
+    n.results_max = NEAR_BLOCKS_MAX;
     n.worst = SINGLE_INSIDE;
     n.category = chart_seat_category(n.ev->chart, seat);
     n.section = chart_row(n.ev->chart, chart_seat_row(n.ev->chart, seat)).section;
     n.special = chart_seat_flags(n.ev->chart, seat);
     read_options(L, 4, &n);
-    luaL_argcheck(L, n.most >= 1 && n.most <= NEAR_BLOCKS_MAX, 4, "1 to 16 blocks expected");
+    luaL_argcheck(L, n.results_max >= 1 && n.results_max <= NEAR_BLOCKS_MAX, 4,
+                  "1 to 16 blocks expected");
     if (n.ev->counts[SEAT_FREE] + (n.leaves != NULL ? n.leaves->count : 0) >= n.count) {
-        look_around(&n, seat);
+        search_nearby_rows(&n, seat);
     }
-    sandbox_charge(L, n.looked);
+    sandbox_charge(L, n.examined);
     lua_createtable(L, (int)n.found, 0);
     for (uint32_t i = 0; i < n.found; i++) {
         lua_createtable(L, (int)n.count, 0);

@@ -221,7 +221,7 @@ static void end_entry(struct store_box *b)
 }
 
 /* Applies one effect as its own transaction in the open log entry. */
-static int do_alone(struct store_box *b, const struct effect *f, struct error *e)
+static int apply_as_transaction(struct store_box *b, const struct effect *f, struct error *e)
 {
     store_tx_begin(b->store);
     int rc = store_do(b->store, f, e);
@@ -234,14 +234,14 @@ static int do_alone(struct store_box *b, const struct effect *f, struct error *e
 }
 
 /* Sets the cluster's feature level, which determines the effects that may be written. */
-static void set_level(struct store_box *b, lua_Integer level)
+static void set_feature_level(struct store_box *b, lua_Integer level)
 {
     const char bytes[4] = { (char)level, 0, 0, 0 };
     struct effect f = { .kind = EFFECT_RECORD_SET,
                         .id = span_of(FEATURE_RECORD),
                         .text = span_make(bytes, sizeof bytes) };
     begin_entry(b, 0);
-    (void)do_alone(b, &f, NULL);
+    (void)apply_as_transaction(b, &f, NULL);
     end_entry(b);
 }
 
@@ -257,7 +257,7 @@ static int core_store(lua_State *L)
     if (b->store == NULL) {
         return luaL_error(L, "no memory for a store");
     }
-    set_level(b, level);
+    set_feature_level(b, level);
     return 1;
 }
 
@@ -285,7 +285,7 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
     }
 }
 
-static int push_answer(lua_State *L, const struct policy_answer *a)
+static int push_response(lua_State *L, const struct policy_answer *a)
 {
     lua_pushboolean(L, a->code == 0);
     if (a->code == 0) {
@@ -319,10 +319,10 @@ static int store_run(lua_State *L)
     } else {
         run_request(b, vm->policy, user, (uint64_t)now_ms);
     }
-    return push_answer(L, &b->answer);
+    return push_response(L, &b->answer);
 }
 
-static bool keep_expired(void *arg, const char *command, struct span effects)
+static bool record_transaction(void *arg, const char *command, struct span effects)
 {
     struct store_box *b = arg;
     b->expired += strcmp(command, POLICY_EXPIRE) == 0;
@@ -340,12 +340,12 @@ static int store_expire(lua_State *L)
     b->expired = 0;
     do {
         begin_entry(b, now_ms);
-        some = policy_expire(vm->policy, b->store, now_ms, b->index, 256, keep_expired, b);
+        some = policy_expire(vm->policy, b->store, now_ms, b->index, 256, record_transaction, b);
         end_entry(b);
     } while (some > 0); /* A hook may have created holds that are already due. */
     for (bool begin = true; !done; begin = false) {
         begin_entry(b, now_ms);
-        done = policy_tick(vm->policy, b->store, now_ms, b->index, begin, keep_expired, b);
+        done = policy_tick(vm->policy, b->store, now_ms, b->index, begin, record_transaction, b);
         end_entry(b);
     }
     struct error e;
@@ -368,7 +368,7 @@ static int store_record_policy(lua_State *L)
     error_clear(&e);
     uint64_t now_ms = (uint64_t)luaL_checkinteger(L, 4);
     begin_entry(b, now_ms);
-    int rc = do_alone(b, &f, &e);
+    int rc = apply_as_transaction(b, &f, &e);
     end_entry(b);
     if (rc != 0) {
         return push_failure(L, &e);

@@ -21,7 +21,7 @@
 #include "policy/trial/rehearse_report.h"
 #include "store/effects/effect.h"
 
-#define WORDS_MAX 4096
+#define ARGUMENTS_MAX 4096
 
 struct rehearsal {
     const struct rehearse_options *o;
@@ -33,11 +33,11 @@ struct rehearsal {
     struct outcome_reader reader;
     struct buf effects; /* The effects of the request that was just evaluated. */
     struct buf scratch;
-    struct span *words;
+    struct span *arguments;
     struct refusal *refusals; /* Sorted by log index and position. */
-    size_t refusals_count, refusals_at;
+    size_t rejections_count, next_rejection;
     /* The error from parsing the request with the candidate's commands, or code 0. */
-    struct error lacks;
+    struct error parse_error;
     uint64_t skip; /* Number of requests still to skip for --last. */
     struct report report;
 };
@@ -46,16 +46,16 @@ struct rehearsal {
 
 /* Decodes an encoded argument list into the rehearsal's array and returns its length. Returns 0 for
  * a malformed list or an internal transaction without arguments. */
-static size_t split_words(struct rehearsal *h, struct span argv)
+static size_t decode_arguments(struct rehearsal *h, struct span argv)
 {
     struct reader r;
     reader_init(&r, argv.data, argv.len);
     uint64_t n = reader_varint(&r);
-    if (r.failed || n > WORDS_MAX) {
+    if (r.failed || n > ARGUMENTS_MAX) {
         return 0;
     }
     for (uint64_t i = 0; i < n; i++) {
-        h->words[i] = reader_bytes(&r);
+        h->arguments[i] = reader_bytes(&r);
     }
     return r.failed ? 0 : (size_t)n;
 }
@@ -65,21 +65,22 @@ static size_t split_words(struct rehearsal *h, struct span argv)
  * its outcome. */
 static bool is_request(struct rehearsal *h, struct span argv)
 {
-    error_clear(&h->lacks);
-    size_t n = split_words(h, argv);
+    error_clear(&h->parse_error);
+    size_t n = decode_arguments(h, argv);
     if (n == 0) {
         return false;
     }
-    const struct command_def *def = registry_find(h->registry, h->words[0]);
+    const struct command_def *def = registry_find(h->registry, h->arguments[0]);
     if (def == NULL) {
-        (void)error_set(&h->lacks, ERR_NOTFOUND, "there is no command '%.*s'",
-                        (int)(h->words[0].len < 64 ? h->words[0].len : 64), h->words[0].data);
+        (void)error_set(&h->parse_error, ERR_NOTFOUND, "there is no command '%.*s'",
+                        (int)(h->arguments[0].len < 64 ? h->arguments[0].len : 64),
+                        h->arguments[0].data);
         return true;
     }
     if (def->read != READ_NONE || strcmp(def->group, "policy") == 0) {
         return false;
     }
-    (void)call_parse(h->registry, n, h->words, &h->call, &h->lacks);
+    (void)call_parse(h->registry, n, h->arguments, &h->call, &h->parse_error);
     return true;
 }
 
@@ -96,13 +97,13 @@ static struct policy_user find_user(const struct rehearsal *h, struct span name)
 }
 
 /* Evaluates h->call under the candidate policy and then undoes its effects (R2). */
-static void judge_call(struct rehearsal *h, const struct policy_user *user, uint64_t time_ms,
-                       uint64_t index, struct outcome *out)
+static void evaluate_call(struct rehearsal *h, const struct policy_user *user, uint64_t time_ms,
+                          uint64_t index, struct outcome *out)
 {
     memset(out, 0, sizeof *out);
-    if (h->lacks.code != 0) {
-        out->code = h->lacks.code;
-        (void)memcpy(out->message, h->lacks.message, sizeof out->message);
+    if (h->parse_error.code != 0) {
+        out->code = h->parse_error.code;
+        (void)memcpy(out->message, h->parse_error.message, sizeof out->message);
         return;
     }
     store_tx_begin(h->s);
@@ -113,8 +114,8 @@ static void judge_call(struct rehearsal *h, const struct policy_user *user, uint
         struct span effects = store_tx_effects(h->s);
         buf_put(&h->effects, effects.data, effects.len);
     } else {
-        outcome_refuse(out, h->answer.code, h->answer.error.message,
-                       facts_read(buf_span(&h->answer.facts)).rule);
+        outcome_set_rejection(out, h->answer.code, h->answer.error.message,
+                              facts_read(buf_span(&h->answer.facts)).rule);
     }
     store_tx_undo(h->s);
     if (out->code == 0) {
@@ -128,13 +129,13 @@ static void rehearse_one(struct rehearsal *h, struct span argv, struct span user
 {
     struct outcome now;
     struct policy_user user = find_user(h, user_name);
-    judge_call(h, &user, time_ms, index, &now);
+    evaluate_call(h, &user, time_ms, index, &now);
     report_decision(&h->report, argv, time_ms, index, was, &now);
 }
 
 /* ---- Rejections from the leaders' files ------------------------------------------------------ */
 
-static int compare_refusals(const void *a, const void *b)
+static int compare_rejections(const void *a, const void *b)
 {
     const struct refusal *x = a, *y = b;
     if (x->index != y->index) {
@@ -146,14 +147,14 @@ static int compare_refusals(const void *a, const void *b)
     return 0;
 }
 
-static int read_refusals(struct rehearsal *h, struct error *e)
+static int read_rejections(struct rehearsal *h, struct error *e)
 {
     struct reader r;
     struct refusal one;
     size_t cap = 0;
     reader_init(&r, h->o->refusals.data, h->o->refusals.len);
     while (refusal_next(&r, &one)) {
-        if (h->refusals_count == cap) {
+        if (h->rejections_count == cap) {
             cap = cap == 0 ? 1024 : 2 * cap;
             struct refusal *more = mem_realloc(h->refusals, cap * sizeof *more);
             if (more == NULL) {
@@ -161,22 +162,22 @@ static int read_refusals(struct rehearsal *h, struct error *e)
             }
             h->refusals = more;
         }
-        h->refusals[h->refusals_count++] = one;
+        h->refusals[h->rejections_count++] = one;
     }
-    if (h->refusals_count > 0) {
-        qsort(h->refusals, h->refusals_count, sizeof one, compare_refusals);
+    if (h->rejections_count > 0) {
+        qsort(h->refusals, h->rejections_count, sizeof one, compare_rejections);
     }
     return 0;
 }
 
-static void keep_pace(const struct rehearsal *h)
+static void throttle(const struct rehearsal *h)
 {
     if (h->o->pace != NULL) {
         h->o->pace(h->o->arg);
     }
 }
 
-static bool is_wanted(struct rehearsal *h, uint64_t time_ms)
+static bool passes_filter(struct rehearsal *h, uint64_t time_ms)
 {
     if (time_ms < h->o->since_ms) {
         return false;
@@ -188,11 +189,11 @@ static bool is_wanted(struct rehearsal *h, uint64_t time_ms)
     return true;
 }
 
-static void judge_refusal(struct rehearsal *h, const struct refusal *r)
+static void replay_rejection(struct rehearsal *h, const struct refusal *r)
 {
     struct outcome was = { .code = r->code };
-    keep_pace(h);
-    if (!is_request(h, r->argv) || !is_wanted(h, r->time_ms)) {
+    throttle(h);
+    if (!is_request(h, r->argv) || !passes_filter(h, r->time_ms)) {
         return;
     }
     if (store_digest(h->s) != r->digest) {
@@ -209,21 +210,22 @@ static bool comes_before(const struct refusal *r, uint64_t index, uint32_t posit
 
 /* Replays the rejections that saw the state before transaction `position` of log entry `index`. The
  * entry's group must be open. */
-static void judge_refusals_here(struct rehearsal *h, uint64_t index, uint32_t position)
+static void replay_rejections_in_entry(struct rehearsal *h, uint64_t index, uint32_t position)
 {
-    while (h->refusals_at < h->refusals_count &&
-           comes_before(&h->refusals[h->refusals_at], index, position)) {
-        judge_refusal(h, &h->refusals[h->refusals_at++]);
+    while (h->next_rejection < h->rejections_count &&
+           comes_before(&h->refusals[h->next_rejection], index, position)) {
+        replay_rejection(h, &h->refusals[h->next_rejection++]);
     }
 }
 
 /* Replays the rejections that precede log entry `index`. No group may be open. */
-static void judge_refusals_between(struct rehearsal *h, uint64_t index)
+static void replay_rejections_before_entry(struct rehearsal *h, uint64_t index)
 {
-    while (h->refusals_at < h->refusals_count && h->refusals[h->refusals_at].index < index) {
-        const struct refusal *r = &h->refusals[h->refusals_at++];
+    while (h->next_rejection < h->rejections_count &&
+           h->refusals[h->next_rejection].index < index) {
+        const struct refusal *r = &h->refusals[h->next_rejection++];
         store_group_begin(h->s, r->time_ms, r->index);
-        judge_refusal(h, r);
+        replay_rejection(h, r);
         store_group_cancel(h->s);
     }
 }
@@ -254,8 +256,8 @@ static int apply_transaction(struct rehearsal *h, const struct entry_tx *tx, str
 static int rehearse_transaction(struct rehearsal *h, const struct entry_tx *tx, uint64_t time_ms,
                                 uint64_t index, struct error *e)
 {
-    keep_pace(h);
-    if (is_request(h, tx->args) && is_wanted(h, time_ms)) {
+    throttle(h);
+    if (is_request(h, tx->args) && passes_filter(h, time_ms)) {
         struct outcome was = { .code = tx->code };
         if (tx->code == 0) {
             outcome_add(&h->reader, tx->effects, &was);
@@ -274,14 +276,14 @@ static int rehearse_entry(struct rehearsal *h, uint64_t index, struct span bytes
     if (rc != 0) {
         return rc;
     }
-    judge_refusals_between(h, index);
+    replay_rejections_before_entry(h, index);
     if (head.digest_before != store_digest(h->s)) { /* R1 */
         return error_set(e, ERR_CORRUPT, "entry %llu does not fit the state before it",
                          (unsigned long long)index);
     }
     store_group_begin(h->s, head.time_ms, index);
     for (uint32_t i = 0; rc == 0 && i < head.transactions; i++) {
-        judge_refusals_here(h, index, i);
+        replay_rejections_in_entry(h, index, i);
         rc = entry_next(&r, &tx, e);
         if (rc == 0) {
             rc = rehearse_transaction(h, &tx, head.time_ms, index, e);
@@ -291,7 +293,7 @@ static int rehearse_entry(struct rehearsal *h, uint64_t index, struct span bytes
         store_group_cancel(h->s);
         return rc;
     }
-    judge_refusals_here(h, index, UINT32_MAX);
+    replay_rejections_in_entry(h, index, UINT32_MAX);
     store_group_seal(h->s);
     store_group_commit(h->s);
     return 0;
@@ -313,12 +315,12 @@ static uint64_t count_requests(struct rehearsal *h, struct span entries)
         if (all.failed || entry_open(&r, bytes.data, bytes.len, &head, &e) != 0) {
             break;
         }
-        keep_pace(h);
+        throttle(h);
         for (uint32_t i = 0; i < head.transactions && entry_next(&r, &tx, &e) == 0; i++) {
             n += head.time_ms >= h->o->since_ms && is_request(h, tx.args) ? 1 : 0;
         }
     }
-    for (size_t i = 0; i < h->refusals_count; i++) {
+    for (size_t i = 0; i < h->rejections_count; i++) {
         const struct refusal *f = &h->refusals[i];
         n += f->time_ms >= h->o->since_ms && is_request(h, f->argv) ? 1 : 0;
     }
@@ -332,9 +334,10 @@ static int rehearse_entries(struct rehearsal *h, struct span entries, struct err
     uint64_t from = store_index(h->s);
     reader_init(&r, entries.data, entries.len);
     /* The state for rejections that precede the starting state cannot be rebuilt. */
-    while (h->refusals_at < h->refusals_count && h->refusals[h->refusals_at].index <= from) {
-        const struct refusal *f = &h->refusals[h->refusals_at++];
-        h->report.not_rebuilt += is_request(h, f->argv) && is_wanted(h, f->time_ms) ? 1 : 0;
+    while (h->next_rejection < h->rejections_count &&
+           h->refusals[h->next_rejection].index <= from) {
+        const struct refusal *f = &h->refusals[h->next_rejection++];
+        h->report.not_rebuilt += is_request(h, f->argv) && passes_filter(h, f->time_ms) ? 1 : 0;
     }
     while (rc == 0 && reader_left(&r) > 0) {
         uint64_t index = reader_varint(&r);
@@ -346,7 +349,7 @@ static int rehearse_entries(struct rehearsal *h, struct span entries, struct err
                       : rehearse_entry(h, index, bytes, e);
     }
     if (rc == 0) {
-        judge_refusals_between(h, UINT64_MAX);
+        replay_rejections_before_entry(h, UINT64_MAX);
     }
     return rc;
 }
@@ -356,16 +359,16 @@ static int rehearse_entries(struct rehearsal *h, struct span entries, struct err
 static int open_candidate(struct rehearsal *h, struct error *e)
 {
     struct policy_options o = { .seed = { 1, 2 }, .venue_zone = h->o->venue_zone };
-    h->words = mem_alloc(WORDS_MAX * sizeof *h->words);
+    h->arguments = mem_alloc(ARGUMENTS_MAX * sizeof *h->arguments);
     h->registry = registry_new();
-    if (h->words == NULL || h->registry == NULL) {
+    if (h->arguments == NULL || h->registry == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     int rc = policy_new(&o, h->registry, &h->p, e);
     return rc != 0 ? rc : policy_load(h->p, UINT32_MAX, h->o->bundle, e);
 }
 
-static bool lacked_memory(const struct rehearsal *h, const struct buf *json)
+static bool ran_out_of_memory(const struct rehearsal *h, const struct buf *json)
 {
     return json->failed || h->report.examples.failed || h->reader.no_memory;
 }
@@ -376,7 +379,7 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
     struct rehearsal h = { .o = o, .s = s, .reader = { .s = s } };
     int rc = open_candidate(&h, e);
     if (rc == 0) {
-        rc = read_refusals(&h, e);
+        rc = read_rejections(&h, e);
     }
     if (rc == 0) {
         uint64_t n = o->last > 0 ? count_requests(&h, entries) : 0;
@@ -385,7 +388,7 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
     }
     if (rc == 0) {
         report_put(&h.report, json);
-        rc = lacked_memory(&h, json) ? error_set(e, ERR_NOMEM, "out of memory") : 0;
+        rc = ran_out_of_memory(&h, json) ? error_set(e, ERR_NOMEM, "out of memory") : 0;
     }
     call_free(&h.call);
     policy_answer_free(&h.answer);
@@ -394,7 +397,7 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
     buf_free(&h.scratch);
     buf_free(&h.effects);
     mem_free(h.refusals);
-    mem_free(h.words);
+    mem_free(h.arguments);
     policy_free(h.p);
     registry_free(h.registry);
     return rc;

@@ -33,7 +33,7 @@ static void count_rule(struct report *r, const struct outcome *now, const struct
 }
 
 /* Writes the field "command" with the request as it would be typed, truncated if it is long. */
-static void put_words(struct span argv, struct buf *out)
+static void put_command(struct span argv, struct buf *out)
 {
     struct reader r;
     struct buf text = BUF_INIT;
@@ -66,7 +66,7 @@ static void put_example(struct report *r, struct span argv, uint64_t index,
     json_put_comma(b);
     buf_put_u8(b, '{');
     json_field_int(b, "index", (int64_t)index);
-    put_words(argv, b);
+    put_command(argv, b);
     put_verdict(b, "was", was);
     put_verdict(b, "now", now);
     if (now->rule[0] != 0) {
@@ -104,7 +104,7 @@ static bool compare_decisions(struct report *r, const struct outcome *was,
     if (was->code != 0) {
         return false;
     }
-    if (was->shape != now->shape) {
+    if (was->places_hash != now->places_hash) {
         add_decision(&r->other_seats, now->seats, now->money - was->money);
     } else if (was->money != now->money) {
         add_decision(&r->other_price, now->seats, now->money - was->money);

@@ -14,7 +14,7 @@
 
 struct outcome {
     int code;
-    uint64_t shape;       /* A hash of the places involved, excluding order IDs. */
+    uint64_t places_hash; /* A hash of the places involved, excluding order IDs. */
     int64_t seats, money; /* The seats and money that the request adds to its orders. */
     uint64_t hold_ms;     /* The hold's expiry time, or 0 if it is not a hold. */
     char rule[RULE_BYTES];
@@ -22,7 +22,7 @@ struct outcome {
 };
 
 /* The running totals of one order while a transaction's effects are read. */
-struct bill {
+struct order_totals {
     uint64_t order; /* A hash of the order's ID. */
     int64_t seats, price;
     bool counted; /* The outcome includes the whole order, not only what was added. */
@@ -32,9 +32,9 @@ struct bill {
 struct outcome_reader {
     const struct store *s;
     struct buf scratch;
-    struct buf bills;  /* An array of struct bill. */
-    struct bill spare; /* Used as a placeholder when memory runs out. */
-    bool no_memory;    /* Memory ran out, so the outcomes are unreliable. */
+    struct buf totals;         /* An array of struct bill. */
+    struct order_totals spare; /* Used as a placeholder when memory runs out. */
+    bool no_memory;            /* Memory ran out, so the outcomes are unreliable. */
 };
 void outcome_reader_free(struct outcome_reader *o);
 
@@ -43,7 +43,7 @@ void outcome_reader_free(struct outcome_reader *o);
 void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *out);
 
 /* Records a rejection in `out`. `message` must point to ERROR_MESSAGE_BYTES bytes. */
-void outcome_refuse(struct outcome *out, int code, const char *message, struct span rule);
+void outcome_set_rejection(struct outcome *out, int code, const char *message, struct span rule);
 
 /* ---- The report (rehearse_report.c) ---------------------------------------------------------- */
 

@@ -11,14 +11,14 @@
  * implements. [-0, +0] */
 void tx_open(lua_State *L, const luaL_Reg *more);
 /* Makes the next access to tx.user rebuild the table. Does not raise. */
-static inline void tx_forget_user(struct policy *p) { p->user_table.epoch = 0; }
+static inline void tx_invalidate_user(struct policy *p) { p->user_table.epoch = 0; }
 
 /* ---- The C interface to tx:take -------------------------------------------------------------- */
 
 /* Specifies whether a new order is a hold, and how long it lasts. */
 struct hold {
     uint64_t ms;
-    bool held, asked; /* Whether the order is a hold, and whether the caller set `ms`. */
+    bool held, has_duration; /* Whether the order is a hold, and whether the caller set `ms`. */
 };
 
 /* Describes an order to create. The caller owns all members and has validated them: the customer is

@@ -62,7 +62,7 @@ static void check_ruleset(lua_State *L, struct span name)
 {
     const struct loaded_policy *a = &vm_of(L)->active;
     if (!ruleset_exists(a, name)) {
-        vm_refusef(L, ERR_NOTFOUND, "the policy '%s' has no ruleset '%.*s'", a->name, (int)name.len,
+        vm_rejectf(L, ERR_NOTFOUND, "the policy '%s' has no ruleset '%.*s'", a->name, (int)name.len,
                    name.data);
     }
 }
@@ -184,7 +184,7 @@ static int tx_new_secret(lua_State *L)
     char text[sizeof "usher_" + (size_t)SECRET_BYTES * 2] = "usher_";
     char sha[SHA256_HEX_BYTES];
     if (getrandom(bytes, sizeof bytes, 0) != sizeof bytes) {
-        return vm_refusef(L, ERR_INTERNAL, "no secret can be made now");
+        return vm_rejectf(L, ERR_INTERNAL, "no secret can be made now");
     }
     size_t at = sizeof "usher_" - 1;
     for (size_t i = 0; i < sizeof bytes; i++) {

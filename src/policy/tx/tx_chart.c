@@ -39,7 +39,7 @@ static struct chart_box *new_box(lua_State *L)
     lua_setmetatable(L, -2);
     box->builder = chart_builder_new();
     if (box->builder == NULL) {
-        vm_refusef(L, ERR_NOMEM, "no memory for a chart");
+        vm_rejectf(L, ERR_NOMEM, "no memory for a chart");
     }
     return box;
 }
@@ -47,7 +47,7 @@ static struct chart_box *new_box(lua_State *L)
 static uint32_t check_added(lua_State *L, int64_t number, const struct error *e)
 {
     if (number < 0) {
-        vm_refuse(L, e);
+        vm_reject(L, e);
     }
     return (uint32_t)number;
 }
@@ -147,7 +147,7 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     error_clear(&e);
     memset(&seat, 0, sizeof(seat));
     if (count < 1 || count > CHART_SEATS_MAX || name.len > SEAT_LABEL_BYTES_MAX) {
-        vm_refusef(L, ERR_BADARG, "chart: row %.*s: a number of seats from 1 to %d is needed",
+        vm_rejectf(L, ERR_BADARG, "chart: row %.*s: a number of seats from 1 to %d is needed",
                    (int)(name.len < 64 ? name.len : 64), name.data, CHART_SEATS_MAX);
     }
     lua_getfield(L, -1, "first");
@@ -230,7 +230,7 @@ static struct span decode_chart(lua_State *L, struct chart_box *box, struct span
 {
     sandbox_charge(L, text.len / 16);
     if (!base64_read(&box->encoded, text)) {
-        vm_refusef(L, ERR_BADARG, "chart: \"encoded\" is no base64 text");
+        vm_rejectf(L, ERR_BADARG, "chart: \"encoded\" is no base64 text");
     }
     return buf_span(&box->encoded);
 }
@@ -244,7 +244,7 @@ int tx_chart_put(lua_State *L)
     luaL_checktype(L, 3, LUA_TTABLE);
     lua_settop(L, 3);
     if (store_chart(vm_store(L), f.id) != NULL) {
-        return vm_refusef(L, ERR_CONFLICT, "there is a chart '%.*s' already: charts do not change",
+        return vm_rejectf(L, ERR_CONFLICT, "there is a chart '%.*s' already: charts do not change",
                           (int)f.id.len, f.id.data);
     }
     struct chart_box *box = new_box(L);
@@ -274,7 +274,7 @@ int tx_chart_put(lua_State *L)
     struct error e;
     error_clear(&e);
     if (chart_builder_encode(box->builder, &box->encoded, &e) != 0) {
-        vm_refuse(L, &e);
+        vm_reject(L, &e);
     }
     f.text = span_make((const char *)box->encoded.data, box->encoded.len);
     do_effect(L, &f);

@@ -19,11 +19,11 @@ static void push_user(lua_State *L)
     }
     /* While acting for a waiting customer, the command runs as an anonymous client. */
     const struct policy_user *user = p->with_codes ? NULL : p->user;
-    int nobody = p->with_codes ? ACCESS_CLIENT : ACCESS_ADMIN;
+    int anonymous_access = p->with_codes ? ACCESS_CLIENT : ACCESS_ADMIN;
     lua_createtable(L, 0, 3);
     vm_push_span(L, user != NULL ? user->name : span_make(NULL, 0));
     lua_setfield(L, -2, "name");
-    lua_pushstring(L, access_name(user != NULL ? (int)user->access : nobody));
+    lua_pushstring(L, access_name(user != NULL ? (int)user->access : anonymous_access));
     lua_setfield(L, -2, "access");
     lua_newtable(L);
     for (int i = 0; user != NULL && user->roles != NULL && user->roles[i] != NULL; i++) {
@@ -93,14 +93,14 @@ static int tx_index(lua_State *L)
 
 void tx_open(lua_State *L, const luaL_Reg *more)
 {
-    static const luaL_Reg looking[] = {
+    static const luaL_Reg search_methods[] = {
         { "seats_view", tx_seats_view }, { "best", tx_best },     { "near", tx_near },
         { "single", tx_single },         { "within", tx_within }, { NULL, NULL }
     };
-    const luaL_Reg *const lists[] = {
-        tx_read_methods,    tx_write_methods, tx_order_methods, tx_admin_methods,
-        tx_attempt_methods, tx_codes_methods, looking,          more
-    };
+    const luaL_Reg *const lists[] = { tx_read_methods,    tx_write_methods,
+                                      tx_order_methods,   tx_admin_methods,
+                                      tx_attempt_methods, tx_codes_methods,
+                                      search_methods,     more };
     struct policy *p = vm_of(L);
     /* Every command looks up methods, so __index is a table, which Lua searches without a function
      * call. The fields can be that table's fallback because there is only one tx. */
@@ -114,7 +114,7 @@ void tx_open(lua_State *L, const luaL_Reg *more)
     lua_setfield(L, -2, "__index");
     lua_setmetatable(L, -2);
     object_class_open(L, OBJECT_TX);
-    object_push_nameless(L, OBJECT_TX);
+    object_push_singleton(L, OBJECT_TX);
     p->tx = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_newtable(L);
     p->user_table.ref = luaL_ref(L, LUA_REGISTRYINDEX);

@@ -176,7 +176,7 @@ static void push_collected(lua_State *L, const struct collect *c,
     /* Return the buffer to the VM before anything can raise an error. */
     vm_of(L)->scratch = c->ids;
     if (c->ids.failed) {
-        vm_refusef(L, ERR_NOMEM, "no memory for a list");
+        vm_rejectf(L, ERR_NOMEM, "no memory for a list");
     }
     lua_newtable(L);
     lua_json_mark_list(L);
@@ -192,7 +192,7 @@ static int order_status_arg(lua_State *L)
     struct span name = vm_check_span(L, -1, "status");
     int status = span_is(name, "live") ? -2 : order_status_parse(name);
     if (status == -1) {
-        vm_refusef(L, ERR_BADARG, "'%.*s' is no status of an order", (int)name.len, name.data);
+        vm_rejectf(L, ERR_BADARG, "'%.*s' is no status of an order", (int)name.len, name.data);
     }
     return status;
 }
@@ -291,8 +291,8 @@ static int tx_keys(lua_State *L)
     if (!lua_isnoneornil(L, 3)) {
         after = vm_check_span(L, 3, "after");
     }
-    if (prefix.len == 0 && (after.len == 0 || after.data[0] <= POLICY_OWN_PREFIX[0])) {
-        after = span_of(POLICY_OWN_PREFIX "\xff");
+    if (prefix.len == 0 && (after.len == 0 || after.data[0] <= POLICY_INTERNAL_PREFIX[0])) {
+        after = span_of(POLICY_INTERNAL_PREFIX "\xff");
     }
     struct collect c;
     collect_begin(L, &c, check_limit(L, 4));
@@ -348,12 +348,12 @@ static int tx_raw(lua_State *L)
         text = span_of("null"); /* Attributes or metadata that were never set are empty. */
     }
     if (lua_json_check(text, &e) != 0) {
-        return vm_refuse(L, &e);
+        return vm_reject(L, &e);
     }
     buf_clear(&p->scratch);
     buf_put(&p->scratch, text.data, text.len);
     if (p->scratch.failed) {
-        return vm_refusef(L, ERR_NOMEM, "no memory for JSON text");
+        return vm_rejectf(L, ERR_NOMEM, "no memory for JSON text");
     }
     object_push_json(L, &p->scratch);
     return 1;

@@ -18,8 +18,9 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
-#define LEVEL    2        /* The lowest feature level at which these effects may be written. */
-#define TOLD_MAX LIST_MAX /* Maximum number of seats in each list of the result. */
+#define RECHART_FEATURE_LEVEL                                                                      \
+    2                         /* The lowest feature level at which these effects may be written. */
+#define REPORTED_MAX LIST_MAX /* Maximum number of seats in each list of the result. */
 
 /* A seat and the hash of its printed position (section, row and number). */
 struct printed {
@@ -104,28 +105,28 @@ static int64_t find_label(const struct chart *c, struct span label)
 
 /* Returns an array that maps each old seat to its new number + 1, or to 0 if it has no match.
  * Pushes the userdata that owns the array. [-0, +1] */
-static uint32_t *push_pairs(lua_State *L, const struct chart *from, const struct chart *to)
+static uint32_t *push_seat_mapping(lua_State *L, const struct chart *from, const struct chart *to)
 {
-    uint32_t count = chart_seats(from), most = chart_seats(to);
-    uint32_t *pairs = lua_newuserdatauv(L, sizeof *pairs * ((size_t)count + 1), 0);
-    bool *taken = lua_newuserdatauv(L, (size_t)most + 1, 0);
+    uint32_t count = chart_seats(from), new_count = chart_seats(to);
+    uint32_t *mapping = lua_newuserdatauv(L, sizeof *mapping * ((size_t)count + 1), 0);
+    bool *taken = lua_newuserdatauv(L, (size_t)new_count + 1, 0);
     bool aliases = has_aliases(to);
     const struct printed *printed = push_printed(L, to);
-    memset(taken, 0, (size_t)most + 1);
+    memset(taken, 0, (size_t)new_count + 1);
     for (uint32_t i = 0; i < count; i++) {
         struct span alias = alias_of(from, i);
         int64_t n;
         if (alias.len > 0 && aliases) {
             n = find_alias(to, alias);
         } else {
-            n = find_printed(printed, most, printed_key(from, i));
+            n = find_printed(printed, new_count, printed_key(from, i));
             n = n >= 0 ? n : find_label(to, chart_label(from, i));
         }
-        pairs[i] = n >= 0 && !taken[n] ? (uint32_t)n + 1 : 0;
-        taken[n >= 0 ? n : most] = true;
+        mapping[i] = n >= 0 && !taken[n] ? (uint32_t)n + 1 : 0;
+        taken[n >= 0 ? n : new_count] = true;
     }
     lua_pop(L, 2);
-    return pairs;
+    return mapping;
 }
 
 /* ---- Reporting the changes ------------------------------------------------------------------- */
@@ -145,13 +146,13 @@ static void set_text(lua_State *L, const char *name, struct span text)
 }
 
 /* Appends a seat, with its new label `to` and its order, to the list `name` in the table on top. */
-static void tell_seat(lua_State *L, const char *name, const struct event *ev, uint32_t seat,
-                      struct span to)
+static void report_seat(lua_State *L, const char *name, const struct event *ev, uint32_t seat,
+                        struct span to)
 {
     const struct order *o = store_seat_order(vm_store(L), ev, seat);
     lua_getfield(L, -1, name);
     lua_Integer n = (lua_Integer)lua_rawlen(L, -1) + 1;
-    if (n <= TOLD_MAX) {
+    if (n <= REPORTED_MAX) {
         lua_newtable(L);
         set_text(L, "seat", chart_label(ev->chart, seat));
         if (to.len > 0) {
@@ -169,7 +170,7 @@ static void tell_seat(lua_State *L, const char *name, const struct event *ev, ui
 /* Pushes {kept=, moved={...}, renamed={...}, lost={...}} for the seats that are not free, and
  * returns the number of lost seats. [-0, +1] */
 static uint32_t push_changes(lua_State *L, const struct event *ev, const struct chart *to,
-                             const uint32_t *pairs)
+                             const uint32_t *mapping)
 {
     static const char *const lists[] = { "moved", "renamed", "lost" };
     uint32_t kept = 0, lost = 0;
@@ -182,16 +183,16 @@ static uint32_t push_changes(lua_State *L, const struct event *ev, const struct 
         if (store_seat(vm_store(L), ev, i) == SEAT_FREE) {
             continue;
         }
-        if (pairs[i] == 0) {
+        if (mapping[i] == 0) {
             lost++;
-            tell_seat(L, "lost", ev, i, SPAN_EMPTY);
+            report_seat(L, "lost", ev, i, SPAN_EMPTY);
             continue;
         }
-        struct span label = chart_label(to, pairs[i] - 1);
-        if (!same_row(ev->chart, i, to, pairs[i] - 1)) {
-            tell_seat(L, "moved", ev, i, label);
+        struct span label = chart_label(to, mapping[i] - 1);
+        if (!same_row(ev->chart, i, to, mapping[i] - 1)) {
+            report_seat(L, "moved", ev, i, label);
         } else if (!span_eq(label, chart_label(ev->chart, i))) {
-            tell_seat(L, "renamed", ev, i, label);
+            report_seat(L, "renamed", ev, i, label);
         } else {
             kept++;
         }
@@ -208,26 +209,26 @@ int tx_event_rechart(lua_State *L)
 {
     object_check_tx(L);
     struct store *s = vm_store(L);
-    if (store_feature_level(s) < LEVEL) {
+    if (store_feature_level(s) < RECHART_FEATURE_LEVEL) {
         return 0;
     }
     const struct event *ev = vm_check_event(L, 2);
     struct effect f = { .kind = EFFECT_EVENT_RECHART, .id2 = vm_check_span(L, 3, "chart") };
     const struct chart *to = store_chart(s, f.id2);
     if (to == NULL) {
-        return vm_refusef(L, ERR_NOTFOUND, "there is no chart '%.*s'", SPAN_ARG(f.id2));
+        return vm_rejectf(L, ERR_NOTFOUND, "there is no chart '%.*s'", SPAN_ARG(f.id2));
     }
     sandbox_charge(L, (uint64_t)chart_seats(ev->chart) + chart_seats(to));
-    const uint32_t *pairs = push_pairs(L, ev->chart, to);
+    const uint32_t *mapping = push_seat_mapping(L, ev->chart, to);
     uint32_t count = chart_seats(ev->chart);
-    uint32_t lost = push_changes(L, ev, to, pairs);
+    uint32_t lost = push_changes(L, ev, to, mapping);
     if (lost == 0) {
         luaL_Buffer text;
         vm_push_span(L, ev->id); /* Copy the ID, because the effect can move the event in memory. */
         f.id = vm_to_span(L, -1);
         uint8_t *bytes = (uint8_t *)luaL_buffinitsize(L, &text, (size_t)count * 5), *p = bytes;
         for (uint32_t i = 0; i < count; i++) {
-            uint32_t n = pairs[i];
+            uint32_t n = mapping[i];
             for (; n >= 0x80; n >>= 7) {
                 *p++ = (uint8_t)(n | 0x80);
             }
@@ -246,8 +247,8 @@ int tx_chart_remove(lua_State *L)
 {
     object_check_tx(L);
     struct effect f = { .kind = EFFECT_CHART_REMOVE, .id = vm_check_span(L, 2, "the chart's id") };
-    if (store_feature_level(vm_store(L)) < LEVEL) {
-        return vm_refusef(
+    if (store_feature_level(vm_store(L)) < RECHART_FEATURE_LEVEL) {
+        return vm_rejectf(
             L, ERR_CONFLICT,
             "a member of the cluster runs an older program, which cannot remove charts");
     }

@@ -45,9 +45,9 @@ struct ruleset {
     int ref;                 /* The ruleset's Lua table. */
     int hooks[HOOKS];        /* The hook functions. */
     int price;               /* The price function. */
-    int charges_of;          /* The function that computes an order's charges. */
+    int charges_function;    /* The function that computes an order's charges. */
     struct charges *charges; /* Alternatively, a fixed list of charges (owned), or NULL. */
-    bool judges[VERBS];      /* For each verb, whether any rule applies to it. */
+    bool has_rules[VERBS];   /* For each verb, whether any rule applies to it. */
     bool seat_rules;         /* Some rule has a `seat` function. */
     bool overbook; /* Some rule lets areas exceed their capacity, and enforces its own limit. */
     uint64_t hold_ttl_ms; /* Default duration of a hold. */

@@ -14,18 +14,18 @@ struct store *vm_store(lua_State *L)
     return p->store;
 }
 
-void vm_order_id(struct policy *p, char out[ORDER_ID_BYTES])
+void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES])
 {
-    if (p->drawn.count > 0) {
-        memcpy(out, p->drawn.ids[--p->drawn.count], ORDER_ID_BYTES);
+    if (p->pregenerated.count > 0) {
+        memcpy(out, p->pregenerated.ids[--p->pregenerated.count], ORDER_ID_BYTES);
     } else {
         random_order_id(&p->random, out);
     }
 }
 
-const char *vm_place_of_memory(lua_State *L)
+const char *vm_out_of_memory_location(lua_State *L)
 {
-    const char *at = sandbox_of(L)->full;
+    const char *at = sandbox_of(L)->high_memory_at;
     return at[0] != 0 ? at : "policy.lua";
 }
 
@@ -45,7 +45,7 @@ const struct ruleset *ruleset_of(lua_State *L, const struct event *ev)
             return &a->sets[i];
         }
     }
-    vm_refusef(L, ERR_CONFLICT, "event %.*s wants the rules '%.*s', which the policy '%s' lacks",
+    vm_rejectf(L, ERR_CONFLICT, "event %.*s wants the rules '%.*s', which the policy '%s' lacks",
                (int)ev->id.len, ev->id.data, (int)ev->ruleset.len, ev->ruleset.data, a->name);
     return NULL;
 }

@@ -41,7 +41,7 @@ struct object_cache {
 
 /* Private state of src/policy/rules: registry references to the functions of
  * engine/rule_runner.lua, and the current nesting depths of rules and hooks. */
-struct judging {
+struct rule_state {
     int judge, complete, filter, alternative, charges;
     int depth, hook_depth;
 };
@@ -61,7 +61,7 @@ struct user_table {
 };
 
 /* Order IDs that policy_look_ahead() has generated in advance. */
-struct drawn_ids {
+struct pregenerated_ids {
     char ids[POLICY_LOOK_AHEAD][ORDER_ID_BYTES];
     size_t count;
 };
@@ -76,8 +76,8 @@ struct policy {
     const char *venue_zone;      /* See policy_options. */
     char trace; /* Only the address is used, as the registry key of the dry-run trace. */
     struct object_cache objects;
-    struct judging judging;
-    struct drawn_ids drawn;
+    struct rule_state rule_state;
+    struct pregenerated_ids pregenerated;
     struct user_table user_table;
 
     /* The remaining fields describe the call being evaluated. */
@@ -88,10 +88,10 @@ struct policy {
     uint64_t now_ms;                /* The log entry's time, which is equal on all nodes. */
     uint64_t index;                 /* Index of the log entry that the call may write. */
     struct policy_answer *out;
-    char answer_ids[2][ID_BYTES_MAX]; /* Storage for out->order and out->order2. */
-    bool read_only;                   /* The command must not have effects. */
-    bool dry_run;                     /* The command's effects will be undone. */
-    bool wrote;                       /* The command has had effects. */
+    char response_ids[2][ID_BYTES_MAX]; /* Storage for out->order and out->order2. */
+    bool read_only;                     /* The command must not have effects. */
+    bool dry_run;                       /* The command's effects will be undone. */
+    bool wrote;                         /* The command has had effects. */
     bool with_codes;    /* Set by tx:with_codes() while acting for a waiting customer. */
     int64_t waiting_ms; /* If `with_codes`, the time at which the wait began, or -1. */
     struct freed_events freed;
@@ -103,17 +103,17 @@ static inline struct policy *vm_of(lua_State *L) { return (struct policy *)sandb
 struct store *vm_store(lua_State *L);
 
 /* Generates an ID of 65 random bits for a new order. The store rejects duplicates. */
-void vm_order_id(struct policy *p, char out[ORDER_ID_BYTES]);
+void vm_new_order_id(struct policy *p, char out[ORDER_ID_BYTES]);
 
 /* Returns the log index to report in the response: that of an existing entry, or of the entry that
  * this call writes. */
-static inline uint64_t vm_index_shown(const struct policy *p)
+static inline uint64_t vm_response_index(const struct policy *p)
 {
     return store_index_shown(p->store, p->dry_run);
 }
 
 /* Returns the source location, such as "policy.lua:12", at which loading a bundle ran out of
  * memory, or "policy.lua" if it is unknown. */
-const char *vm_place_of_memory(lua_State *L);
+const char *vm_out_of_memory_location(lua_State *L);
 
 #endif

@@ -10,7 +10,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-int vm_misuse(lua_State *L, const char *fmt, ...)
+int vm_script_error(lua_State *L, const char *fmt, ...)
 {
     char text[ERROR_MESSAGE_BYTES], where[SANDBOX_WHERE_BYTES];
     va_list args;
@@ -49,7 +49,7 @@ struct span vm_to_span(lua_State *L, int index)
 struct span vm_check_span(lua_State *L, int index, const char *what)
 {
     if (lua_type(L, index) != LUA_TSTRING) {
-        vm_misuse(L, "%s must be a string, not %s", what, luaL_typename(L, index));
+        vm_script_error(L, "%s must be a string, not %s", what, luaL_typename(L, index));
     }
     return vm_to_span(L, index);
 }
@@ -57,8 +57,8 @@ struct span vm_check_span(lua_State *L, int index, const char *what)
 void vm_check_type(lua_State *L, int index, int type, const char *what)
 {
     if (lua_type(L, index) != type) {
-        vm_misuse(L, "%s must be a %s, not a %s", what, lua_typename(L, type),
-                  luaL_typename(L, index));
+        vm_script_error(L, "%s must be a %s, not a %s", what, lua_typename(L, type),
+                        luaL_typename(L, index));
     }
 }
 
@@ -67,7 +67,7 @@ lua_Integer vm_check_integer(lua_State *L, int index, const char *what)
     int exact = 0;
     lua_Integer n = lua_tointegerx(L, index, &exact);
     if (!exact || lua_type(L, index) != LUA_TNUMBER) {
-        vm_misuse(L, "%s must be a whole number", what);
+        vm_script_error(L, "%s must be a whole number", what);
     }
     return n;
 }
@@ -79,7 +79,7 @@ uint64_t vm_check_duration(lua_State *L, int index, const char *what)
         return (uint64_t)lua_tointeger(L, index);
     }
     if (lua_type(L, index) != LUA_TSTRING || !text_duration_ms(vm_to_span(L, index), &ms)) {
-        vm_misuse(L, "%s must be a duration: milliseconds or a text like \"15m\"", what);
+        vm_script_error(L, "%s must be a duration: milliseconds or a text like \"15m\"", what);
     }
     return ms;
 }
@@ -90,12 +90,12 @@ struct span vm_check_json(lua_State *L, int index, const char *what)
     struct error e;
     error_clear(&e);
     if (text.len > JSON_TEXT_BYTES_MAX) {
-        vm_refusef(L, ERR_TOOBIG, "%s: %zu bytes, at most %d are kept", what, text.len,
+        vm_rejectf(L, ERR_TOOBIG, "%s: %zu bytes, at most %d are kept", what, text.len,
                    JSON_TEXT_BYTES_MAX);
     }
     if (text.len > 0 && lua_json_check(text, &e) != 0) {
         error_prefix(&e, "%s", what);
-        vm_refuse(L, &e);
+        vm_reject(L, &e);
     }
     return text;
 }
@@ -114,16 +114,16 @@ int vm_fields_next(lua_State *L, int table, const char *const *names, const char
         }
         const char *near = text_nearest(span_of(key), names);
         if (near != NULL) {
-            vm_misuse(L, "%s: unknown field '%s', did you mean '%s'?", what, key, near);
+            vm_script_error(L, "%s: unknown field '%s', did you mean '%s'?", what, key, near);
         }
-        vm_misuse(L, "%s: unknown field '%s'", what, key);
+        vm_script_error(L, "%s: unknown field '%s'", what, key);
     }
-    return vm_misuse(L, "%s: fields have names, not numbers", what);
+    return vm_script_error(L, "%s: fields have names, not numbers", what);
 }
 
 /* ---- Rejections ------------------------------------------------------------------------------ */
 
-static void push_refusal(lua_State *L, const struct error *e)
+static void push_rejection(lua_State *L, const struct error *e)
 {
     lua_createtable(L, 0, 4);
     lua_pushstring(L, error_wire(e->code));
@@ -136,21 +136,21 @@ static void push_refusal(lua_State *L, const struct error *e)
     }
 }
 
-int vm_refuse(lua_State *L, const struct error *e)
+int vm_reject(lua_State *L, const struct error *e)
 {
-    push_refusal(L, e);
+    push_rejection(L, e);
     return lua_error(L);
 }
 
-int vm_refuse_seat(lua_State *L, const struct error *e, struct span seat)
+int vm_reject_seat(lua_State *L, const struct error *e, struct span seat)
 {
-    push_refusal(L, e);
+    push_rejection(L, e);
     lua_pushlstring(L, seat.data, seat.len);
     lua_setfield(L, -2, "seat");
     return lua_error(L);
 }
 
-int vm_refusef(lua_State *L, int code, const char *fmt, ...)
+int vm_rejectf(lua_State *L, int code, const char *fmt, ...)
 {
     struct error e;
     error_clear(&e);
@@ -158,5 +158,5 @@ int vm_refusef(lua_State *L, int code, const char *fmt, ...)
     va_start(args, fmt);
     (void)error_vset(&e, code, fmt, args);
     va_end(args);
-    return vm_refuse(L, &e);
+    return vm_reject(L, &e);
 }

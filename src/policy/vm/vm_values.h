@@ -37,7 +37,7 @@ int vm_fields_next(lua_State *L, int table, const char *const *names, const char
 
 /* Raises an error for a bug in a script. Unlike luaL_error(), it reports the location of the
  * innermost Lua function even if C functions lie in between. Never returns. */
-int vm_misuse(lua_State *L, const char *fmt, ...) __attribute__((cold, format(printf, 2, 3)));
+int vm_script_error(lua_State *L, const char *fmt, ...) __attribute__((cold, format(printf, 2, 3)));
 /* Writes where the function at `index` is defined, such as "policy.lua:5". [-0, +0] */
 void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES]);
 
@@ -51,10 +51,10 @@ void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES]);
  *
  * None of these functions returns. */
 
-int vm_refuse(lua_State *L, const struct error *e) __attribute__((cold));
-int vm_refusef(lua_State *L, int code, const char *fmt, ...)
+int vm_reject(lua_State *L, const struct error *e) __attribute__((cold));
+int vm_rejectf(lua_State *L, int code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4), cold));
 /* Raises a rejection whose response also names the seat. */
-int vm_refuse_seat(lua_State *L, const struct error *e, struct span seat) __attribute__((cold));
+int vm_reject_seat(lua_State *L, const struct error *e, struct span seat) __attribute__((cold));
 
 #endif

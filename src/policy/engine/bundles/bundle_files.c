@@ -77,7 +77,7 @@ static bool ends_with(const char *name, const char *end)
 
 /* ---- Reading a folder ------------------------------------------------------------------------ */
 
-static int is_wanted(const struct dirent *d)
+static int is_bundle_entry(const struct dirent *d)
 {
     return d->d_name[0] != '.' && !ends_with(d->d_name, "_spec.lua");
 }
@@ -89,7 +89,7 @@ static int add_folder(struct files *f, const char *prefix, int depth, struct err
     struct dirent **list;
     struct stat s;
     (void)snprintf(folder, sizeof folder, "%s/%s", f->root, prefix);
-    int n = scandir(folder, &list, is_wanted, alphasort);
+    int n = scandir(folder, &list, is_bundle_entry, alphasort);
     if (n < 0) {
         return error_set(e, ERR_BADARG, "cannot read the policy folder %s: %s", folder,
                          strerror(errno));
@@ -165,8 +165,8 @@ static int add_module(struct files *f, const char *module, size_t len, struct er
     }
     memcpy(name + len, ".lua", sizeof ".lua");
     int n = snprintf(path, sizeof path, "%s/%s", f->root, name);
-    bool there = n > 0 && (size_t)n < sizeof path && stat(path, &s) == 0 && S_ISREG(s.st_mode);
-    return there && !has_file(f, name) ? add_file(f, path, name, e) : 0;
+    bool exists = n > 0 && (size_t)n < sizeof path && stat(path, &s) == 0 && S_ISREG(s.st_mode);
+    return exists && !has_file(f, name) ? add_file(f, path, name, e) : 0;
 }
 
 static int add_required(struct files *f, size_t i, struct error *e)
@@ -187,7 +187,7 @@ static int add_required(struct files *f, size_t i, struct error *e)
     return code;
 }
 
-static int read_lone(struct files *f, const char *path, struct error *e)
+static int read_single_file(struct files *f, const char *path, struct error *e)
 {
     int code = add_file(f, path, "policy.lua", e);
     for (size_t i = 0; code == 0 && i < f->count; i++) {
@@ -268,7 +268,7 @@ int policy_files_read(const char *path, struct buf *bundle, struct error *e)
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     struct files f = { .path = path, .root = S_ISDIR(s.st_mode) ? path : folder };
-    int code = S_ISDIR(s.st_mode) ? read_folder(&f, e) : read_lone(&f, path, e);
+    int code = S_ISDIR(s.st_mode) ? read_folder(&f, e) : read_single_file(&f, path, e);
     if (code == 0) {
         code = make_bundle(&f, bundle, e);
     }

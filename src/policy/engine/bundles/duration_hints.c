@@ -14,7 +14,7 @@
  * [least, most] milliseconds was probably meant in the other unit. */
 static const struct setting {
     const char *name, *unit;
-    uint64_t unit_ms, least, most;
+    uint64_t unit_ms, min_ms, max_ms;
 } settings[] = {
     { "hold_ttl", "seconds", 1000, 0, 86400000 },
     { "hold_max", "seconds", 1000, 0, 7 * 86400000ull },
@@ -22,7 +22,7 @@ static const struct setting {
     { "hold", "milliseconds", 1, 10000, UINT64_MAX },
 };
 
-static bool is_name(char c) { return isalnum((unsigned char)c) || c == '_'; }
+static bool is_name_char(char c) { return isalnum((unsigned char)c) || c == '_'; }
 
 static size_t skip_blanks(struct span line, size_t at)
 {
@@ -49,11 +49,11 @@ static bool read_number(struct span line, size_t at, uint64_t *value)
     size_t next = skip_blanks(line, at);
     /* The number must be the whole expression, unlike in `10 * 60`. */
     bool ends = next >= line.len || strchr(",;})-", line.data[next]) != NULL;
-    return digits > 0 && ends && (at >= line.len || !is_name(line.data[at]));
+    return digits > 0 && ends && (at >= line.len || !is_name_char(line.data[at]));
 }
 
-static void look_at(struct span file, size_t number, struct span line, const struct setting *s,
-                    duration_hint_cb *cb, void *arg)
+static void check_line(struct span file, size_t number, struct span line, const struct setting *s,
+                       duration_hint_cb *cb, void *arg)
 {
     size_t len = strlen(s->name);
     for (size_t at = 0; at + len <= line.len; at++) {
@@ -61,12 +61,12 @@ static void look_at(struct span file, size_t number, struct span line, const str
         if (line.data[at] == '-' && at + 1 < line.len && line.data[at + 1] == '-') {
             return;
         }
-        if (memcmp(line.data + at, s->name, len) != 0 || (at > 0 && is_name(line.data[at - 1])) ||
-            !read_number(line, at + len, &value)) {
+        if (memcmp(line.data + at, s->name, len) != 0 ||
+            (at > 0 && is_name_char(line.data[at - 1])) || !read_number(line, at + len, &value)) {
             continue;
         }
         uint64_t ms = value * s->unit_ms;
-        if (value > 0 && (ms < s->least || ms > s->most)) {
+        if (value > 0 && (ms < s->min_ms || ms > s->max_ms)) {
             char text[160];
             (void)snprintf(text, sizeof text, "%s = %llu is %llu %s: write a unit, such as \"10m\"",
                            s->name, (unsigned long long)value, (unsigned long long)value, s->unit);
@@ -85,7 +85,7 @@ void duration_hints(struct span bundle, duration_hint_cb *cb, void *arg)
             const char *end = memchr(text.data, '\n', text.len);
             size_t len = end != NULL ? (size_t)(end - text.data) : text.len;
             for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
-                look_at(file, number, span_make(text.data, len), &settings[i], cb, arg);
+                check_line(file, number, span_make(text.data, len), &settings[i], cb, arg);
             }
             len += end != NULL;
             text = span_make(text.data + len, text.len - len);

@@ -75,7 +75,8 @@ static bool history_find(const struct store *s, uint32_t version, struct history
 /* Writes to `out` the history record with `add` appended and the versions that are no longer
  * retained removed. A name that is too long or not UTF-8 is stored as empty. Sets out->failed if
  * memory runs out. */
-static void history_with(const struct store *s, const struct history_entry *add, struct buf *out)
+static void encode_history_with(const struct store *s, const struct history_entry *add,
+                                struct buf *out)
 {
     struct reader r;
     struct history_entry h;
@@ -94,10 +95,10 @@ static void history_with(const struct store *s, const struct history_entry *add,
 
 /* Rejects, before deployment, command names that registry_add() would later reject on every
  * node. */
-static void check_commands(lua_State *L, const struct loaded_policy *tried)
+static void check_commands(lua_State *L, const struct loaded_policy *candidate)
 {
     const struct registry *registry = engine_of(vm_of(L))->registry;
-    lua_rawgeti(L, LUA_REGISTRYINDEX, tried->commands);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, candidate->commands);
     lua_pushnil(L);
     while (lua_next(L, -2)) {
         struct span name = vm_check_span(L, -2, "a command's name");
@@ -119,12 +120,12 @@ static void check_commands(lua_State *L, const struct loaded_policy *tried)
 
 /* Pushes the ID of an event whose ruleset the bundle lacks, or nil. Every request for such an event
  * would fail with CONFLICT. [-0, +1] */
-static void push_event_without_rules(lua_State *L, const struct loaded_policy *tried)
+static void push_event_without_rules(lua_State *L, const struct loaded_policy *candidate)
 {
     const struct event *ev = NULL;
     while ((ev = store_event_next(vm_store(L), ev)) != NULL) {
         sandbox_charge(L, 1);
-        if (!ruleset_exists(tried, ev->ruleset)) {
+        if (!ruleset_exists(candidate, ev->ruleset)) {
             vm_push_span(L, ev->id);
             return;
         }
@@ -134,20 +135,21 @@ static void push_event_without_rules(lua_State *L, const struct loaded_policy *t
 
 /* Loads a bundle without activating it, and raises any error found. Pushes the ID of an event whose
  * ruleset the bundle lacks (or nil), and then the policy's name. [-0, +2] */
-static void bundle_try(lua_State *L, struct span bundle)
+static void validate_bundle(lua_State *L, struct span bundle)
 {
     struct policy *p = vm_of(L);
-    struct loaded_policy *tried = &engine_of(p)->tried;
-    load_free(p, tried); /* An earlier attempt may have been aborted before it could free this. */
+    struct loaded_policy *candidate = &engine_of(p)->candidate;
+    load_free(p,
+              candidate); /* An earlier attempt may have been aborted before it could free this. */
     (void)lua_gc(L, LUA_GCCOLLECT);
     size_t before = p->sb.memory_bytes;
-    load_bundle(L, bundle, tried);
-    check_commands(L, tried);
-    push_event_without_rules(L, tried);
-    lua_pushstring(L, tried->name);
+    load_bundle(L, bundle, candidate);
+    check_commands(L, candidate);
+    push_event_without_rules(L, candidate);
+    lua_pushstring(L, candidate->name);
     (void)lua_gc(L, LUA_GCCOLLECT);
     size_t kept = p->sb.memory_bytes > before ? p->sb.memory_bytes - before : 0;
-    load_free(p, tried);
+    load_free(p, candidate);
     if (kept > POLICY_LOADED_BYTES_MAX) {
         luaL_error(L, "policy.lua: it keeps %d MiB once loaded; at most %d are allowed",
                    (int)(kept >> 20), (int)(POLICY_LOADED_BYTES_MAX >> 20));
@@ -255,21 +257,21 @@ static struct span push_bundle(lua_State *L, int files)
         lua_replace(L, step + 2);
     }
     if (p->scratch.failed) {
-        vm_refusef(L, ERR_NOMEM, "no memory for the bundle");
+        vm_rejectf(L, ERR_NOMEM, "no memory for the bundle");
     }
     lua_settop(L, step - 1);
     lua_pushlstring(L, (const char *)p->scratch.data, p->scratch.len);
     return vm_to_span(L, -1);
 }
 
-static int try_bundle(lua_State *L)
+static int validate_bundle_entry(lua_State *L)
 {
-    bundle_try(L, vm_to_span(L, 1));
+    validate_bundle(L, vm_to_span(L, 1));
     return 2;
 }
 
 /* Rejects a deployment that would leave `event` without its ruleset. */
-static void refuse_for_event(lua_State *L, struct span event)
+static void reject_missing_ruleset(lua_State *L, struct span event)
 {
     struct span set = store_event(vm_store(L), event)->ruleset;
     struct error e;
@@ -278,15 +280,15 @@ static void refuse_for_event(lua_State *L, struct span event)
                     (int)event.len, event.data, (int)set.len, set.data);
     error_hint(&e, "keep that ruleset, or give the event others: set-event %.*s --rules ...",
                (int)event.len, event.data);
-    vm_refuse(L, &e);
+    vm_reject(L, &e);
 }
 
-static void note_history(lua_State *L, const struct history_entry *h)
+static void write_history(lua_State *L, const struct history_entry *h)
 {
     struct policy *p = vm_of(L);
-    history_with(vm_store(L), h, &p->scratch);
+    encode_history_with(vm_store(L), h, &p->scratch);
     if (p->scratch.failed) {
-        vm_refusef(L, ERR_NOMEM, "no memory for the policy's history");
+        vm_rejectf(L, ERR_NOMEM, "no memory for the policy's history");
     }
     struct effect f = { .kind = EFFECT_RECORD_SET,
                         .id = span_of(HISTORY_RECORD),
@@ -307,21 +309,21 @@ static int tx_policy_put(lua_State *L)
     struct history_entry h = { .restored = luaL_optinteger(L, 4, -1) };
     f.text = push_bundle(L, 2);
     if (f.text.len > POLICY_BUNDLE_BYTES_MAX) {
-        vm_refusef(L, ERR_TOOBIG, "the bundle has %zu bytes; at most %d are deployed", f.text.len,
+        vm_rejectf(L, ERR_TOOBIG, "the bundle has %zu bytes; at most %d are deployed", f.text.len,
                    POLICY_BUNDLE_BYTES_MAX);
     }
-    lua_pushcfunction(L, try_bundle);
+    lua_pushcfunction(L, validate_bundle_entry);
     lua_pushvalue(L, -2);
     int status = lua_pcall(L, 1, 2, 0);
     if (status == LUA_ERRMEM) {
-        vm_refusef(L, ERR_BADARG, "%s: it ran out of memory while it was loaded",
-                   vm_place_of_memory(L));
+        vm_rejectf(L, ERR_BADARG, "%s: it ran out of memory while it was loaded",
+                   vm_out_of_memory_location(L));
     } else if (status != LUA_OK) {
         size_t len;
         const char *why = sandbox_tostring(L, -1, &len);
-        vm_refusef(L, ERR_BADARG, "%.*s", (int)len, why);
+        vm_rejectf(L, ERR_BADARG, "%.*s", (int)len, why);
     } else if (!lua_isnil(L, -2)) {
-        refuse_for_event(L, vm_to_span(L, -2));
+        reject_missing_ruleset(L, vm_to_span(L, -2));
     }
     /* The string stays on the stack, so the span remains valid. */
     h.name = lua_isstring(L, -1) ? vm_to_span(L, -1) : span_of("");
@@ -338,7 +340,7 @@ static int tx_policy_put(lua_State *L)
     luaL_argcheck(L, h.restored >= -1 && h.restored < f.version, 4, "no version before this one");
     do_effect(L, &f);
     h.version = f.version;
-    note_history(L, &h);
+    write_history(L, &h);
     lua_pushinteger(L, f.version);
     return 1;
 }

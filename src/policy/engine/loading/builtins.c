@@ -36,7 +36,7 @@ static int define_command(lua_State *L)
 /* Wraps policy{...}, rule{...} and deny{...}. It calls the Lua function in upvalue 1 and prefixes
  * any error message with the caller's line. This must be C: `return policy{...}` is a tail call, so
  * a Lua wrapper would no longer see that line. */
-static int construct(lua_State *L)
+static int call_constructor(lua_State *L)
 {
     lua_pushvalue(L, lua_upvalueindex(1));
     lua_insert(L, 1);
@@ -53,7 +53,7 @@ static int construct(lua_State *L)
 
 /* Implements where(f) for engine/rule_runner.lua. Returns where f is defined, such as
  * "policy.lua:5". */
-static int tell_where(lua_State *L)
+static int push_definition_location(lua_State *L)
 {
     char where[SANDBOX_WHERE_BYTES];
     luaL_checktype(L, 1, LUA_TFUNCTION);
@@ -96,7 +96,7 @@ static void open_constructors(lua_State *L)
         if (lua_getfield(L, -1, *name) != LUA_TFUNCTION) {
             luaL_error(L, "engine/policy.lua has no function '%s'", *name);
         }
-        lua_pushcclosure(L, construct, 1);
+        lua_pushcclosure(L, call_constructor, 1);
         sandbox_set_global(L, *name);
     }
     lua_pop(L, 1);
@@ -108,7 +108,7 @@ void builtins_open(lua_State *L)
 {
     open_constructors(L);
     push_module(L, "engine.rule_runner");
-    lua_pushcfunction(L, tell_where);
+    lua_pushcfunction(L, push_definition_location);
     lua_setfield(L, -2, "where");
     rules_open(L);
     push_module(L, "usher.rules.common");

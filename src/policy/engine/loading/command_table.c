@@ -19,11 +19,11 @@ void command_table_push(lua_State *L, const char *name)
     }
     lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(p)->builtin_commands);
     if (lua_getfield(L, -1, name) != LUA_TTABLE) {
-        vm_refusef(L, ERR_NOTFOUND, "the policy has no command '%s' any more", name);
+        vm_rejectf(L, ERR_NOTFOUND, "the policy has no command '%s' any more", name);
     }
 }
 
-bool command_is_compiled_in(lua_State *L, const char *name)
+bool command_is_unmodified(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
     bool own = false;
@@ -96,10 +96,10 @@ int tx_completion(lua_State *L)
     const struct command_def *def =
         registry_find(engine_of(p)->registry, vm_check_span(L, 2, "the command"));
     if (def == NULL || def->kind != COMMAND_TRANSACTION) {
-        return vm_refusef(L, ERR_NOTFOUND, "the policy has no command '%s'", lua_tostring(L, 2));
+        return vm_rejectf(L, ERR_NOTFOUND, "the policy has no command '%s'", lua_tostring(L, 2));
     }
     if (p->user != NULL && p->user->access < def->access) {
-        return vm_refusef(L, ERR_NOPERM, "`%s` needs access `%s`", def->name,
+        return vm_rejectf(L, ERR_NOPERM, "`%s` needs access `%s`", def->name,
                           access_name(def->access));
     }
     command_table_push(L, def->name);

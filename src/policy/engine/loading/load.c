@@ -33,7 +33,7 @@ static uint64_t get_ms(lua_State *L, int table, const char *name)
 
 /* Returns a registry reference to the function in field `name` of the table on top, or LUA_NOREF if
  * there is none. [-0, +0] */
-static int keep_field(lua_State *L, const char *name)
+static int ref_function_field(lua_State *L, const char *name)
 {
     if (lua_getfield(L, -1, name) != LUA_TFUNCTION) {
         lua_pop(L, 1);
@@ -53,7 +53,7 @@ static void read_rules(lua_State *L, int table, struct ruleset *set)
         }
         for (int v = 0; v < VERBS; v++) {
             lua_getfield(L, -1, rule_verbs[v]);
-            set->judges[v] = set->judges[v] || lua_toboolean(L, -1);
+            set->has_rules[v] = set->has_rules[v] || lua_toboolean(L, -1);
             lua_pop(L, 1);
         }
         lua_pop(L, 1);
@@ -70,7 +70,7 @@ static void read_rules(lua_State *L, int table, struct ruleset *set)
 static void read_charges(lua_State *L, int table, struct ruleset *set)
 {
     if (lua_getfield(L, table, "charges") == LUA_TFUNCTION) {
-        set->charges_of = luaL_ref(L, LUA_REGISTRYINDEX);
+        set->charges_function = luaL_ref(L, LUA_REGISTRYINDEX);
         return;
     }
     if (lua_istable(L, -1) && lua_rawlen(L, -1) > 0) {
@@ -89,7 +89,7 @@ static void read_ruleset(lua_State *L, struct ruleset *set, struct span name, bo
     static const char *const hooks[HOOKS] = { "take",   "confirm", "reseat", "release", "cancel",
                                               "expire", "split",   "give",   "tick",    "forget" };
     int table = lua_gettop(L);
-    set->ref = set->price = set->charges_of =
+    set->ref = set->price = set->charges_function =
         LUA_NOREF; /* From here on, load_free() can safely clean up after an error. */
     for (int i = 0; i < HOOKS; i++) {
         set->hooks[i] = LUA_NOREF;
@@ -99,11 +99,11 @@ static void read_ruleset(lua_State *L, struct ruleset *set, struct span name, bo
     set->hold_ttl_ms = get_ms(L, table, "hold_ttl");
     set->hold_max_ms = get_ms(L, table, "hold_max");
     read_rules(L, table, set);
-    set->price = keep_field(L, "price");
+    set->price = ref_function_field(L, "price");
     read_charges(L, table, set);
     if (lua_getfield(L, table, "hooks") == LUA_TTABLE) {
         for (int i = 0; i < HOOKS; i++) {
-            set->hooks[i] = keep_field(L, hooks[i]);
+            set->hooks[i] = ref_function_field(L, hooks[i]);
             *any_hook = *any_hook || (i < HOOK_TICK && set->hooks[i] != LUA_NOREF);
         }
     }
@@ -182,7 +182,7 @@ void load_free(struct policy *p, struct loaded_policy *a)
         struct ruleset *set = &a->sets[i];
         luaL_unref(L, LUA_REGISTRYINDEX, set->ref);
         luaL_unref(L, LUA_REGISTRYINDEX, set->price);
-        luaL_unref(L, LUA_REGISTRYINDEX, set->charges_of);
+        luaL_unref(L, LUA_REGISTRYINDEX, set->charges_function);
         mem_free(set->charges);
         for (int h = 0; h < HOOKS; h++) {
             luaL_unref(L, LUA_REGISTRYINDEX, set->hooks[h]);

@@ -51,7 +51,7 @@ void modules_push_builtin(lua_State *L, const char *name);
 void command_table_push(lua_State *L, const char *name);
 /* Returns true if neither the policy nor lua_dir can have replaced the built-in command. [-0,
  * +0] */
-bool command_is_compiled_in(lua_State *L, const char *name);
+bool command_is_unmodified(lua_State *L, const char *name);
 
 /* Pops a command or a list of commands and adds them to the table at index `to`. Lists may be
  * nested up to `depth` levels. `from` names their source in error messages. [-1, +0] */

@@ -114,7 +114,7 @@ static void check_module(lua_State *L, const char *name, const char *path)
 /* Returns whether `name` refers to a compiled-in module. `files` is the stack index of the
  * requiring bundle's files, or of nil if the caller is itself compiled in. Except under "usher.",
  * the bundle's own file takes precedence. */
-static bool is_ours(lua_State *L, int files, struct span name, const char *path)
+static bool is_compiled_in_module(lua_State *L, int files, struct span name, const char *path)
 {
     if ((name.len > 6 && memcmp(name.data, "usher.", 6) == 0) || lua_isnil(L, files)) {
         return true;
@@ -163,8 +163,8 @@ static int require(lua_State *L)
     if (!make_path(name, path, sizeof(path) - 4)) {
         return luaL_error(L, "require: bad module name");
     }
-    bool ours = is_ours(L, lua_upvalueindex(1), name, path);
-    if (ours) {
+    bool compiled_in = is_compiled_in_module(L, lua_upvalueindex(1), name, path);
+    if (compiled_in) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(vm_of(L))->modules);
         /* A module's former and current names share one instance. */
         lua_pushstring(L, embed_present_name(path));
@@ -183,7 +183,7 @@ static int require(lua_State *L)
         return 1;
     }
     lua_pop(L, 1);
-    if (ours) {
+    if (compiled_in) {
         check_module(L, name.data, embed_present_name(path));
         modules_push_builtin(L, embed_present_name(path));
     } else {

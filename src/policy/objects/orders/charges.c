@@ -7,7 +7,7 @@
 #include "base/json_read.h"
 #include "policy/policy.h"
 
-#define WHOLE 100000 /* The rate that means 100%. */
+#define FULL_RATE 100000 /* The rate that means 100%. */
 
 uint32_t charge_tickets(const struct charge *c, const struct place *places, uint32_t count)
 {
@@ -42,7 +42,7 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
         uint32_t tickets = charge_tickets(one, places, count);
         int64_t amount = one->price * (one->per_ticket ? tickets : tickets > 0);
         if (one->rate != 0) {
-            amount = share_of(base, one->rate, one->included ? WHOLE + one->rate : WHOLE);
+            amount = share_of(base, one->rate, one->included ? FULL_RATE + one->rate : FULL_RATE);
         }
         out[i] = amount;
         if (!one->included) {
@@ -155,27 +155,28 @@ static uint32_t find_charge(const struct charges *c, const struct charge *like)
     return i;
 }
 
-bool charges_follow(struct charges *own, const struct charges *was, const struct charges *is)
+bool charges_apply_difference(struct charges *own, const struct charges *previous,
+                              const struct charges *after)
 {
     bool changed = false;
-    for (uint32_t i = 0; i < was->count; i++) {
-        uint32_t k = find_charge(own, &was->list[i]);
-        if (k < own->count && find_charge(is, &was->list[i]) == is->count) {
+    for (uint32_t i = 0; i < previous->count; i++) {
+        uint32_t k = find_charge(own, &previous->list[i]);
+        if (k < own->count && find_charge(after, &previous->list[i]) == after->count) {
             changed = true;
             own->count--;
             memmove(&own->list[k], &own->list[k + 1], (own->count - k) * sizeof own->list[k]);
         }
     }
-    for (uint32_t i = 0; i < is->count; i++) {
-        const struct charge *now = &is->list[i];
-        uint32_t before = find_charge(was, now), k = find_charge(own, now);
-        if (before < was->count && k < own->count) {
-            int64_t price = now->price - was->list[before].price;
-            int32_t rate = now->rate - was->list[before].rate;
+    for (uint32_t i = 0; i < after->count; i++) {
+        const struct charge *now = &after->list[i];
+        uint32_t before = find_charge(previous, now), k = find_charge(own, now);
+        if (before < previous->count && k < own->count) {
+            int64_t price = now->price - previous->list[before].price;
+            int32_t rate = now->rate - previous->list[before].rate;
             own->list[k].price += price;
             own->list[k].rate += rate;
             changed = changed || price != 0 || rate != 0;
-        } else if (before == was->count && k == own->count && k < ORDER_CHARGES_MAX) {
+        } else if (before == previous->count && k == own->count && k < ORDER_CHARGES_MAX) {
             own->list[own->count++] = *now;
             changed = true;
         }

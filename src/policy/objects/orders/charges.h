@@ -41,8 +41,9 @@ int64_t charges_amounts(const struct charges *c, const struct place *places, uin
 void charges_of_order(const struct store *s, const struct order *o, struct charges *out);
 /* Appends the charges as JSON in their storage format. */
 void charges_put(struct buf *out, const struct charges *c);
-/* Applies the difference between the policy's charges before (`was`) and after (`is`) a change of
- * seats to the order's charges `own`. Returns whether `own` changed. */
-bool charges_follow(struct charges *own, const struct charges *was, const struct charges *is);
+/* Applies the difference between the policy's charges before (`previous`) and after (`after`) a
+ * change of seats to the order's charges `own`. Returns whether `own` changed. */
+bool charges_apply_difference(struct charges *own, const struct charges *previous,
+                              const struct charges *after);
 
 #endif

@@ -24,15 +24,15 @@ void notes_copy(lua_State *L, struct span from, struct span to);
 void notes_drop(lua_State *L, struct span id);
 
 /* Replaces the charges in the order's note. [-0, +0] */
-void charges_keep(lua_State *L, struct span id, const struct charges *c);
+void charges_save(lua_State *L, struct span id, const struct charges *c);
 /* Adds the request's codes to the note of the order that it created or changed. [-0, +0] */
-void codes_keep(lua_State *L, struct span id);
+void codes_save(lua_State *L, struct span id);
 
 /* ---- Booking time and refunds (purchase_notes.c) --------------------------------------------- */
 
 /* Saves an order's booking time in its note. Call this before changing the order, because until
  * then the booking time is the time of its last change. [-0, +0] */
-void purchase_keep_time(lua_State *L, struct span id);
+void purchase_save_booking_time(lua_State *L, struct span id);
 
 /* An order's value before a cancellation, from which the refund is computed. */
 struct refundable {
@@ -41,24 +41,24 @@ struct refundable {
 };
 struct refundable purchase_value(lua_State *L, const struct order *o);
 /* Records the refund of a cancellation, which is the drop in the order's value since `before`.
- * `gone` lists the cancelled places, or is NULL if all were cancelled. [-0, +0] */
-void purchase_keep_refund(lua_State *L, struct span id, const struct refundable *before,
-                          const struct places *gone);
+ * `removed` lists the cancelled places, or is NULL if all were cancelled. [-0, +0] */
+void purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
+                          const struct places *removed);
 
 /* ---- Partial releases and splits (order_parts.c) --------------------------------------------- */
 
 /* Moves the places `want` to the front of the order's entries if their ticket types require it, and
  * returns their total price. Raises NOTFOUND for a ticket type that the order lacks. [-0, +0] */
-int64_t parts_arrange(lua_State *L, struct span id, const struct places *want);
+int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want);
 /* Rewrites the order's places in a different order, or with different ticket types and prices, as a
  * reseat without rules or pricing. The ticket types in `all` are given by number. [-0, +0] */
-void parts_put(lua_State *L, struct span id, const struct places *all, int64_t price);
+void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price);
 
 /* ---- Repricing after a change of seats (party_price.c) --------------------------------------- */
 
 /* Returns the order's price minus the prices of its places, that is, its charges plus any manual
  * adjustment. */
-int64_t price_beside(const struct order *o);
+int64_t price_excluding_places(const struct order *o);
 /* Returns the manual adjustment (tx:amend): the part of the price that neither places nor charges
  * explain. */
 int64_t price_adjustment(lua_State *L, const struct order *o);
@@ -76,17 +76,19 @@ struct quote {
  * quoted places, and then the rejection or nil. [-0, +2] */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *out);
 
-/* Adjusts each place and charge of the order by the difference between the quotes `was` and `is`.
- * Both quotes use today's prices, so changes due to time, demand or a new policy cancel out.
+/* Adjusts each place and charge of the order by the difference between the quotes `old_quote` and
+ * `new_quote`. Both quotes use today's prices, so changes due to time, demand or a new policy
+ * cancel out.
  *
- * `by_hand` is the order's price_adjustment() before the change. A negative total is rejected if
+ * `adjustment` is the order's price_adjustment() before the change. A negative total is rejected if
  * `strict`, and otherwise raised to lowest_price(). [-0, +0] */
-void party_settle(lua_State *L, struct span id, const struct quote *was, const struct quote *is,
-                  int64_t by_hand, bool strict);
+void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
+                   const struct quote *new_quote, int64_t adjustment, bool strict);
 
 /* Reprices a live order after some of its places were removed. If the price function fails, the
  * remaining places keep their prices, because releasing seats must never fail. [-0, +0] */
-void party_shrunk(lua_State *L, struct span id, struct places *before, int64_t by_hand);
+void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
+                             int64_t adjustment);
 
 /* Carries the paid prices over from `before` to `after` in a move, for events that have no price
  * function. */

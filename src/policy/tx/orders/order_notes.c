@@ -7,7 +7,7 @@
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
-#define NOTE_PREFIX POLICY_OWN_PREFIX "order:"
+#define NOTE_PREFIX POLICY_INTERNAL_PREFIX "order:"
 
 struct span policy_note_key(struct span order, char out[POLICY_NOTE_KEY_BYTES])
 {
@@ -33,7 +33,7 @@ static void write_text(lua_State *L, struct span id, const struct buf *text)
 {
     char key[POLICY_NOTE_KEY_BYTES];
     if (text->failed) {
-        vm_refusef(L, ERR_NOMEM, "no memory for what an order keeps");
+        vm_rejectf(L, ERR_NOMEM, "no memory for what an order keeps");
     }
     struct effect f = { .kind = EFFECT_KV_SET,
                         .id = policy_note_key(id, key),
@@ -65,7 +65,7 @@ static void replace_charges(lua_State *L, struct span id, const struct charges *
     notes_write(L, id);
 }
 
-void charges_keep(lua_State *L, struct span id, const struct charges *c)
+void charges_save(lua_State *L, struct span id, const struct charges *c)
 {
     struct policy *p = vm_of(L);
     char key[POLICY_NOTE_KEY_BYTES];

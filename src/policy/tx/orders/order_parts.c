@@ -17,8 +17,8 @@ struct division {
     const struct order *o;
     const struct places *want;
     /* The order's entries to remove and to keep. An entry may be divided between the two. */
-    struct places *go, *stay;
-    bool other_first; /* Without reordering, the store would remove the wrong entries. */
+    struct places *selected, *remaining;
+    bool needs_reorder; /* Without reordering, the store would remove the wrong entries. */
 };
 
 static bool type_fits(lua_State *L, const struct place *own, struct span type)
@@ -31,7 +31,7 @@ static bool type_fits(lua_State *L, const struct place *own, struct span type)
 
 static void move_part(struct division *d, struct place *from, uint32_t count)
 {
-    struct place *to = &d->go->place[d->go->count++];
+    struct place *to = &d->selected->place[d->selected->count++];
     *to = *from;
     to->count = count;
     to->price = place_share(from, count);
@@ -41,17 +41,17 @@ static void move_part(struct division *d, struct place *from, uint32_t count)
 
 /* Selects the entries for the k-th requested place. Returns how many of its tickets the order
  * lacks. */
-static uint32_t take_part(lua_State *L, struct division *d, uint32_t k)
+static uint32_t select_part(lua_State *L, struct division *d, uint32_t k)
 {
     const struct place *want = &d->want->place[k];
     uint32_t left = want->count;
     for (uint32_t i = 0; i < d->o->places_count && left > 0; i++) {
-        struct place *from = &d->stay->place[i];
+        struct place *from = &d->remaining->place[i];
         if (from->event != want->event || from->number != want->number || from->count == 0) {
             continue;
         }
         if (!type_fits(L, from, d->want->type[k])) {
-            d->other_first = true;
+            d->needs_reorder = true;
             continue;
         }
         uint32_t count = left < from->count ? left : from->count;
@@ -63,12 +63,12 @@ static uint32_t take_part(lua_State *L, struct division *d, uint32_t k)
 
 /* Raises NOTFOUND for a ticket type that the order lacks. The store rejects missing places itself,
  * but it ignores ticket types. */
-static void refuse_type(lua_State *L, const struct division *d, uint32_t k)
+static void reject_missing_type(lua_State *L, const struct division *d, uint32_t k)
 {
     const struct place *want = &d->want->place[k];
     struct span id = order_id(d->o), type = d->want->type[k];
     struct span label = place_label(vm_event(L, want->event), want->number);
-    vm_refusef(L, ERR_NOTFOUND, "order %.*s does not hold %.*s=%.*s as often as that", (int)id.len,
+    vm_rejectf(L, ERR_NOTFOUND, "order %.*s does not hold %.*s=%.*s as often as that", (int)id.len,
                id.data, (int)label.len, label.data, (int)type.len, type.data);
 }
 
@@ -87,7 +87,7 @@ static bool over_capacity(lua_State *L, const struct order *o)
     return over;
 }
 
-void parts_put(lua_State *L, struct span id, const struct places *all, int64_t price)
+void parts_rewrite(lua_State *L, struct span id, const struct places *all, int64_t price)
 {
     const struct order *o = store_order(vm_store(L), id);
     struct effect f = { .kind = EFFECT_RESEAT,
@@ -101,19 +101,19 @@ void parts_put(lua_State *L, struct span id, const struct places *all, int64_t p
     do_effect(L, &f);
 }
 
-static void put_first(lua_State *L, struct span id, struct division *d)
+static void write_selected_first(lua_State *L, struct span id, struct division *d)
 {
     const struct order *o = d->o;
-    struct places *all = d->go;
+    struct places *all = d->selected;
     for (uint32_t i = 0; i < o->places_count; i++) {
-        if (d->stay->place[i].count > 0) {
-            all->place[all->count++] = d->stay->place[i];
+        if (d->remaining->place[i].count > 0) {
+            all->place[all->count++] = d->remaining->place[i];
         }
     }
-    parts_put(L, id, all, o->price);
+    parts_rewrite(L, id, all, o->price);
 }
 
-int64_t parts_arrange(lua_State *L, struct span id, const struct places *want)
+int64_t parts_move_to_front(lua_State *L, struct span id, const struct places *want)
 {
     int top = lua_gettop(L);
     const struct order *o = store_order(vm_store(L), id);
@@ -121,23 +121,23 @@ int64_t parts_arrange(lua_State *L, struct span id, const struct places *want)
         return 0; /* The store will reject the effect with the proper error. */
     }
     struct division d = { .o = o, .want = want };
-    d.go = places_new(L, want->count + 2u * o->places_count);
-    d.stay = places_new(L, o->places_count);
-    d.go->count = 0;
+    d.selected = places_new(L, want->count + 2u * o->places_count);
+    d.remaining = places_new(L, o->places_count);
+    d.selected->count = 0;
     int64_t price = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
-        d.stay->place[i] = o->places[i];
+        d.remaining->place[i] = o->places[i];
     }
     for (uint32_t k = 0; k < want->count; k++) {
-        if (take_part(L, &d, k) > 0 && want->type[k].len > 0) {
-            refuse_type(L, &d, k);
+        if (select_part(L, &d, k) > 0 && want->type[k].len > 0) {
+            reject_missing_type(L, &d, k);
         }
     }
-    for (uint32_t i = 0; i < d.go->count; i++) {
-        price += d.go->place[i].price;
+    for (uint32_t i = 0; i < d.selected->count; i++) {
+        price += d.selected->place[i].price;
     }
-    if (d.other_first) {
-        put_first(L, id, &d);
+    if (d.needs_reorder) {
+        write_selected_first(L, id, &d);
     }
     lua_settop(L, top);
     return price;

@@ -16,7 +16,7 @@ static int64_t sum_prices(const struct place *places, uint32_t count)
     return sum;
 }
 
-int64_t price_beside(const struct order *o)
+int64_t price_excluding_places(const struct order *o)
 {
     return o->price - sum_prices(o->places, o->places_count);
 }
@@ -26,7 +26,8 @@ int64_t price_adjustment(lua_State *L, const struct order *o)
     struct charges charges;
     int64_t amounts[ORDER_CHARGES_MAX];
     charges_of_order(vm_store(L), o, &charges);
-    return price_beside(o) - charges_amounts(&charges, o->places, o->places_count, amounts);
+    return price_excluding_places(o) -
+           charges_amounts(&charges, o->places, o->places_count, amounts);
 }
 
 /* Returns the event's ruleset, or NULL if the active policy lacks it. Older releases could deploy
@@ -46,7 +47,7 @@ static bool is_priced(lua_State *L, const struct places *party)
             if (set == NULL) {
                 return false;
             }
-            any = any || set->price != LUA_NOREF || set->charges_of != LUA_NOREF;
+            any = any || set->price != LUA_NOREF || set->charges_function != LUA_NOREF;
         }
     }
     return any;
@@ -97,16 +98,16 @@ static int64_t unit_price(const struct places *quote, const struct place *p, str
     return -1;
 }
 
-static int refuse_negative(lua_State *L, struct span id, int64_t price)
+static int reject_negative_price(lua_State *L, struct span id, int64_t price)
 {
-    return vm_refusef(L, ERR_CONFLICT, "order %.*s would cost %lld: it was cheaper than its seats",
+    return vm_rejectf(L, ERR_CONFLICT, "order %.*s would cost %lld: it was cheaper than its seats",
                       (int)id.len, id.data, (long long)price);
 }
 
 /* Copies the order's places to `*out`, adjusting each price by the difference between the quotes
- * `was` and `is`. Returns whether any price changed. [-0, +1] */
-static bool settle_places(lua_State *L, const struct order *o, const struct places *was,
-                          const struct places *is, struct places **out)
+ * `old_quote` and `new_quote`. Returns whether any price changed. [-0, +1] */
+static bool reprice_places(lua_State *L, const struct order *o, const struct places *old_quote,
+                           const struct places *new_quote, struct places **out)
 {
     struct places *all = *out = places_new(L, o->places_count);
     bool differs = false;
@@ -114,8 +115,8 @@ static bool settle_places(lua_State *L, const struct order *o, const struct plac
         struct place *p = &all->place[i];
         *p = o->places[i];
         struct span type = p->type != 0 ? store_name(vm_store(L), p->type) : span_make(NULL, 0);
-        int64_t before = was != NULL ? unit_price(was, p, type) : -1;
-        int64_t now = is != NULL ? unit_price(is, p, type) : -1;
+        int64_t before = old_quote != NULL ? unit_price(old_quote, p, type) : -1;
+        int64_t now = new_quote != NULL ? unit_price(new_quote, p, type) : -1;
         if (before >= 0 && now >= 0 && before != now) {
             p->price += (now - before) * p->count;
             p->price = p->price < 0 ? 0 : p->price;
@@ -127,34 +128,35 @@ static bool settle_places(lua_State *L, const struct order *o, const struct plac
 
 /* Updates the order's charges by the difference between the quotes, and returns their total for the
  * places `all`. */
-static int64_t settle_charges(lua_State *L, const struct order *o, const struct places *all,
-                              const struct quote *was, const struct quote *is)
+static int64_t reprice_charges(lua_State *L, const struct order *o, const struct places *all,
+                               const struct quote *old_quote, const struct quote *new_quote)
 {
     struct charges own;
     int64_t amounts[ORDER_CHARGES_MAX];
     charges_of_order(vm_store(L), o, &own);
-    if (was->places != NULL && is->places != NULL &&
-        charges_follow(&own, &was->charges, &is->charges)) {
-        charges_keep(L, order_id(o), &own);
+    if (old_quote->places != NULL && new_quote->places != NULL &&
+        charges_apply_difference(&own, &old_quote->charges, &new_quote->charges)) {
+        charges_save(L, order_id(o), &own);
     }
     return charges_amounts(&own, all->place, all->count, amounts);
 }
 
-void party_settle(lua_State *L, struct span id, const struct quote *was, const struct quote *is,
-                  int64_t by_hand, bool strict)
+void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
+                   const struct quote *new_quote, int64_t adjustment, bool strict)
 {
     int top = lua_gettop(L);
     struct places *all;
-    bool differs = settle_places(L, store_order(vm_store(L), id), was->places, is->places, &all);
-    int64_t price = sum_prices(all->place, all->count) + by_hand +
-                    settle_charges(L, store_order(vm_store(L), id), all, was, is);
+    bool differs =
+        reprice_places(L, store_order(vm_store(L), id), old_quote->places, new_quote->places, &all);
+    int64_t price = sum_prices(all->place, all->count) + adjustment +
+                    reprice_charges(L, store_order(vm_store(L), id), all, old_quote, new_quote);
     int64_t before = store_order(vm_store(L), id)->price, least = lowest_price(before);
     if (strict && price < least) {
-        refuse_negative(L, id, price);
+        reject_negative_price(L, id, price);
     }
     price = price < least ? least : price;
     if (differs) {
-        parts_put(L, id, all, price);
+        parts_rewrite(L, id, all, price);
     } else if (price != before) {
         struct effect f = { .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = price };
         do_effect(L, &f);
@@ -162,27 +164,28 @@ void party_settle(lua_State *L, struct span id, const struct quote *was, const s
     lua_settop(L, top);
 }
 
-struct shrinking {
+struct reprice_args {
     const struct places *before;
-    int64_t by_hand;
+    int64_t adjustment;
     bool quote; /* Whether to call the price functions for new quotes. */
 };
 
 /* Reprices the order at stack index 1, for use with pcall. Index 2 points to a struct shrinking. */
-static int shrunk_entry(lua_State *L)
+static int reprice_remaining_entry(lua_State *L)
 {
-    const struct shrinking *s = lua_touserdata(L, 2);
+    const struct reprice_args *s = lua_touserdata(L, 2);
     const struct places *after = places_of_order(L, object_order(L, 1));
-    struct quote was = { .places = NULL }, is = { .places = NULL };
+    struct quote old_quote = { .places = NULL }, new_quote = { .places = NULL };
     if (s->quote) {
-        party_quote(L, 1, s->before, &was);
-        party_quote(L, 1, after, &is);
+        party_quote(L, 1, s->before, &old_quote);
+        party_quote(L, 1, after, &new_quote);
     }
-    party_settle(L, order_id(object_order(L, 1)), &was, &is, s->by_hand, false);
+    party_reprice(L, order_id(object_order(L, 1)), &old_quote, &new_quote, s->adjustment, false);
     return 0;
 }
 
-void party_shrunk(lua_State *L, struct span id, struct places *before, int64_t by_hand)
+void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
+                             int64_t adjustment)
 {
     int top = lua_gettop(L);
     const struct order *o = store_order(vm_store(L), id);
@@ -191,10 +194,10 @@ void party_shrunk(lua_State *L, struct span id, struct places *before, int64_t b
         return;
     }
     charges_of_order(vm_store(L), o, &own);
-    struct shrinking s = { before, by_hand, is_priced(L, before) };
+    struct reprice_args s = { before, adjustment, is_priced(L, before) };
     for (bool done = own.count == 0 && !s.quote; !done;) {
         lua_settop(L, top);
-        lua_pushcfunction(L, shrunk_entry);
+        lua_pushcfunction(L, reprice_remaining_entry);
         object_push_order(L, id);
         lua_pushlightuserdata(L, &s);
         /* A failing price function must not prevent releasing seats. Retry without quotes, so that
@@ -222,7 +225,7 @@ static uint32_t take_share(struct place *from, struct place *to, uint32_t count)
 void party_keep_prices(lua_State *L, struct places *after, const struct places *before)
 {
     struct places *left = places_new(L, before->count);
-    uint32_t *open = lua_newuserdatauv(L, (after->count + 1) * sizeof(*open), 0);
+    uint32_t *unmatched = lua_newuserdatauv(L, (after->count + 1) * sizeof(*unmatched), 0);
     memcpy(left->place, before->place, before->count * sizeof(*left->place));
     /* Match unchanged places first, and then the others in order. */
     for (int same = 1; same >= 0; same--) {
@@ -230,13 +233,13 @@ void party_keep_prices(lua_State *L, struct places *after, const struct places *
             struct place *to = &after->place[i];
             if (same) {
                 bool priced = ruleset_of(L, vm_event(L, to->event))->price != LUA_NOREF;
-                open[i] = priced ? 0 : to->count;
+                unmatched[i] = priced ? 0 : to->count;
                 to->price = 0;
             }
-            for (uint32_t k = 0; k < left->count && open[i] > 0; k++) {
+            for (uint32_t k = 0; k < left->count && unmatched[i] > 0; k++) {
                 struct place *from = &left->place[k];
                 if (from->event == to->event && (!same || from->number == to->number)) {
-                    open[i] -= take_share(from, to, open[i]);
+                    unmatched[i] -= take_share(from, to, unmatched[i]);
                 }
             }
         }

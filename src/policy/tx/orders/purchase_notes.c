@@ -7,8 +7,8 @@
 
 /* These limits keep the note within the maximum value size, because a cancellation must never fail.
  * Further seats are not listed, and further refunds are merged into the last one. */
-#define SEATS_TOLD_MAX 100
-#define REFUNDS_MAX    200
+#define SEATS_LISTED_MAX 100
+#define REFUNDS_MAX      200
 
 static void set_number(lua_State *L, const char *name, int64_t value)
 {
@@ -32,7 +32,7 @@ static void push_note(lua_State *L, struct span id)
     }
 }
 
-void purchase_keep_time(lua_State *L, struct span id)
+void purchase_save_booking_time(lua_State *L, struct span id)
 {
     const struct order *o = store_order(vm_store(L), id);
     if (o == NULL || o->status != ORDER_BOOKED || o->changed_ms == vm_of(L)->now_ms) {
@@ -60,11 +60,11 @@ struct refundable purchase_value(lua_State *L, const struct order *o)
 
 /* Pushes the places as a list of {event=, seat=, ...}, in the same form as in responses. [-0,
  * +1] */
-static void push_seats(lua_State *L, const struct places *gone)
+static void push_seats(lua_State *L, const struct places *removed)
 {
-    lua_createtable(L, (int)gone->count, 0);
-    for (uint32_t i = 0; i < gone->count; i++) {
-        const struct place *p = &gone->place[i];
+    lua_createtable(L, (int)removed->count, 0);
+    for (uint32_t i = 0; i < removed->count; i++) {
+        const struct place *p = &removed->place[i];
         const struct event *ev = vm_event(L, p->event);
         lua_createtable(L, 0, 4);
         set_text(L, "event", ev->id);
@@ -72,8 +72,8 @@ static void push_seats(lua_State *L, const struct places *gone)
         if (p->number & PLACE_AREA) {
             set_number(L, "count", p->count);
         }
-        if (gone->type[i].len > 0) {
-            set_text(L, "type", gone->type[i]);
+        if (removed->type[i].len > 0) {
+            set_text(L, "type", removed->type[i]);
         }
         lua_rawseti(L, -2, (lua_Integer)i + 1);
     }
@@ -105,7 +105,7 @@ static bool push_refund(lua_State *L, int list)
 }
 
 /* Returns the total number of seats listed in the refunds on top of the stack. */
-static uint32_t count_told(lua_State *L)
+static uint32_t count_listed_seats(lua_State *L)
 {
     uint32_t n = 0;
     for (lua_Integer i = 1; lua_rawgeti(L, -1, i) == LUA_TTABLE; i++) {
@@ -118,8 +118,8 @@ static uint32_t count_told(lua_State *L)
     return n;
 }
 
-void purchase_keep_refund(lua_State *L, struct span id, const struct refundable *before,
-                          const struct places *gone)
+void purchase_save_refund(lua_State *L, struct span id, const struct refundable *before,
+                          const struct places *removed)
 {
     const struct order *o = store_order(vm_store(L), id);
     struct refundable now = { 0 };
@@ -139,15 +139,15 @@ void purchase_keep_refund(lua_State *L, struct span id, const struct refundable 
         lua_pushvalue(L, -1);
         lua_setfield(L, top + 1, "refunds");
     }
-    uint32_t told = count_told(L);
-    bool fresh = push_refund(L, top + 2);
+    uint32_t listed = count_listed_seats(L);
+    bool is_new = push_refund(L, top + 2);
     set_number(L, "at", (int64_t)vm_of(L)->now_ms);
     add_number(L, "price", refund);
     if (kept != 0) {
         add_number(L, "kept", kept);
     }
-    if (fresh && gone != NULL && told + gone->count <= SEATS_TOLD_MAX) {
-        push_seats(L, gone);
+    if (is_new && removed != NULL && listed + removed->count <= SEATS_LISTED_MAX) {
+        push_seats(L, removed);
         lua_setfield(L, -2, "seats");
     }
     lua_settop(L, top + 1);

@@ -16,7 +16,7 @@ static bool is_code(const struct call_value *v)
     return v->def->option && v->def->many && strcmp(v->def->name, "code") == 0;
 }
 
-static bool came_with_codes(const struct policy *p)
+static bool request_has_codes(const struct policy *p)
 {
     const struct call *call = p->call;
     bool any = p->with_codes;
@@ -60,7 +60,7 @@ static void push_request_codes(lua_State *L)
 }
 
 /* Adds the codes stored in the order's note to the table on top of the stack. [-0, +0] */
-static void add_kept_codes(lua_State *L, struct span order)
+static void add_stored_codes(lua_State *L, struct span order)
 {
     notes_push(L, order);
     if (!lua_istable(L, -1)) {
@@ -72,13 +72,13 @@ static void add_kept_codes(lua_State *L, struct span order)
     add_codes(L);
 }
 
-void codes_keep(lua_State *L, struct span id)
+void codes_save(lua_State *L, struct span id)
 {
-    if (!came_with_codes(vm_of(L))) {
+    if (!request_has_codes(vm_of(L))) {
         return;
     }
     push_request_codes(L);
-    add_kept_codes(L, id);
+    add_stored_codes(L, id);
     lua_pushnil(L);
     if (lua_next(L, -2) == 0) {
         lua_pop(L, 1); /* The customer joined the waiting list without a code. */
@@ -104,7 +104,7 @@ static int tx_codes(lua_State *L)
     push_request_codes(L);
     const struct order *o = lua_isnil(L, 2) ? NULL : object_order(L, 2);
     if (o != NULL) {
-        add_kept_codes(L, order_id(o));
+        add_stored_codes(L, order_id(o));
     }
     return 1;
 }
@@ -121,7 +121,7 @@ static int tx_with_codes(lua_State *L)
     p->waiting_ms = lua_isnil(L, 3) ? -1 : luaL_checkinteger(L, 3);
     lua_settop(L, 2);
     p->with_codes = !lua_isnil(L, 2);
-    tx_forget_user(p);
+    tx_invalidate_user(p);
     if (!p->with_codes) {
         return 0;
     }

@@ -8,16 +8,16 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
-#define LEVEL 2 /* The lowest feature level at which EFFECT_GIVE may be written. */
+#define GIVE_FEATURE_LEVEL 2 /* The lowest feature level at which EFFECT_GIVE may be written. */
 
 /* Evaluates the "give" rules for the order at stack index 2 and the new customer at index 3, and
  * raises any rejection. */
-static void judge_giving(lua_State *L, const struct order *o)
+static void enforce_give_rules(lua_State *L, const struct order *o)
 {
     bool judge, price;
     int top = lua_gettop(L);
     const struct places *seats = places_of_order(L, o);
-    rules_wanted(L, seats, VERB_GIVE, &judge, &price);
+    rules_applicable(L, seats, VERB_GIVE, &judge, &price);
     if (judge) {
         struct ask ask = { .verb = VERB_GIVE,
                            .customer = vm_to_span(L, 3),
@@ -45,13 +45,13 @@ static int do_give(lua_State *L)
         rules = lua_getfield(L, 4, "rules") == LUA_TNIL || lua_toboolean(L, -1);
         lua_settop(L, 4);
     }
-    if (store_feature_level(vm_store(L)) < LEVEL) {
-        vm_refusef(L, ERR_CONFLICT,
+    if (store_feature_level(vm_store(L)) < GIVE_FEATURE_LEVEL) {
+        vm_rejectf(L, ERR_CONFLICT,
                    "an order cannot be given away while a node runs an older version");
     }
     struct span customer = vm_check_span(L, 3, "the new customer");
     if (!text_is_id(customer)) {
-        vm_refusef(L, ERR_BADARG, "the new customer is no id of at most %d bytes", ID_BYTES_MAX);
+        vm_rejectf(L, ERR_BADARG, "the new customer is no id of at most %d bytes", ID_BYTES_MAX);
     }
     const struct order *o = object_order(L, 2);
     /* The argument may have been an ID, but rules need the object. */
@@ -62,9 +62,9 @@ static int do_give(lua_State *L)
     vm_push_span(L, order_customer(o));
     struct effect f = { .kind = EFFECT_GIVE, .id = vm_to_span(L, 5), .customer = customer };
     if (rules && order_live(o)) {
-        judge_giving(L, o);
+        enforce_give_rules(L, o);
     }
-    purchase_keep_time(L, f.id);
+    purchase_save_booking_time(L, f.id);
     do_effect(L, &f);
     object_push_order(L, f.id);
     hooks_run(L, HOOK_GIVE, 7, NULL, 6);

@@ -28,7 +28,7 @@ static int push_order(lua_State *L, struct span id)
 }
 
 /* Evaluates the "extend" rules, if any, for extending a live hold to `until_ms`. */
-static void judge_extend(lua_State *L, struct span id, uint64_t until_ms)
+static void enforce_extend_rules(lua_State *L, struct span id, uint64_t until_ms)
 {
     const struct order *o = store_order(vm_store(L), id);
     bool judge, price;
@@ -36,7 +36,7 @@ static void judge_extend(lua_State *L, struct span id, uint64_t until_ms)
         return; /* The store will reject the effect with the proper error. */
     }
     const struct places *seats = places_of_order(L, o);
-    rules_wanted(L, seats, VERB_EXTEND, &judge, &price);
+    rules_applicable(L, seats, VERB_EXTEND, &judge, &price);
     if (!judge) {
         return;
     }
@@ -49,10 +49,10 @@ static void judge_extend(lua_State *L, struct span id, uint64_t until_ms)
                        .until_ms = until_ms };
     ask.gains = places_new(L, 0);
     rules_push_ask(L, &ask);
-    rules_judge(L, -1);
+    rules_enforce(L, -1);
 }
 
-static int refuse_longer(lua_State *L, uint64_t max_ms, uint64_t end_ms)
+static int reject_hold_too_long(lua_State *L, uint64_t max_ms, uint64_t end_ms)
 {
     struct error e = { 0 };
     struct tm tm;
@@ -64,7 +64,7 @@ static int refuse_longer(lua_State *L, uint64_t max_ms, uint64_t end_ms)
         strftime(end, sizeof end, "%Y-%m-%dT%H:%M:%SZ", &tm) > 0) {
         error_hint(&e, "this one until %s", end);
     }
-    return vm_refuse(L, &e);
+    return vm_reject(L, &e);
 }
 
 /* tx:extend(order, until_ms) sets a hold's expiry time, subject to the "extend" rules, and returns
@@ -80,10 +80,10 @@ static int tx_extend(lua_State *L)
         const struct event *ev = vm_event(L, o->places[i].event);
         uint64_t max = ruleset_of(L, ev)->hold_max_ms;
         if (o->status == ORDER_HELD && (uint64_t)until > o->first_held_ms + max) {
-            refuse_longer(L, max, o->first_held_ms + max);
+            reject_hold_too_long(L, max, o->first_held_ms + max);
         }
     }
-    judge_extend(L, id, (uint64_t)until);
+    enforce_extend_rules(L, id, (uint64_t)until);
     struct effect f = { .kind = EFFECT_EXTEND, .id = id, .until_ms = (uint64_t)until };
     do_effect(L, &f);
     return push_order(L, id);
@@ -91,7 +91,7 @@ static int tx_extend(lua_State *L)
 
 /* Raises the order's price to the lowest allowed value if it fell below that when the store
  * subtracted the prices of released places. */
-static void mend_price(lua_State *L, struct span id, int64_t before)
+static void clamp_price(lua_State *L, struct span id, int64_t before)
 {
     const struct order *o = store_order(vm_store(L), id);
     if (o != NULL && o->price < lowest_price(before)) {
@@ -102,7 +102,7 @@ static void mend_price(lua_State *L, struct span id, int64_t before)
     }
 }
 
-static enum hook hook_of_end(int status)
+static enum hook hook_for_status(int status)
 {
     switch (status) {
     case ORDER_RELEASED: return HOOK_RELEASE;
@@ -137,29 +137,29 @@ static int do_finish(lua_State *L)
         return luaL_argerror(L, 3, "\"released\", \"cancelled\" or \"expired\" expected");
     }
     struct effect f = { .kind = EFFECT_FINISH, .id = id, .code = how };
-    int64_t price = o->price, by_hand = price_adjustment(L, o);
+    int64_t price = o->price, adjustment = price_adjustment(L, o);
     struct refundable value = purchase_value(L, o);
     struct places *before = lua_isnil(L, 4) ? NULL : places_of_order(L, o);
-    const struct places *gone = NULL, *p = NULL;
+    const struct places *removed = NULL, *p = NULL;
     if (before != NULL) {
-        purchase_keep_time(L, id);
+        purchase_save_booking_time(L, id);
         o = store_order(vm_store(L), id);
         const struct event *ev =
             o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
         p = places_read(L, 4, ev);
-        (void)parts_arrange(L, id, p);
+        (void)parts_move_to_front(L, id, p);
         f.places = p->place;
         f.places_count = p->count;
     }
     do_effect(L, &f);
-    mend_price(L, id, price);
+    clamp_price(L, id, price);
     if (before != NULL && order_live(store_order(vm_store(L), id))) {
-        party_shrunk(L, id, before, by_hand);
-        gone = lost_places(L, id, before);
+        party_reprice_remaining(L, id, before, adjustment);
+        removed = lost_places(L, id, before);
     }
-    purchase_keep_refund(L, id, &value, p);
+    purchase_save_refund(L, id, &value, p);
     (void)push_order(L, id);
-    hooks_run(L, hook_of_end(how), lua_gettop(L), gone, 0);
+    hooks_run(L, hook_for_status(how), lua_gettop(L), removed, 0);
     return 1;
 }
 
@@ -167,13 +167,13 @@ static int tx_finish(lua_State *L) { return hooks_atomic(L, do_finish); }
 
 /* Evaluates the "split" rules, if any, for one of the two resulting orders. If they reject it,
  * pushes the rejection and returns true. [-0, +1 or 0] */
-static bool push_split_denial(lua_State *L, struct span id)
+static bool push_split_rejection(lua_State *L, struct span id)
 {
     bool judge, price;
     int top = lua_gettop(L);
     const struct order *o = store_order(vm_store(L), id);
     const struct places *seats = places_of_order(L, o);
-    rules_wanted(L, seats, VERB_SPLIT, &judge, &price);
+    rules_applicable(L, seats, VERB_SPLIT, &judge, &price);
     if (judge) {
         object_push_order(L, id);
         struct ask ask = { .verb = VERB_SPLIT,
@@ -196,34 +196,34 @@ static bool push_split_denial(lua_State *L, struct span id)
 static void divide_order(lua_State *L, struct effect *f, const struct places *p,
                          struct places *before)
 {
-    purchase_keep_time(L, f->id);
+    purchase_save_booking_time(L, f->id);
     const struct order *o = store_order(vm_store(L), f->id);
-    int64_t by_hand = price_adjustment(L, o);
+    int64_t adjustment = price_adjustment(L, o);
     /* Exclude the charges, because each order gets its own. */
-    int64_t whole = o->price - price_beside(o) + by_hand;
+    int64_t whole = o->price - price_excluding_places(o) + adjustment;
     int64_t most = whole - lowest_price(whole);
-    int64_t price = parts_arrange(L, f->id, p);
+    int64_t price = parts_move_to_front(L, f->id, p);
     f->places = p->place;
     f->places_count = p->count;
     f->price = price < most ? price : most;
     do_effect(L, f);
     notes_copy(L, f->id, f->id2);
-    party_shrunk(L, f->id, before, by_hand + price - f->price);
-    party_shrunk(L, f->id2, before, f->price - price);
+    party_reprice_remaining(L, f->id, before, adjustment + price - f->price);
+    party_reprice_remaining(L, f->id2, before, f->price - price);
 }
 
 /* tx:split(order, seats[, {rules=, hook=}]) moves the seats into a new order and returns it. */
 static int do_split(lua_State *L)
 {
     static const char *const names[] = { "rules", "hook", NULL };
-    bool asked[] = { true, true };
+    bool enabled[] = { true, true };
     object_check_tx(L);
     lua_settop(L, 4);
     if (!lua_isnil(L, 4)) {
         luaL_checktype(L, 4, LUA_TTABLE);
         lua_pushnil(L);
         for (int i; (i = vm_fields_next(L, 4, names, "tx:split")) >= 0; lua_pop(L, 1)) {
-            asked[i] = lua_toboolean(L, -1);
+            enabled[i] = lua_toboolean(L, -1);
         }
         lua_settop(L, 4);
     }
@@ -234,19 +234,19 @@ static int do_split(lua_State *L)
     const struct places *p = places_read(L, 3, ev);
     struct places *before = places_of_order(L, store_order(vm_store(L), id));
     char new_id[ORDER_ID_BYTES];
-    vm_order_id(vm_of(L), new_id);
+    vm_new_order_id(vm_of(L), new_id);
     struct effect f = { .kind = EFFECT_SPLIT, .id = id, .id2 = span_make(new_id, ORDER_ID_BYTES) };
     size_t mark = store_tx_mark(vm_store(L));
     divide_order(L, &f, p, before);
-    if (asked[0] && (push_split_denial(L, id) || push_split_denial(L, f.id2))) {
+    if (enabled[0] && (push_split_rejection(L, id) || push_split_rejection(L, f.id2))) {
         store_tx_undo_to(vm_store(L), mark);
         return lua_error(L);
     }
-    const struct places *gone = asked[1] ? lost_places(L, id, before) : NULL;
+    const struct places *removed = enabled[1] ? lost_places(L, id, before) : NULL;
     (void)push_order(L, f.id2);
-    if (asked[1]) {
+    if (enabled[1]) {
         (void)push_order(L, id);
-        hooks_run(L, HOOK_SPLIT, lua_gettop(L), gone, lua_gettop(L) - 1);
+        hooks_run(L, HOOK_SPLIT, lua_gettop(L), removed, lua_gettop(L) - 1);
         lua_pop(L, 1);
     }
     return 1;
@@ -273,12 +273,12 @@ static int tx_amend(lua_State *L)
             f.price = vm_check_integer(L, -1, "price");
             f.set |= SET_PRICE;
             if (f.price < 0) {
-                vm_refusef(L, ERR_BADARG, "price: 0 or more, not %lld", (long long)f.price);
+                vm_rejectf(L, ERR_BADARG, "price: 0 or more, not %lld", (long long)f.price);
             }
         }
     }
     if (f.set != 0) {
-        purchase_keep_time(L, f.id);
+        purchase_save_booking_time(L, f.id);
         do_effect(L, &f);
     }
     return push_order(L, f.id);
@@ -310,7 +310,7 @@ static struct span encode_value(lua_State *L, const char *what)
     buf_clear(&p->scratch);
     lua_json_encode(L, -1, &p->scratch, NULL);
     if (p->scratch.failed || p->scratch.len > KV_VALUE_BYTES_MAX) {
-        vm_refusef(L, ERR_TOOBIG, "%s: %zu bytes as JSON, at most %d are kept", what,
+        vm_rejectf(L, ERR_TOOBIG, "%s: %zu bytes as JSON, at most %d are kept", what,
                    p->scratch.len, KV_VALUE_BYTES_MAX);
     }
     lua_pushlstring(L, (const char *)p->scratch.data, p->scratch.len);
@@ -322,7 +322,7 @@ static struct span check_key(lua_State *L, int index)
 {
     struct span key = vm_check_span(L, index, "the key");
     if (key.len == 0 || key.len > KV_KEY_BYTES_MAX) {
-        vm_refusef(L, ERR_BADARG, "a key has 1 to %d bytes", KV_KEY_BYTES_MAX);
+        vm_rejectf(L, ERR_BADARG, "a key has 1 to %d bytes", KV_KEY_BYTES_MAX);
     }
     return key;
 }

@@ -20,11 +20,11 @@ struct side {
     int order;             /* Stack index of the order. */
     char id[ID_BYTES_MAX]; /* A copy of the ID, because effects can move orders in memory. */
     size_t id_len;
-    struct places *seats; /* The seats that the order gives up, with their prices and types. */
-    struct places *gains; /* The seats that it receives, with the ticket types of `seats`. */
-    struct quote was;     /* A quote for its seats before the swap. */
-    int64_t beside;       /* The order's price minus the prices of its places. */
-    int64_t by_hand;      /* The part of that difference which was set with tx:amend. */
+    struct places *seats;   /* The seats that the order gives up, with their prices and types. */
+    struct places *gains;   /* The seats that it receives, with the ticket types of `seats`. */
+    struct quote old_quote; /* A quote for its seats before the swap. */
+    int64_t extra_price;    /* The order's price minus the prices of its places. */
+    int64_t adjustment;     /* The part of that difference which was set with tx:amend. */
 };
 
 static struct span side_id(const struct side *s) { return span_make(s->id, s->id_len); }
@@ -40,7 +40,7 @@ static const struct place *own_place(lua_State *L, const struct order *o, const 
     }
     const struct event *ev = vm_event(L, want->event);
     struct span label = place_label(ev, want->number);
-    vm_refusef(L, ERR_NOTFOUND, "%.*s is not a seat of this order", (int)label.len, label.data);
+    vm_rejectf(L, ERR_NOTFOUND, "%.*s is not a seat of this order", (int)label.len, label.data);
     return NULL;
 }
 
@@ -57,14 +57,14 @@ static void read_side(lua_State *L, int order, int seats, struct side *side)
     o = object_order(L, order);
     for (uint32_t i = 0; i < side->seats->count; i++) {
         if (side->seats->place[i].number & PLACE_AREA) {
-            vm_refusef(L, ERR_BADARG, "only numbered seats are swapped");
+            vm_rejectf(L, ERR_BADARG, "only numbered seats are swapped");
         }
         side->seats->place[i] = *own_place(L, o, &side->seats->place[i]);
         uint32_t type = side->seats->place[i].type;
         side->seats->type[i] = type != 0 ? store_name(vm_store(L), type) : span_make(NULL, 0);
     }
-    side->beside = price_beside(o);
-    side->by_hand = price_adjustment(L, o);
+    side->extra_price = price_excluding_places(o);
+    side->adjustment = price_adjustment(L, o);
 }
 
 static void move_ticket(struct place *ticket, const struct place *seat)
@@ -89,18 +89,19 @@ static void read_gains(lua_State *L, struct side *side, const struct side *from)
 {
     const struct places *gives = side->seats;
     if (gives->count != from->seats->count) {
-        vm_refusef(L, ERR_BADARG, "an exchange gives as many seats as it gets");
+        vm_rejectf(L, ERR_BADARG, "an exchange gives as many seats as it gets");
     }
     side->gains = places_new(L, gives->count);
     side->gains->typed = true;
     struct places *before = places_of_order(L, object_order(L, side->order));
     int top = lua_gettop(L);
-    party_quote(L, side->order, before, &side->was);
-    if (side->was.places != NULL) {
-        memcpy(before->place, side->was.places->place, before->count * sizeof(*before->place));
+    party_quote(L, side->order, before, &side->old_quote);
+    if (side->old_quote.places != NULL) {
+        memcpy(before->place, side->old_quote.places->place,
+               before->count * sizeof(*before->place));
     } /* Without a quote, the prices that were paid are used instead. */
     lua_settop(L, top);
-    side->was.places = before;
+    side->old_quote.places = before;
     for (uint32_t i = 0; i < gives->count; i++) {
         const struct place *seat = &from->seats->place[i];
         side->gains->place[i] = gives->place[i];
@@ -121,11 +122,12 @@ static bool gives_place(const struct side *side, const struct place *p)
 
 /* Rejects moving a seat from an older hold into a newer one. hold_max counts from an order's first
  * hold, so repeated swaps could otherwise hold a seat forever. */
-static void check_age(lua_State *L, const struct side *to, const struct side *from)
+static void check_hold_age(lua_State *L, const struct side *to, const struct side *from)
 {
-    const struct order *getter = object_order(L, to->order), *giver = object_order(L, from->order);
-    if (getter->status == ORDER_HELD && giver->status == ORDER_HELD &&
-        giver->first_held_ms < getter->first_held_ms) {
+    const struct order *receiver = object_order(L, to->order),
+                       *giver = object_order(L, from->order);
+    if (receiver->status == ORDER_HELD && giver->status == ORDER_HELD &&
+        giver->first_held_ms < receiver->first_held_ms) {
         struct span seat =
             place_label(vm_event(L, from->seats->place[0].event), from->seats->place[0].number);
         struct error e;
@@ -133,19 +135,19 @@ static void check_age(lua_State *L, const struct side *to, const struct side *fr
         (void)error_set(&e, ERR_LIMIT, "%.*s cannot go into a hold that began after its own",
                         (int)seat.len, seat.data);
         error_hint(&e, "confirm order %.*s first", (int)to->id_len, to->id);
-        vm_refuse_seat(L, &e, seat);
+        vm_reject_seat(L, &e, seat);
     }
 }
 
 /* Temporarily raises the order's price to the sum of its seats' prices if a discount or tx:amend
  * has lowered it. The store rejects a swap that would make a price negative. */
-static void forget_amended(lua_State *L, const struct side *side)
+static void remove_discount(lua_State *L, const struct side *side)
 {
-    if (side->beside < 0) {
+    if (side->extra_price < 0) {
         struct effect f = { .kind = EFFECT_AMEND,
                             .id = side_id(side),
                             .set = SET_PRICE,
-                            .price = object_order(L, side->order)->price - side->beside };
+                            .price = object_order(L, side->order)->price - side->extra_price };
         do_effect(L, &f);
     }
 }
@@ -153,8 +155,8 @@ static void forget_amended(lua_State *L, const struct side *side)
 /* Applies the effect that exchanges the seats. [-0, +1] */
 static void do_exchange(lua_State *L, const struct side *one, const struct side *two, bool unjudged)
 {
-    forget_amended(L, one);
-    forget_amended(L, two);
+    remove_discount(L, one);
+    remove_discount(L, two);
     const struct order *o = object_order(L, one->order);
     struct places *after = places_new(L, o->places_count + two->seats->count);
     int64_t price = o->price;
@@ -182,12 +184,12 @@ static void do_exchange(lua_State *L, const struct side *one, const struct side 
 }
 
 /* Assigns the order's original ticket types and prices to the seats that it received. [-0, +0] */
-static void return_tickets(lua_State *L, const struct side *side)
+static void restore_tickets(lua_State *L, const struct side *side)
 {
     int top = lua_gettop(L);
     const struct order *o = object_order(L, side->order);
     struct places *all = places_new(L, o->places_count);
-    int64_t price = side->beside;
+    int64_t price = side->extra_price;
     bool differs = false;
     for (uint32_t i = 0; i < o->places_count; i++) {
         struct place *p = &all->place[i];
@@ -200,14 +202,14 @@ static void return_tickets(lua_State *L, const struct side *side)
         price += p->price;
     }
     if (differs || price != o->price) {
-        parts_put(L, side_id(side), all, price);
+        parts_rewrite(L, side_id(side), all, price);
     }
     lua_settop(L, top);
 }
 
 /* Adjusts the order's price by the difference between its new and old seats. Raises the price
  * function's rejection, if any. [-0, +0] */
-static void price_exchanged(lua_State *L, const struct side *side)
+static void reprice_swapped(lua_State *L, const struct side *side)
 {
     int top = lua_gettop(L);
     struct places *after = places_of_order(L, object_order(L, side->order));
@@ -217,16 +219,16 @@ static void price_exchanged(lua_State *L, const struct side *side)
         lua_error(L);
     }
     for (uint32_t i = 0; i < side->seats->count; i++) {
-        uint32_t k = find_seat(side->was.places, &side->seats->place[i]);
-        move_ticket(&side->was.places->place[k], &side->gains->place[i]);
+        uint32_t k = find_seat(side->old_quote.places, &side->seats->place[i]);
+        move_ticket(&side->old_quote.places->place[k], &side->gains->place[i]);
     }
-    party_settle(L, side_id(side), &side->was, &now, side->by_hand, true);
+    party_reprice(L, side_id(side), &side->old_quote, &now, side->adjustment, true);
     lua_settop(L, top);
 }
 
 /* Evaluates the rules for one order after the swap. If they reject it, pushes the rejection and
  * returns true. [-0, +1 or 0] */
-static bool push_denial(lua_State *L, const struct side *side)
+static bool push_rejection(lua_State *L, const struct side *side)
 {
     bool judge, price;
     int top = lua_gettop(L);
@@ -241,7 +243,7 @@ static bool push_denial(lua_State *L, const struct side *side)
                        .gains = side->gains,
                        .leaves = side->seats,
                        .exchange = true };
-    rules_wanted(L, seats, VERB_RESEAT, &judge, &price);
+    rules_applicable(L, seats, VERB_RESEAT, &judge, &price);
     if (judge) {
         rules_push_ask(L, &ask);
         rules_try(L, -1, true);
@@ -259,16 +261,16 @@ static int exchange_entry(lua_State *L)
 {
     struct side *one = lua_touserdata(L, 5), *two = lua_touserdata(L, 6);
     bool rules = lua_toboolean(L, 7);
-    purchase_keep_time(L, side_id(one));
-    purchase_keep_time(L, side_id(two));
+    purchase_save_booking_time(L, side_id(one));
+    purchase_save_booking_time(L, side_id(two));
     do_exchange(L, one, two, !rules);
-    return_tickets(L, one);
-    return_tickets(L, two);
-    if (rules && (push_denial(L, one) || push_denial(L, two))) {
+    restore_tickets(L, one);
+    restore_tickets(L, two);
+    if (rules && (push_rejection(L, one) || push_rejection(L, two))) {
         return lua_error(L);
     }
-    price_exchanged(L, one);
-    price_exchanged(L, two);
+    reprice_swapped(L, one);
+    reprice_swapped(L, two);
     return 0;
 }
 
@@ -305,8 +307,8 @@ static int do_swap(lua_State *L)
     read_side(L, 2, 3, &one);
     read_side(L, 4, 5, &two);
     if (rules) {
-        check_age(L, &one, &two);
-        check_age(L, &two, &one);
+        check_hold_age(L, &one, &two);
+        check_hold_age(L, &two, &one);
     }
     read_gains(L, &one, &two);
     read_gains(L, &two, &one);

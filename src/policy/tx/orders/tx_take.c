@@ -25,7 +25,7 @@ struct seat_request {
     struct places *places;
     bool rules, priced;
     char id[ORDER_ID_BYTES], old_id[ID_BYTES_MAX];
-    struct places_room room;
+    struct places_storage storage;
     struct charges charges; /* Valid only if `priced`. */
 };
 
@@ -51,11 +51,11 @@ static bool are_free(lua_State *L, const struct places *seats, const struct orde
 }
 
 /* Evaluates the rules and prices the request, setting t->f.price. Raises any rejection. [-0, +0] */
-static void judge_and_price(lua_State *L, struct seat_request *t)
+static void evaluate_and_price(lua_State *L, struct seat_request *t)
 {
     bool judge, price;
     int top = lua_gettop(L);
-    rules_wanted(L, t->places, t->ask.verb, &judge, &price);
+    rules_applicable(L, t->places, t->ask.verb, &judge, &price);
     t->f.unjudged = !t->rules;
     t->f.version = vm_of(L)->active.version;
     t->priced = price && t->ask.verb != VERB_CONFIRM;
@@ -65,7 +65,7 @@ static void judge_and_price(lua_State *L, struct seat_request *t)
     }
     rules_push_ask(L, &t->ask);
     if (judge) {
-        rules_judge(L, -1);
+        rules_enforce(L, -1);
     }
     if (t->priced) {
         int64_t amounts[ORDER_CHARGES_MAX];
@@ -77,12 +77,12 @@ static void judge_and_price(lua_State *L, struct seat_request *t)
 }
 
 /* Stores the request's charges and codes in the order's note. */
-static void keep_notes(lua_State *L, const struct seat_request *t)
+static void save_notes(lua_State *L, const struct seat_request *t)
 {
     if (t->priced) {
-        charges_keep(L, t->f.id, &t->charges);
+        charges_save(L, t->f.id, &t->charges);
     }
-    codes_keep(L, t->f.id);
+    codes_save(L, t->f.id);
 }
 
 static void set_places(lua_State *L, struct seat_request *t)
@@ -112,18 +112,19 @@ static void hold_times(lua_State *L, const struct places *seats, uint64_t *ttl, 
 
 /* Returns the duration of a new hold in milliseconds: `hold`, after validation, if the caller
  * specified it, or else the events' default. */
-static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool asked, uint64_t hold)
+static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_duration,
+                           uint64_t hold)
 {
     uint64_t ttl, max;
     hold_times(L, t->places, &ttl, &max);
-    if (!asked) {
+    if (!has_duration) {
         return ttl; /* Every ruleset's hold_max is at least its hold_ttl, so no check is needed. */
     }
     if (hold == 0) {
-        vm_refusef(L, ERR_BADARG, "a hold lasts more than no time");
+        vm_rejectf(L, ERR_BADARG, "a hold lasts more than no time");
     }
     if (t->rules && hold > max) {
-        vm_refusef(L, ERR_LIMIT, "a hold lasts at most %llu seconds here",
+        vm_rejectf(L, ERR_LIMIT, "a hold lasts at most %llu seconds here",
                    (unsigned long long)(max / 1000));
     }
     return hold;
@@ -131,12 +132,12 @@ static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool aske
 
 /* Confirming an expired hold is a new sale, so its events must be open. The store cannot refuse it:
  * older logs contain such sales and must still replay. */
-static void refuse_closed_events(lua_State *L, const struct places *seats)
+static void reject_closed_events(lua_State *L, const struct places *seats)
 {
     for (uint32_t i = 0; i < seats->count; i++) {
         const struct event *ev = vm_event(L, seats->place[i].event);
         if (!ev->open) {
-            vm_refusef(L, ERR_DENIED, "event %.*s is closed", (int)ev->id.len, ev->id.data);
+            vm_rejectf(L, ERR_DENIED, "event %.*s is closed", (int)ev->id.len, ev->id.data);
         }
     }
 }
@@ -153,7 +154,7 @@ static void read_late_order(lua_State *L, struct seat_request *t, int order)
         o = object_order(L, order);
     }
     if (o->status != ORDER_EXPIRED) {
-        vm_refusef(L, ERR_CONFLICT, "the order is %s: only an expired one is confirmed late",
+        vm_rejectf(L, ERR_CONFLICT, "the order is %s: only an expired one is confirmed late",
                    order_status_name(o->status));
     }
     t->f.late = true;
@@ -195,9 +196,9 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
             lua_copy(L, -1, 6);
             break;
         case TAKE_HOLD:
-            hold->asked = !lua_isboolean(L, -1);
-            hold->ms = hold->asked ? vm_check_duration(L, -1, "hold") : 0;
-            hold->held = hold->asked || lua_toboolean(L, -1);
+            hold->has_duration = !lua_isboolean(L, -1);
+            hold->ms = hold->has_duration ? vm_check_duration(L, -1, "hold") : 0;
+            hold->held = hold->has_duration || lua_toboolean(L, -1);
             break;
         case TAKE_METADATA:
             t->f.text = vm_check_json(L, -1, "metadata");
@@ -216,10 +217,10 @@ static void read_take(lua_State *L, struct seat_request *t, struct hold *hold)
 static void check_customer(lua_State *L, const struct seat_request *t)
 {
     if (lua_isnil(L, 6)) {
-        vm_misuse(L, "tx:take: customer is missing");
+        vm_script_error(L, "tx:take: customer is missing");
     }
     if (!text_is_id(t->f.customer)) {
-        vm_refusef(L, ERR_BADARG, "tx:take needs a customer: an id of at most %d bytes",
+        vm_rejectf(L, ERR_BADARG, "tx:take needs a customer: an id of at most %d bytes",
                    ID_BYTES_MAX);
     }
 }
@@ -234,7 +235,7 @@ static void begin_take(struct seat_request *t)
 static void set_hold(lua_State *L, struct seat_request *t, const struct hold *hold)
 {
     if (hold->held) {
-        t->f.until_ms = vm_of(L)->now_ms + check_hold(L, t, hold->asked, hold->ms);
+        t->f.until_ms = vm_of(L)->now_ms + check_hold(L, t, hold->has_duration, hold->ms);
     }
 }
 
@@ -243,7 +244,7 @@ static void set_hold(lua_State *L, struct seat_request *t, const struct hold *ho
 static void make_order(lua_State *L, struct seat_request *t)
 {
     if (!t->f.late) {
-        vm_order_id(vm_of(L), t->id);
+        vm_new_order_id(vm_of(L), t->id);
         t->f.id = span_make(t->id, ORDER_ID_BYTES);
     }
     t->ask = (struct ask){ .verb = VERB_TAKE,
@@ -255,14 +256,14 @@ static void make_order(lua_State *L, struct seat_request *t)
                            .gains = t->places,
                            .until_ms = t->f.until_ms };
     if (are_free(L, t->places, NULL)) {
-        judge_and_price(L, t);
+        evaluate_and_price(L, t);
     }
     set_places(L, t);
     do_effect(L, &t->f);
     if (t->f.late) {
         notes_drop(L, t->f.id);
     }
-    keep_notes(L, t);
+    save_notes(L, t);
 }
 
 /* Reads the places and sets the prices that apply if there is no price function: the original
@@ -273,7 +274,7 @@ static void read_places(lua_State *L, struct seat_request *t)
     if (!lua_isnil(L, 5)) {
         read_late_order(L, t, 5);
     }
-    t->places = places_read_into(L, 3, ev, &t->room);
+    t->places = places_read_into(L, 3, ev, &t->storage);
     for (uint32_t i = 0; i < t->places->count; i++) {
         struct place *p = &t->places->place[i];
         p->price = t->f.late ? p->price : 0;
@@ -295,7 +296,7 @@ static int do_take(lua_State *L)
     read_places(L, &t);
     set_hold(L, &t, &hold);
     if (t.f.late) {
-        refuse_closed_events(L, t.places);
+        reject_closed_events(L, t.places);
     } else {
         check_customer(L, &t);
     }
@@ -351,7 +352,7 @@ static void read_options(lua_State *L, int index, struct seat_request *t, const 
 }
 
 /* Copies the order's ID into the request, because effects can move the order in memory. */
-static void keep_id(struct seat_request *t, const struct order *o)
+static void copy_order_id(struct seat_request *t, const struct order *o)
 {
     memcpy(t->old_id, order_id(o).data, order_id(o).len);
     t->f.id = span_make(t->old_id, order_id(o).len);
@@ -366,10 +367,10 @@ static int do_confirm(lua_State *L)
     lua_settop(L, 3);
     const struct order *o = object_order(L, 2);
     read_options(L, 3, &t, "tx:confirm");
-    keep_id(&t, o);
+    copy_order_id(&t, o);
     bool judge = false;
     for (uint32_t i = 0; t.rules && i < o->places_count && !judge; i++) {
-        judge = ruleset_of(L, vm_event(L, o->places[i].event))->judges[VERB_CONFIRM];
+        judge = ruleset_of(L, vm_event(L, o->places[i].event))->has_rules[VERB_CONFIRM];
     }
     if (judge && o->status == ORDER_HELD && o->expires_ms > vm_of(L)->now_ms) {
         places_push_order(L, o);
@@ -382,7 +383,7 @@ static int do_confirm(lua_State *L)
                               .metadata = t.f.text.len > 0 ? t.f.text : order_metadata(o),
                               .seats = t.places,
                               .gains = none };
-        judge_and_price(L, &t);
+        evaluate_and_price(L, &t);
     }
     struct span metadata = t.f.text;
     t.f.text = span_make(NULL, 0);
@@ -410,14 +411,14 @@ static uint32_t count_at(const struct place *list, uint32_t n, uint32_t event)
 /* Rejects a reseat that adds people to a closed event. Existing guests may still change seats, for
  * example at check-in. The store cannot enforce this, because older logs contain such reseats and
  * must still replay. */
-static void refuse_new_guests(lua_State *L, const struct places *after, const struct order *o)
+static void reject_new_guests(lua_State *L, const struct places *after, const struct order *o)
 {
     for (uint32_t i = 0; i < after->count; i++) {
         const struct place *p = &after->place[i];
         const struct event *ev = vm_event(L, p->event);
         if (!ev->open && count_at(after->place, after->count, p->event) >
                              count_at(o->places, o->places_count, p->event)) {
-            vm_refusef(L, ERR_DENIED, "event %.*s is closed", (int)ev->id.len, ev->id.data);
+            vm_rejectf(L, ERR_DENIED, "event %.*s is closed", (int)ev->id.len, ev->id.data);
         }
     }
 }
@@ -427,9 +428,9 @@ static void refuse_new_guests(lua_State *L, const struct places *after, const st
  * charge for. */
 static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const struct places *before)
 {
-    int64_t by_hand = price_adjustment(L, o), sum = 0;
-    if (by_hand == 0 || by_hand != o->price) {
-        return by_hand;
+    int64_t adjustment = price_adjustment(L, o), sum = 0;
+    if (adjustment == 0 || adjustment != o->price) {
+        return adjustment;
     }
     int top = lua_gettop(L);
     struct quote now;
@@ -438,16 +439,16 @@ static int64_t adjustment_to_keep(lua_State *L, const struct order *o, const str
         sum += now.places->place[i].price;
     }
     lua_settop(L, top);
-    return sum == 0 ? by_hand : 0;
+    return sum == 0 ? adjustment : 0;
 }
 
 /* Adds the manual adjustment back after a reseat has repriced the order, unless a hook has set a
  * price of its own. */
-static void keep_adjustment(lua_State *L, const struct seat_request *t, int64_t by_hand)
+static void restore_adjustment(lua_State *L, const struct seat_request *t, int64_t adjustment)
 {
     const struct order *o = store_order(vm_store(L), t->f.id);
     if (o != NULL && order_live(o) && o->price == t->f.price) {
-        int64_t price = o->price + by_hand;
+        int64_t price = o->price + adjustment;
         struct effect f = {
             .kind = EFFECT_AMEND, .id = t->f.id, .set = SET_PRICE, .price = price < 0 ? 0 : price
         };
@@ -467,14 +468,14 @@ static int do_reseat(lua_State *L)
     const struct event *ev =
         o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
     read_options(L, 4, &t, "tx:reseat");
-    keep_id(&t, o);
+    copy_order_id(&t, o);
     t.places = places_read(L, 3, ev);
     if (t.rules) {
-        refuse_new_guests(L, t.places, o);
+        reject_new_guests(L, t.places, o);
     }
     t.f.price = o->price;
     const struct places *before = places_of_order(L, o);
-    int64_t by_hand = adjustment_to_keep(L, o, before);
+    int64_t adjustment = adjustment_to_keep(L, o, before);
     party_keep_prices(L, t.places, before);
     const struct places *gains = places_minus(L, t.places, before);
     const struct places *leaves = places_minus(L, before, t.places);
@@ -486,16 +487,16 @@ static int do_reseat(lua_State *L)
                           .gains = gains,
                           .leaves = leaves };
     if (are_free(L, t.places, o)) {
-        judge_and_price(L, &t);
+        evaluate_and_price(L, &t);
     }
     set_places(L, &t);
-    purchase_keep_time(L, t.f.id);
+    purchase_save_booking_time(L, t.f.id);
     do_effect(L, &t.f);
-    keep_notes(L, &t);
+    save_notes(L, &t);
     object_push_order(L, t.f.id);
     hooks_run(L, HOOK_RESEAT, lua_gettop(L), leaves, 0);
-    if (t.priced && by_hand != 0) {
-        keep_adjustment(L, &t, by_hand);
+    if (t.priced && adjustment != 0) {
+        restore_adjustment(L, &t, adjustment);
     }
     return 1;
 }
@@ -522,7 +523,7 @@ static struct places *read_waiting(lua_State *L, struct ask *ask, const struct e
     if (!lua_isnil(L, 3) || !lua_isnil(L, 4) || !lua_isnil(L, 5)) {
         luaL_error(L, "tx:judge: \"wait\" takes no seats, leaves or order");
     }
-    ask->waits = ev;
+    ask->wait_event = ev;
     ask->after = "held";
     return places_new(L, 0);
 }
@@ -535,7 +536,7 @@ struct judge_call {
 
 /* Reads the argument table of tx:judge at stack index 2, and copies values to the indexes 3
  * (seats), 4 (leaves), 5 (order) and 6 (event). [-0, +4] */
-static void read_judging(lua_State *L, struct judge_call *j)
+static void read_judge_arguments(lua_State *L, struct judge_call *j)
 {
     static const char *const names[] = { "verb",     "customer", "seats", "leaves", "order",
                                          "metadata", "event",    "hold",  "price",  "count",
@@ -565,7 +566,7 @@ static void read_judging(lua_State *L, struct judge_call *j)
 
 /* Sets the ask's `seats`, `gains` and `leaves` from the arguments of tx:judge, and returns the
  * seats. [-0, +n] */
-static struct places *judged_places(lua_State *L, struct ask *ask)
+static struct places *read_judge_places(lua_State *L, struct ask *ask)
 {
     const struct event *ev = lua_isnil(L, 6) ? NULL : vm_check_event(L, 6);
     if (ask->verb != VERB_WAIT && ask->size != 0) {
@@ -598,11 +599,11 @@ static struct places *judged_places(lua_State *L, struct ask *ask)
 static int tx_judge(lua_State *L)
 {
     struct judge_call j;
-    read_judging(L, &j);
+    read_judge_arguments(L, &j);
     if (j.ask.verb == VERB_TAKE) {
         j.ask.after = j.ask.until_ms != 0 ? "held" : "booked";
     }
-    struct places *seats = judged_places(L, &j.ask);
+    struct places *seats = read_judge_places(L, &j.ask);
     rules_push_ask(L, &j.ask);
     int ask = lua_gettop(L);
     lua_pushnil(L);
