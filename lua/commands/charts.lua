@@ -95,7 +95,7 @@ return {
             for _, event in ipairs(tx:events(nil, helpers.LIST_MAX)) do
                 if event.chart == req.chart then
                     deny { code = "CONFLICT", message = ("event '%s' uses the chart '%s'"):format(event.id, req.chart),
-                        hint = "remove-event, or set-event --chart" }
+                        hint = "run remove-event or set-event --chart first" }
                 end
             end
             tx:chart_remove(req.chart)

@@ -314,7 +314,7 @@ return {
         summary = "Change the attributes, ruleset or chart of an event",
         example = [[set-event 1 --merge '{"title":"Arrival"}']],
         description = [[Changes an event, even while it is on sale. When the chart changes, every order keeps its seats,
-            which are matched by alias or label. With `--chart` and `--dry-run`, the response lists the seats that would
+            matched by alias, position or label. With `--chart` and `--dry-run`, the response lists the seats that would
             be moved, renamed or lost.]],
         args = { EVENT },
         options = {

@@ -19,8 +19,8 @@ describe("a policy with copies of this version's commands", function()
         it("loads on version " .. release.version, function()
             local c = cluster.new { n = 1, program = release.program }
             finally(function() c:close() end)
-            c:must(1, "deploy-policy", bundle)
             c:must(1, "add-event", "1", '[{"row":"A","seats":2}]')
+            c:must(1, "deploy-policy", bundle)
             assert.equal("booked", c:must(1, "book", "1", "ann", "A1").status)
         end)
     end
