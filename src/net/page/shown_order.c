@@ -13,72 +13,16 @@ static void keep_text(char out[ID_BYTES_MAX + 1], struct span text)
     out[n] = 0;
 }
 
-/* [{"event":,"seat":,"count":3}, ...]: counts them. False: it is not such a list. */
-static bool count_seats(struct json_scan *s, unsigned *seats)
+bool shown_order_read(const struct answer *a, struct shown_order *out)
 {
-    if (json_next(s) != JSON_LIST) {
-        return false;
-    }
-    for (enum json_token token = json_next(s); token != JSON_LIST_END; token = json_next(s)) {
-        unsigned count = 1;
-        if (token != JSON_OBJECT) {
-            return false;
-        }
-        while (json_next(s) == JSON_KEY) {
-            bool is_count = span_is(s->text, "count");
-            struct span raw;
-            const char *from = s->p;
-            token = json_next(s);
-            if (is_count && token == JSON_INT) {
-                count = (unsigned)s->integer;
-            } else if (!json_skip(s, token, from, &raw)) {
-                return false;
-            }
-        }
-        *seats += count;
-    }
-    return true;
-}
-
-static bool take_member(struct json_scan *s, struct shown_order *out)
-{
-    char *text = NULL;
-    if (span_is(s->text, "order")) {
-        text = out->order;
-    } else if (span_is(s->text, "customer")) {
-        text = out->customer;
-    }
-    bool status = span_is(s->text, "status"), expires = span_is(s->text, "expires_at");
-    struct span raw;
-    if (span_is(s->text, "seats")) {
-        return count_seats(s, &out->seats);
-    }
-    const char *from = s->p;
-    enum json_token token = json_next(s);
-    if (token == JSON_STRING && text != NULL) {
-        keep_text(text, s->text);
-    } else if (token == JSON_STRING && status) {
-        out->held = span_is(s->text, "held");
-        out->booked = span_is(s->text, "booked");
-    } else if (token == JSON_INT && expires) {
-        out->expires_at = (uint64_t)s->integer;
-    } else {
-        return json_skip(s, token, from, &raw);
-    }
-    return true;
-}
-
-bool shown_order_read(struct span json, struct shown_order *out)
-{
-    struct json_scan s;
-    memset(out, 0, sizeof *out);
-    json_scan_init(&s, json);
-    bool well = json_next(&s) == JSON_OBJECT;
-    while (well && json_next(&s) == JSON_KEY) {
-        well = take_member(&s, out);
-    }
-    json_scan_free(&s);
-    return well && out->order[0] != 0;
+    struct answer_facts facts = facts_read(a->facts);
+    keep_text(out->order, facts.order);
+    keep_text(out->customer, facts.customer);
+    out->held = facts.order_state == FACT_ORDER_HELD;
+    out->booked = facts.order_state == FACT_ORDER_BOOKED;
+    out->expires_at = facts.expires_ms;
+    out->seats = (unsigned)facts.seats;
+    return out->order[0] != 0;
 }
 
 void shown_order_put(struct buf *out, struct span json, bool mine)

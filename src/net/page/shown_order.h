@@ -7,6 +7,7 @@
 
 #include "base/buf.h"
 #include "base/limits.h"
+#include "command/request.h"
 
 struct shown_order {
     char order[ID_BYTES_MAX + 1], customer[ID_BYTES_MAX + 1];
@@ -15,8 +16,8 @@ struct shown_order {
     unsigned seats;      /* places of areas included */
 };
 
-/* False: the answer is no order. */
-bool shown_order_read(struct span json, struct shown_order *out);
+/* Fills `out` from the facts of a response. Returns false if the response is not an order. */
+bool shown_order_read(const struct answer *a, struct shown_order *out);
 /* Appends it for its own buyer, with "mine":true; for anybody else without who bought it. */
 void shown_order_put(struct buf *out, struct span json, bool mine);
 

@@ -228,16 +228,17 @@ bool paging_put_words(struct http_exchange *x, const char *command);
 /* The page that is kept for the request's cursor, else *a. Valid until x is answered. */
 struct answer paging_answer(const struct http_exchange *x, const struct answer *a);
 /* Where the list goes on, and whether its state is still the first page's. */
-void paging_put_headers(struct http_exchange *x, struct span list, uint64_t index);
+void paging_put_headers(struct http_exchange *x, const struct answer *a);
 void paging_drop(struct http *h, uint64_t now_ms); /* pages that are old then, or too many */
 
 /* http_reads.c */
-/* An answer ends with the index it is true for, which moves with every entry of the log: the text
- * in front of that. The whole when it has none. */
-struct span without_index(struct span json);
-/* Something that was read, with its tag. `shown` is sent; `answer` is the command's, with its index
- * and the mark of a list that goes on. */
-void answer_read(struct http_exchange *x, struct span shown, struct span answer, uint64_t index);
+/* Returns the JSON of a response without its closing `,"index":N}`, or all of it if it does not end
+ * that way. The index changes with every log entry, even if the rest stays the same. */
+struct span without_index(const struct answer *a);
+/* Sends the result of a read, or 304 if the client has it. `shown` is the body, and its first
+ * `tagged_len` bytes determine the ETag. `a` is the command's response, for the paging headers. */
+void answer_read(struct http_exchange *x, struct span shown, size_t tagged_len,
+                 const struct answer *a);
 void read_answered(struct http_exchange *x, const struct answer *a); /* the answer as it is */
 
 /* http_words.c. False: it was answered. */

@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/json_read.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
@@ -31,6 +30,7 @@ struct kept_page {
     unsigned number;           /* the list's second page has 2 */
     uint64_t until_ms;
     struct buf json; /* empty: it is not there, or not yet */
+    struct buf facts;
     struct span words[4];
     struct request request; /* with the service while `asked` */
     bool asked;
@@ -100,29 +100,18 @@ bool paging_put_words(struct http_exchange *x, const char *command)
     return true;
 }
 
-/* A list that was cut ends with {"more":true,"next":"events --after ID"}. False: it is whole. */
-static bool read_mark(struct span list, struct list_cursor *c)
+/* Sets where the list continues. Returns false if the list is complete or has no cursors. */
+static bool read_mark(const struct answer *a, struct list_cursor *c)
 {
-    static const char mark[] = "{\"more\":true,\"next\":", words[] = LIST_COMMAND " --after ";
-    size_t room = ID_BYTES_MAX * 6 + 200; /* an id whose bytes are all escaped, and the rest */
-    size_t from = list.len > room ? list.len - room : 0, n = sizeof words - 1;
-    const char *end = list.data + list.len, *at = list.data + from;
-    bool found = false;
-    while (!found && (at = memmem(at, (size_t)(end - at), mark, sizeof mark - 1)) != NULL) {
-        struct json_scan s;
-        at += sizeof mark - 1;
-        json_scan_init(&s, span_make(at, (size_t)(end - at)));
-        /* Anywhere but at the very end it is a part of some event's attributes. */
-        found = json_next(&s) == JSON_STRING &&
-                span_is(span_make(s.p, (size_t)(end - s.p)), "}]") && s.text.len > n &&
-                s.text.len - n <= sizeof c->after && memcmp(s.text.data, words, n) == 0;
-        if (found) {
-            c->after_len = s.text.len - n;
-            memcpy(c->after, s.text.data + n, c->after_len);
-        }
-        json_scan_free(&s);
+    static const char words[] = LIST_COMMAND " --after ";
+    struct span next = facts_read(a->facts).next;
+    size_t n = sizeof words - 1;
+    if (next.len <= n || next.len - n > sizeof c->after || memcmp(next.data, words, n) != 0) {
+        return false;
     }
-    return found;
+    c->after_len = next.len - n;
+    memcpy(c->after, next.data + n, c->after_len);
+    return true;
 }
 
 /* ---- Kept pages ---- */
@@ -151,6 +140,7 @@ void paging_drop(struct http *h, uint64_t now_ms)
         }
         *at = p->older;
         buf_free(&p->json);
+        buf_free(&p->facts);
         mem_free(p);
     }
 }
@@ -164,7 +154,8 @@ static void on_page(struct request *r, const struct answer *a)
     p->asked = false;
     if (a->code == 0 && a->index == p->cursor.index) {
         buf_put(&p->json, a->json.data, a->json.len);
-        if (p->number < HTTP_PAGES_MAX && read_mark(a->json, &next)) {
+        buf_put(&p->facts, a->facts.data, a->facts.len);
+        if (p->number < HTTP_PAGES_MAX && read_mark(a, &next)) {
             read_ahead(p->server, &next, p->number + 1);
         }
     }
@@ -216,10 +207,12 @@ struct answer paging_answer(const struct http_exchange *x, const struct answer *
     bool allowed = a->code == 0 || a->code == ERR_NOTFOUND;
     const struct kept_page *p =
         allowed && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
-    if (p == NULL || p->json.len == 0) {
+    if (p == NULL || p->json.len == 0 || p->facts.failed) {
         return *a;
     }
-    return (struct answer){ .json = buf_span(&p->json), .index = c.index };
+    return (struct answer){ .json = buf_span(&p->json),
+                            .index = c.index,
+                            .facts = buf_span(&p->facts) };
 }
 
 /* With `after`: such a client takes no cursor, and would have the rest read for each page. */
@@ -228,8 +221,9 @@ static bool pages_by_itself(struct span query)
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;
 }
 
-void paging_put_headers(struct http_exchange *x, struct span list, uint64_t index)
+void paging_put_headers(struct http_exchange *x, const struct answer *a)
 {
+    uint64_t index = a->index;
     struct list_cursor c;
     bool first = !read_cursor(x, &c);
     c.began = first ? index : c.began;
@@ -237,7 +231,7 @@ void paging_put_headers(struct http_exchange *x, struct span list, uint64_t inde
     if (c.began != index) {
         answer_header(x, "Usher-Changed-Since", "%" PRIu64, c.began);
     }
-    if (!read_mark(list, &c)) {
+    if (!read_mark(a, &c)) {
         return;
     }
     char id[2 * ID_BYTES_MAX + 1] = "";

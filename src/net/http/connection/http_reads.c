@@ -1,27 +1,20 @@
 /* Answers to reads: their tag, and whether the client has them already. */
-#include <string.h>
-
 #include "base/hash.h"
 #include "net/http/connection/http_conn.h"
 
-/* Two answers that differ in nothing but the index are the same. */
-struct span without_index(struct span json)
+struct span without_index(const struct answer *a)
 {
-    static const char name[] = ",\"index\":";
-    const char *at = memrchr(json.data, ',', json.len);
-    size_t left = at != NULL ? json.len - (size_t)(at - json.data) : 0;
-    return left > sizeof name && memcmp(at, name, sizeof name - 1) == 0
-               ? span_make(json.data, json.len - left)
-               : json;
+    uint64_t bytes = facts_read(a->facts).index_bytes;
+    return bytes < a->json.len ? span_make(a->json.data, a->json.len - bytes) : a->json;
 }
 
-void answer_read(struct http_exchange *x, struct span shown, struct span answer, uint64_t index)
+void answer_read(struct http_exchange *x, struct span shown, size_t tagged_len,
+                 const struct answer *a)
 {
     char tag[ANSWER_TAG_BYTES];
-    struct span same = without_index(shown);
-    answer_tag(x, hash64(same.data, same.len), tag);
+    answer_tag(x, hash64(shown.data, tagged_len), tag);
     x->cache = CACHE_PRIVATE;
-    paging_put_headers(x, answer, index);
+    paging_put_headers(x, a);
     if (!answer_known(x, tag)) {
         answer_json(x, shown);
     }
@@ -34,6 +27,6 @@ void read_answered(struct http_exchange *x, const struct answer *a)
     if (a->code != 0) {
         answer_problem(x, 0, a->error, a->fields);
     } else {
-        answer_read(x, a->json, a->json, a->index);
+        answer_read(x, a->json, without_index(a).len, a);
     }
 }

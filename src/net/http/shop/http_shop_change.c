@@ -138,7 +138,7 @@ static void change_answered(struct http_exchange *x, const struct answer *a)
 {
     struct shop_visit *v = x->shop;
     struct shown_order order;
-    bool is_order = a->code == 0 && shown_order_read(a->json, &order);
+    bool is_order = a->code == 0 && shown_order_read(a, &order);
     shop_settle(x, is_order ? &order : NULL, a->code == 0);
     shop_tell_limits(x, QUOTA_CHANGES, v->has_code ? QUOTA_CODES : QUOTA_SEATS);
     if (!v->known || is_order) { /* The cookie must last as long as the newest ticket. */
@@ -173,7 +173,7 @@ static void owner_answered(struct http_exchange *x, const struct answer *a)
     struct shop_visit *v = x->shop;
     if (a->code != 0) {
         answer_problem(x, 0, a->error, a->fields);
-    } else if (!shown_order_read(a->json, &v->own) || shop_find_guest(v, v->own.customer) == NULL) {
+    } else if (!shown_order_read(a, &v->own) || shop_find_guest(v, v->own.customer) == NULL) {
         answer_fail(x, 403, ERR_NOPERM, "open the buyer's own link, which ends with # and a key",
                     "this order is another guest's");
     } else if (strcmp(v->row->command, "set-order") == 0 && !v->own.held) {

@@ -188,7 +188,7 @@ static void answer_list(struct http_exchange *x, const struct answer *a, const c
     }
     put_offered(list, a->json, states, true);
     buf_put_u8(list, ']');
-    answer_read(x, buf_span(list), a->json, a->index);
+    answer_read(x, buf_span(list), list->len, a);
 }
 
 /* ---- Events --------------------------------------------------------------------------------- */
@@ -206,12 +206,12 @@ void shop_events(struct http_exchange *x)
 }
 
 /* A member with an object of another answer, whose index says nothing here. */
-static void put_prices(struct buf *b, struct span json)
+static void put_prices(struct buf *b, const struct answer *a)
 {
-    struct span text = without_index(json);
+    struct span text = a->code == 0 ? without_index(a) : span_of("null");
     json_put_key(b, "prices");
     buf_put(b, text.data, text.len);
-    buf_put_str(b, text.len < json.len ? "}" : "");
+    buf_put_str(b, a->code == 0 && text.len < a->json.len ? "}" : "");
 }
 
 static void prices_answered(struct http_exchange *x, const struct answer *a)
@@ -221,10 +221,11 @@ static void prices_answered(struct http_exchange *x, const struct answer *a)
         answer_problem(x, 0, a->error, a->fields);
         return;
     }
-    put_prices(event, a->code == 0 ? a->json : span_of("null"));
+    put_prices(event, a);
+    size_t tagged_len = event->len;
     json_field_int(event, "index", (int64_t)x->shop->index);
     buf_put_u8(event, '}');
-    answer_read(x, buf_span(event), buf_span(event), a->index);
+    answer_read(x, buf_span(event), tagged_len, a);
 }
 
 static void event_answered(struct http_exchange *x, const struct answer *a)
@@ -234,7 +235,7 @@ static void event_answered(struct http_exchange *x, const struct answer *a)
         answer_problem(x, 0, a->error, a->fields);
         return;
     }
-    struct span event = without_index(a->json);
+    struct span event = without_index(a);
     buf_put(&v->body, event.data, event.len - (event.len == a->json.len)); /* prices follow */
     v->index = a->index;
     word_list_clear(&x->words);
@@ -273,7 +274,7 @@ static void order_answered(struct http_exchange *x, const struct answer *a)
         return;
     }
     const struct guest *owner =
-        shown_order_read(a->json, &order) ? shop_find_guest(x->shop, order.customer) : NULL;
+        shown_order_read(a, &order) ? shop_find_guest(x->shop, order.customer) : NULL;
     if (owner != NULL && owner != &x->shop->guest) {
         shop_switch_guest(x, *owner); /* /shop/key has to return the key of the order on display. */
     }
@@ -337,7 +338,7 @@ void ticket_answered(struct http_exchange *x, const struct answer *a)
         answer_problem(x, 0, a->error, a->fields);
         return;
     }
-    (void)shown_order_read(a->json, &order);
+    (void)shown_order_read(a, &order);
     proxy_put_url(x, &address);
     buf_printf(&address, "/orders/%s", order.order);
     buf_put_u8(&address, 0);
