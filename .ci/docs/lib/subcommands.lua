@@ -14,10 +14,7 @@ local FILE = { "--file FILE", "The configuration file. Defaults to `./config.lua
     .. "three nodes on localhost." }
 local DATA = { "--data DIR", "The node's data directory. Defaults to `data/PROFILE/ADDRESS`." }
 local PATH = { "PATH", "A Lua file, or a folder with `policy.lua` and its modules." }
-local PLAN = { "FILE", "The [seating plan](../guides/seating-plans.md), or `-` for standard input." }
-local HALL = { "--hall NAME", "The hall to read from a table that has several." }
-local SHEET = { "--sheet NAME", "The sheets to read from a workbook, separated by commas." }
-local COLUMNS = { "--columns ROLES", "The meaning of a table's columns, such as `row=Line,seat=3`." }
+local PLAN = { "FILE", "The seating plan. See [Seating plans](../guides/seating-plans.md) for the formats." }
 local HALL = { "--hall NAME", "The hall to read from a table that has several." }
 local SHEET = { "--sheet NAME", "The sheets to read from a workbook, separated by commas." }
 local COLUMNS = { "--columns ROLES", "The meaning of a table's columns, such as `row=Line,seat=3`." }
