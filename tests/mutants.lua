@@ -682,7 +682,7 @@ return {
     {
         name = "guest-changes-any-order", breaks = "a guest changes its own orders only",
         file = "src/net/http/shop/http_shop_change.c",
-        from = "strcmp(v->own.customer, v->guest.customer) != 0", to = "v->own.customer[0] == 0",
+        from = "shop_find_guest(v, v->own.customer) == NULL", to = "v->own.customer[0] == 0",
         spec = "spec/functional/shop_guest_spec.lua", case = "changes no order but its own", seconds = 400,
     },
     {

@@ -13,7 +13,8 @@ describe("behind nginx", function()
     local c, proxy, port, env
 
     local function open(n, url, keys)
-        c = theatre.open { n = n, new = shim.new, web = keys, shop = 'logo = "/page/logo.svg"' }
+        c = theatre.open { n = n, new = shim.new, web = 'files = "spec/data/looks", ' .. (keys or ""),
+            shop = 'logo = "/page/logo.svg"' }
         theatre.show(c, "1", "The Seagull", "2030-01-15T19:30:00Z", json.encode(theatre.hall()))
         local faults, peers = {}, {}
         for i, node in ipairs(c.nodes) do

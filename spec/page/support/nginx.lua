@@ -1,4 +1,4 @@
---- Runs a real nginx in the foreground. The variable NGINX names another binary than Debian's.
+--- Runs a real nginx in the foreground. The variable USHER_NGINX names another binary than Debian's.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local socket = require "socket"
@@ -24,15 +24,15 @@ end
 function M.start(dir, port, text)
     dir = uv.fs_realpath(dir)
     cluster.write(dir .. "/nginx.conf", ([[
-        daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
+        daemon off; master_process off; user nobody nogroup; pid nginx.pid; error_log stderr; events {}
         http {
             access_log off; add_header X-Upstream $upstream_addr;
             client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp;
             scgi_temp_path tmp;
             %s
         }]]):format(text))
-    local nginx = process.start({ os.getenv "NGINX" or "/usr/sbin/nginx", "-e", "stderr", "-p", dir, "-c",
-        dir .. "/nginx.conf" }, { out = dir .. "/nginx.log" })
+    local nginx = process.start({ os.getenv "USHER_NGINX" or "/usr/sbin/nginx", "-e", "stderr", "-p", dir,
+        "-c", dir .. "/nginx.conf" }, { out = dir .. "/nginx.log" })
     process.wait_for("nginx listens", 20, function()
         assert(not nginx:ended(), nginx:output())
         local probe = socket.connect("127.0.0.1", port)
