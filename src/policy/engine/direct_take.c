@@ -3,8 +3,8 @@
  * tables, strings and objects for that costs more than the booking itself, so this file calls the C
  * code of tx:take directly. Rules, price functions and hooks run as usual.
  *
- * The Lua code remains the definition. It handles every other call, and all calls if the command
- * may have been overridden.
+ * The Lua code remains the definition. It handles every other call, including one with an argument
+ * whose name this file does not know, and all calls if the command may have been overridden.
  *
  * DT1: The response and effects equal those of the Lua command (see test_direct_take.c). */
 #include "policy/engine/engine.h"
@@ -43,21 +43,65 @@ static bool add_seat(struct store *s, struct direct_call *d, const struct call_v
     return true;
 }
 
-/* Copies one argument into `d`. Returns false if it needs the Lua command. */
-static bool read_value(struct store *s, struct direct_call *d, const struct call_value *v)
+enum argument_role {
+    ROLE_UNKNOWN,
+    ROLE_EVENT,
+    ROLE_CUSTOMER,
+    ROLE_SEATS,
+    ROLE_TTL,
+    ROLE_METADATA,
+    ROLE_CODE,
+};
+
+/* Returns the role of the argument with this name and type, or ROLE_UNKNOWN. */
+static enum argument_role role_of(const struct arg_def *arg)
 {
-    switch (v->def->type) {
-    case ARG_EVENT: d->event = store_event(s, v->text); return true;
-    case ARG_CUSTOMER: d->order.customer = v->text; return true;
-    case ARG_SEAT: return add_seat(s, d, v);
-    case ARG_DURATION:
+    static const struct {
+        const char *name;
+        int type;
+        enum argument_role role;
+    } known[] = {
+        { "event", ARG_EVENT, ROLE_EVENT },      { "customer", ARG_CUSTOMER, ROLE_CUSTOMER },
+        { "seats", ARG_SEAT, ROLE_SEATS },       { "ttl", ARG_DURATION, ROLE_TTL },
+        { "metadata", ARG_JSON, ROLE_METADATA }, { "code", ARG_STRING, ROLE_CODE },
+    };
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+        if (arg->type == known[i].type && strcmp(arg->name, known[i].name) == 0) {
+            return known[i].role;
+        }
+    }
+    return ROLE_UNKNOWN;
+}
+
+/* Returns the roles of the command's arguments. They are cached, so a booking compares no argument
+ * names. */
+static const uint8_t *roles_of(struct direct_command *cache, const struct command_def *def)
+{
+    if (cache->def != def) {
+        cache->def = def;
+        for (size_t i = 0; i < def->args_count; i++) {
+            cache->role[i] = (uint8_t)role_of(&def->args[i]);
+        }
+    }
+    return cache->role;
+}
+
+/* Copies one argument into `d`. Returns false if it needs the Lua command. */
+static bool read_value(struct store *s, struct direct_call *d, enum argument_role role,
+                       const struct call_value *v)
+{
+    switch (role) {
+    case ROLE_EVENT: d->event = store_event(s, v->text); return true;
+    case ROLE_CUSTOMER: d->order.customer = v->text; return true;
+    case ROLE_SEATS: return add_seat(s, d, v);
+    case ROLE_TTL:
         d->order.hold.has_duration = true;
         d->order.hold.ms = (uint64_t)v->number;
         return v->number >= 0;
-    case ARG_JSON:
+    case ROLE_METADATA:
         d->order.metadata = v->text;
         return v->text.len <= JSON_TEXT_BYTES_MAX && v->text.data[0] == '{';
-    case ARG_STRING: return true; /* tx:take reads codes directly from the call. */
+    case ROLE_CODE: return true; /* tx:take reads codes directly from the call. */
     default: return false;
     }
 }
@@ -68,14 +112,17 @@ static bool read_call(lua_State *L, struct direct_call *d)
     const struct call *call = p->call;
     bool held = strcmp(call->def->name, "hold") == 0;
     if ((!held && strcmp(call->def->name, "book") != 0) || call->dry_run ||
-        !command_is_unmodified(L, call->def->name)) {
+        call->def->args_count > DIRECT_ARGS_MAX || !command_is_unmodified(L, call->def->name)) {
         return false;
     }
+    struct policy_engine *engine = engine_of(p);
+    const uint8_t *roles = roles_of(held ? &engine->direct_hold : &engine->direct_book, call->def);
     d->event = NULL;
     d->storage.places = (struct places){ .place = d->storage.place, .type = d->storage.type };
     d->order = (struct new_order){ .places = &d->storage.places, .hold.held = held };
     for (size_t i = 0; i < call->values_count; i++) {
-        if (!read_value(p->store, d, &call->values[i])) {
+        const struct call_value *v = &call->values[i];
+        if (!read_value(p->store, d, (enum argument_role)roles[v->def - call->def->args], v)) {
             return false;
         }
     }

@@ -8,6 +8,13 @@
 
 #include "policy/vm/vm.h"
 
+/* What the fast path does with each argument of a command, matched by name once per definition. */
+#define DIRECT_ARGS_MAX 16
+struct direct_command {
+    const struct command_def *def; /* The definition that `role` describes, or NULL. */
+    uint8_t role[DIRECT_ARGS_MAX]; /* An enum argument_role (direct_take.c) for each argument. */
+};
+
 struct policy_engine {
     struct policy vm;          /* Must be the first member, because engine_of() casts to it. */
     struct registry *registry; /* Receives the command definitions. Not owned. */
@@ -29,8 +36,9 @@ struct policy_engine {
 
     /* The stored result whose response is being rebuilt, or NULL for a new request. */
     const struct result *repeated_result;
-    bool has_again_function;     /* The command defines an `again` function. */
-    char expiring[ID_BYTES_MAX]; /* ID of the order being expired. */
+    bool has_again_function;                        /* The command defines an `again` function. */
+    struct direct_command direct_book, direct_hold; /* Reset whenever the definitions change. */
+    char expiring[ID_BYTES_MAX];                    /* ID of the order being expired. */
     size_t expiring_len;
     char round[KV_KEY_BYTES_MAX]; /* Key of the waiting list round that was continued last. */
     size_t round_len;

@@ -136,6 +136,7 @@ static int load_all(struct policy *p, struct loading *l, struct error *e)
 {
     struct policy_engine *engine = engine_of(p);
     engine->loading = l;
+    engine->direct_book.def = engine->direct_hold.def = NULL;
     int rc = engine_run(p, load_entry, engine->budget, e);
     if (rc == 0 && l->error.code != 0) {
         *e = l->error;

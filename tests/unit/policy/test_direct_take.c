@@ -219,6 +219,34 @@ static void test_usual_calls_run_no_lua(void **state)
     close_pair(&t);
 }
 
+/* An argument that the fast path does not know must reach the Lua command, even if a known argument
+ * has the same type. Changing the name of each option simulates a newly added one. */
+static void test_unknown_arguments_run_lua(void **state)
+{
+    (void)state;
+    struct vm_pair t;
+    open_pair(&t, NULL);
+    const char *const commands[] = { "book", "hold" };
+    for (size_t i = 0; i < COUNT(commands); i++) {
+        const struct command_def *def =
+            registry_find(t.play[DIRECT].registry, span_of(commands[i]));
+        for (size_t k = 0; k < def->args_count; k++) {
+            if (def->args[k].option) {
+                def->args[k].name[0] = 'x';
+            }
+        }
+    }
+    assert_false(is_direct(&t, "book 1 ann A1 --xode SPRING"));
+    assert_false(is_direct(&t, "book 1 ann A2 --xetadata {'a':1}"));
+    assert_false(is_direct(&t, "hold 1 ann A3 --xtl 5m"));
+    assert_true(is_direct(&t, "book 1 ann A4"));
+
+    /* Loading a policy replaces the definitions, so the usual options are known again. */
+    play(&t.play[DIRECT], "policy return policy {}", "");
+    assert_true(is_direct(&t, "hold 1 ann A5 --ttl 5m --metadata {'a':1}"));
+    close_pair(&t);
+}
+
 static void test_own_command_wins(void **state)
 {
     (void)state;
@@ -239,6 +267,7 @@ int main(void)
         cmocka_unit_test(test_rules_and_prices),
         cmocka_unit_test(test_hooks_and_their_rejections),
         cmocka_unit_test(test_usual_calls_run_no_lua),
+        cmocka_unit_test(test_unknown_arguments_run_lua),
         cmocka_unit_test(test_own_command_wins),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
