@@ -1,22 +1,22 @@
---- Who is in the house: each ticket of an order is let in once, through whichever door and node.
+--- Tracks check-ins, so that each ticket is admitted only once, at any door and through any node.
 ---
---- It is kept with the order, beside the codes that it was bought with (order_notes.h): so it goes when
---- the order goes, and a split copies it. A ticket is a place of the order, so what was let in on A1 and is moved to
---- B1 is in on B1. Places that the order has given back count no more.
+--- Check-ins are stored in the order's note, next to its codes (order_notes.h). They are therefore deleted with the
+--- order and copied by a split. A check-in follows its ticket: if A1 was admitted and then moves to B1, B1 counts as
+--- admitted. Check-ins for places that the order no longer has are ignored. The stored form is:
 ---   admitted = { ["EVENT:A1"] = { at = ms, door = "north" }, ["EVENT:FLOOR=child"] = { at = ms, count = 2 } }
 local M = {}
 
 local function note_key(order) return "\1order:" .. order.id end
 
---- The name of a ticket in what is kept. Of an area the order has one entry for each ticket type.
----@param place table a Place, or one as tx:reseat takes them
+--- Returns the key under which a place's check-in is stored. An area has one key for each ticket type.
+---@param place table A Place, or a table in the form that tx:reseat accepts.
 ---@return string
 function M.key(place)
     if place.seat then return place.event.id .. ":" .. place.seat.label end
     return ("%s:%s=%s"):format(place.event.id, place.area.label, place.type or "")
 end
 
---- What is in of the order's places as they are now, by M.key: { at = ms, door = text or nil, count = places }.
+--- Returns the check-ins of the order's current places. The result maps M.key to { at = ms, door = name, count = n }.
 ---@param order Order
 ---@return table<string, table>
 function M.read(tx, order)
@@ -32,6 +32,7 @@ function M.read(tx, order)
     return out
 end
 
+--- Stores the order's check-ins, omitting those with a count of 0.
 ---@param admitted table<string, table>
 function M.write(tx, order, admitted)
     local note = tx:get(note_key(order)) or {}
@@ -43,13 +44,14 @@ function M.write(tx, order, admitted)
     tx:set(note_key(order), next(note) and note or nil)
 end
 
--- What is in of an order with `places` places of that name when `gone` of them leave: those who are not in go first.
+-- Divides a check-in when `gone` of its `places` places leave the order. Places that were not admitted leave first.
+-- Returns the number of admitted places that stay and the number that leave.
 local function divide(one, places, gone)
     local stay = math.min(one.count, places - gone)
     return stay, one.count - stay
 end
 
---- How many places of that name an order has.
+--- Returns the number of places in `seats` that have the given key.
 ---@param seats Place[]
 ---@param key string
 ---@return integer
@@ -60,11 +62,11 @@ function M.places_of(seats, key)
     return 0
 end
 
---- Makes what is in follow an order to its new places.
----@param before table<string, table> M.read before the change
----@param seats Place[] the order's places before it
----@param from table[] what it gave, as it had them
----@param to table[] what it got for each
+--- Transfers an order's check-ins to its new places after a move.
+---@param before table<string, table> The result of M.read before the move.
+---@param seats Place[] The order's places before the move.
+---@param from table[] The places that the order gave up.
+---@param to table[] The new place for each element of `from`.
 function M.follow(tx, order, before, seats, from, to)
     local got, left = {}, {}
     for i, place in ipairs(from) do
@@ -85,9 +87,9 @@ function M.follow(tx, order, before, seats, from, to)
     M.write(tx, order, before)
 end
 
---- Shares what is in between an order and the one that was split off it.
----@param before table<string, table> M.read before the split
----@param seats Place[] the order's places before it
+--- Divides the check-ins between an order and the new order that was split from it.
+---@param before table<string, table> The result of M.read before the split.
+---@param seats Place[] The order's places before the split.
 function M.split(tx, order, new, before, seats)
     local stay, go = {}, {}
     for _, place in ipairs(new.seats) do

@@ -1,14 +1,15 @@
---- Places to propose in a refusal: seats anywhere in the house, when none near the wanted ones will do, and
---- another area in place of a full one. A refusal can afford one such look.
+--- Finds alternatives to suggest in a rejection: seats anywhere in the venue if none nearby are allowed, or another
+--- area in place of a full one. These searches are expensive, so a rejection runs at most one of them.
 local M = {}
 
-local TRIES = 32 -- blocks of seats that are judged
-local AREA_TRIES = 8 -- other areas that are judged
-local USED_MAX = 10 -- percent: behind it the transaction has no budget for a search
-local NEAREST_MAX = 2000 -- free seats: with more, blocks are tried from the front, not from the wanted seats on
+local TRIES = 32 -- The maximum number of seat blocks to evaluate.
+local AREA_TRIES = 8 -- The maximum number of other areas to evaluate.
+local USED_MAX = 10 -- Skip the search once the transaction has used this percentage of its budget.
+-- With more free seats than this, search from the front row, because sorting by distance would cost too much.
+local NEAREST_MAX = 2000
 
--- The events of the wanted seats, the place of each label among them, and how many there are at each event.
--- Nil when the events have not the same chart, or not the same seats are wanted of each.
+-- Returns the events of the requested seats, a map from each label to its position in the request, and the number of
+-- seats per event. Returns nil unless all events share a chart and the same seats are requested at each.
 local function by_event(wanted)
     local events, lists = {}, {}
     for _, place in ipairs(wanted) do
@@ -37,7 +38,7 @@ local function asks_seats(tx, event)
     return false
 end
 
--- Has every event so many free seats at all?
+-- Returns whether every event has at least `count` free seats, counting those that a move gives up.
 local function enough(events, count, leaves)
     for _, event in ipairs(events) do
         if event.counts.free + #leaves < count then return false end
@@ -53,7 +54,7 @@ local function special(places)
     return false
 end
 
--- Blocks near this seat first, where that costs little.
+-- Returns a ranking that prefers blocks near `seat`, or nil if that ranking would be too expensive.
 local function order_for(tx, events, seat)
     for _, event in ipairs(events) do
         if event.counts.free > NEAREST_MAX or asks_seats(tx, event) then return nil end
@@ -61,10 +62,10 @@ local function order_for(tx, events, seat)
     return { by = "focal", x = seat.x, y = seat.y }
 end
 
---- As many neighbouring seats as are wanted, of any category; at several events the same ones. Nil when there
---- are none. They are free, but the caller still has to judge the whole request with them.
+--- Finds as many adjacent free seats as were requested, in any category. With several events, it finds the same seats
+--- at each. Returns nil if there are none. The caller must still evaluate the whole request with these seats.
 ---@param tx Tx
----@param wanted Place[] numbered ones
+---@param wanted Place[] The requested places, which must be numbered seats.
 ---@param ask { customer: string, hold?: integer, order?: Order, leaves?: Place[] }
 ---@return Seat[]|nil
 function M.find(tx, wanted, ask)
@@ -84,8 +85,8 @@ end
 
 -- ---- Areas ---------------------------------------------------------------------
 
--- The area that the refusal is about, and how many of its places are wanted: the one that it names, or the first
--- with too few places left.
+-- Returns the area that caused the rejection, and the number of places requested in it. That is the area named by
+-- `label`, or else the first area with too few free places.
 local function in_the_way(gains, label)
     local sums, areas, named = {}, {}, nil
     for _, place in ipairs(gains) do
@@ -102,7 +103,7 @@ local function in_the_way(gains, label)
     return named, named and sums[named]
 end
 
--- All places after the request, as tx:judge takes them, with new places of `area` moved to `other`.
+-- Returns all places that the order would have if its new places in `area` were in `other`, in the form for tx:judge.
 local function with_other(request, area, other)
     local out, gained = {}, {}
     for _, place in ipairs(request.gains) do
@@ -121,7 +122,7 @@ local function with_other(request, area, other)
     return out
 end
 
--- The areas that the request has places of already: they are no alternative.
+-- Returns the set of areas that the request already uses or leaves. They are not suggested as alternatives.
 local function areas_of(request)
     local set = {}
     for _, places in ipairs { request.seats, request.leaves or {} } do
@@ -137,7 +138,7 @@ local function judge(tx, request, seats, rules)
         hold = request.hold, metadata = request.metadata, price = true, rules = rules }
 end
 
--- The new places as words of a command, with `other` in place of `area`.
+-- Formats the request's new places as command arguments, with `other` in place of `area`.
 local function words_with(request, area, other)
     local out = json.list {}
     for i, place in ipairs(request.gains) do
@@ -152,20 +153,20 @@ end
 ---@class AreaRequest
 ---@field verb "take"|"reseat"
 ---@field customer string
----@field seats Place[] all places after the request
----@field gains Place[] those of them that are new
+---@field seats Place[] All places that the order would have after the request.
+---@field gains Place[] The places that the request adds.
 ---@field leaves? Place[]
 ---@field order? Order
----@field hold? integer ms, of a take that holds
+---@field hold? integer For a new hold, its duration in milliseconds.
 ---@field metadata? string
----@field home? Event the event whose places are named without it
+---@field home? Event The event whose places need no "EVENT:" prefix.
 
---- The request as words, with another area in place of the one that refuses it, or nil. It looks for one of the
---- same category and price, else of the same category, else for any, the nearest in the chart's order first.
---- The rules and the price function have granted what it names.
+--- Suggests another area in place of the rejected one. Returns the new places as command arguments, or nil. It prefers
+--- an area with the same category and price, then the same category, and then any area, each time the closest in chart
+--- order. The rules and the price function have accepted the suggestion.
 ---@param tx Tx
 ---@param request AreaRequest
----@param label string|nil what the refusal is about
+---@param label string|nil The name of the area that the rejection refers to.
 ---@return string[]|nil
 function M.area(tx, request, label)
     local area, count = in_the_way(request.gains, label)

@@ -1,23 +1,22 @@
---- Dates of the Gregorian calendar, as days and seconds since 1970 in UTC. Pure: numbers in, numbers out.
+--- Gregorian calendar arithmetic in days and seconds since 1970 (UTC). All functions are pure.
 local M = {}
 
---- Days from 1970-01-01 to a date. A month outside of 1 to 12 is one of another year, and a day outside
---- of its month one of another month: day 0 is the last one of the month before.
---- The algorithm is Howard Hinnant's "days_from_civil".
+--- Returns the number of days from 1970-01-01 to a date. Months and days that are out of range carry over, so day 0 is
+--- the last day of the previous month. The algorithm is Howard Hinnant's "days_from_civil".
 ---@param year integer
 ---@param month integer
 ---@param day integer
 ---@return integer days
 function M.days(year, month, day)
     year, month = year + (month - 1) // 12, (month - 1) % 12 + 1
-    if month <= 2 then year = year - 1 end -- years begin in March here: a leap day ends one
+    if month <= 2 then year = year - 1 end -- Years start in March here, so that a leap day is a year's last day.
     local era = year // 400
     local year_of_era = year - era * 400
     local day_of_year = (153 * (month + (month > 2 and -3 or 9)) + 2) // 5 + day - 1
     return era * 146097 + year_of_era * 365 + year_of_era // 4 - year_of_era // 100 + day_of_year - 719468
 end
 
---- The date that many days after 1970-01-01 ("civil_from_days").
+--- Returns the date that is `days` days after 1970-01-01 (Hinnant's "civil_from_days").
 ---@param days integer
 ---@return integer year
 ---@return integer month
@@ -34,13 +33,13 @@ function M.date(days)
     return year_of_era + era * 400 + (month <= 2 and 1 or 0), month, day
 end
 
---- How many days a month has.
+--- Returns the number of days in a month.
 ---@param year integer
 ---@param month integer
 ---@return integer days
 function M.month_days(year, month) return M.days(year, month + 1, 1) - M.days(year, month, 1) end
 
---- "+03:00", "+0300" or "+03" in seconds; nil when it is none.
+--- Parses a UTC offset such as "+03:00", "+0300" or "+03" into seconds. Returns nil if it is invalid.
 local function offset_of(text)
     local sign, hours, minutes = text:match "^([+-])(%d%d):?(%d%d)$"
     if not sign then
@@ -53,7 +52,8 @@ local function offset_of(text)
     return sign == "-" and -seconds or seconds
 end
 
---- ":30.250+03:00", each part or none: seconds, ms, and the offset, false without one; nil when it is wrong.
+--- Parses the text after the minutes, such as ":30.250+03:00", in which every part is optional. Returns the seconds,
+--- the milliseconds and the offset (false if there is none). Returns nil if the text is invalid.
 local function clock_end(text)
     local second, ms = "0", 0
     local found, rest = text:match "^:(%d%d)(.*)$"
@@ -68,12 +68,13 @@ local function clock_end(text)
     return math.tointeger(second), ms, offset
 end
 
---- Reads "2026-05-01", "2026-05-01 10:00" and what RFC 3339 has: "2026-05-01T10:00:30.250Z", with an offset such
---- as +03:00 in place of the Z. text_date_parse() in C accepts the same forms.
+--- Parses "2026-05-01", "2026-05-01 10:00", or an RFC 3339 time such as "2026-05-01T10:00:30.250+03:00".
+--- text_date_parse() in C accepts the same forms.
 ---@param text string
----@return integer|nil seconds since 1970, as if a text without an offset were UTC; nil when it is no time that exists
----@return boolean|nil utc whether a Z or an offset is there: the seconds are UTC then
----@return integer|nil ms of the second that has begun, when there are any
+---@return integer|nil seconds Seconds since 1970, treating a time without an offset as UTC. Nil if the text is
+--- invalid.
+---@return boolean|nil utc Whether the text has a Z or an offset.
+---@return integer|nil ms The fraction of a second in milliseconds, or nil if it is 0.
 function M.parse(text)
     local year, month, day, rest = text:match "^(%d%d%d%d)%-(%d%d)%-(%d%d)(.*)$"
     if not year then return nil end

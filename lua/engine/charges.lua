@@ -1,5 +1,4 @@
---- Charges beside prices (`charges` of a policy): what an author writes, checked and brought into the form that
---- the engine reads (src/policy/rules/party_charges.c).
+--- Validates a policy's `charges` and converts them to the form that src/policy/rules/party_charges.c reads.
 local did_you_mean = require "engine.did_you_mean"
 
 local M = {}
@@ -8,14 +7,15 @@ M.MOST = 8
 local TEXT_BYTES_MAX = 60
 local KEYS = { text = true, price = true, percent = true, per = true, included = true, refundable = true }
 
--- "7.7" percent are 7700. Finer ones are refused, so that nobody wonders about a cent.
+-- Converts a percentage to thousandths of a percent, so that 7.7 becomes 7700. Returns nil if it is out of range or has
+-- more than three decimals, because rounding it silently could change a price.
 local function rate_of(percent)
     if type(percent) ~= "number" or percent ~= percent or math.abs(percent) > 100 then return nil end
     local rate = math.floor(percent * 1000 + 0.5)
     return math.abs(rate - percent * 1000) < 1e-6 and math.tointeger(rate) or nil
 end
 
--- What is wrong with the members of a charge, or nil.
+-- Returns an error message if a field of the charge is invalid, and nil otherwise.
 local function wrong_member(one)
     for key in pairs(one) do
         if not KEYS[key] then return ("unknown key '%s'%s"):format(tostring(key), did_you_mean.hint(key, KEYS)) end
@@ -38,7 +38,7 @@ local function wrong_member(one)
     if one.included and (one.price or one.percent) < 0 then return "what is included is more than 0" end
 end
 
---- The charges as the engine reads them, or nil and what is wrong.
+--- Returns the charges in the engine's form, or nil and an error message.
 ---@param list Charge[]|nil
 ---@return table[]|nil
 ---@return string|nil

@@ -1,24 +1,25 @@
---- Moments as the calendar and the clock of a time zone show them: time() and date() of scripts, `usher.time` of
+--- Converts between timestamps and local dates. It implements time() and date() for scripts, and `usher.time` for
 --- policies.
 local calendar = require "engine.calendar"
 local time_zone = require "engine.time_zone"
 
----@class Date a moment as a calendar and a clock show it
----@field year integer
----@field month integer 1 to 12
----@field day integer 1 to 31
----@field hour integer
----@field minute integer
----@field second integer
----@field weekday integer 1 is Monday, 7 is Sunday
----@field date string "2026-05-01"
----@field time string "10:00:00"
+--- A date and a time of day in some time zone.
+---@class Date
+---@field year integer The year, such as 2026.
+---@field month integer The month, from 1 to 12.
+---@field day integer The day of the month, from 1 to 31.
+---@field hour integer The hour, from 0 to 23.
+---@field minute integer The minute, from 0 to 59.
+---@field second integer The second, from 0 to 59.
+---@field weekday integer The day of the week, from 1 (Monday) to 7 (Sunday).
+---@field date string The date as text, such as `"2026-05-01"`.
+---@field time string The time of day as text, such as `"10:00:00"`.
 
 local M = {}
 
 local function integer(value, default) return math.tointeger(value == nil and default or value) end
 
--- See calendar.parse; nil when it is no date.
+-- Converts text or a date table to the same results as calendar.parse. Returns nil if the date is invalid.
 local function seconds_of(date)
     if type(date) == "string" then return calendar.parse(date) end
     if type(date) ~= "table" then return nil end
@@ -28,10 +29,10 @@ local function seconds_of(date)
     return calendar.days(year, month, day) * 86400 + hour * 3600 + minute * 60 + second, false
 end
 
---- Makes the two functions.
----@param options table
----  now    what date() shows when it is given nothing
----  time, date   what errors call the two;  depth  how many functions are between them and the author's line
+--- Creates the two conversion functions.
+---@param options { now?: fun(): integer, time?: string, date?: string, depth?: integer }
+--- `now` supplies the default timestamp. `time` and `date` are the functions' names in error messages. `depth` is the
+--- number of wrapper functions between them and the user's code, so that errors report the user's line.
 ---@return fun(date: string|table, zone?: string): integer ms_of
 ---@return fun(ms?: number, zone?: string): Date date_of
 function M.new(options)
@@ -77,7 +78,7 @@ function M.new(options)
         local year, month, day = calendar.date(days)
         local hour, minute, second = seconds // 3600 % 24, seconds // 60 % 60, seconds % 60
         return { year = year, month = month, day = day, hour = hour, minute = minute, second = second,
-            weekday = (days + 3) % 7 + 1, -- the first day of 1970 was a Thursday
+            weekday = (days + 3) % 7 + 1, -- 1970-01-01 was a Thursday.
             date = ("%04d-%02d-%02d"):format(year, month, day),
             time = ("%02d:%02d:%02d"):format(hour, minute, second) }
     end

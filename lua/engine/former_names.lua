@@ -1,10 +1,10 @@
---- Lua files that had another name once: where each of them is now.
+--- Maps the former paths of renamed Lua files to their current paths.
 ---
---- The old names keep working, because stored policies, spec files and folders of overrides use them:
----   `require "usher.plan"` gives engine/seating_plan.lua;
----   the override DIR/usher/plan.lua still takes its place, as DIR/commands/take.lua does for commands/book.lua.
---- A file that moves gets a line here. The build makes a C table of these lines (src/base/embed.cmake),
---- so each holds one pair: ["old path"] = "new path", both below lua/ and without the ending.
+--- The old names must keep working, because stored policies, specs and override folders use them. For example, `require
+--- "usher.plan"` loads engine/seating_plan.lua, and the override DIR/usher/plan.lua still replaces that file.
+---
+--- Add a line here when you move a file. The build converts these lines to a C table (src/base/embed.cmake), so each
+--- must have the form ["old path"] = "new path". Paths are relative to lua/ and have no extension.
 ---@type table<string, string>
 return {
     ["commands/change"] = "commands/move",

@@ -1,14 +1,14 @@
---- Helpers of the transaction commands: refusals in plain words, places of an order, lists that stop at a
---- limit. Copies of these commands in stored policies use them, so no function here loses its name or meaning.
+--- Helpers for the transaction commands: common rejections, an order's places, and paginated lists. Stored policies may
+--- contain copies of those commands, so the functions of this module must keep their names and behavior.
 local policy = require "engine.policy"
 local deny = policy.deny
 
 local M = {}
 
---- Lists stop here and say how to go on.
+--- The maximum number of rows in a list response.
 M.LIST_MAX = 1000
 
--- Visits the events of the places, an event perhaps more than once.
+-- Calls `visit` for the event of each place. An event may be visited more than once.
 local function each_event_of(places, visit)
     local last
     for _, place in ipairs(places) do
@@ -18,7 +18,7 @@ local function each_event_of(places, visit)
     end
 end
 
---- How long a hold of these places lasts unless the request says so: the shortest `hold_ttl` of their events.
+--- Returns the default duration of a hold of these places, which is the shortest `hold_ttl` of their events.
 ---@param places Place[]
 ---@return integer ms
 function M.hold_ttl(tx, places)
@@ -27,7 +27,7 @@ function M.hold_ttl(tx, places)
     return least
 end
 
---- The first event of the order that confirms no expired hold, or nil when all of them do.
+--- Returns the order's first event that does not have `late_confirm`, or nil if all of them have it.
 ---@param order Order
 ---@return Event|nil
 function M.never_late(tx, order)
@@ -42,7 +42,7 @@ local ENDED = {
     released = "was released", cancelled = "was cancelled", expired = "has expired",
 }
 
---- Refuses an order that has ended.
+--- Rejects the request if the order has ended.
 ---@param order Order
 function M.need_live(order)
     local ended = ENDED[order.status]
@@ -53,7 +53,7 @@ function M.need_live(order)
     end
 end
 
---- The answer of an order with further members, such as `already`.
+--- Returns the usual response for an order, with the additional fields in `extra`, such as `already`.
 ---@param order Order
 ---@param extra table
 ---@return table
@@ -69,17 +69,18 @@ function M.with(tx, order, extra)
     return out
 end
 
---- A text, or null when it is empty, as events and orders have it in answers.
+--- Returns the text for use in a response, or JSON null if it is empty.
 ---@param text string
 function M.or_null(tx, text) return text ~= "" and text or tx:raw("null") end
 
---- JSON text of an object with some members changed; null removes one (RFC 7396).
----@param text string|nil the object as it is
----@param changes string JSON text
+--- Applies changes to the top-level members of a JSON object and returns the new text. As in RFC 7396, null removes a
+--- member.
+---@param text string|nil The current object, as JSON text.
+---@param changes string The changes, as JSON text.
 ---@return string
 function M.merge_text(text, changes)
     local own, new = text and json.decode(text) or {}, json.decode(changes)
-    local given = require("engine.cjson").decode(changes) -- this one has nulls
+    local given = require("engine.cjson").decode(changes) -- Unlike json, cjson keeps null members.
     if next(given) == nil then
         deny { code = "BADARG", message = "--merge changes nothing", hint = "name the members to change" }
     end
@@ -88,7 +89,8 @@ function M.merge_text(text, changes)
     return next(own) == nil and "{}" or json.encode(own)
 end
 
---- The metadata that a request asks for: `metadata` replaces all of it, `merge` changes some members. Nil: none.
+--- Returns the order's new metadata. The option `metadata` replaces all of it, and `merge` changes some members.
+--- Returns nil if the request has neither option.
 ---@param order Order
 ---@param req { metadata?: string, merge?: string }
 ---@return string|nil
@@ -99,7 +101,7 @@ function M.metadata_of(order, req)
     return req.merge and M.merge_text(order.metadata, M.object_text(req.merge, "merge")) or req.metadata
 end
 
---- A key for a place of an order: event, label, and for areas the ticket type.
+--- Returns a key that identifies a place within an order: the event, the label, and for an area the ticket type.
 local function key_of(place)
     return place.event.id .. ":" .. place.label .. (place.seat and "" or "=" .. (place.type or ""))
 end
@@ -109,11 +111,11 @@ local function spec_of(place, count)
         count = count or place.count }
 end
 
---- The places of an order without those given. Refuses a place that is not the order's.
+--- Returns the order's places without those in `given`. Rejects the request if the order lacks one of them.
 ---@param order Order
 ---@param given Place[]
----@return table[] rest as tx:reseat takes them
----@return table[] found the given ones as the order has them (with their ticket types)
+---@return table[] rest The remaining places, in the form that tx:reseat accepts.
+---@return table[] found The removed places, with the ticket types that they have in the order.
 function M.without(order, given)
     local left, places, found = {}, order.seats, {}
     for i, place in ipairs(places) do left[i] = place.count end
@@ -140,7 +142,7 @@ function M.without(order, given)
     return rest, found
 end
 
---- Places as a person types them: "A1 A2 FLOOR*3".
+--- Formats places as command arguments, such as "A1 A2 FLOOR*3". Only the first 12 are listed.
 ---@param places Place[]
 ---@return string
 function M.words(places)
@@ -156,11 +158,11 @@ function M.words(places)
     return table.concat(out, " ")
 end
 
---- A party as its words say: `2 1=child` are two places without a ticket type and one for a child.
----@param count integer those without a type
----@param words string[]|nil
----@return integer count of all
----@return string[]|nil types one for each, "" for none; nil when nobody has one
+--- Parses a party's size and ticket types. For example, `2 1=child` is two places without a type and one child ticket.
+---@param count integer The number of places without a ticket type.
+---@param words string[]|nil The arguments of the form N=TYPE.
+---@return integer count The total number of places.
+---@return string[]|nil types The ticket type of each place, with "" for none. Nil if no place has a type.
 function M.party(count, words)
     if not words or #words == 0 then return count, nil end
     local types = {}
@@ -178,7 +180,8 @@ function M.party(count, words)
     return count, types
 end
 
---- Seats with the ticket types of a party, as tx:take takes them. Seats of several events come event by event.
+--- Assigns a party's ticket types to seats, in the form that tx:take accepts. Seats of several events must be grouped
+--- by event.
 ---@param seats Seat[]
 ---@param types string[]|nil
 ---@return table[]
@@ -192,7 +195,7 @@ function M.with_types(seats, types)
     return out
 end
 
--- Places of an area for a party: one entry for each ticket type.
+-- Returns a party's places in an area, with one entry for each ticket type.
 local function area_places(area, count, types)
     if not types then return { { area = area, count = count } } end
     local out, of = {}, {}
@@ -206,12 +209,12 @@ local function area_places(area, count, types)
     return out
 end
 
---- The areas where so many places may be taken, each as tx:take takes it: tx:best chooses among numbered seats
---- alone. Those with free places come first, then those that a rule may let exceed their capacity.
+--- Returns a choice of places for tx:take for each area that could fit the party. This complements tx:best, which
+--- considers only numbered seats. Areas with enough free places come first, followed by areas that may be overbooked.
 ---@param event Event
----@param category string|nil nil: of any
+---@param category string|nil The category, or nil for any.
 ---@param count integer
----@param types? string[] one for each
+---@param types? string[] The ticket type of each place.
 ---@return table[][]
 function M.areas_for(event, category, count, types)
     local free, beyond = {}, {}
@@ -225,25 +228,25 @@ function M.areas_for(event, category, count, types)
     return free
 end
 
---- Takes the first of several choices that is granted.
----@param choices table[][] seats, as tx:take takes them
----@param ask table the rest of what tx:take takes
+--- Calls tx:take with each choice of places in turn, and returns the first order that is created.
+---@param choices table[][] The values to try as `seats`.
+---@param ask table The other arguments of tx:take.
 ---@return Order|nil
----@return Denial|nil denial what refused the last one
+---@return Denial|nil denial If all choices were rejected, the last rejection.
 function M.take_first(tx, choices, ask)
     local given, order
     for _, seats in ipairs(choices) do
         ask.seats = seats
         given, order = pcall(tx.take, tx, ask)
         if given then return order end
-        if type(order) ~= "table" then error(order, 0) end -- a mistake in a rule
+        if type(order) ~= "table" then error(order, 0) end -- This is a bug in a rule, not a rejection.
     end
     return nil, order
 end
 
 local PAGE = 500
 
---- Visits every event.
+--- Calls `visit` for every event.
 ---@param visit fun(event: Event)
 function M.each_event(tx, visit)
     local after
@@ -254,8 +257,8 @@ function M.each_event(tx, visit)
     until #page < PAGE
 end
 
---- Drops the keys that begin with a prefix, as far as half of the transaction's budget goes. Returns
---- whether those were all.
+--- Deletes the keys that start with a prefix, and stops when half of the transaction's budget is used. Returns whether
+--- all of them were deleted.
 ---@param prefix string
 ---@return boolean
 function M.drop_keys(tx, prefix)
@@ -268,10 +271,10 @@ function M.drop_keys(tx, prefix)
     return true
 end
 
---- A list that was cut ends with how to go on.
----@param list table at most LIST_MAX elements
+--- Marks `list` as a JSON list. If it was truncated, appends a row with the command that fetches the next page.
+---@param list table At most LIST_MAX rows.
 ---@param more boolean
----@param command string what to call next
+---@param command string The command line for the next page.
 ---@return table
 function M.list(list, more, command)
     json.list(list)
@@ -279,7 +282,7 @@ function M.list(list, more, command)
     return list
 end
 
---- Text or nothing: JSON arguments keep their bytes, but must be an object.
+--- Returns the text of the option `name` unchanged. Rejects the request if it is given but is not a JSON object.
 ---@param text string|nil
 ---@param name string
 ---@return string|nil

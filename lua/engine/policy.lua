@@ -1,37 +1,39 @@
---- What a policy is made of: `policy{...}`, `rule{...}` and `deny{...}` (docs/lua.md).
+--- Implements `policy{...}`, `rule{...}` and `deny{...}`, which are globals in every policy
+--- (docs/reference/lua-api.md).
 ---
---- These three are globals of every bundle. They check what an author wrote when the bundle
---- is loaded, so that a misspelt key is found at deployment and not during a sale, and they
---- bring it into one form that the policy VM reads.
+--- They validate their arguments when the policy is loaded, so that a misspelled key fails the deployment rather than a
+--- sale. They also normalize the values into the form that the policy VM reads.
 local charges = require "engine.charges"
 local did_you_mean = require "engine.did_you_mean"
 
 local M = {}
 
+--- A rejection. A rule or a command passes it to `deny`, or returns it after nil.
 ---@class Denial
----@field code string one of the error codes; "DENIED" when not given
----@field message string
----@field hint? string what to do next
----@field otherwise? string the hint when no alternative is found
----@field seat? Seat|string the seat it is about
----@field alternative? (Seat|string)[] seats to try first: named when all rules would grant them instead
----@field rule? string set by the runner
+---@field code? string An [error code](errors.md). The default is `"DENIED"`.
+---@field message string The reason for the rejection. The word `SEAT` is replaced by the label of `seat`.
+---@field hint? string Advice on what to do next.
+---@field otherwise? string A hint that is used only if Usher finds no alternative seats to suggest.
+---@field seat? Seat|Area|string The seat or area that caused the rejection, or its label.
+---@field alternative? (Seat|string)[] Seats to suggest instead. They are suggested only if all rules allow them.
+---@field rule? string The name of the rule that rejected the request. Usher sets it.
 
+--- A validated rule, as `rule` and the functions of `usher.rules` return it.
 ---@class Rule
----@field name string
----@field code string code of a refusal by this rule
----@field message? string text of a refusal; SEAT stands for the seat's label
----@field hint? string
----@field exempt table<string, true> roles that this rule does not concern
----@field on table<string, true> verbs it judges: take, reseat, confirm, extend, wait, split, give
----@field seat? fun(tx: Tx, ask: Ask, seat: Seat): boolean judges one seat
----@field check? fun(tx: Tx, ask: Ask): true|nil, Denial? judges the whole party
+---@field name string The rule's name.
+---@field code string The error code of its rejections.
+---@field message? string The default message of its rejections.
+---@field hint? string The default hint of its rejections.
+---@field exempt table<string, true> The roles that the rule does not apply to.
+---@field on table<string, true> The verbs that the rule evaluates.
+---@field seat? fun(tx: Tx, ask: Ask, seat: Seat): boolean Evaluates one numbered seat.
+---@field check? fun(tx: Tx, ask: Ask): true|nil, Denial? Evaluates the whole request.
 
 local UNITS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
 
---- A duration in ms: a number of seconds, or a text such as "90", "15m", "2h".
+--- Converts a number of seconds, or text such as "90", "15m" or "2h", to milliseconds.
 ---@param value integer|string
----@return integer|nil ms nil when it is no duration
+---@return integer|nil ms Nil if the value is not a duration.
 function M.duration(value)
     if math.type(value) == "integer" then return value >= 0 and value * 1000 or nil end
     if type(value) ~= "string" then return nil end
@@ -42,7 +44,7 @@ end
 
 local function misuse(level, text, ...) error(text:format(...), level + 1) end
 
---- Refuses unknown keys: the commonest mistake in a policy is a misspelt one.
+--- Raises an error if `t` has a key that is not in `known`. A misspelled key is the most common mistake in a policy.
 local function check_keys(what, t, known, level)
     for key in pairs(t) do
         if known[key] == nil then
@@ -57,8 +59,8 @@ local function check_type(what, value, wanted, level)
     end
 end
 
---- Why a table is no list, as the end of an error behind its name; nil when it is one. `ipairs` ends at a
---- hole, which a misspelt name leaves, and overlooks keys that are names: rules would be missing in silence.
+--- Returns nil if the table is a proper list. Otherwise returns the part of an error message that follows the table's
+--- name. `ipairs` skips named keys and stops at a nil, such as a misspelled variable, which would silently drop rules.
 ---@param list table
 ---@return string|nil
 function M.list_fault(list)
@@ -79,11 +81,11 @@ local function check_list(what, list, level)
     if fault then misuse(level + 1, "%s%s", what, fault) end
 end
 
---- The functions of usher.rules by name: a policy that lists one without calling it is told so.
+--- Maps each function of usher.rules to its name, to report a policy that lists the function without calling it.
 ---@type table<function, string>
 M.makers = {}
 
---- The ticket types that a price function knows, where it tells: those of usher.rules.price_zones do.
+--- Maps a price function to the ticket types that it supports. usher.rules.price_zones registers its functions here.
 ---@type table<function, string[]>
 M.ticket_types = setmetatable({}, { __mode = "k" })
 
@@ -99,7 +101,7 @@ local function has_number(t)
     return false
 end
 
--- A list of names as a set; a set is one already: that of a rule that was made before.
+-- Converts a name or a list of names to a set. It also accepts a set, because a validated rule may be validated again.
 local function set_of(list, what, level)
     local set = {}
     if type(list) == "string" then list = { list } end
@@ -123,7 +125,8 @@ for code in ([[BADARG NOTFOUND TAKEN LIMIT DENIED EXPIRED CONFLICT NOQUORUM NOTR
     CODES[code] = true
 end
 
--- `rule` and `policy` are there when a denial is passed on, `singles` is for the shipped rules.
+-- The keys of a rejection. `rule` and `policy` are present when a rejection is raised again, and `singles` is for the
+-- built-in rules.
 local DENIAL = { code = true, message = true, hint = true, otherwise = true, seat = true, alternative = true,
     rule = false, policy = false, singles = false }
 
@@ -134,7 +137,7 @@ end
 
 local TEXTS = { "message", "hint", "otherwise" }
 
---- What is wrong with the members of a denial, wherever it comes from, or nil.
+--- Returns an error message if a field of the rejection has an invalid value, and nil otherwise. Ignores unknown keys.
 ---@param denial table
 ---@return string|nil
 function M.wrong_members(denial)
@@ -154,7 +157,7 @@ function M.wrong_members(denial)
     return wrong_code(denial.code)
 end
 
---- What is wrong with a denial as an author writes it, or nil.
+--- Returns an error message if the rejection has an unknown key or an invalid value, and nil otherwise.
 ---@param denial table
 ---@return string|nil
 function M.wrong_denial(denial)
@@ -166,7 +169,7 @@ function M.wrong_denial(denial)
     return M.wrong_members(denial)
 end
 
---- Refuses what is being asked for. Never returns.
+--- Rejects the current request by raising the rejection as an error. Never returns.
 ---@param denial Denial|string
 function M.deny(denial)
     if type(denial) == "string" then denial = { message = denial } end
@@ -185,7 +188,7 @@ local RULE_KEYS = { name = true, code = true, message = true, hint = true, exemp
 local VERBS = { take = true, reseat = true, confirm = true, extend = true, wait = true, split = true,
     give = true }
 
---- Makes a rule. A bare function is a `check`.
+--- Validates and normalizes a rule. A plain function is used as its `check`.
 ---@param spec table|function
 ---@return Rule
 function M.rule(spec)
@@ -234,14 +237,14 @@ local function rule_list(list, what, level)
             misuse(level + 1, "%s[%d] is a %s, not a rule", what, i, type(entry))
         end
         check_called(("%s[%d]"):format(what, i), entry, level + 1)
-        local one = M.rule(entry) -- a copy: the same rule may stand in several lists
+        local one = M.rule(entry) -- This is a copy, because the same rule may be in several lists.
         one.name = one.name or "rule " .. i
         out[i] = one
     end
     return out
 end
 
--- Commands, or lists of them as modules return.
+-- Validates a list of commands. An element may itself be a list, because a module can return several commands.
 local function check_commands(list, what, level)
     if type(list) == "table" and list.name ~= nil then
         misuse(level + 1, "%s is a command, not a list of commands", what)
@@ -256,7 +259,7 @@ local function check_commands(list, what, level)
     return list
 end
 
--- The rules of each verb, as the runner goes through them.
+-- Returns a map from each verb to the list of rules that evaluate it.
 local function judges_of(rules)
     local out = {}
     for verb in pairs(VERBS) do
@@ -270,7 +273,7 @@ end
 
 local HOOKS = { take = true, confirm = true, reseat = true, release = true, cancel = true,
     expire = true, split = true, give = true, tick = true, forget = true }
-local OF_POLICY = { tick = true, forget = true } -- they concern no event
+local OF_POLICY = { tick = true, forget = true } -- These hooks are not tied to an event, so rulesets cannot have them.
 
 local function hook_table(hooks, what, level)
     check_type(what, hooks, "table", level + 1)
@@ -297,7 +300,7 @@ end
 
 local BEST = { score = true, orphans = true }
 
--- How tx:best chooses when a command does not say otherwise.
+-- Validates the policy's `best`, which holds the default options for choosing seats.
 local function best_settings(best, what, level)
     check_type(what, best, "table", level + 1)
     check_keys(what, best, BEST, level + 1)
@@ -312,7 +315,7 @@ local SETTINGS = { types = true, hold_ttl = true, hold_max = true, wait_ttl = tr
 local POLICY = { name = true, rulesets = true, commands = true }
 for key in pairs(SETTINGS) do POLICY[key] = true end
 
--- A function is asked for each party; a list is checked and read now.
+-- Validates and converts a list of charges. A function is returned unchanged, and its result is validated at each call.
 local function charge_list(list, what, level)
     if type(list) == "function" then return list end
     local out, wrong = charges.read(list)
@@ -320,7 +323,7 @@ local function charge_list(list, what, level)
     return out
 end
 
---- What a ruleset and the policy itself have in common; `base` gives what it leaves out.
+--- Validates the settings that policies and rulesets share. Settings that `spec` omits come from `base`.
 local function settings(spec, base, what, level)
     local out = {}
     for key, value in pairs(base) do out[key] = value end
@@ -331,7 +334,8 @@ local function settings(spec, base, what, level)
         if spec.hold_max then misuse(level + 1, "%s: hold_max is shorter than hold_ttl", what) end
         out.hold_max = out.hold_ttl
     end
-    -- Cut, not refused: a node whose active policy does not load any more would sell without rules.
+    -- A longer wait_ttl is capped rather than rejected, because a node whose stored policy no longer loaded would sell
+    -- without rules.
     out.wait_ttl = math.min(duration_of(spec, "wait_ttl", base.wait_ttl, what, level + 1), out.hold_max)
     check_type(what .. ": price", spec.price, "function", level + 1)
     check_called(what .. ": price", spec.price, level + 1)
@@ -347,8 +351,8 @@ end
 
 local DEFAULTS = { hold_ttl = 600000, hold_max = 1800000, wait_ttl = 900000, rules = {}, hooks = {} }
 
---- Makes the policy that a bundle's policy.lua returns. Without rules a free seat may be
---- taken; holds last 10 minutes, 30 in all. A ruleset inherits what it does not set.
+--- Validates and normalizes the policy that policy.lua returns. By default there are no rules, and a hold lasts 10
+--- minutes and can be extended to 30. A ruleset inherits the settings that it omits.
 ---@param spec table
 ---@return table
 function M.policy(spec)
@@ -362,7 +366,8 @@ function M.policy(spec)
     out.rulesets = {}
     local base = {}
     for key in pairs(SETTINGS) do base[key] = out[key] end
-    base.wait_ttl = duration_of(spec, "wait_ttl", DEFAULTS.wait_ttl, "policy", 2) -- a set may hold longer
+    -- Rulesets inherit the uncapped wait_ttl, because they may have a longer hold_max.
+    base.wait_ttl = duration_of(spec, "wait_ttl", DEFAULTS.wait_ttl, "policy", 2)
     for name, set in pairs(spec.rulesets or {}) do
         if type(name) ~= "string" or type(set) ~= "table" then
             error("policy: rulesets is a table of named tables", 2)

@@ -1,7 +1,7 @@
---- Runs the rules of a policy over an `ask` (docs/lua.md).
+--- Runs a policy's rules on a request, which is called an `ask` (docs/reference/lua-api.md).
 ---
---- The engine builds the ask in C, calls `judge` and refuses with the denial that it returns. Nothing here may
---- change the state, and all of it runs under the transaction's budget.
+--- The C engine builds the ask, calls `judge`, and rejects the request if that returns a rejection. This code must not
+--- change the state, and all of it counts toward the transaction's budget.
 local alternatives = require "engine.alternatives"
 local charges = require "engine.charges"
 local did_you_mean = require "engine.did_you_mean"
@@ -9,32 +9,35 @@ local policy = require "engine.policy"
 
 local M = {}
 
----@class Ask what a rule judges, as the places will be once it is granted
----@field verb "take"|"confirm"|"reseat"|"extend"|"wait"|"split"|"give" to wait: no seats yet
----@field command string
----@field event Event the one being judged; rules run once for each event touched (by a move: changed)
----@field seats Place[] all places at this event after the request
----@field size integer how many places those are, areas by heads; to wait: how many it waits for
----@field all Place[] all places after the request, at every event it touches
----@field gains Place[] those of them that are new (all, for a take)
----@field leaves Place[] places at this event that a move gives up, or a swap to the other order
----@field order? Order
----@field customer string whose order it will be; to give: the new customer, while order.customer is the one who gives
----@field user User who asks
----@field codes table<string, true> given with --code, now or when the order was made
----@field metadata? string
----@field after "held"|"booked" what the seats will be
----@field expires_at? integer ms, until when a take or an extend holds
----@field count? integer while `best` asks seat rules: the size of the party
----@field exchange? boolean a swap, judged after it was done
----@field waiting? integer ms, an offer of the waiting list, or joining it: since when the customer waits
----@field price? integer what the tickets cost; for a `charges` function
+--- The request that a rule or a price function evaluates. It describes the order as it will be if the request is
+--- allowed.
+---@class Ask
+---@field verb "take"|"confirm"|"reseat"|"extend"|"wait"|"split"|"give" The kind of request. `take` creates an order,
+--- and `reseat` is a move or a swap. `wait` joins the waiting list and has no seats.
+---@field command string The name of the command that made the request.
+---@field event Event The event being evaluated. Rules run once for each event that the request affects.
+---@field seats Place[] All places that the order will have at this event.
+---@field size integer The number of places in `seats`. For `wait`, the number of places that the customer waits for.
+---@field all Place[] All places that the order will have, at all events.
+---@field gains Place[] The places in `seats` that are new. For `take`, that is all of them.
+---@field leaves Place[] The places at this event that a move or a swap gives up.
+---@field order? Order The existing order that the request changes.
+---@field customer string The customer who will own the order. For `give`, `order.customer` is the previous owner.
+---@field user User The user who sent the request.
+---@field codes table<string, true> The codes given with `--code`, either now or when the order was created.
+---@field metadata? string The request's metadata, as JSON text.
+---@field after "held"|"booked" The status that the seats will have.
+---@field expires_at? integer For a new or extended hold, the time when it will expire.
+---@field count? integer The party's size, while `tx:best` is calling a rule's `seat` function.
+---@field exchange? boolean True for a swap. A swap is evaluated after it has been applied.
+---@field waiting? integer For a request or an offer of the waiting list, the time when the customer joined it.
+---@field price? integer In a `charges` function, the total price of the tickets.
 local Ask = {}
 
--- Members that few rules read: each is made when one does.
+-- Fields of an ask that few rules read. Each is computed on first access.
 local LAZY = {
     user = function(tx) return tx.user end,
-    codes = function(tx, ask) -- confirming an expired order is a new sale, for which a code is to be given again
+    codes = function(tx, ask) -- Confirming an expired order is a new sale, so its old codes do not count.
         local status = ask.order and ask.order.status
         return tx:codes((status == "held" or status == "booked") and ask.order or nil)
     end,
@@ -43,7 +46,7 @@ local LAZY = {
     leaves = function() return {} end,
     all = function(_, ask) return ask.seats end,
 }
--- Members that not every ask has: they may be nil. Any other name is an error, so that a misspelt one is found.
+-- Fields that may be nil. Reading an unknown field raises an error, so that a misspelled name is detected.
 local ABSENT = { order = true, metadata = true, expires_at = true, count = true, exchange = true, waiting = true,
     event = true, size = true, events = true, plan = true, price = true }
 local ALWAYS = { verb = true, command = true, customer = true, after = true }
@@ -58,7 +61,7 @@ local function refuse_field(key)
         name and ("; did you mean '%s'?"):format(name) or ""), 3)
 end
 
-local the_tx -- the VM has one
+local the_tx -- The transaction object, of which each VM has only one.
 
 local ask_meta = { __index = function(ask, key)
     local make = LAZY[key]
@@ -72,12 +75,13 @@ local ask_meta = { __index = function(ask, key)
     return value
 end }
 
--- Seat -> its status once the request is granted. Made when a rule first asks.
+-- Returns a map from each affected seat to its status after the request. The map is built on first use.
 local function plan_of(ask)
     local plan = rawget(ask, "plan")
     if plan then return plan end
     plan = {}
-    for _, place in ipairs(ask.exchange and {} or ask.leaves) do -- exchanged: the other order has it
+    -- In a swap, vacated seats go to the other order and do not become free.
+    for _, place in ipairs(ask.exchange and {} or ask.leaves) do
         if place.seat then plan[place.seat] = "free" end
     end
     local after = ask.verb == "confirm" and "booked" or ask.after
@@ -88,9 +92,9 @@ local function plan_of(ask)
     return plan
 end
 
---- A seat's status as if the request had been granted.
----@param seat Seat|Place
----@return "free"|"held"|"booked"|"blocked"
+--- Returns the status that a seat will have if the request is allowed.
+---@param seat Seat|Place The seat.
+---@return "free"|"held"|"booked"|"blocked" status The seat's status after the request.
 function Ask:status(seat)
     return plan_of(self)[seat.seat] or seat.status
 end
@@ -106,14 +110,14 @@ local function at_event(places, event)
     return out, size
 end
 
---- Adds to the ask what C leaves out: `after`, its methods, and the members that are made when they are read.
+--- Completes an ask that C has built: sets `after`, and adds the methods and the lazily computed fields.
 function M.complete(tx, ask)
     the_tx = tx
     ask.after = ask.after or (ask.order and ask.order.status == "booked" and "booked") or "held"
     return setmetatable(ask, ask_meta)
 end
 
--- The ask as the rules of one of its several events see it.
+-- Returns a copy of a multi-event ask that is restricted to one event.
 local function view(ask, event)
     local one = {}
     for key, value in next, ask do one[key] = value end
@@ -131,7 +135,8 @@ local function any_at(places, event)
     return false
 end
 
--- Are these the same places, with the same tickets? A place with `data` is new, since orders do not keep it.
+-- Returns whether two lists have the same places and ticket types. A place with `data` counts as changed, because
+-- orders do not store that field.
 local function same_places(before, after)
     if #before ~= #after then return false end
     for i, place in ipairs(after) do
@@ -149,8 +154,8 @@ local function touches(ask, event)
     return not same_places(before, after)
 end
 
--- A move is judged only at the events where it changes something: another leg of the journey may have begun.
--- One that changes nothing is judged at all of them.
+-- Returns the events at which to evaluate the request. A move is evaluated only where it changes something, because
+-- another leg of the journey may already have departed. A move that changes nothing is evaluated at all events.
 local function touched(ask, events)
     if ask.verb ~= "reseat" or not ask.order then return events end
     local some = {}
@@ -168,7 +173,8 @@ local function exempted(rule, ask)
     return false
 end
 
--- Of several roles the first by name.
+-- Returns the user's role that exempts the request from the rule. If there are several, returns the alphabetically
+-- first.
 local function exempting(rule, ask)
     local first
     for role in next, rule.exempt do
@@ -182,18 +188,18 @@ local function label_of(seat)
     return seat.label
 end
 
---- Where a function is defined, "policy.lua:5"; the VM's own.
+--- Returns where a function is defined, such as "policy.lua:5". The VM sets this field.
 ---@type fun(f: function): string
 M.where = nil
 
 local HOW = "end it with `return true`, or refuse with `return nil, { message = ... }` or deny{}"
 
--- Raises a mistake in a rule's function, "check" or "seat": its author reads where it is, and nothing is granted.
+-- Raises an error about a bug in a rule's function, with its location. `member` is "check" or "seat".
 local function misuse(rule, member, text, ...)
     error(("the %s of the rule '%s' (%s) "):format(member, rule.name, M.where(rule[member])) .. text:format(...), 0)
 end
 
--- The denial that a rule's function has raised; anything else is a mistake in it.
+-- Returns the rejection that a rule's function raised. Any other error value is a bug in the rule and raises an error.
 local function raised(rule, member, value)
     if type(value) ~= "table" then error(value, 0) end
     if value.code == nil and value.message == nil then
@@ -204,6 +210,8 @@ local function raised(rule, member, value)
     return value
 end
 
+-- Returns the rejection for a `check` that returned `count` values without allowing the request. Raises an error if
+-- those values are not a valid rejection.
 local function refused(rule, count, granted, denial)
     if count == 0 then misuse(rule, "check", "returned nothing: %s", HOW) end
     if granted then misuse(rule, "check", "returned a %s: %s", type(granted), HOW) end
@@ -215,7 +223,8 @@ local function refused(rule, count, granted, denial)
     return denial
 end
 
--- Any true value grants, except tables and texts: those were meant to be denials.
+-- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. Any true value allows
+-- it, except a table or a string, which the author probably meant as a rejection.
 local function returned(rule, ok, ...)
     local granted = ...
     if ok and granted then
@@ -226,10 +235,10 @@ local function returned(rule, ok, ...)
     return refused(rule, select("#", ...), ...)
 end
 
--- These verbs gain no places, so the rules judge those that the order has.
+-- These verbs add no places, so `seat` functions evaluate the places that the order already has.
 local KEEPS = { confirm = true, extend = true, split = true }
 
--- The denial of a seat is about that seat, unless it names another.
+-- Returns the rejection with its `seat` set to the given seat, unless it already names one.
 local function about(seat, denial)
     if denial.seat ~= nil then return denial end
     local out = { seat = seat }
@@ -249,7 +258,7 @@ local function judge_seats(tx, ask, rule)
     end
 end
 
--- A rule's denial with everything filled in.
+-- Returns a copy of the rejection with the rule's defaults, the rule's name and the policy version filled in.
 local function completed(tx, rule, denial)
     local out = {}
     for key, value in next, denial do out[key] = value end
@@ -272,8 +281,8 @@ local function note(trace, rule, event, denial, exempt)
         code = denial and denial.code, message = message, exempt = exempt }
 end
 
--- The first denial at one event; `trace` collects what each rule says. Every booking comes through here, so a
--- rule that grants costs few steps.
+-- Runs the rules for one event and returns the first rejection, or nil. If `trace` is given, it runs all rules and
+-- records each result there. This is the hot path of every booking, so keep the successful case short.
 local function judge_at(tx, ask, event, trace)
     local first
     local rules = tx:settings(event).judges[ask.verb]
@@ -298,11 +307,11 @@ local function judge_at(tx, ask, event, trace)
     return first
 end
 
---- Judges a request. In a dry run (`trace` is a list) every rule is asked and noted.
+--- Evaluates a request. In a dry run, `trace` is a list that receives the result of every rule.
 ---@param tx Tx
----@param ask table as the VM makes it: with `event`, or with `events` when there are several
+---@param ask table The ask that C built. It has `event`, or `events` if there are several.
 ---@param trace? table[]
----@return table|nil denial the first one
+---@return table|nil denial The first rejection, or nil if the request is allowed.
 function M.judge(tx, ask, trace)
     M.complete(tx, ask)
     local events = rawget(ask, "events")
@@ -316,9 +325,10 @@ function M.judge(tx, ask, trace)
     return first
 end
 
---- What a `charges` function asks of a party, as C reads it.
+--- Calls a policy's `charges` function and returns its result in the form that C reads. Raises an error if it is
+--- invalid.
 ---@param f fun(tx: Tx, ask: Ask, event: Event): Charge[]|nil
----@param price integer what the tickets cost
+---@param price integer The total price of the tickets.
 ---@return table[]
 function M.charges(tx, ask, f, event, price)
     M.complete(tx, ask)
@@ -330,17 +340,18 @@ function M.charges(tx, ask, f, event, price)
     return list
 end
 
--- ---- The nearest alternative that every rule grants ----------------------------------
+-- ---- Suggesting the nearest alternative that all rules allow ------------------------
 
 local TRIES = 8
 
--- Ticket types go with the seats, in their order; a block of another size is for all of one type.
+-- Returns the ticket type for the i-th alternative seat. Types are assigned in request order. A block of a different
+-- size gets the first type for all its seats.
 local function type_of(ask, seats, i)
     local gained = ask.gains[#seats == #ask.gains and i or 1]
     return gained and gained.type
 end
 
--- The seats as words that can be asked for.
+-- Formats alternative seats as command arguments, with their ticket types.
 local function words_of(ask, seats)
     local out, several = json.list {}, rawget(ask, "events") ~= nil
     for i, seat in ipairs(seats) do
@@ -351,7 +362,7 @@ local function words_of(ask, seats)
     return out
 end
 
--- A seat as a place with its ticket type.
+-- Returns a seat as a place that has the given ticket type.
 local function place_of(seat, kind)
     if not kind then return seat end
     return setmetatable({ seat = seat, type = kind }, { __index = function(_, key) return seat[key] end })
@@ -366,7 +377,7 @@ local function same(seats, places)
     return #seats == #places
 end
 
--- The request as it would be with these seats instead of those it wanted to take.
+-- Returns a copy of the ask in which `seats` replace the requested new seats.
 local function instead(ask, seats)
     local one, gained = {}, {}
     for key, value in next, ask do one[key] = value end
@@ -377,19 +388,19 @@ local function instead(ask, seats)
         if not gained[place.seat] then one.seats[#one.seats + 1] = place end
     end
     for _, place in ipairs(one.gains) do one.seats[#one.seats + 1] = place end
-    local size = rawget(ask, "size") -- with several events each has its own
+    local size = rawget(ask, "size") -- A multi-event ask has no `size`: it is computed per event.
     one.size = size and size - #ask.gains + #seats
     return one
 end
 
--- The seats that a rule proposes, which may give their labels.
+-- Resolves the seats that a rule suggests, which may be given as labels.
 local function proposed(ask, list)
     local out = {}
     for i, seat in ipairs(list) do out[i] = type(seat) == "string" and ask.event:seat(seat) or seat end
     return out
 end
 
--- Blocks to try: the one that the rule proposes, then free ones close by.
+-- Returns the blocks to try as alternatives: the rule's own suggestion first, and then free blocks nearby.
 local function candidates(tx, ask, denial)
     local list = {}
     if type(denial.alternative) == "table" then list[1] = proposed(ask, denial.alternative) end
@@ -400,7 +411,7 @@ local function candidates(tx, ask, denial)
     return list
 end
 
--- Has every place a price, where there is a price function?
+-- Returns whether the price function, if there is one, returns a valid price for every place.
 local function has_price(tx, ask)
     for _, place in ipairs(ask.seats) do
         local price = tx:settings(place.event).price
@@ -414,6 +425,7 @@ local function has_price(tx, ask)
     return true
 end
 
+-- Returns whether `seats` are a valid alternative: free, different from the request, allowed by all rules, and priced.
 local function fits(tx, ask, seats)
     for _, seat in ipairs(seats) do
         if type(seat) ~= "userdata" or seat.status ~= "free" then return false end
@@ -430,29 +442,29 @@ local function propose(denial, words)
     denial.offered = { possible = words, hint = denial.hint, own_hint = own_hint }
 end
 
--- How long a take holds, or nil.
+-- Returns the duration of a new hold in milliseconds, or nil if the request does not create a hold.
 local function hold_of(tx, ask)
     local held = ask.verb == "take" and ask.after == "held" and ask.expires_at
     return held and held - tx.now or nil
 end
 
--- Seats from the whole house, when none close by will do.
+-- Searches the whole venue for alternative seats. It is used when no block nearby is allowed.
 local function far_away(tx, ask)
     return alternatives.find(tx, ask.gains, { customer = ask.customer, hold = hold_of(tx, ask), order = ask.order,
         leaves = ask.leaves })
 end
 
--- Words with another area, when the denial is about one.
+-- Returns command arguments that use another area in place of the rejected one, or nil.
 local function other_area(tx, ask, label)
     return alternatives.area(tx, { verb = ask.verb, customer = ask.customer, seats = ask.seats, gains = ask.gains,
         leaves = ask.leaves, order = ask.order, hold = hold_of(tx, ask), metadata = ask.metadata,
         home = rawget(ask, "event") }, label)
 end
 
---- Adds to a denial about a seat or an area the nearest places that may be had instead: all rules grant them, and
---- they have a price. There may be none.
+--- Adds the nearest alternative places to a rejection that concerns a seat or an area, if it finds any. All rules allow
+--- the alternative, and it has a price.
 ---@param tx Tx
----@param ask table as it was judged
+---@param ask table The ask that was rejected.
 ---@param denial table
 function M.alternative(tx, ask, denial)
     if not denial.seat and not denial.alternative then
@@ -467,7 +479,7 @@ function M.alternative(tx, ask, denial)
             numbered = numbered and place.seat ~= nil
             one_type = one_type and place.type == ask.gains[1].type
         end
-        -- A block of another size cannot take tickets of several types.
+        -- Mixed ticket types cannot be assigned to a block of a different size.
         if not one_type and type(denial.alternative) == "table" and #denial.alternative ~= #ask.gains then
             denial.alternative = nil
         end
@@ -478,7 +490,7 @@ function M.alternative(tx, ask, denial)
         if fits(tx, ask, seats) then return propose(denial, words_of(ask, seats)) end
     end
     denial.hint = denial.hint or denial.otherwise
-    -- A late confirm takes the seats that it had, and no others.
+    -- Confirming an expired hold can only take its original seats, so there is no alternative.
     if #ask.gains == 0 or ask.exchange or ask.verb == "take" and ask.order then return end
     if numbered then
         local seats = far_away(tx, ask)
@@ -489,10 +501,10 @@ function M.alternative(tx, ask, denial)
     end
 end
 
---- May tx:best offer this seat? Asks only the rules that look at single seats; says which one
---- refuses.
+--- Returns whether tx:best may offer the seat, and otherwise the name of the rule that rejects it. Only the rules'
+--- `seat` functions are called.
 ---@param tx Tx
----@param ask table as the VM makes it, without seats
+---@param ask table The ask that C built, which has no seats.
 ---@param seat Seat
 ---@return boolean, string?
 function M.filter(tx, ask, seat)

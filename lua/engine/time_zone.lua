@@ -3,10 +3,10 @@
 local calendar = require "engine.calendar"
 
 ---@class ParsedTime
----@field ms integer since 1970
----@field is_local boolean the text has neither an offset nor a zone name
----@field skipped boolean the clocks skip this time, so `ms` is later by the length of the gap
----@field zone string? the zone name at the end of the text
+---@field ms integer Milliseconds since 1970.
+---@field is_local boolean Whether the text has neither an offset nor a zone name.
+---@field skipped boolean Whether daylight saving skips this time. `ms` is then later by the length of the gap.
+---@field zone string? The zone name at the end of the text.
 
 local M = {}
 

@@ -1,34 +1,34 @@
---- Waiting lists: customers wait for seats of an event, and are offered those that come free.
+--- Waiting lists. Customers wait for seats at an event, and are offered seats that become free.
 ---
---- When seats come free, and when somebody joins, `serve` runs in the same transaction; and once a minute, for what
---- time alone has opened. The first in line
---- who fits gets a hold on the best seats and leaves the list, then the next. The hold lasts for `wait_ttl`,
---- at most `hold_max`. When it runs out the seats go to the next in line, and the customer has to join anew.
+--- `serve` runs in the same transaction that frees seats or adds a customer. It also runs once a minute, because
+--- time-based rules may have opened seats. The first customer whose party fits gets a hold on the best seats and leaves
+--- the list. The hold lasts for `wait_ttl`, at most `hold_max`. If it expires, the seats go to the next customer, and
+--- the first has to join again.
 ---
---- Fairness: nobody is served while somebody before them, at the same event, would have been granted seats
---- from the same house (a round, see below, is the exception). A large party may be passed by a smaller one
---- that fits, and no seat is kept free for it. Serving somebody may make possible what a rule refused before.
---- So the refused are asked again, from the front, until a whole pass serves nobody.
+--- Fairness: a customer is never served while an earlier customer at that event could be, except during a round (see
+--- below). A small party may overtake a large one that does not fit, and no seats are set aside for the large one.
+--- Serving a customer can make a rule allow a request that it rejected before. Rejected customers are therefore retried
+--- from the front until a whole pass serves no one.
 ---
---- A transaction serves at most 50 waits, puts at most 200 before the rules, and spends about a quarter of its
---- budget on that. A longer line takes a round of several transactions, which the node runs one after the other.
---- A refusal holds up nobody behind it. Seats that come free during a round are offered to everybody once, from
---- its place on and around.
+--- One transaction serves at most 50 entries, evaluates at most 200, and uses about a quarter of its budget. A longer
+--- list is processed in a "round" of several transactions, which the node runs in sequence. A rejected entry does not
+--- block later ones. Seats that become free during a round are offered to every entry once, starting at the round's
+--- cursor and wrapping around.
 ---
---- The list is data of the policy. Numbers grow, so it is in the order of arrival:
----   wait:EVENT:NUMBER      one wait
----   waitc:EVENT:CUSTOMER   the key of that customer's wait, which saves a search through the line
----   waitc                  the numbers whose waits have such a key; older versions made none, and theirs are searched
----   wait::EVENT            how far the round has come
----   wait                   the next number, for members of an older version
---- The next number is also kept under a key that no command can name. `wait` and `waitc` are names that a policy may
---- want for itself: a value there that is none of ours is left alone, and the line goes on without.
+--- The list is stored in the policy's key-value store. Entry numbers increase, so keys sort in order of arrival.
+---   wait:EVENT:NUMBER      one entry
+---   waitc:EVENT:CUSTOMER   an index: the key of that customer's entry
+---   waitc                  the range of indexed numbers; older versions wrote no index, so their entries are scanned
+---   wait::EVENT            the cursor of the current round
+---   wait                   the next number, for cluster members that run an older version
+--- The next number is also stored under a key that commands cannot access. A policy may use the keys `wait` and `waitc`
+--- for its own data. Such values are left unchanged, and the waiting list works without those keys.
 local helpers = require "engine.order_helpers"
 
 local M = {}
 
 local SERVE_MAX, TRIES_MAX, PAGE, PLACE_MAX = 50, 200, 500, 1000
--- Percent of the budget behind which nobody else is asked: what is left is enough for the one who is.
+-- No more entries are tried once this percentage of the budget is used, so that the last one has enough to finish.
 local USED_MAX = 25
 
 local function prefix_of(event) return "wait:" .. event.id .. ":" end
@@ -37,7 +37,7 @@ local function key_of(event, number) return ("%s%012d"):format(prefix_of(event),
 local function own_prefix(event_id) return "waitc:" .. event_id .. ":" end
 local function own_key(event_id, customer) return own_prefix(event_id) .. customer end
 
--- The wait of that key, or nil.
+-- Returns the entry stored under `key`, or nil if there is no valid entry.
 local function read(tx, key)
     local wait = tx:get(key)
     if type(wait) == "table" and type(wait.customer) == "string"
@@ -48,7 +48,7 @@ local function read(tx, key)
     end
 end
 
---- The waits of an event in line, at most `most`, behind `after`.
+--- Returns up to `most` entries of an event's list in order, starting after the key `after`.
 ---@param event Event
 ---@return { key: string, customer: string, count: integer, category?: string, codes?: string[], at: integer }[]
 function M.list(tx, event, after, most)
@@ -59,7 +59,7 @@ function M.list(tx, event, after, most)
     return out
 end
 
--- The numbers whose waits have a key by customer: from `from`, below `to`.
+-- Returns the range of entry numbers that are in the customer index. It includes `from` and excludes `to`.
 local function known_numbers(tx)
     local known = tx:get "waitc"
     if type(known) == "table" and math.type(known.from) == "integer" and math.type(known.to) == "integer" then
@@ -68,7 +68,8 @@ local function known_numbers(tx)
     return { from = 0, to = 0 }
 end
 
--- Adds a number. When an older version has given numbers in between, the known ones begin anew here.
+-- Extends the indexed range to include `number`. If an older version has assigned numbers in between, the range
+-- restarts at `number`.
 local function know(tx, number)
     local known, kept = known_numbers(tx), tx:get "waitc"
     if kept == nil or type(kept) == "table" and kept.to == known.to then
@@ -78,7 +79,8 @@ end
 
 local NEXT, NUMBER_MAX = "\1wait", 100000000000
 
--- The next number, and whether `wait` is ours to count in: it is where we left it, or an older version has gone on.
+-- Returns the next entry number, and whether the key `wait` holds our counter rather than the policy's own data. It
+-- does if it is unset, still has the value that we wrote, or was advanced by an older version.
 local function next_number(tx, event)
     local own, count = tx:get(NEXT) or 0, tx:get "wait"
     if count == nil or count == own then return own, true end
@@ -86,14 +88,15 @@ local function next_number(tx, event)
     return count, known_numbers(tx).to == count or tx:get(key_of(event, count - 1)) ~= nil
 end
 
--- The wait that the customer's own key names, if it is still there: older versions end a wait and leave the key.
+-- Looks up the customer's entry through the index. The index may be stale, because older versions remove an entry
+-- without removing its index key.
 local function known_wait(tx, event, customer)
     local key, prefix = tx:get(own_key(event.id, customer)), prefix_of(event)
     local wait = type(key) == "string" and key:sub(1, #prefix) == prefix and read(tx, key)
     return wait and wait.customer == customer and wait or nil
 end
 
--- Reads the line itself, behind `after` and before `stop`.
+-- Scans the keys between `after` and `stop`, both exclusive, for the customer's entry.
 local function search(tx, event, customer, after, stop)
     repeat
         local keys = tx:keys(prefix_of(event), after, PAGE)
@@ -106,6 +109,7 @@ local function search(tx, event, customer, after, stop)
     until #keys < PAGE
 end
 
+-- Returns the customer's entry, or nil. It uses the index first, and then scans the entries that are not indexed.
 local function seek(tx, event, customer)
     local wait = known_wait(tx, event, customer)
     if wait then return wait end
@@ -114,7 +118,7 @@ local function seek(tx, event, customer)
         or search(tx, event, customer, known.to > 0 and key_of(event, known.to - 1) or nil)
 end
 
---- The place of a wait in line: 1 is next, 1001 is that or farther back.
+--- Returns an entry's position in the list, starting at 1. The result 1001 means that position or a later one.
 ---@return integer
 function M.place(tx, event, wait)
     local place = 1
@@ -125,15 +129,15 @@ function M.place(tx, event, wait)
     return place
 end
 
---- The customer's wait at the event and its place in line, or nil.
+--- Returns the customer's entry at the event and its position, or nil if the customer is not waiting.
 function M.find(tx, event, customer)
     local wait = seek(tx, event, customer)
     if not wait then return nil end
     return wait, M.place(tx, event, wait)
 end
 
---- The key of the wait at that place in line: M.list goes on behind it. Of the last one, when the line
---- is shorter; nil for place 0.
+--- Returns the key of the entry at the given position, as a cursor for M.list. Returns the last key if the list is
+--- shorter, and nil for position 0.
 function M.key_at(tx, event, place)
     local after
     while place > 0 do
@@ -144,8 +148,8 @@ function M.key_at(tx, event, place)
     return after
 end
 
---- Adds a customer to the end of the line.
----@param types? string[] tickets, one for each of the party, "" for none
+--- Adds a customer to the end of the list.
+---@param types? string[] The ticket type of each place, with "" for none.
 ---@return table wait
 function M.join(tx, event, customer, count, category, codes, types)
     local number, shared = next_number(tx, event)
@@ -161,33 +165,35 @@ function M.join(tx, event, customer, count, category, codes, types)
     return wait
 end
 
+--- Removes an entry and its index key.
 function M.leave(tx, wait)
     local own = own_key(wait.key:match "^wait:(.*):", wait.customer)
     if tx:get(own) == wait.key then tx:set(own, nil) end
     tx:set(wait.key, nil)
 end
 
---- Drops the list. Returns whether that was all of it: a long one takes several transactions.
+--- Deletes an event's list. Returns whether it is completely deleted, because a long list needs several transactions.
 ---@return boolean
 function M.clear(tx, event)
     if tx:get(round_key(event)) then tx:set(round_key(event), nil) end
     return helpers.drop_keys(tx, prefix_of(event)) and helpers.drop_keys(tx, own_prefix(event.id))
 end
 
---- A customer who is forgotten leaves every line. Returns whether there was any.
+--- Removes a customer from all lists, for the `forget` command. Returns whether there was anything to remove.
 function M.forget(tx, customer)
     local found = false
     helpers.each_event(tx, function(event)
         local wait, own = seek(tx, event, customer), own_key(event.id, customer)
         if wait then M.leave(tx, wait) end
-        local left = tx:get(own) -- by an older version, which ended that wait
+        local left = tx:get(own) -- An older version may have left a stale index key.
         if left then tx:set(own, nil) end
         found = found or wait ~= nil or left ~= nil
     end)
     return found
 end
 
--- Places for a wait, best first, and whether there are none for want of room alone.
+-- Returns the choices of places for an entry, best first, and whether lack of space is the only reason that there are
+-- none.
 local function choices_for(tx, event, wait)
     local settings = tx:settings(event)
     local best = settings.best or {}
@@ -196,11 +202,12 @@ local function choices_for(tx, event, wait)
         types = wait.types }
     if seats then return { helpers.with_types(seats, wait.types) } end
     local areas = helpers.areas_for(event, wait.category, wait.count, wait.types)
-    -- where no single seat may be left, a larger party can fit when a smaller one does not
+    -- If single seats must not be left, a larger party may fit where a smaller one does not.
     return areas, #areas == 0 and why == nil and best.orphans ~= false
 end
 
--- A held order for the wait, or nil and whether it was for want of room alone.
+-- Creates a hold for the entry and removes the entry. If that fails, returns nil and whether the reason was lack of
+-- space.
 local function offer(tx, event, wait)
     local choices, no_room = choices_for(tx, event, wait)
     local order = helpers.take_first(tx, choices, { customer = wait.customer, hold = tx:settings(event).wait_ttl,
@@ -211,11 +218,11 @@ local function offer(tx, event, wait)
     return order
 end
 
--- Metadata that begins so was written by `offer`. A confirm with metadata replaces it.
+-- Matches the metadata that `offer` writes. Confirming the order with other metadata removes this mark.
 local MARK = '^{"waited_since":'
 
---- The order that the customer was served with at the event, as long as it is known: the newest one that
---- is held, else the newest.
+--- Returns the order that the waiting list created for the customer, if it can still be identified. Prefers the newest
+--- held order, and then the newest of any status.
 ---@return Order|nil
 function M.served_with(tx, event, customer)
     for _, status in ipairs { "held", false } do
@@ -226,15 +233,15 @@ function M.served_with(tx, event, customer)
     end
 end
 
--- What this transaction has done for an event so far.
+-- Returns the initial record of what this transaction has done for one event.
 local function new_work()
     return { made = {}, served = 0, tries = 0,
-        too_large = {} } -- by category: parties of that size find no room
+        too_large = {} } -- For each category, the smallest party size that did not fit.
 end
 
--- Offers seats to one wait. Returns false when the house is full and nobody else need be asked.
--- `round.refused` is the last in line whom a rule has refused. `round.again` is its value when somebody was
--- served last: up to there the rules may decide otherwise now.
+-- Tries to serve one entry. Returns false if the event is sold out, so that no later entry needs to be tried.
+-- `round.refused` is the key of the last entry that a rule rejected. `round.again` is the value that it had when an
+-- entry was last served: entries up to that key must be retried, because the rules may now allow them.
 local function ask(tx, event, round, work, wait)
     local category = wait.category or ""
     if wait.count >= (work.too_large[category] or math.huge) then return true end
@@ -254,16 +261,16 @@ local function ask(tx, event, round, work, wait)
     return true
 end
 
--- The round of an event: a new one from the front, or the one that is not over yet.
+-- Returns the event's unfinished round, or a new round that starts at the front.
 local function round_of(tx, event, continues)
     local round = tx:get(round_key(event))
     if type(round) ~= "table" then return {} end
     if continues then return round end
-    return { after = round.after, stop = round.after } -- something came free: once around from here
+    return { after = round.after, stop = round.after } -- Seats became free: visit every entry once, starting here.
 end
 
--- Goes on with a round. Returns true when the house is full, false when this transaction has done its part
--- (`round.after` is the place), and nil when everybody was asked, up to `round.upto` where there is one.
+-- Advances a round by one pass. Returns true if the event is sold out. Returns false if this transaction has reached
+-- its limits, with the cursor in `round.after`. Returns nil if it has tried all entries, or all up to `round.upto`.
 local function walk(tx, event, round, work)
     while true do
         local keys = tx:keys(prefix_of(event), round.after, PAGE)
@@ -283,7 +290,8 @@ local function walk(tx, event, round, work)
     end
 end
 
--- Passes through the line until a pass serves nobody.
+-- Repeats passes over the list until one serves no entry. Returns whether the round is finished, and otherwise its
+-- state.
 local function go_on(tx, event, round, work)
     while true do
         local over = walk(tx, event, round, work)
@@ -293,10 +301,10 @@ local function go_on(tx, event, round, work)
     end
 end
 
---- Gives free seats to those in line. Returns the orders made, by key of the wait.
+--- Offers free seats to waiting customers. Returns the orders that it created, indexed by the key of their entry.
 ---@param tx Tx
 ---@param event Event
----@param continues? boolean a round goes on; else seats came free, or somebody joined
+---@param continues? boolean True to resume a round. Otherwise seats have become free or a customer has joined.
 ---@return table<string, Order>
 function M.serve(tx, event, continues)
     local round, work = round_of(tx, event, continues), new_work()

@@ -1,7 +1,7 @@
---- Completion of a console line inside its session: Lua names and fields here, where the
---- session's variables are; commands by the command `complete`.
----   host     the runtime's functions      env       the session's own globals
----   shared   the globals of all scripts   line      the input up to the cursor
+--- Computes tab completions for a console line. It runs inside the console's session, so that it can complete the
+--- session's Lua variables and their fields. Command lines are passed to the `complete` command. The arguments are:
+---   host     the runtime's C functions      env    the session's globals
+---   shared   the globals of all scripts     line   the input up to the cursor
 local host, env, shared, line = ...
 
 local KEYWORDS = { "and", "break", "do", "else", "elseif", "end", "false", "for", "function", "goto", "if", "in",
@@ -35,7 +35,8 @@ local function describe(value)
     return #text > 40 and text:sub(1, 37) .. "..." or text
 end
 
---- The fields of a value; only tables have some that can be listed.
+--- Adds the fields of `value` that start with `prefix`. For `usher` these are the commands, and for a string its
+--- methods.
 local function fields(value, prefix)
     if value == usher then
         for _, definition in ipairs(definitions) do
@@ -63,7 +64,7 @@ local function names(prefix)
     end
 end
 
---- Follows a path such as `a.b[1].` from the globals; nil when it leads nowhere.
+--- Returns the value of a path such as `a.b[1].` in the session's globals, or nil if it does not exist.
 local function follow(path)
     local value, first = nil, true
     for name, index in path:gmatch("([%a_][%w_]*)([%[%]%d]*)[%.:]") do
@@ -80,7 +81,8 @@ local function follow(path)
     return value
 end
 
---- The arguments of the command that `usher.NAME{` is about to call.
+--- If the cursor is at an argument name inside `usher.NAME{`, adds that command's arguments and returns the typed
+--- prefix.
 local function named_arguments(text)
     local name, inside = text:match("usher%.([%a_][%w_]*)%s*{([^{}]*)$")
     local prefix = inside and inside:match("[,%s]([%a_][%w_]*)$") or inside and inside:match("^([%a_]*)$") or
@@ -120,7 +122,7 @@ if line:find("\n", 1, true) or not (is_command(line) or line:find("^%s*[%w_-]*$"
 else
     answer = usher.complete { line } or { from = #line, items = items }
     local word = line:match("^%s*([%a_][%w_]*)$")
-    if word then -- the first word may be Lua as well
+    if word then -- The first word may also be the start of a Lua name.
         items = answer.items
         for _, item in ipairs(items) do seen[item.text] = true end
         names(word)

@@ -1,15 +1,15 @@
---- The globals of node scripts, console statements and node commands (docs/lua.md), on top of the few functions
---- that C provides in `host`:
----   host.call(word, ...)      runs a command; yields; -> answer | nil, message, code, hint
----   host.ask(word, ...)       the same, but -> answer as JSON, answer | nil, message, code, hint
----   host.emit(kind, text, columns)   output of this task; yields while its reader is slow
----   host.define(name)         a command's definition as a table, or nil
+--- Implements the globals of node scripts, console statements and node commands. script_types.lua documents them for
+--- users. They are built on these functions, which C provides in `host`:
+---   host.call(arg, ...)              runs a command and yields -> response | nil, message, code, hint
+---   host.ask(arg, ...)               the same -> response as JSON, response | nil, message, code, hint
+---   host.emit(kind, text, columns)   sends output to the client, and yields while the client is slow
+---   host.define(name)                -> the command's definition, or nil
 ---   host.sleep(ms), host.exit(status), host.now(), host.log(level, text)
 ---   host.on(name, f, options), host.every(ms, f, options), host.check(name, f)
----   host.next() -> payload of a handler as JSON, how many were missed before it
----   host.guard(f, ...) -> true, ... | false, error value or {message, traceback}
----   host.failed(message)        a handler raised: counted, logged
----   host.append(file, text) -> true | nil, message, code
+---   host.next()                      -> a handler's next payload as JSON, the number dropped before it
+---   host.guard(f, ...)               -> true, ... | false, the error value or {message, traceback}
+---   host.failed(message)             counts and logs an error in a handler
+---   host.append(file, text)          -> true | nil, message, code
 ---   host.http(method, url, timeout, body, header, ...) -> status, head, body | nil, message, code, hint
 local host = ...
 local dates = require "engine.dates"
@@ -38,7 +38,8 @@ local function joined(argument, value)
     return table.concat(items, ",")
 end
 
---- The words of a command. A `--` keeps values that begin like options from being taken for some.
+--- Builds a command's argument list. Inserts `--` if a positional value starts with "--", so that it is not parsed as
+--- an option.
 local function line_of(name, options, values)
     local line = { name, table.unpack(options) }
     for _, value in ipairs(values) do
@@ -50,11 +51,11 @@ local function line_of(name, options, values)
     return table.move(values, 1, #values, #line + 1, line)
 end
 
---- Positional and named arguments of a call by table -> plain words.
+--- Converts a table of positional and named arguments to a command's argument list.
 local function words_of(name, arguments)
     local definition = host.define(name)
     local words = {}
-    if not definition then -- the service says what is wrong, with the nearest name
+    if not definition then -- The service reports the unknown command and suggests a similar name.
         for _, value in ipairs(arguments) do words[#words + 1] = word(value) end
         return line_of(name, {}, words)
     end
@@ -108,7 +109,8 @@ local function words_of(name, arguments)
     return line_of(name, options, words)
 end
 
---- The words of a call. A tail call: the error of words_of names the line of whoever calls usher.
+--- Converts the Lua arguments of a call to a command's argument list. The call of words_of must stay a tail call, so
+--- that its error reports the line in the user's script.
 local function call_words(name, first, ...)
     if type(first) == "table" and select("#", ...) == 0 then return words_of(name, first) end
     if first == nil then return { name } end
@@ -117,9 +119,9 @@ local function call_words(name, first, ...)
     return words
 end
 
---- Runs a command: usher.call("hold", "1", "ann", "A1"), or with names usher.call("hold", { event = "1", ... }).
+--- Implements usher.call, which runs a command: usher.call("hold", "1", "ann", "A1").
 ---@param name string
----@return any|nil answer decoded; nil when it was refused
+---@return any|nil response The decoded response, or nil if the command was rejected.
 ---@return string? message
 ---@return string? code
 ---@return string? hint
@@ -127,7 +129,7 @@ local function call(name, ...) return host.call(table.unpack(call_words(name, ..
 
 -- ---- Lists ---------------------------------------------------------------------------
 
-local PAGE_MAX = 1000 -- rows that a list command gives at once
+local PAGE_MAX = 1000 -- The maximum number of rows that a list command returns.
 
 local function has_option(name, option)
     for _, argument in ipairs((host.define(name) or { args = {} }).args) do
@@ -136,7 +138,7 @@ local function has_option(name, option)
     return false
 end
 
---- What a command answered, as a page of a list; its refusal is raised.
+--- Returns a command's response as one page of a list. Raises an error if the command failed or did not return a list.
 local function page_of(name, page, message, code, hint)
     if page == nil then refuse(message, code, hint) end
     if type(page) ~= "table" or not json.is_list(page) then
@@ -145,14 +147,14 @@ local function page_of(name, page, message, code, hint)
     return page
 end
 
---- The page behind a list's last row, { more = true, next = "orders --after 7H2K" }.
+--- Fetches the next page, given the previous page's last row, such as { more = true, next = "orders --after 7H2K" }.
 local function next_page(name, arguments, last)
     local after = last.next:match "^.* %-%-after (.*)$"
     if after then
         arguments.after = after:match "^'(.*)'$" or after
         return page_of(name, host.call(table.unpack(words_of(name, arguments))))
     end
-    local words = {} -- log 101..200
+    local words = {} -- `next` is a complete command, such as "log 101..200".
     for one in last.next:gmatch "%S+" do words[#words + 1] = one end
     return page_of(name, host.call(table.unpack(words)))
 end
@@ -165,7 +167,7 @@ local function has_limit(words)
     return false
 end
 
---- The words of a command with another `--after`.
+--- Returns a copy of a command's argument list with `--after` set to the given cursor.
 local function words_behind(words, after)
     local out, options, i = { words[1], "--after", after }, true, 2
     while i <= #words do
@@ -180,14 +182,14 @@ local function words_behind(words, after)
     return out
 end
 
---- Runs a command. A list that is too long for one answer comes whole, unless a limit was given.
+--- Runs a command. If it returns a truncated list and has no --limit, fetches the remaining pages and joins them.
 local function call_whole(words)
     local results = table.pack(host.call(table.unpack(words)))
     local list = results[1]
     local last = type(list) == "table" and list[#list]
     while type(last) == "table" and last.more == true and last.next and not has_limit(words) do
         local after, rest = last.next:match "^.* %-%-after (.*)$", {}
-        for one in last.next:gmatch "%S+" do rest[#rest + 1] = one end -- log 101..200
+        for one in last.next:gmatch "%S+" do rest[#rest + 1] = one end -- For example, "log 101..200".
         local page, message, code, hint = host.call(table.unpack(
             after and words_behind(words, after:match "^'(.*)'$" or after) or rest))
         if page == nil then return nil, message, code, hint end
@@ -198,11 +200,10 @@ local function call_whole(words)
     return table.unpack(results, 1, results.n)
 end
 
---- Walks a list of any length, row by row, and asks for the next page when it is needed:
----     for order in usher.each("orders", { event = "1", status = "booked" }) do print(order.order) end
---- Raises the refusal of a page. A `limit` ends the walk after so many rows.
----@param name string a command that gives a list: orders, events, charts, keys, waits, log ...
----@param arguments? table as usher.NAME{...} takes them
+--- Implements usher.each, which iterates over a list and fetches each page when it is needed. Raises an error if a page
+--- fails. The argument `limit` stops the iteration after that many rows.
+---@param name string A command that returns a list.
+---@param arguments? table The command's arguments.
 ---@return fun(): any rows
 local function each(name, arguments)
     if type(name) ~= "string" or type(arguments or {}) ~= "table" then
@@ -232,8 +233,8 @@ local function each(name, arguments)
     end
 end
 
---- What `usher.NAME` gives where there is no such command. A refusal is for the program to look at, a misspelt name is
---- a mistake in it: that raises. usher.call, whose name may be data, returns it like any other refusal.
+--- Handles `usher.NAME(...)` for an unknown command. A misspelled name is a bug in the script, so this raises an error.
+--- In contrast, usher.call returns NOTFOUND, because its name may come from data.
 local function call_unknown(name, ...)
     local results = table.pack(call(name, ...))
     if results[1] == nil and results[3] == "NOTFOUND" then
@@ -245,11 +246,13 @@ end
 M.usher = setmetatable({ call = call }, {
     __index = function(_, key)
         if type(key) ~= "string" then return nil end
-        if key == "each" and not host.define "each" then return each end -- a policy's command goes first
+        -- A user's command named "each" takes precedence.
+        if key == "each" and not host.define "each" then return each end
         local name = key:gsub("_", "-")
         return function(...)
             if host.define(name) then return call_whole(call_words(name, ...)) end
-            local results = table.pack(call_unknown(name, ...)) -- no tail call: the error names the caller's line
+            -- A tail call would lose the script's line in the error.
+            local results = table.pack(call_unknown(name, ...))
             return table.unpack(results, 1, results.n)
         end
     end,
@@ -257,16 +260,16 @@ M.usher = setmetatable({ call = call }, {
     __metatable = false,
 })
 
---- Prints to whoever runs the script; what a handler prints goes to the node's log.
+--- Prints a line to the client that runs the script. In a handler, it writes to the node's log.
 function M.print(...)
     local parts = table.pack(...)
     for i = 1, parts.n do parts[i] = tostring(parts[i]) end
     host.emit("out", table.concat(parts, "\t", 1, parts.n) .. "\n")
 end
 
---- Shows a value as the console shows an answer.
+--- Displays a value in the same way as the console displays a response.
 ---@param value any
----@param options? { columns: string[] } the columns of a table, in order
+---@param options? { columns: string[] } The columns of a table, in display order.
 function M.show(value, options)
     local columns = options and options.columns
     host.emit("value", json.encode(value), columns and json.encode(json.list(columns)) or "")
@@ -274,7 +277,8 @@ end
 
 local UNITS = { ms = 1, s = 1000, m = 60000, h = 3600000, d = 86400000 }
 
---- Seconds as a number, or "500ms", "15m", "2h" -> ms. `level` says where the mistake is, as of `error`.
+--- Converts seconds, or text such as "500ms" or "15m", to milliseconds. Raises an error at stack level `level` if the
+--- value is invalid.
 local function milliseconds(duration, what, level)
     local ms
     if type(duration) == "number" then
@@ -289,23 +293,22 @@ local function milliseconds(duration, what, level)
     return math.tointeger(ms // 1)
 end
 
---- Waits; everything else goes on.
----@param duration number|string seconds, or "500ms", "15m"
+--- Pauses the script without blocking the node.
+---@param duration number|string Seconds, or a duration such as "500ms".
 function M.sleep(duration) host.sleep(milliseconds(duration, "sleep", 2)) end
 
--- The parentheses prevent tail calls: host names the line that is two levels up.
+-- The parentheses below prevent tail calls, because the host functions report errors two stack levels up.
 
---- Calls `f` with each event of a hook; without `f` it lists the hook's handlers.
+--- Registers `f` as a handler for a hook. Without `f`, it lists the hook's handlers.
 ---@param name "commit"|"leader"|"member"|"start"|"stop"|"snapshot"|"restore"|"policy"
 ---@param f? fun(event: table)
----@param options? { where: "each"|"leader" } on every node, unless given
+---@param options? HandlerOptions
 function M.on(name, f, options) return (host.on(name, f, options)) end
 
---- Calls `f` again and again. It never overlaps itself.
----@param duration number|string seconds, or "30s", or a time of day: "24h at 03:00" (UTC) or
---- "24h at 03:00 Europe/Berlin"
+--- Calls `f` periodically. Calls never overlap.
+---@param duration number|string Seconds, "30s", or a time of day such as "24h at 03:00 Europe/Berlin".
 ---@param f fun()
----@param options? { where: "each"|"leader" }
+---@param options? HandlerOptions
 function M.every(duration, f, options)
     local period, hour, minute, rest = tostring(duration):match "^(%w+) at (%d%d?):(%d%d)(.*)$"
     if not period then return (host.every(milliseconds(duration, "every", 2), f, options)) end
@@ -324,8 +327,8 @@ end
 ---@param f fun(): "ok"|"warn"|"error", string?, string? status, text, advice
 function M.check(name, f) return (host.check(name, f)) end
 
---- Appends to a file in the node's own files/ directory.
----@param file string a plain name
+--- Appends text to a file in the folder files/ of the node's data directory.
+---@param file string A file name without a folder.
 ---@param text string
 ---@return true|nil done
 ---@return string? message
@@ -334,7 +337,7 @@ function M.append(file, text) return host.append(file, text) end
 
 M.http = require "node.http_request"(host, milliseconds)
 
---- Programs written for lua-cjson find it here; a script is one file.
+--- Loads one of the few built-in modules that scripts may use. A script cannot load modules of its own.
 ---@param name "cjson"|"cjson.safe"|"usher.money"
 function M.require(name)
     if name == "cjson" or name == "cjson.safe" then return require("engine." .. name) end
@@ -347,24 +350,21 @@ end
 
 local ms_of, date_of = dates.new { now = host.now }
 
---- The moment of a date, in ms since 1970: of a text such as "2026-05-01 10:00" or "2026-05-01T10:00:00.000+03:00",
---- which may end with the zone's name, or of a table as date() gives it. What is beyond a month or a day counts
---- on: day 32 of May is the first of June.
---- A time that the clocks leap over is an error, one that comes twice is the first.
+--- Converts a date and time, given as text or as a table, to milliseconds since 1970.
 ---@type fun(date: string|Date, zone?: string): integer
 M.time = ms_of
 
---- What the calendar and the clock show at a moment; now when none is given.
+--- Converts a timestamp to a local date and time. The default is the current time.
 ---@type fun(ms?: integer, zone?: string): Date
 M.date = date_of
 
 --- Ends the script.
----@param status? integer 0 when not given
+---@param status? integer The exit status. The default is 0.
 function M.exit(status) host.exit(status == nil and 0 or status) end
 ---@return integer ms since 1970
 function M.now() return host.now() end
 
---- log.debug, log.info, log.warn and log.error write a line into the node's log.
+--- log.debug, log.info, log.warn and log.error write a line to the node's log.
 M.log = {}
 for _, level in ipairs { "debug", "info", "warn", "error" } do
     M.log[level] = function(...)
@@ -374,8 +374,8 @@ for _, level in ipairs { "debug", "info", "warn", "error" } do
     end
 end
 
---- Echoes values. `nil, message, CODE` is a refusal. With `whole` nil is shown as well: it is what
---- an expression came to.
+--- Displays the results of a chunk and returns the first one. The results `nil, message, code` are raised as an error.
+--- Nil values are displayed only if `whole` is true, which it is for a console statement.
 local function echo(results, whole)
     if results[1] == nil and type(results[2]) == "string" and type(results[3]) == "string" then
         refuse(results[2], results[3], results[4])
@@ -397,16 +397,16 @@ local function echo(results, whole)
     return results[1]
 end
 
---- Runs a compiled console line; `remember` gets its first value.
+--- Runs a compiled console statement, displays its results, and passes the first one to `remember`.
 function M.statement(chunk, remember)
     local value = echo(table.pack(chunk()), true)
     if value ~= nil then remember(value) end
 end
 
---- Runs a whole script; what it returns is shown as a console shows a statement's value.
+--- Runs a script and displays the values that it returns.
 function M.script(chunk) echo(table.pack(chunk())) end
 
---- Runs a console line that is a command.
+--- Runs a command that was typed in the console, displays the response, and passes it to `remember`.
 function M.command(remember, ...)
     local text, answer, code, hint = host.ask(...)
     if text == nil then refuse(answer, code, hint) end
@@ -414,14 +414,14 @@ function M.command(remember, ...)
     remember(answer)
 end
 
---- The text of an error: a refusal's message, or the error with its place.
+--- Returns the message of an error value, and its traceback if it has one.
 local function raised(what)
     if type(what) ~= "table" then return tostring(what) end
     if what[1] then return what[1], what[2] end
     return tostring(what.message or "refused")
 end
 
---- The coroutine of on() and every(): one payload after the other, whatever one of them does.
+--- The body of the coroutine for on() and every(). It calls `f` for each payload, and continues after an error.
 function M.handler(f)
     while true do
         local text, missed = host.next()
@@ -437,7 +437,7 @@ end
 
 local CHECK_STATES = { ok = true, warn = true, error = true }
 
---- A doctor check: status, text, advice as JSON.
+--- Runs a script's check for `doctor`, and sends its status, text and advice as JSON.
 function M.check_run(f)
     local status, text, advice = f()
     if not CHECK_STATES[status] then
@@ -448,7 +448,7 @@ function M.check_run(f)
         advice = advice and tostring(advice) or nil }, "")
 end
 
---- A command's own completion: the words that may stand there.
+--- Runs a command's `complete` function, and sends the candidates that start with `prefix` as JSON.
 function M.complete_run(f, prefix, ctx)
     local words = json.list()
     for _, candidate in ipairs(f(ctx, prefix) or {}) do
@@ -458,7 +458,7 @@ function M.complete_run(f, prefix, ctx)
     host.emit("value", json.encode(words), "")
 end
 
---- The functions of a command{...}: C keeps the rest.
+--- Extracts the `run` and `complete` functions from a command's definition. C stores the other fields.
 function M.functions(definition)
     local complete = {}
     for key, argument in pairs(definition.args or {}) do
@@ -477,7 +477,7 @@ function M.functions(definition)
     return { run = definition.run, complete = complete }
 end
 
---- Runs a node command; what it returns, or else what it printed, is the answer.
+--- Runs a node command and returns its response as JSON. If the command returns nothing, its printed output is used.
 function M.node_command(run, ctx, req)
     local printed = {}
     function ctx.print(_, ...)
@@ -489,8 +489,8 @@ function M.node_command(run, ctx, req)
     function ctx.row(_, value) host.emit("row", json.encode(value), "") end
     function ctx.columns(_, list) host.emit("columns", json.encode(json.list(list)), "") end
     function ctx.frame(_, kind, text) host.emit(kind, text, "") end
-    -- For what never ends: the words with which a client goes on at the next node when this one is silent. Sent at
-    -- least every 5 s, it is the sign of life.
+    -- For an endless stream: sends the command with which the client can resume on another node. It also serves as a
+    -- heartbeat, so the command must send it at least every 5 s.
     function ctx.resume(_, ...) host.emit("resume", table.concat({ ... }, "\n"), "") end
     ctx.streams = host.listens()
     local value, message, code, hint = run(ctx, req)

@@ -1,21 +1,22 @@
---- An on-sale queue: buyers join it, a draw puts them in order at the opening, then so many are let in each
---- minute, and each may buy for a while.
+--- The module `usher.queue` provides a virtual waiting room for a sale with high demand. Buyers join the queue, a fixed
+--- number of them are admitted each minute, and each admitted buyer has a limited time to buy.
 ---
 ---     local queue = require("usher.queue").new { opens = "-30d", rate = 200 }
----     return policy { rules = { queue.rule, ... }, commands = queue.commands }
+---     return policy { rules = { queue.rule }, commands = queue.commands }
 ---
---- `join EVENT CUSTOMER` takes a place in line. Those who join before the opening draw a secret
---- number, and at the opening the numbers are the order: being early is worth nothing. Those who join
---- later stand behind them, in order of arrival. `place EVENT CUSTOMER` tells how many are ahead;
---- clients ask it every few seconds, and that is what moves the line. The rule refuses customers who have
---- not been let in, and those whose time is over: they join again, at the end.
+--- The command `join EVENT CUSTOMER` adds a customer to the queue. Customers who join before the opening are put in a
+--- secret random order, so joining early gives no advantage. Later customers follow in order of arrival.
 ---
---- The rule also judges `wait`, or the waiting list would be a way past the queue; no role is exempt there. A
---- customer who was let in when it began to wait is offered seats when they come free, however much later.
+--- The command `place EVENT CUSTOMER` reports how many customers are ahead. Clients should poll it every few seconds,
+--- because these calls also advance the queue.
 ---
---- In each minute at most `rate` people are let in, also after minutes without any. The end of a minute and the
---- beginning of the next may bring twice as many within seconds. An event that is removed takes its queue along,
---- and a customer who is forgotten leaves it.
+--- The rule rejects customers who have not been admitted, and those whose time has run out. The latter can join again
+--- at the back. The rule also applies to `wait`, with no exempt roles, so that the waiting list cannot be used to skip
+--- the queue. A customer who joined the waiting list while admitted is still offered seats later.
+---
+--- At most `rate` customers are admitted in each minute, even after idle minutes. Twice as many can therefore be
+--- admitted within seconds, around the start of a new minute. Removing an event deletes its queue, and `forget` removes
+--- a customer from all queues.
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local helpers = require "engine.order_helpers"
@@ -27,7 +28,7 @@ local AHEAD_MAX, STEP, MINUTE_MS = 1000, 100, 60000
 local function all(event) return ("queue:%s:"):format(event.id) end
 local function person(event, customer) return all(event) .. "c:" .. customer end
 local function line(event) return all(event) .. "l:" end
-local function state(event) return ("queue:%s"):format(event.id) end -- the minute that is running
+local function state(event) return ("queue:%s"):format(event.id) end -- Stores the current minute's quota.
 
 local function command_of(name, summary, run)
     return command { name = name, group = "orders", kind = "transaction", access = "client",
@@ -35,8 +36,8 @@ local function command_of(name, summary, run)
         args = { { "event", "event" }, { "customer", "customer" } }, run = run }
 end
 
--- The minute that is running, and how many more may come in within it. Minutes follow one another
--- from the first one on, not from the opening: that moves when the event's start does.
+-- Returns the start of the current minute and how many more customers may be admitted in it. Minutes are counted from
+-- the first admission rather than from the opening, because the opening moves if the event's start time changes.
 local function minute_of(tx, event, spec)
     local minute = tx:get(state(event))
     if not (minute and minute.since) then return { since = tx.now, left = spec.rate } end
@@ -45,7 +46,7 @@ local function minute_of(tx, event, spec)
     return { since = tx.now - over % MINUTE_MS, left = spec.rate }
 end
 
--- Lets the first in line in: at most `rate` in each minute.
+-- Admits customers from the front of the queue, at most `rate` per minute.
 local function advance(tx, event, spec)
     if tx.now < spec.opens(event) then return end
     local now = minute_of(tx, event, spec)
@@ -62,7 +63,7 @@ local function advance(tx, event, spec)
     end
 end
 
--- A customer's place as an answer.
+-- Returns the response that describes a customer's status in the queue.
 local function shown(tx, event, customer, spec)
     local me = tx:get(person(event, customer))
     local out = { event = event.id, customer = customer }
@@ -88,7 +89,7 @@ local function join(tx, req, spec)
     if not me or (me.until_ms and me.until_ms <= tx.now) then
         local early = tx.now < spec.opens(req.event)
         local key
-        repeat -- the draw: nobody can choose or learn the number
+        repeat -- The random number decides the order. Clients can neither choose it nor see it.
             key = line(req.event) .. (early and ("0:%015d"):format(tx:random(0, 999999999999999))
                 or ("1:%015d:%06d"):format(tx.now, tx:random(0, 999999)))
         until not tx:get(key)
@@ -99,16 +100,15 @@ local function join(tx, req, spec)
     return shown(tx, req.event, req.customer, spec)
 end
 
---- Drops the queue of an event. Returns whether that was all of it: a long one takes several
---- transactions.
----@return boolean
+--- Deletes an event's queue. A long queue needs several transactions.
+---@return boolean done Whether the whole queue has been deleted.
 function M.clear(tx, event)
     if tx:get(state(event)) then tx:set(state(event), nil) end
     return helpers.drop_keys(tx, all(event))
 end
 
---- A customer who is forgotten leaves every queue. Returns whether there was any.
----@return boolean
+--- Removes a customer from all queues, for the `forget` command.
+---@return boolean found Whether the customer was in any queue.
 function M.forget(tx, customer)
     local found = false
     helpers.each_event(tx, function(event)
@@ -121,12 +121,11 @@ function M.forget(tx, customer)
     return found
 end
 
---- Makes a queue.
----   opens   when the line begins to move: a time, or "-30d" before the event's `start`
----   rate    people in each minute
----   window  how long somebody may buy once let in ("15m")
----@param spec { opens: integer|string, rate: integer, window?: integer|string, exempt?: string[] }
----@return { rule: Rule, commands: table[] }
+--- Creates a queue.
+---@param spec { opens: integer|string, rate: integer, window?: integer|string, exempt?: string[] } `opens` is the time
+--- when admission starts, such as `"-30d"`. `rate` is the number of customers admitted per minute. `window` is how long
+--- an admitted customer may buy, and defaults to `"15m"`.
+---@return { rule: Rule, commands: table[] } queue The rule and the commands `join` and `place`, for the policy.
 function M.new(spec)
     local given = common.read("queue", spec, { opens = "moment", rate = "count", window = "duration" })
     if not (given.opens and given.rate) then common.misuse(2, "queue: opens and rate are needed") end

@@ -1,13 +1,12 @@
---- Rules that venues use, ready made (docs/rules.md has each with its exact definition):
+--- Ready-made rules for policies. docs/reference/lua-api.md describes each of them.
 ---
 ---     local rules = require "usher.rules"
 ---     return policy { rules = { rules.max_per_customer(6), rules.no_orphans { aisles = true } },
 ---                     price = rules.price_zones { stalls = 6500, circle = 4500 } }
 ---
---- Every function makes a rule (price_zones: a price function) and checks its parameters when the
---- policy is loaded. A rule reads the house and the ask and changes nothing; it is run for each
---- event that a request touches. All take `exempt`, a list of roles they do not concern. They
---- are written like a policy's own rules, so any of them is a place to copy from.
+--- Each function validates its parameters when the policy is loaded and returns a rule (price_zones returns a price
+--- function). A rule only reads the state, and runs once for each event that a request affects. The built-in rules use
+--- the same API as custom rules, so they are good examples to copy from.
 local did_you_mean = require "engine.did_you_mean"
 local policy = require "engine.policy"
 

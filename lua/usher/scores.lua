@@ -1,25 +1,24 @@
---- Orders of preference for tx:best and a policy's `best = { score = ... }`. They only say which of
---- several free blocks is better; which may be taken is the rules' business.
+--- The module `usher.scores` provides rankings for `tx:best` and for a policy's `best.score`. A ranking only decides
+--- which free block of seats is preferred. The rules still decide which blocks are allowed.
 ---
 ---     return policy { best = { score = require("usher.scores").focal { y = 6 } } }
 ---
---- A function is one too: it gets the seats of a block and returns a number, the highest wins
---- (of the first 1,000 blocks, rows from the front and each from its middle).
+--- You can also use your own function. It receives the seats of a block and returns a number, and the highest number
+--- wins. It is called for the first 1,000 blocks, starting from the front row and from the middle of each row.
 local M = {}
 
---- Rows from the front, in each row from its middle outwards: the default.
----@return Score
+--- Prefers front rows, and the middle of each row. This is the default.
+---@return Score score The ranking.
 function M.front() return { by = "front" } end
 
---- Rows from the back, as in a cinema, in each row from its middle outwards.
----@return Score
+--- Prefers back rows, as in a cinema, and the middle of each row.
+---@return Score score The ranking.
 function M.back() return { by = "back" } end
 
---- Nearest to a focal point, by the sum of the squared distances of a block's seats. In the
---- chart's x and y; where it has none, x is the position in the row and y the number of the row,
---- from 1. Without x the middle of each row is meant.
----@param point { x?: number, y: number }
----@return Score
+--- Prefers the block that is closest to a focal point, measured as the sum of its seats' squared distances.
+---@param point { x?: number, y: number } The point in the chart's coordinates. If the chart has none, `x` is the
+--- position in the row and `y` is the row number, both starting at 1. Without `x`, the middle of each row is used.
+---@return Score score The ranking.
 function M.focal(point)
     if type(point) ~= "table" or type(point.y) ~= "number"
         or (point.x ~= nil and type(point.x) ~= "number") then
@@ -28,18 +27,18 @@ function M.focal(point)
     return { by = "focal", x = point.x, y = point.y }
 end
 
---- In the run of free seats where the fewest are left over: keeps large runs for large parties.
----@return Score
+--- Prefers the run of free seats that leaves the fewest seats over. This keeps long runs available for large parties.
+---@return Score score The ranking.
 function M.tight() return { by = "tight" } end
 
---- For journeys of several legs (one event for each, with the same chart): the seats that are taken on
---- most of the legs just before and after, so that long free stretches stay whole.
----@param before Event|nil the leg before the journey
----@param after Event|nil the leg behind it
----@return fun(seats: Seat[]): number
+--- Prefers seats that are occupied just before and after a journey, so that other seats stay free for long journeys.
+--- Each leg of the route is an event, and all legs use the same chart.
+---@param before Event|nil The leg before the journey, or nil at the start of the route.
+---@param after Event|nil The leg after the journey, or nil at the end of the route.
+---@return Score score The ranking.
 function M.stretch(before, after)
     local function taken(event, seat)
-        if not event then return 1 end -- the end of the line
+        if not event then return 1 end -- Either end of the route counts as occupied.
         local there = event:seat(seat.label)
         return there and there.status ~= "free" and 1 or 0
     end

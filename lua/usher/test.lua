@@ -1,5 +1,5 @@
---- Helpers for testing a policy (docs/lua.md): the real policy VM and the real
---- store in this process, no cluster.
+--- Helpers for testing a policy (docs/guides/write-policy.md). They run the real policy VM and the real store in this
+--- process, without a cluster.
 ---
 ---     local test = require "usher.test"
 ---     local house = test.house { policy = "policy.lua", rows = { "A stalls: ....|......" } }
@@ -7,12 +7,12 @@
 ---     house:refuses("book 1 bob A4", { rule = "no_orphans", seat = "A3" })
 ---     house:pass "16m"
 ---
---- `usher policy test DIR` runs a policy's *_spec.lua; plain `busted` runs them too, with
---- usher_house.so (built beside the program) where package.cpath or $USHER finds it.
+--- `usher policy test DIR` runs a policy's *_spec.lua files. Plain `busted` can run them too, if it finds
+--- usher_house.so through package.cpath or next to the binary that $USHER names.
 local house = require "usher.test.house"
 local property = require "usher.test.property"
 
--- In plain busted: specs may require our modules by the names that those had before.
+-- Under plain busted, this searcher lets specs require Usher's modules by their former names.
 table.insert(package.searchers, function(module)
     local name = require("engine.former_names")[module:gsub("%.", "/")]
     if not name then return nil end

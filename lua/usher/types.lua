@@ -1,569 +1,780 @@
 ---@meta
---- What a policy's Lua sees, for editors that read these annotations (LuaCATS) and for
---- docs/rules.md. There is no code here: the objects are made in src/policy.
---- Times and durations are integers in milliseconds, money is an integer in minor units.
---- Objects are read-only, live during one call, and equal by `==`.
+--- LuaCATS annotations for the objects that a policy sees. Editors read them, and docs/reference/lua-api.md is
+--- generated from them. This file contains no code: the objects are implemented in src/policy.
 
+--- The number of an event's numbered seats in each status.
 ---@class Counts
----@field free integer
----@field held integer
----@field booked integer
----@field blocked integer
+---@field free integer Seats that are available.
+---@field held integer Seats in holds.
+---@field booked integer Seats in bookings.
+---@field blocked integer Seats that an operator has withdrawn from sale.
 
----@class Event one thing that is sold: a show, an evening, a leg of a train
----@field id string
----@field status "open"|"closed"
----@field attributes table decoded JSON, {} when there are none
----@field attributes_text string as it was given
----@field ruleset string "" for the policy's own
----@field currency string "" until the first order
----@field zone string|nil the attribute `zone`
----@field start integer ms, from the attribute `start`; without one reading it refuses with CONFLICT
----@field starts_at integer|nil the same as `start`, but nil if the event has no valid one
----@field time_zone string|nil the zone of `starts_at`: the attribute `zone`, or else the profile's `web.shop.time_zone`
----@field utc_offset_ms integer|nil the offset of `time_zone` at `starts_at`, east of UTC
----@field chart string the chart's id
----@field counts Counts numbered seats by status
----@field seats_total integer numbered seats of the chart
----@field index integer log index of the last change
+--- One thing that tickets are sold for, such as a performance or one leg of a train journey.
+---@class Event
+---@field id string The event's ID.
+---@field status "open"|"closed" Whether the event is on sale.
+---@field attributes table The attributes, decoded from JSON. The table is empty if there are none.
+---@field attributes_text string The attributes as the original JSON text.
+---@field ruleset string The name of the event's ruleset, or `""` if it uses the policy's top-level settings.
+---@field currency string The ISO 4217 currency code, or `""` if the event has none yet.
+---@field zone string|nil The attribute `zone`.
+---@field start integer The start time, from the attribute `start`. If the event has no valid start time, reading this
+--- field rejects the request with `CONFLICT`.
+---@field starts_at integer|nil The same as `start`, but nil if the event has no valid start time.
+---@field time_zone string|nil The time zone of `starts_at`: the attribute `zone`, or else `web.shop.time_zone` from
+--- the configuration.
+---@field utc_offset_ms integer|nil The offset of `time_zone` at `starts_at`. It is positive east of UTC.
+---@field chart string The ID of the event's seating chart.
+---@field counts Counts The number of numbered seats in each status.
+---@field seats_total integer The number of numbered seats in the chart.
+---@field index integer The log index of the event's last change.
 local Event = {}
 
---- The seat of that label or alias.
----@param label string
----@return Seat|nil
+--- Looks up a numbered seat.
+---@param label string The seat's label or alias.
+---@return Seat|nil seat The seat, or nil if the event has no such seat.
 function Event:seat(label) end
 
---- All rows, in the chart's order.
----@return Row[]
+--- Lists the event's rows.
+---@return Row[] rows The rows, in chart order.
 function Event:rows() end
 
---- Runs of free neighbours of at least `min` seats; a run never crosses an aisle.
----@param options? { min?: integer, category?: string }
----@return Seat[][]
+--- Finds runs of adjacent free seats. A run never crosses an aisle.
+---@param options? { min?: integer, category?: string } `min` is the minimum length of a run, and `category` limits
+--- the search to one category.
+---@return Seat[][] runs The seats of each run.
 function Event:runs(options) end
 
---- The area of that name.
----@param name string
----@return Area|nil
+--- Looks up a standing area.
+---@param name string The area's name.
+---@return Area|nil area The area, or nil if the event has no such area.
 function Event:area(name) end
 
----@return Area[]
+--- Lists the event's standing areas.
+---@return Area[] areas The areas.
 function Event:areas() end
 
----@return string[] names of categories
+--- Lists the categories in the event's chart.
+---@return string[] names The category names.
 function Event:categories() end
 
---- The label one edit away, for "did you mean".
----@param label string
----@return string|nil
+--- Finds a seat label that differs from `label` by one edit, for a "did you mean" hint.
+---@param label string A label that was not found.
+---@return string|nil label The similar label, or nil if there is none.
 function Event:nearest(label) end
 
---- The seats of a table.
----@param name string
----@return Seat[]|nil
+--- Lists the seats at a table.
+---@param name string The table's name in the chart.
+---@return Seat[]|nil seats The seats, or nil if there is no such table.
 function Event:table(name) end
 
---- The seats of each table, small tables first: `free` for tables that are free as a whole, `min` for those with
---- so many seats.
----@param options? { free?: boolean, min?: integer }
----@return Seat[][]
+--- Lists the event's tables, smallest first.
+---@param options? { free?: boolean, min?: integer } `free` selects tables whose seats are all free, and `min` selects
+--- tables with at least that many seats.
+---@return Seat[][] tables The seats of each table.
 function Event:tables(options) end
 
---- Each section in the chart's order: its name, its first seat and how many seats are what.
----@return { name: string, first: Seat, free: integer, held: integer, booked: integer, blocked: integer }[]
+--- Lists the event's sections.
+---@return Section[] sections The sections, in chart order.
 function Event:sections() end
 
---- A place of each category: its first free seat, else its first one, else an area.
----@return (Seat|Area)[]
+--- Picks one representative place for each category, for example to look up its price. That is the category's first
+--- free seat, or else its first seat, or else an area.
+---@return (Seat|Area)[] samples One seat or area per category.
 function Event:samples() end
 
----@class Row `row[i]` is a seat, `#row` how many there are
----@field name string
----@field section string
----@field event Event
+--- A summary of one section of an event.
+---@class Section
+---@field name string The section's name.
+---@field first Seat The section's first seat.
+---@field free integer The number of free seats.
+---@field held integer The number of held seats.
+---@field booked integer The number of booked seats.
+---@field blocked integer The number of blocked seats.
 
----@class Seat a numbered seat
----@field label string
----@field alias string|nil
----@field event Event
----@field row Row
----@field section string
----@field position integer from 1: `seat.row[seat.position] == seat`
----@field category string
----@field table string|nil
----@field x number 0 where the chart gives none
----@field y number
----@field accessible boolean for a wheelchair user
----@field companion boolean for those who accompany a wheelchair user
----@field restricted boolean with a restricted view
----@field status "free"|"held"|"booked"|"blocked"
----@field order Order|nil who has it
----@field reason string|nil why it is blocked
----@field seat Seat itself
----@field count integer 1
+--- A row of seats. `row[i]` is the seat at position `i`, and `#row` is the number of seats.
+---@class Row
+---@field name string The row's name.
+---@field section string The name of the row's section.
+---@field event Event The event that the row belongs to.
+
+--- A numbered seat at an event.
+---@class Seat
+---@field label string The seat's label, such as `A1`.
+---@field alias string|nil A second name from the chart, such as pretix's `seat_guid`.
+---@field event Event The event that the seat belongs to.
+---@field row Row The seat's row.
+---@field section string The name of the seat's section.
+---@field position integer The position in the row, starting at 1, so that `seat.row[seat.position] == seat`.
+---@field category string The seat's category.
+---@field table string|nil The name of the table that the seat is at.
+---@field x number The horizontal coordinate in the chart, or 0 if the chart has none.
+---@field y number The vertical coordinate in the chart.
+---@field accessible boolean Whether the seat is for a wheelchair user.
+---@field companion boolean Whether the seat is for a wheelchair user's companion.
+---@field restricted boolean Whether the seat has a restricted view.
+---@field status "free"|"held"|"booked"|"blocked" The seat's current status.
+---@field order Order|nil The order that holds or has booked the seat.
+---@field reason string|nil The reason why the seat is blocked.
+---@field seat Seat The seat itself, so that a seat can be used like a `Place`.
+---@field count integer Always 1, so that a seat can be used like a `Place`.
 local Seat = {}
 
---- The neighbour behind (1) or before (-1); nil at the row's end and, unless `across`, at an aisle.
----@param step 1|-1
----@param across? boolean
----@return Seat|nil
+--- Returns the adjacent seat in the same row.
+---@param step 1|-1 1 for the next seat, or -1 for the previous one.
+---@param across? boolean Whether to look across an aisle.
+---@return Seat|nil seat The seat. It is nil at the end of the row, and at an aisle unless `across` is true.
 function Seat:next(step, across) end
 
----@class Area places without numbers
----@field name string
----@field label string the same
----@field category string
----@field capacity integer
----@field held integer
----@field booked integer
----@field free integer below 0 when overbooked
----@field overbook boolean a rule of its event may let it exceed its capacity
----@field event Event
+--- A standing area: a number of unnumbered places, such as the floor at a concert.
+---@class Area
+---@field name string The area's name.
+---@field label string The same as `name`.
+---@field category string The area's category.
+---@field capacity integer The number of places.
+---@field held integer The number of held places.
+---@field booked integer The number of booked places.
+---@field free integer The number of free places. It is negative if the area is overbooked.
+---@field overbook boolean Whether a rule of the event may let the area exceed its capacity.
+---@field event Event The event that the area belongs to.
 
----@class Place a seat, or some places of an area, as a request or an order names them
----@field seat Seat|nil
----@field area Area|nil
----@field event Event
----@field label string
----@field category string
----@field type string|nil ticket type, as in `A1=child`
----@field count integer 1 for a seat
----@field price integer minor units, for all `count` (of orders)
----@field data any|nil as in {"seat":"A1","data":{}}, while it is asked for; an order does not keep it
+--- One item of a request or an order: either a numbered seat, or some places in a standing area.
+---@class Place
+---@field seat Seat|nil The seat, if the item is a numbered seat.
+---@field area Area|nil The area, if the item consists of standing places.
+---@field event Event The event of the seat or area.
+---@field label string The seat's label or the area's name.
+---@field category string The category of the seat or area.
+---@field type string|nil The ticket type, such as `child` in `A1=child`.
+---@field count integer The number of places. It is 1 for a seat.
+---@field price integer In an order, the total price of all `count` places.
+---@field data any In a request, the value of `data` in `{"seat":"A1","data":{}}`. Orders do not store it.
 
----@class OrderLine the lines of an order add up to its price: its places, then its charges
----@field event string|nil nil in a charge for several events
----@field category string|nil nil in a charge
----@field text string|nil what a charge is for; "adjustment" is what tx:amend has made of the price
----@field type string|nil
----@field count integer
----@field price integer each
----@field total integer
----@field included integer|nil a part of the price that the line tells of, such as a tax; its total is 0
----@field refundable boolean|nil false: a refund keeps it
+--- One line of an order's bill. Tickets come first, then charges. The totals of all lines add up to the order's price.
+---@class OrderLine
+---@field event string|nil The event's ID. It is nil for a charge that covers several events.
+---@field category string|nil The category of the tickets. It is nil for a charge.
+---@field text string|nil The name of a charge. The line `"adjustment"` is the price change made by `tx:amend`.
+---@field type string|nil The ticket type.
+---@field count integer The number of units.
+---@field price integer The price of one unit.
+---@field total integer The amount that the line adds to the order's price.
+---@field included integer|nil An amount that is already part of the price, such as a tax. The line's `total` is 0.
+---@field refundable boolean|nil False if the amount is not refunded when the booking is cancelled.
 
+--- A customer's hold or booking. An order is live while it is held or booked, and has ended in any other status.
 ---@class Order
----@field id string
----@field customer string
----@field status "held"|"booked"|"released"|"cancelled"|"expired"
----@field expires_at integer|nil ms, while it is held
----@field first_held_at integer ms
----@field changed_at integer ms
----@field booked_at integer|nil ms, when it was bought
----@field refunds { at: integer, price: integer, kept?: integer, seats?: table[] }[] what was given back of it
----@field seats Place[]
----@field lines OrderLine[]
----@field price integer
----@field currency string|nil that of its event, once it has one
----@field metadata string|nil JSON text
----@field policy integer version of the policy that judged it last
----@field index integer log index of its last change
----@field unjudged boolean taken with rules = false
+---@field id string The order's ID.
+---@field customer string The customer's ID.
+---@field status "held"|"booked"|"released"|"cancelled"|"expired" The order's current status.
+---@field expires_at integer|nil The time when the hold expires. It is nil unless the order is held.
+---@field first_held_at integer The time when the seats were first held.
+---@field changed_at integer The time of the last change.
+---@field booked_at integer|nil The time when the order was booked.
+---@field refunds Refund[] The refunds made for this order.
+---@field seats Place[] The order's seats and standing places.
+---@field lines OrderLine[] The lines of the order's bill.
+---@field price integer The total price.
+---@field currency string|nil The currency of the order's event, if it has one.
+---@field metadata string|nil The client's metadata, as JSON text.
+---@field policy integer The version of the policy that last evaluated the order.
+---@field index integer The log index of the order's last change.
+---@field unjudged boolean Whether the order bypassed the rules with `rules = false`.
 
+--- A refund for all or part of a booking.
+---@class Refund
+---@field at integer The time of the refund.
+---@field price integer The refunded amount.
+---@field kept? integer The amount of non-refundable charges that the venue kept.
+---@field seats? table[] The places that were cancelled.
+
+--- The authenticated user who sent a request. This is an account from the configuration, not a customer.
 ---@class User
----@field name string
----@field access "public"|"client"|"operator"|"admin"
----@field roles table a list, and a set: roles["box-office"]
+---@field name string The user's name.
+---@field access "public"|"client"|"operator"|"admin" The user's access level.
+---@field roles table The user's roles, as both a list and a set: `roles["box-office"]` is true if the user has that role.
 
+--- Any value that identifies a seat or some standing places: an object, a label such as `"A1"`, or a table such as
+--- `{ seat = seat, type = "child" }` or `{ area = area, count = 3 }`.
 ---@alias SeatLike Seat|Place|Area|string|{ seat?: any, area?: any, event?: Event, type?: string, count?: integer }
 
+--- A ranking of blocks of seats for `tx:best`. It is either a value from `usher.scores`, or a function that receives
+--- the seats of a block and returns a number. The block with the highest number wins.
 ---@alias Score { by: string, x?: number, y?: number }|fun(seats: Seat[]): number
 
----@class Tx the transaction: everything a command, rule, price or hook reads and does
----@field now integer ms, the time of the entry
----@field index integer log index it will have
----@field user User
----@field dry_run boolean
----@field policy { version: integer, name: string, rules: string[] }
+--- The current transaction. Commands, rules, price functions and hooks read and change the state through it. Rules
+--- and price functions may only read.
+---@class Tx
+---@field now integer The time of the log entry. This is a policy's only clock.
+---@field index integer The log index that the entry will have.
+---@field user User The user who sent the request.
+---@field dry_run boolean Whether the request has `--dry-run`, so that its effects will be undone.
+---@field policy { version: integer, name: string, rules: string[] } The active policy and the names of its rules.
 local Tx = {}
 
----@return Event|nil
+--- Looks up an event.
+---@param id string The event's ID.
+---@return Event|nil event The event, or nil if it does not exist.
 function Tx:event(id) end
 
----@return Order|nil
+--- Looks up an order.
+---@param id string The order's ID.
+---@return Order|nil order The order, or nil if it does not exist.
 function Tx:order(id) end
 
---- Orders in order of creation, at most 1,000; `more` is true when there are others behind them.
----@param filter { customer?: string, event?: Event, status?: string, since?: integer, after?: string, limit?: integer }
----@return Order[], true|nil more
+--- Lists up to 1,000 orders, oldest first.
+---@param filter OrderFilter Selects the orders.
+---@return Order[] orders The matching orders.
+---@return true|nil more True if more orders match than were returned.
 function Tx:orders(filter) end
 
---- All of them, however many: `for order in tx:each_order { event = event, status = "live" } do`.
----@param filter { customer?: string, event?: Event, status?: string, since?: integer, after?: string }
----@return fun(): Order|nil
+--- Iterates over all matching orders, however many there are:
+--- `for order in tx:each_order { event = event, status = "live" } do`.
+---@param filter OrderFilter Selects the orders. Omit `limit`.
+---@return fun(): Order|nil iterator Returns the next order.
 function Tx:each_order(filter) end
 
---- Events in order of creation, behind `after`.
----@param after? Event|string
----@param limit? integer
----@return Event[]
+--- Lists events, oldest first.
+---@param after? Event|string Start after this event.
+---@param limit? integer The maximum number of results. The default and the upper limit are 1,000.
+---@return Event[] events The events.
 function Tx:events(after, limit) end
 
---- Ids of charts, sorted, behind `after`, at most 1,000.
----@param after? string
----@param limit? integer
----@return string[]
+--- Lists the IDs of seating charts in sorted order.
+---@param after? string Start after this ID.
+---@param limit? integer The maximum number of results. The default and the upper limit are 1,000.
+---@return string[] ids The chart IDs.
 function Tx:charts(after, limit) end
 
---- Places that a customer has at an event, over all live orders.
----@param event Event
----@param customer string
----@param category? string
----@return integer held, integer booked
+--- Counts the places that a customer has at an event, over all live orders.
+---@param event Event The event.
+---@param customer string The customer's ID.
+---@param category? string Count only places of this category.
+---@return integer held The number of held places.
+---@return integer booked The number of booked places.
 function Tx:count(event, customer, category) end
 
---- Places of an event that are taken with a ticket type, by everybody. The store keeps the count: it costs the same
---- with 100,000 orders.
----@param event Event
----@param type string
----@return integer held, integer booked
+--- Counts the tickets of one type at an event, over all customers. The store maintains this count, so the cost does
+--- not depend on the number of orders.
+---@param event Event The event.
+---@param type string The ticket type.
+---@return integer held The number of held tickets.
+---@return integer booked The number of booked tickets.
 function Tx:tickets(event, type) end
 
---- The settings that apply to an event: those of its ruleset, else the policy's own.
----@param event Event
----@return Settings
+--- Returns the settings that apply to an event.
+---@param event Event The event.
+---@return Settings settings The settings of the event's ruleset, or the policy's own if the event has no ruleset.
 function Tx:settings(event) end
 
----@return table<string, true> names of rulesets
+--- Lists the policy's rulesets.
+---@return table<string, true> names The names of the rulesets.
 function Tx:rulesets() end
 
---- As math.random.
----@return number
+--- Returns a random number. The arguments work as in `math.random`.
+---@param m? integer The lower bound, or the upper bound if `n` is omitted.
+---@param n? integer The upper bound, inclusive.
+---@return number value An integer within the bounds, or a float from 0 up to 1 if there are no arguments.
 function Tx:random(m, n) end
 
---- Something to tell once, and its SHA-256 to keep.
----@return string secret
----@return string sha256 64 hexadecimal digits
+--- Generates a random secret. Return the secret to the client once, and store only its hash.
+---@return string secret The secret.
+---@return string sha256 The secret's SHA-256 hash, as 64 hexadecimal digits.
 function Tx:new_secret() end
 
---- A value that the policy keeps.
----@param key string at most 512 bytes
----@return any|nil
+--- Reads a value from the policy's key-value store.
+---@param key string The key, at most 512 bytes long.
+---@return any value The value, or nil if the key does not exist.
 function Tx:get(key) end
 
---- Keeps a value (anything that JSON can say), or drops it with nil.
----@param key string
----@param value any|nil
+--- Writes a value to the policy's key-value store.
+---@param key string The key, at most 512 bytes long.
+---@param value any Any value that can be encoded as JSON. Nil deletes the key.
 function Tx:set(key, value) end
 
---- Sorted keys.
----@param prefix string
----@param after? string
----@param limit? integer
----@return string[]
+--- Lists keys of the policy's key-value store in sorted order.
+---@param prefix string List only keys that start with this text.
+---@param after? string Start after this key.
+---@param limit? integer The maximum number of results. The default and the upper limit are 1,000.
+---@return string[] keys The keys.
 function Tx:keys(prefix, after, limit) end
 
---- Tells the hooks of node scripts, once the entry has committed.
----@param name string
----@param value? any
+--- Sends a notification to the `commit` handlers of node scripts. They receive it after the log entry has committed.
+---@param name string The name of the notification.
+---@param value? any Its data, which must be encodable as JSON.
 function Tx:emit(name, value) end
 
---- The codes that came with the request, and with `order` those that it was bought with.
----@param order? Order
----@return table<string, true>
+--- Returns the codes, such as vouchers and presale codes, that the request gave with `--code`.
+---@param order? Order Also include the codes that this order was bought with.
+---@return table<string, true> codes The codes.
 function Tx:codes(order) end
 
---- Judges as if the request had come with these codes and from no user, until it is called with nil. It is for
---- requests that are carried out later, by somebody else's command. Rules see `since` as ask.waiting.
----@param codes string[]|nil
----@param since? integer ms
+--- Makes the rules evaluate requests as if they came with the given codes and from no user. Use it to carry out a
+--- customer's earlier request during another client's command, as the waiting list does.
+---@param codes string[]|nil The codes. Nil restores the request's real codes and user.
+---@param since? integer The time of the earlier request. Rules see it as `ask.waiting`.
 function Tx:with_codes(codes, since) end
 
---- Calls f(...) for something the command can do without. When it raises, or would need more than
---- three quarters of the command's budget, its effects are undone and the command goes on.
----@param f function
----@param ... any
----@return boolean done
----@return any ... what f returns, or the error
+--- Calls a function for optional work. If the function raises an error, or would need more than three quarters of
+--- the command's budget, its effects are undone and the command continues.
+---@param f function The function to call.
+---@param ... any Its arguments.
+---@return boolean done Whether the function completed.
+---@return any ... The function's results, or its error.
 function Tx:attempt(f, ...) end
 
---- How much of the command's budget is used: of its instructions or of its time, whichever is more.
----@return integer percent
+--- Reports how much of its budget the command has used.
+---@return integer percent The percentage of the instruction limit or of the time limit, whichever is higher.
 function Tx:used() end
 
---- Takes free seats: a new order, held for `hold` ("15m", a bare number is ms; true: the least hold_ttl of its events) or,
---- without, booked. The rules judge it unless `rules` is false, which is recorded; it is priced, and the hook runs.
---- `late` confirms an expired order late: the same seats, if they are free, their events open and the rules
---- grant it.
----@param t { customer?: string, seats?: SeatLike|SeatLike[], hold?: integer|string|boolean, metadata?: string, rules?: boolean, overbook?: boolean, event?: Event, late?: Order }
----@return Order
+--- Creates an order for free seats. The rules evaluate the request, the order is priced, and the hook `take` runs.
+---@param t TakeOptions The customer, the seats and further options.
+---@return Order order The order.
 function Tx:take(t) end
 
---- Books what is held.
----@param options? { metadata?: string, rules?: boolean }
----@return Order
+--- Turns a hold into a booking.
+---@param order Order The hold.
+---@param options? { metadata?: string, rules?: boolean } `metadata` replaces the order's metadata with this JSON
+--- text. `rules = false` bypasses the rules.
+---@return Order order The booked order.
 function Tx:confirm(order, options) end
 
---- Lets a hold last until then; at most hold_max after it was first held. Judged by the rules on "extend".
----@return Order
+--- Extends a hold. The rules for the verb `extend` always evaluate the request.
+---@param order Order The hold.
+---@param until_ms integer The new expiry time. It is at most `hold_max` after the seats were first held.
+---@return Order order The extended order.
 function Tx:extend(order, until_ms) end
 
---- Ends an order, or gives some of its places back. The others are priced as the party that they are then.
----@param how "released"|"cancelled"|"expired"
----@param seats? SeatLike[]
----@return Order
+--- Ends an order, or removes some of its places. The remaining places are priced again as a smaller party.
+---@param order Order The order.
+---@param how "released"|"cancelled"|"expired" How the order or the places end.
+---@param seats? SeatLike[] The places to remove. By default the whole order ends.
+---@return Order order The order after the change.
 function Tx:finish(order, how, seats) end
 
---- Gives an order other places: `seats` are all of them afterwards. Judged and priced again.
----@param options? { rules?: boolean, overbook?: boolean }
----@return Order
+--- Moves an order to other places. The rules evaluate the move, and the order is priced again.
+---@param order Order The order.
+---@param seats SeatLike[] All places that the order has after the move.
+---@param options? { rules?: boolean, overbook?: boolean } `rules = false` bypasses the rules. `overbook` lets an area
+--- exceed its capacity.
+---@return Order order The order after the move.
 function Tx:reseat(order, seats, options) end
 
---- Exchanges seats of two orders; judged for both. Each keeps its ticket types, and pays what its party costs on the
---- new seats. No held seat gets into a hold that began after its own.
----@param options? { rules?: boolean }
----@return Order, Order
+--- Exchanges seats between two orders. The rules evaluate both. Each order keeps its ticket types and is priced again
+--- for its new seats. A held seat cannot move into a newer hold, because that would restart its time limit.
+---@param one Order The first order.
+---@param seats SeatLike[] The seats that the first order gives up.
+---@param other Order The second order.
+---@param other_seats SeatLike[] The seats that the second order gives up.
+---@param options? { rules?: boolean } `rules = false` bypasses the rules.
+---@return Order one The first order after the swap.
+---@return Order other The second order after the swap.
 function Tx:swap(one, seats, other, other_seats, options) end
 
---- Gives a live order to another customer, as it is. Judged by the rules on "give", where `ask.customer` is the new
---- one. CONFLICT while a node of the cluster runs a version that cannot read it.
----@param customer string
----@param options? { rules?: boolean }
----@return Order
+--- Transfers a live order to another customer. The rules for the verb `give` evaluate the request, with the new
+--- customer as `ask.customer`. It needs feature level 2, and fails with `CONFLICT` below that.
+---@param order Order The order.
+---@param customer string The ID of the new customer.
+---@param options? { rules?: boolean } `rules = false` bypasses the rules.
+---@return Order order The order after the transfer.
 function Tx:give(order, customer, options) end
 
---- Makes some places an order of their own; nothing comes free in between. Both are priced as the parties that they
---- are then. Judged by the rules on "split", unless `rules` is false; `hook` = false leaves out the hook.
----@param options? { rules?: boolean, hook?: boolean }
----@return Order
+--- Moves some of an order's places into a new order, without freeing them in between. Both orders are priced again.
+--- The rules for the verb `split` evaluate the request.
+---@param order Order The order to split.
+---@param seats SeatLike[] The places for the new order.
+---@param options? { rules?: boolean, hook?: boolean } `rules = false` bypasses the rules, and `hook = false` skips the
+--- hook `split`.
+---@return Order order The new order.
 function Tx:split(order, seats, options) end
 
---- Sets another price (0 or more) or metadata. What the price differs from that of the seats is a line of its own and
---- stays when the order is moved.
----@param changes { metadata?: string, price?: integer }
----@return Order
+--- Changes an order's price or metadata. The difference from the calculated price becomes a separate line, which is
+--- kept when the order moves.
+---@param order Order The order.
+---@param changes { metadata?: string, price?: integer } The new metadata as JSON text, and the new price (0 or more).
+---@return Order order The order after the change.
 function Tx:amend(order, changes) end
 
----@param seats SeatLike[]
----@param reason? string
+--- Withdraws seats from sale.
+---@param seats SeatLike[] The seats to block.
+---@param reason? string The reason, which is stored with each seat.
 function Tx:block(seats, reason) end
 
----@param seats SeatLike[]
+--- Puts blocked seats back on sale.
+---@param seats SeatLike[] The seats to unblock.
 function Tx:unblock(seats) end
 
---- The best free seats that every rule grants and that have a price, or nil, why, and which rule was in the
---- way ("price": the price function). They are priced without ticket types, so that its BADARG refuses none.
---- `denial` is that of the first block, when all were refused by one rule.
---- With a list of events (and with `also`) the same seats must be free on all of them; a list gives seats of all.
---- `orphans`: nil avoids single seats, false never leaves one, true does not mind.
---- The rules judge the seats as held for `hold`, as `tx:take` will with the same value; without it as booked.
---- `leaves` are places that an order gives up: they count as free, and the rules judge the move, the new seats
---- and those that the order keeps. `order` is that order; without it, the one that has the seats in `leaves`.
---- `types` are the party's ticket types, one for each, "" for none: then the seats are judged and priced with them.
---- At most `tries` blocks are judged, 1,000 when not given, and 32 times as many seats put before `seat` rules.
----@param t { event: Event|Event[], customer?: string, count: integer, category?: string, also?: Event[], order?: Order, leaves?: SeatLike[], score?: Score, orphans?: boolean, split?: boolean, hold?: integer|string, tries?: integer, types?: string[] }
----@return Seat[]|nil seats, string? reason, { rule: string, refused: integer, tried: integer, denial?: Denial }? why
+--- Finds the best adjacent free seats that every rule allows and that have a price. It does not reserve them.
+---@param t BestOptions The event, the party size and further options.
+---@return Seat[]|nil seats The seats, or nil if none were found.
+---@return string? reason If none were found, a message that explains why.
+---@return BestFailure? why If rules rejected the blocks that were tried, which rule it was.
 function Tx:best(t) end
 
---- Would the rules grant it? A take is judged as tx:take with the same `hold`; without it booked. With `price`
---- the price function is asked as well, and the price is returned; with `rules` = false it alone is. To "wait" has an
---- `event` and a `count` in place of seats. `trace`: this is the request itself, not a thought of the command, and a
---- dry run shows what each rule says to it.
----@param ask { verb: "take"|"confirm"|"reseat"|"extend"|"wait", customer?: string, seats?: SeatLike[], leaves?: SeatLike[], order?: Order, metadata?: string, event?: Event, count?: integer, hold?: integer|string, price?: boolean, trace?: boolean, rules?: boolean }
----@return true|nil, Denial|integer?
+--- Tests whether the rules would allow a request, without carrying it out.
+---@param ask JudgeOptions The request.
+---@return true|nil allowed True if the rules allow the request.
+---@return Denial|integer|nil result The rejection. If the request is allowed and `price` is true, its price.
 function Tx:judge(ask) end
 
---- Free blocks of `count` neighbours of the seat's category, the nearest first; at most 16.
----   singles   "never" | "ends": only blocks that leave no single seat beside them (but at ends)
----   section   true: only in the seat's section;  far: in the whole house, however long it takes
----   any       true: of any category;  leaves: seats that count as free
---- Of an area: other areas of its event with `count` free places, at most so many as the third argument says;
---- those of its category first, each time the nearest in the order of the chart. Some hundreds are looked at.
----@param seat Seat|Area
----@param options? integer|{ most?: integer, singles?: string, section?: boolean, far?: boolean, any?: boolean, leaves?: SeatLike[] }
----@return Seat[][]|Area[]
+--- Finds alternatives close to a seat or an area.
+---
+--- For a seat, it returns up to 16 free blocks of adjacent seats in the same category, nearest first.
+---
+--- For an area, it returns other areas of the event that have enough free places. Areas of the same category come
+--- first, ordered by their distance in the chart's list. It examines at most a few hundred areas.
+---@param seat Seat|Area The starting point.
+---@param count integer The number of places needed.
+---@param options? NearOptions|integer For a seat, the search options. For an area, the maximum number of results.
+---@return Seat[][]|Area[] found The blocks of seats, or the areas.
 function Tx:near(seat, count, options) end
 
---- The free seat that a request would leave alone, without a free neighbour; with `aisles` one beside
---- an aisle or at a row's end is not meant.
----@param ask Ask
----@param aisles? boolean
----@return Seat|nil
+--- Finds a free seat that a request would leave without a free neighbor.
+---@param ask Ask The request.
+---@param aisles? boolean Whether to ignore seats next to an aisle or at the end of a row.
+---@return Seat|nil seat The isolated seat, or nil if there is none.
 function Tx:single(ask, aisles) end
 
---- Taken seats nearer than `distance`: in the chart's unit, or in seats along the row.
----@param seat Seat
----@param distance number
----@param same_row? boolean
----@return Seat[]
+--- Lists the occupied seats that are closer to a seat than a given distance.
+---@param seat Seat The seat to measure from.
+---@param distance number The distance in the chart's units, or in seats if `same_row` is true.
+---@param same_row? boolean Whether to look only along the seat's row.
+---@return Seat[] seats The occupied seats.
 function Tx:within(seat, distance, same_row) end
 
---- JSON text that stands in an answer as it is.
----@param text string
+--- Wraps JSON text so that it is copied into a response unchanged.
+---@param text string Valid JSON text.
+---@return any value A value to put in the command's response.
 function Tx:raw(text) end
 
----@return { id: string, seats: integer, rows: integer, areas: integer, categories: string[] }|nil
+--- Summarizes a seating chart.
+---@param id string The chart's ID.
+---@return { id: string, seats: integer, rows: integer, areas: integer, categories: string[] }|nil chart The chart's
+--- counts and categories, or nil if it does not exist.
 function Tx:chart(id) end
 
---- Adds a chart; `plan` is what engine.seating_plan makes of the forms that people write (docs/guides/seating-plans.md).
+--- Adds a seating chart.
+---@param id string The chart's ID.
+---@param plan { rows: table[], areas: table[] } The rows and areas, in the form that `tx:chart_plan` returns.
 function Tx:chart_put(id, plan) end
 
---- A chart as `chart_put` takes it.
----@param id string
----@return { rows: table[], areas: table[] }|nil
+--- Returns the full contents of a seating chart.
+---@param id string The chart's ID.
+---@return { rows: table[], areas: table[] }|nil plan The rows and areas, or nil if the chart does not exist.
 function Tx:chart_plan(id) end
 
---- Removes a chart that no event uses.
----@param id string
+--- Removes a seating chart that no event uses. It needs feature level 2.
+---@param id string The chart's ID.
 function Tx:chart_remove(id) end
 
---- Gives an event another chart; whoever has a seat keeps it by its alias, else by section, row and number,
---- else by label. Nothing is done when seats are lost. Nil while a member of the cluster runs an older program.
----@param event Event
----@param chart string
----@return { kept: integer, moved: table[], renamed: table[], lost: table[] }|nil changes lists of {seat=, to=, order=, customer=}
+--- Switches an event to another seating chart. Occupied seats are matched by alias, then by section, row and number,
+--- and then by label. If any of them has no match, it is listed in `lost` and nothing changes.
+---@param event Event The event.
+---@param chart string The ID of the new chart.
+---@return { kept: integer, moved: table[], renamed: table[], lost: table[] }|nil changes The affected seats, each as
+--- `{ seat, to, order, customer }`. The result is nil if the cluster is below feature level 2.
 function Tx:event_rechart(event, chart) end
 
----@param t { id: string, chart: string, attributes?: string, ruleset?: string, currency?: string, open?: boolean }
----@return Event
+--- Adds an event.
+---@param t { id: string, chart: string, attributes?: string, ruleset?: string, currency?: string, open?: boolean } The
+--- event's properties. `chart` is a chart's ID, and `attributes` is JSON text.
+---@return Event event The new event.
 function Tx:event_put(t) end
 
----@param changes { attributes?: string, ruleset?: string, chart?: string, open?: boolean, currency?: string }
+--- Changes an event's properties.
+---@param event Event The event.
+---@param changes { attributes?: string, ruleset?: string, chart?: string, open?: boolean, currency?: string } The new
+--- values. Omitted properties do not change.
 function Tx:event_set(event, changes) end
 
---- Refused while orders live.
+--- Removes an event. It fails while the event has live orders.
+---@param event Event The event.
 function Tx:event_remove(event) end
 
---- Forgets an ended order.
+--- Deletes an order that has ended.
+---@param order Order The order.
 function Tx:order_drop(order) end
 
---- Replaces a customer's id everywhere and drops the metadata of its orders.
----@return string replacement, integer orders
+--- Anonymizes a customer: replaces the customer's ID in all orders and deletes their metadata.
+---@param customer string The customer's ID.
+---@param replacement? string The ID to use instead. The default is a random ID.
+---@return string replacement The ID that was used.
+---@return integer orders The number of orders that were changed.
 function Tx:forget(customer, replacement) end
 
---- Asks the policy's hook `forget` to do the same with what the policy keeps: whether there was anything.
----@return boolean
+--- Calls the policy's hook `forget`, so that the policy can anonymize the customer in its own data.
+---@param customer string The customer's ID.
+---@param replacement string The ID to use instead.
+---@return boolean found Whether the hook found any data about the customer.
 function Tx:forget_kept(customer, replacement) end
 
---- `restored`: the version that a rollback brought back, -1 for a deploy; it and `name` are nil for
---- versions of older programs.
----@return { version: integer, time: integer, author: string, sha256: string, name: string, restored: integer }|nil
+--- Returns the deployment record of a policy version.
+---@param version integer The policy version.
+---@return PolicyRecord|nil record The record, or nil if there is no such version.
 function Tx:policy_record(version) end
 
---- Files of a version, by name.
----@return table<string, string>|nil
+--- Returns the source files of a policy version.
+---@param version integer The policy version.
+---@return table<string, string>|nil files The text of each file by name, or nil if the version is not stored.
 function Tx:policy_files(version) end
 
---- The default behaviour as a bundle: its policy.lua and a module for each file of commands.
----@return table<string, string>
+--- Returns the default policy as source files: its `policy.lua` and one module for each file of built-in commands.
+---@return table<string, string> files The text of each file by name.
 function Tx:policy_default() end
 
---- The function `complete` of an argument or option of a transaction command. NOPERM when the user may not run it.
----@return nil|fun(tx: Tx, prefix: string): string[]
+--- Returns the `complete` function of a transaction command's argument or option. It fails with `NOPERM` if the user
+--- may not run the command.
+---@param command string The command's name.
+---@param argument string The name of the argument or option.
+---@return nil|fun(tx: Tx, prefix: string): string[] complete The function, or nil if there is none.
 function Tx:completion(command, argument) end
 
---- Makes these files the next version; compiled first. CONFLICT when they lack an event's ruleset.
----@param files table<string, string>
----@param author? string
----@param restored? integer the version whose files these are, for a rollback
----@return integer version
+--- Compiles the files and deploys them as the next policy version. It fails with `CONFLICT` if an event uses a ruleset
+--- that they do not define.
+---@param files table<string, string> The text of each file by name.
+---@param author? string The name to record as the author.
+---@param restored? integer For a rollback, the version that the files come from.
+---@return integer version The new version.
 function Tx:policy_put(files, author, restored) end
 
---- The answer of `seats`.
+--- Builds the response of the `seats` command.
+---@param event Event The event.
+---@param full boolean Whether to describe every seat, as `seats --full` does.
+---@return any response A value for the command to return.
 function Tx:seats_view(event, full) end
 
----@class Settings what a policy or ruleset says about an event
----@field hold_ttl integer ms, how long a hold lasts
----@field hold_max integer ms, how long it may be extended to, from the first hold
----@field wait_ttl integer ms, how long a hold from the waiting list lasts; never more than hold_max
----@field late_confirm boolean|nil an expired order may be confirmed while its seats are free, if all its events say so
----@field rules Rule[]
----@field price nil|fun(tx: Tx, ask: Ask, seat: Place): integer
----@field hooks table<string, fun(tx: Tx, order: Order, gone: Place[], other: Order|string|nil)>
----@field best? { score?: Score, orphans?: boolean } how `best` chooses
----@field settings? any what the policy's own commands want to read
+--- The conditions of `tx:orders` and `tx:each_order`. An order must meet all that are given.
+---@class OrderFilter
+---@field customer? string Only this customer's orders.
+---@field event? Event Only orders for this event.
+---@field status? string Only orders with this status. `"live"` means held or booked.
+---@field since? integer Only orders that have changed since this time.
+---@field after? string Start after the order with this ID.
+---@field limit? integer The maximum number of results. The default and the upper limit are 1,000.
 
----@class PolicySpec what `policy { ... }` takes; a ruleset takes the same but name, commands, rulesets
----@field name? string
----@field hold_ttl? string|integer "10m", which is the default; a bare number is seconds
----@field hold_max? string|integer default "30m"
----@field wait_ttl? string|integer default "15m"; what is beyond hold_max is cut off
----@field late_confirm? boolean
----@field rules? (Rule|function)[]
----@field price? fun(tx: Tx, ask: Ask, seat: Place): integer
----@field charges? Charge[]|fun(tx: Tx, ask: Ask, event: Event): Charge[] what an order costs beside its tickets
----@field types? string[] ticket types that `prices` shows; those of price_zones it knows
----@field hooks? { take?: function, confirm?: function, reseat?: function, release?: function, cancel?: function, expire?: function, split?: function, give?: function, tick?: fun(tx: Tx), forget?: fun(tx: Tx, customer: string, replacement: string): boolean|nil }
----@field best? { score?: Score, orphans?: boolean }
----@field rulesets? table<string, PolicySpec> what they leave out they have from the policy
----@field commands? table[]
----@field settings? any
+--- The argument of `tx:take`.
+---@class TakeOptions
+---@field customer? string The customer's ID. It is required unless `late` is given.
+---@field seats? SeatLike|SeatLike[] The places to reserve. They are required unless `late` is given.
+---@field event? Event The event in which labels such as `"A1"` are looked up.
+---@field hold? integer|string|boolean How long to hold the seats: a duration such as `"15m"`, milliseconds, or true
+--- for the shortest `hold_ttl` of their events. If it is omitted, the seats are booked at once.
+---@field metadata? string JSON text to store with the order.
+---@field rules? boolean False bypasses the rules. The order records this in `unjudged`.
+---@field overbook? boolean Whether an area may exceed its capacity.
+---@field late? Order An expired hold to confirm. Its seats must be free, their events must be open, and the rules must
+--- allow the request.
 
----@class Charge a line of each order beside its tickets
----@field text string what it is for, up to 60 bytes; no two charges have the same
----@field price? integer minor units; below 0 it is a discount
----@field percent? number in place of a price: of the tickets and the charges before it; below 0 it is a discount
----@field per? "ticket"|"order" how often a price is paid, "order" when not given
----@field included? boolean it tells a part of the price, such as a tax, and adds nothing
----@field refundable? boolean false: a refund keeps it
+--- The argument of `tx:best`.
+---@class BestOptions
+---@field event Event|Event[] The event. With a list, the same seats must be free at every event, and the result
+--- contains the seats of all of them.
+---@field count integer The number of seats.
+---@field customer? string The customer for whom the rules evaluate the seats.
+---@field category? string Search only this category.
+---@field also? Event[] Further events at which the same seats must be free. Their seats are not returned.
+---@field types? string[] The ticket type of each person, with `""` for none. Without it, seats are evaluated and
+--- priced without ticket types, and a `BADARG` from the price function does not exclude them.
+---@field hold? integer|string Evaluate the seats as a hold of this duration, as in `tx:take`. By default they are
+--- evaluated as a booking.
+---@field leaves? SeatLike[] For a move, the places that the order gives up. They count as free, and the rules evaluate
+--- the new seats together with those that the order keeps.
+---@field order? Order The order that moves. The default is the order that has the seats in `leaves`.
+---@field score? Score The ranking of blocks.
+---@field orphans? boolean False never leaves a single free seat, and true ignores the question. By default, blocks
+--- that leave no single seat are preferred.
+---@field split? boolean Whether the party may be split into groups of at least two if no block is large enough.
+---@field tries? integer The maximum number of blocks to evaluate. The default is 1,000. The rules' `seat` functions are
+--- called for at most 32 times as many seats.
 
----@class RuleSpec what `rule { ... }` takes
----@field name? string
----@field code? string of a refusal, "DENIED" when not given
----@field message? string SEAT stands for the seat's label
----@field hint? string
----@field exempt? string[] roles it does not concern
----@field on? string[] "take", "reseat" (both when not given), "confirm", "extend", "wait", "split", "give"
----@field seat? fun(tx: Tx, ask: Ask, seat: Seat, place: Place|nil): boolean
----@field check? fun(tx: Tx, ask: Ask): true|nil, Denial?
+--- Describes why `tx:best` found no seats.
+---@class BestFailure
+---@field rule string The rule that rejected the most blocks. `"price"` means the price function.
+---@field refused integer The number of blocks that this rule rejected.
+---@field tried integer The number of blocks that were evaluated.
+---@field denial? Denial The rejection of the first block, if one rule rejected all of them.
 
----@class ArgumentSpec `{ "seats", "seat", many = true }`: its name, its type, more about it
----@field [1] string
----@field [2] string|string[] string int bool json duration time money event seat order chart customer category node file, or a list of words to choose from
----@field many? boolean the last argument takes all that follow; an option may be given several times
----@field or_text? boolean a `json` argument that takes text that does not begin like JSON, too
----@field pairs? boolean the seats come as FROM TO FROM TO: one pair's TO may be another's FROM
----@field optional? boolean
----@field default? string|number|boolean
----@field choices? string[] the words of a one_of
----@field meta? string how the usage names it
----@field help? string
----@field complete? fun(ctx: Tx|table, prefix: string): string[] what may stand here, for Tab; gets `tx` in a policy
+--- The argument of `tx:judge`.
+---@class JudgeOptions
+---@field verb "take"|"confirm"|"reseat"|"extend"|"wait" The kind of request.
+---@field customer? string The customer's ID.
+---@field seats? SeatLike[] All places that the order would have afterward.
+---@field leaves? SeatLike[] For a move, the places that the order gives up.
+---@field order? Order The existing order that the request changes.
+---@field metadata? string The request's metadata, as JSON text.
+---@field event? Event For `wait`, the event to wait for.
+---@field count? integer For `wait`, the number of places to wait for.
+---@field hold? integer|string For `take`, the duration of the hold, as in `tx:take`. By default it is a booking.
+---@field price? boolean Whether to call the price function too and return the price.
+---@field rules? boolean False skips the rules, so that only the price function is called.
+---@field trace? boolean Whether this is the client's actual request. A dry run then reports each rule's result for it.
 
----@class CommandSpec what `command { ... }` takes
----@field name string hyphens become underscores in Lua
----@field aliases? string[]
----@field kind? "transaction"|"node" a bundle has transaction commands only
----@field group? string under which `help` lists it, "other" when not given
----@field access? "public"|"client"|"operator"|"admin" who may call it, "client" when not given
----@field read? "local"|"linearizable" it only looks
----@field summary? string one line for `help`
----@field example? string
+--- The options of `tx:near` for a seat.
+---@class NearOptions
+---@field most? integer The maximum number of blocks to return, up to 16.
+---@field singles? "never"|"ends" `"never"` excludes blocks that leave a single free seat. `"ends"` allows a single
+--- seat only next to an aisle or at the end of a row.
+---@field section? boolean Whether to search only the seat's section.
+---@field far? boolean Whether to search the whole chart, however long that takes.
+---@field any? boolean Whether to accept seats of any category.
+---@field leaves? SeatLike[] Seats to treat as free.
+
+--- The record of one policy deployment.
+---@class PolicyRecord
+---@field version integer The policy version.
+---@field time integer The time of the deployment.
+---@field author string The user who deployed it.
+---@field sha256 string The SHA-256 hash of the policy's files.
+---@field name string|nil The policy's name. It is nil if an older version of Usher wrote the record without it.
+---@field restored integer|nil The version that a rollback restored, or -1 for a deployment. It is nil when `name` is.
+
+--- The settings that apply to an event, with defaults filled in. `tx:settings` returns them.
+---@class Settings
+---@field hold_ttl integer How long a new hold lasts.
+---@field hold_max integer How long a hold may last with extensions, counted from when the seats were first held.
+---@field wait_ttl integer How long a hold offered by the waiting list lasts. It never exceeds `hold_max`.
+---@field late_confirm boolean|nil Whether an expired hold can still be confirmed.
+---@field rules Rule[] The rules, in the order in which they run.
+---@field price nil|fun(tx: Tx, ask: Ask, seat: Place): integer The price function.
+---@field hooks Hooks The hooks.
+---@field best? { score?: Score, orphans?: boolean } The default options of the `best` command.
+---@field settings? any The policy's custom settings.
+
+--- The argument of `policy`. A ruleset accepts the same fields except `name`, `commands` and `rulesets`.
+---@class PolicySpec
+---@field name? string The policy's name.
+---@field hold_ttl? string|integer How long a new hold lasts, as a duration or in seconds. The default is `"10m"`.
+---@field hold_max? string|integer How long a hold may last with extensions. The default is `"30m"`.
+---@field wait_ttl? string|integer How long a hold offered by the waiting list lasts. The default is `"15m"`. A value
+--- above `hold_max` is reduced to `hold_max`.
+---@field late_confirm? boolean Whether an expired hold can still be confirmed while its seats are free. It must be set
+--- for all of the order's events.
+---@field rules? (Rule|function)[] The rules, in the order in which they run. A plain function is a rule's `check`.
+---@field price? fun(tx: Tx, ask: Ask, seat: Place): integer Returns the price of one place. By default, places cost 0.
+---@field charges? Charge[]|fun(tx: Tx, ask: Ask, event: Event): Charge[] Up to 8 fees, discounts and taxes for each
+--- order, or a function that returns them.
+---@field types? string[] The ticket types that the `prices` command lists. The default is those of `rules.price_zones`.
+---@field hooks? Hooks Functions that run when orders change.
+---@field best? { score?: Score, orphans?: boolean } How the `best` command and the waiting list choose seats. The
+--- fields are those of `BestOptions`.
+---@field rulesets? table<string, PolicySpec> Named variants that an event selects with `--rules`. A ruleset inherits
+--- every field that it omits.
+---@field commands? table[] Additional commands, made with `command`. One with a built-in command's name replaces it.
+---@field settings? any Custom settings for the policy's own commands to read.
+
+--- A function that runs after an order has changed, in the same transaction. `order` is the order after the change,
+--- and `gone` lists the places that it lost. If the function fails, the command is rejected.
+---@alias OrderHook fun(tx: Tx, order: Order, gone: Place[], other: Order|string|nil)
+
+--- The hooks of a policy or a ruleset. A ruleset cannot have `tick` or `forget`.
+---@class Hooks
+---@field take? OrderHook Runs when an order is created.
+---@field confirm? OrderHook Runs when a hold becomes a booking.
+---@field reseat? OrderHook Runs when an order moves to other places.
+---@field release? OrderHook Runs when a hold is released. Seats released from a hold form a separate order, and the
+--- hook receives that order.
+---@field cancel? OrderHook Runs when all or part of an order is cancelled.
+---@field expire? OrderHook Runs when a hold expires. If it fails, it is undone and logged, and the hold still expires.
+---@field split? OrderHook Runs when an order is split. `other` is the new order.
+---@field give? OrderHook Runs when an order is transferred. `other` is the previous customer's ID.
+---@field tick? fun(tx: Tx) Runs once a minute and when the leader changes. If it fails, it is undone and logged.
+---@field forget? fun(tx: Tx, customer: string, replacement: string): boolean|nil Anonymizes a customer in the policy's
+--- own data, and returns true if there was any.
+
+--- A fee, discount or tax that appears as a line of each order. It has either `price` or `percent`.
+---@class Charge
+---@field text string The name on the bill, up to 60 bytes. It must be unique among the charges.
+---@field price? integer A fixed amount. A negative amount is a discount.
+---@field percent? number A percentage of the tickets and the preceding charges. A negative percentage is a discount.
+---@field per? "ticket"|"order" Whether `price` is charged per ticket or per order. The default is `"order"`.
+---@field included? boolean Whether the amount is already part of the price, such as VAT, and adds nothing to it.
+---@field refundable? boolean False if the venue keeps the amount when the booking is cancelled.
+
+--- The argument of `rule`. It needs `seat`, `check` or both.
+---@class RuleSpec
+---@field name? string The name that rejections and dry runs report.
+---@field code? string The error code of a rejection. The default is `"DENIED"`.
+---@field message? string The message of a rejection. The word `SEAT` is replaced by the seat's label.
+---@field hint? string Advice that is added to a rejection.
+---@field exempt? string[] Roles that the rule does not apply to.
+---@field on? string[] The verbs that the rule evaluates: `take`, `reseat`, `confirm`, `extend`, `wait`, `split` and
+--- `give`. The default is `take` and `reseat`.
+---@field seat? fun(tx: Tx, ask: Ask, seat: Seat, place: Place|nil): boolean Returns whether one numbered seat is
+--- allowed. `tx:best` and the waiting list also use it to skip seats. It is never called for areas.
+---@field check? fun(tx: Tx, ask: Ask): true|nil, Denial? Evaluates the whole request. It returns true to allow it. To
+--- reject it, it calls `deny` or returns nil and a rejection.
+
+--- An argument or option of a command, such as `{ "seats", "seat", many = true }`.
+---@class ArgumentSpec
+---@field [1] string The name.
+---@field [2] string|string[] The type: `string`, `int`, `bool`, `json`, `duration`, `time`, `money`, `event`, `seat`,
+--- `order`, `chart`, `customer`, `category`, `node`, `file` or `one_of`. A list of strings means one of those strings.
+---@field many? boolean Whether it has several values. The last argument then takes all remaining values, and an option
+--- may be repeated.
+---@field or_text? boolean Whether a `json` argument also accepts text that does not start like JSON.
+---@field pairs? boolean Whether seats come in pairs, FROM TO FROM TO. One pair's TO may then be another pair's FROM.
+---@field optional? boolean Whether the argument may be omitted.
+---@field default? string|number|boolean The value to use if the argument is omitted.
+---@field choices? string[] The allowed values of a `one_of` argument.
+---@field meta? string The placeholder in the usage line, such as `SEAT`.
+---@field help? string The description that help and prompts show.
+---@field complete? fun(ctx: Tx|table, prefix: string): string[] Returns the candidates for tab completion. It receives
+--- `tx` in a policy, and the command context in a node script.
+
+--- The argument of `command`.
+---@class CommandSpec
+---@field name string The command's name. Scripts call it with underscores in place of hyphens.
+---@field aliases? string[] Other names for the command.
+---@field kind? "transaction"|"node" Whether the command runs in a transaction or in a node script. A policy can define
+--- only transaction commands.
+---@field group? string The heading under which `help` lists the command. The default is `"other"`.
+---@field access? "public"|"client"|"operator"|"admin" The access level that it requires. The default is `"client"`.
+---@field read? "local"|"linearizable" Marks the command as read-only and selects its consistency.
+---@field summary? string A one-line description for `help`.
+---@field example? string An example command line for `help`.
 ---@field description? string The full description, for `help` and OpenAPI. An empty line separates paragraphs.
----@field response? string The type of the response, for OpenAPI, such as "Order" or "Seat[]". Defaults to that of the built-in command that this one replaces.
+---@field response? string The type of the response, for OpenAPI, such as `"Order"` or `"Seat[]"`. The default is the
+--- type of the built-in command that this one replaces.
 ---@field errors? table<string, string> For each error code, when the command returns it.
 ---@field since? string The version of Usher that introduced a built-in command. Omit it in your own commands.
 ---@field console_only? boolean Whether the command needs a terminal. OpenAPI omits such commands.
----@field args? ArgumentSpec[]
----@field options? ArgumentSpec[]|table<string, table> `--name`; a list keeps its order
----@field run fun(tx: Tx, req: Request): any the answer, or an error
----@field again? fun(tx: Tx, req: Request): any the answer of a repeated request id that made no order
+---@field args? ArgumentSpec[] The positional arguments.
+---@field options? ArgumentSpec[]|table<string, table> The `--name` options, as an ordered list or a table by name.
+---@field run fun(tx: Tx, req: Request): any Runs the command and returns its response. To reject the request, it calls
+--- `deny` or returns `nil, message, code`.
+---@field again? fun(tx: Tx, req: Request): any Builds the response to a repeated request ID whose first request
+--- created no order.
 
----@class Request the arguments and options by name, resolved: an `event` is an Event, a `seat` a Place
+--- A command's arguments and options, by name. The values are already resolved: for example, an `event` argument is
+--- an `Event`, and a `seat` argument is a `Place`.
+---@class Request
 
----@class Json integers stay integers, null is nil, empty lists stay lists, keys come sorted
----@field encode fun(value: any): string
----@field decode fun(text: string): any, string?, string? the value, or nil, message and "BADARG"
----@field list fun(t: table): table marks a table as a list, also when it is empty
+--- The global `json`, which policies and scripts both have. Integers stay integers, null is nil, empty lists stay
+--- lists, and keys are encoded in sorted order.
+---@class Json
+---@field encode fun(value: any): string Encodes a value as JSON.
+---@field decode fun(text: string): any, string?, string? Decodes JSON text. If the text is invalid, it returns nil, a
+--- message and `"BADARG"`.
+---@field list fun(t: table): table Marks a table as a list, so that it is encoded as `[]` when it is empty.
 
 ---@type Json
 json = {}
 
---- Makes the policy that policy.lua returns.
----@param spec PolicySpec
----@return table
+--- Creates a policy. The file `policy.lua` must return the result.
+---@param spec PolicySpec The policy's settings.
+---@return table policy The validated policy.
 function policy(spec) end
 
---- Makes a rule; a bare function is a `check`.
----@param spec RuleSpec|fun(tx: Tx, ask: Ask): true|nil, Denial?
----@return Rule
+--- Creates a rule for a policy's `rules`.
+---@param spec RuleSpec|function The rule's definition. A plain function is used as its `check`.
+---@return Rule rule The validated rule.
 function rule(spec) end
 
---- Refuses what is asked for; never returns.
----@param denial Denial|string
+--- Rejects the current request and undoes its effects. This function never returns.
+---@param denial Denial|string The rejection, or only its message.
 function deny(denial) end
 
---- Makes a command for `commands`.
----@param spec CommandSpec
----@return table
+--- Creates a command for a policy's `commands`.
+---@param spec CommandSpec The command's definition.
+---@return table command The command.
 function command(spec) end

@@ -1,4 +1,4 @@
---- What the shipped rules share: checked parameters, places of an ask, moments in time.
+--- Helpers for the built-in rules: parameter validation, counting places, and parsing times.
 local time_zone = require "engine.time_zone"
 local policy = require "engine.policy"
 
@@ -8,7 +8,8 @@ local M = {}
 
 local function misuse(level, text, ...) error(text:format(...), level + 1) end
 
--- Why this is no list of texts, as the end of an error behind its name.
+-- Returns nil if `list` is a list of non-empty strings. Otherwise returns the part of an error message that follows the
+-- parameter's name.
 local function texts_fault(list)
     local fault = policy.list_fault(list)
     if fault then return fault end
@@ -18,8 +19,8 @@ local function texts_fault(list)
     end
 end
 
---- Each kind of parameter: its name in an error, and a function that reads a value. That gives nil for a
---- wrong one, and the fault within it where there is one to tell.
+--- For each kind of parameter: its description for error messages, and a function that parses a value. For an invalid
+--- value, the function returns nil and optionally a more specific description of the problem.
 local KINDS = {
     count = { "a whole number, 1 or more",
         function(v) return math.type(v) == "integer" and v >= 1 and v or nil end },
@@ -49,7 +50,7 @@ local KINDS = {
 }
 KINDS.roles = { "a list of roles", KINDS.texts[2] }
 
--- The value as one of that kind, or an error at `level`, as of `error`.
+-- Returns `value` parsed as a parameter of the given kind. Raises an error at stack level `level` if it is invalid.
 local function checked(level, rule, name, kind, value)
     local out, fault = KINDS[kind][2](value)
     if out ~= nil then return out end
@@ -64,13 +65,12 @@ local function sorted(keys)
     return table.concat(out, ", ")
 end
 
---- Reads a rule's parameters. `kinds` names the kind of each; each also takes `exempt`,
---- a list of roles (such as "box-office") that it does not concern.
----@param rule string its name, for errors
+--- Validates and parses a rule's table of parameters. The parameter `exempt`, a list of roles, is always accepted.
+---@param rule string The rule's name, for error messages.
 ---@param spec table|nil
----@param kinds table<string, string>
----@param level? integer where the mistake is, as of `error`; 3 when not given: the line that made the rule
----@return table values checked: durations in ms, moments as functions
+---@param kinds table<string, string> For each parameter, its key in KINDS.
+---@param level? integer The stack level for errors. The default is 3, which is the line that creates the rule.
+---@return table values The parsed values. Durations are in milliseconds, and times are functions of the event.
 function M.read(rule, spec, kinds, level)
     level = level or 3
     local out = {}
@@ -88,30 +88,30 @@ function M.read(rule, spec, kinds, level)
     return out
 end
 
---- One value that a rule cannot do without.
+--- Validates and parses one required parameter.
 function M.need(rule, name, kind, value)
-    local read = checked(3, rule, name, kind, value) -- no tail call: the levels are counted
+    local read = checked(3, rule, name, kind, value) -- A tail call would change the error's stack level.
     return read
 end
 
 M.misuse = misuse
 
---- The verbs of rules about the make-up of a party. They judge the `confirm` as well, because a hold may
---- have given seats back since it was taken, and giving back is never judged.
+--- The verbs for rules about the composition of a party. They include `confirm`, because a hold may have released seats
+--- since it was created, and rules never evaluate a release.
 M.PARTY = { "take", "reseat", "confirm" }
 
---- The verbs of limits for a customer: whoever is given an order has it from then on.
+--- The verbs for per-customer limits. They include `give`, because a transferred order counts for its new customer.
 M.GETS = { "take", "reseat", "give" }
 
---- Has the customer that order already, so that its places are among what the customer has?
+--- Returns whether the request's order already belongs to the customer, and so is included in the customer's counts.
 ---@param ask Ask
 ---@return boolean
 function M.has_order(ask) return ask.order ~= nil and ask.verb ~= "take" and ask.verb ~= "give" end
 
---- The hint for a party that breaks such a rule. A hold cannot take more seats, so at a `confirm` it has to
---- be released first.
+--- Returns the hint for a party that breaks a composition rule. At `confirm`, the hint first tells the customer to
+--- release the hold.
 ---@param ask Ask
----@param text string for a take or a move
+---@param text string The hint for a new order or a move.
 ---@return string
 function M.party_hint(ask, text)
     return ask.verb == "confirm" and "release the hold, then " .. text or text
@@ -119,7 +119,7 @@ end
 
 -- ---- Places -----------------------------------------------------------------------
 
---- Places of the asked event, areas counted by heads.
+--- Counts the places that belong to `event`. Each standing place counts as one.
 ---@param places Place[]
 ---@param event Event
 ---@return integer
@@ -132,24 +132,24 @@ function M.heads(places, event)
     return n
 end
 
---- Does a move leave the order no more places of the event than it had? A customer may have more than a
---- limit, from an exempt role or an earlier policy, and still wish to sit elsewhere.
+--- Returns whether the request is a move that does not increase the order's places at the event. Such a move is allowed
+--- even if the customer is over a limit, which can happen through an exempt role or an earlier policy.
 ---@param ask Ask
----@param count? fun(places: Place[], event: Event): integer how the limit counts, else by heads
+---@param count? fun(places: Place[], event: Event): integer Counts places for the limit. The default is M.heads.
 ---@return boolean
 function M.adds_nothing(ask, count)
     count = count or M.heads
     return ask.verb == "reseat" and count(ask.gains, ask.event) <= count(ask.leaves, ask.event)
 end
 
---- Does a move leave the order as many places of the event as it had?
+--- Returns whether the request is a move that keeps the order's number of places at the event unchanged.
 ---@param ask Ask
 ---@return boolean
 function M.keeps_size(ask)
     return ask.verb == "reseat" and M.heads(ask.gains, ask.event) == M.heads(ask.leaves, ask.event)
 end
 
---- The numbered seats among the places.
+--- Returns the numbered seats among the places.
 ---@param places Place[]
 ---@return Seat[]
 function M.seats(places)
@@ -160,14 +160,14 @@ function M.seats(places)
     return out
 end
 
---- The seats' labels, as a list for an answer.
+--- Returns the seats' labels as a JSON list.
 function M.labels(seats)
     local out = json and json.list {} or {}
     for i, seat in ipairs(seats) do out[i] = type(seat) == "string" and seat or seat.label end
     return out
 end
 
---- A list of names as a set.
+--- Converts a list of names to a set.
 function M.set(list)
     local out = {}
     for _, name in ipairs(list or {}) do out[name] = true end
@@ -176,8 +176,8 @@ end
 
 -- ---- Time ---------------------------------------------------------------------------
 
---- A time in ms: an integer (ms since 1970), or text such as "2026-05-01 10:00" in UTC, with an offset or with the
---- name of a zone behind it.
+--- Parses a time. It is either milliseconds since 1970, or text such as "2026-05-01 10:00", which is in UTC unless it
+--- ends with an offset or a zone name.
 ---@param value integer|string
 ---@return integer|nil ms
 function M.time(value)
@@ -223,11 +223,11 @@ local function days_from_start(event, days)
     return time_zone.add_days(zone or "UTC", start, days)
 end
 
---- Reads a moment: a time, or a signed duration from the event's start. Days ("-30d") are calendar days in the
---- event's zone, and all other units ("-48h") are elapsed time.
+--- Parses an absolute time, or a signed duration relative to the event's start, into a function that returns the time
+--- for an event. Days ("-30d") are calendar days in the event's zone, and all other units ("-48h") are elapsed time.
 ---@param value integer|string
 ---@return nil|fun(event: Event): integer
----@return string? zone_error if the time names a zone that cannot be loaded
+---@return string? zone_error The error message if the time names a zone that cannot be loaded.
 function M.moment(value)
     local at = M.time(value)
     if at then return function() return at end end

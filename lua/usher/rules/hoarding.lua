@@ -1,4 +1,4 @@
---- Against hoarding: a customer whose hold has lapsed may not take the same seat again at once.
+--- The `rehold` rule, which stops a customer from keeping a seat indefinitely by holding it again and again.
 local common = require "usher.rules.common"
 local rule = require("engine.policy").rule
 
@@ -6,7 +6,7 @@ local M = {}
 
 local PAGE = 1000
 
--- The customer's orders of the event that have changed since then, however many.
+-- Calls `visit` for each of the customer's orders for the event that has changed since the given time.
 local function each_order(tx, ask, since, visit)
     local after
     repeat
@@ -17,11 +17,11 @@ local function each_order(tx, ask, since, visit)
     until #page < PAGE
 end
 
--- The seats that would be held: the new ones of a take, all of an order that is extended.
+-- Returns the places that the request would hold: the new ones for a take, or all of them for an extension.
 local function asked(ask) return ask.verb == "extend" and ask.seats or ask.gains end
 
---- The customer's lapsed holds of the seats it asks for, by label, latest end first: {from=, to=}
---- in ms.
+--- Returns the customer's expired and released holds of the requested seats. The result maps each label to a list of {
+--- from = ms, to = ms }, with the most recently ended hold first.
 local function lapses(tx, ask, since)
     local out = {}
     for _, place in ipairs(asked(ask)) do
@@ -39,8 +39,8 @@ local function lapses(tx, ask, since)
     return out
 end
 
---- When this customer first got hold of the seat: back along its holds, as long as none of the
---- pauses between them was as long as the cooldown. nil: it has left the seat alone for that long.
+--- Returns when the customer's current streak of holds on a seat began. A streak is broken by a gap of at least
+--- `cooldown`. Returns nil if the last hold ended at least that long ago.
 local function since(list, now, cooldown)
     local first
     for _, hold in ipairs(list) do
@@ -50,16 +50,15 @@ local function since(list, now, cooldown)
     return first
 end
 
---- A customer whose hold of a seat has expired or was released waits for `cooldown` before it
---- takes that seat again. With `lifetime` it may come back at once, but only to hold the seat
---- until that long after it first got it, extended or not; then the cooldown has to pass. Bookings
---- are free.
+--- Stops a customer from holding the same seat repeatedly. After a hold expires or is released, the customer must wait
+--- for `cooldown` before holding that seat again. Booking the seat is always allowed.
 ---
---- It goes by orders that have ended: holds that ran out or were released, and seats that were released out
---- of a hold. A hold that was moved away from a seat, or cancelled, leaves no such record: clients who may use
---- `move` and `cancel` can evade this rule.
----@param spec { cooldown: integer|string, lifetime?: integer|string, exempt?: string[] }
----@return Rule
+--- The rule looks at holds that expired or were released, completely or in part. A hold that was moved or cancelled
+--- leaves no such record, so clients that may use `move` or `cancel` can evade the rule.
+---@param spec { cooldown: integer|string, lifetime?: integer|string, exempt?: string[] } Both values are durations.
+--- With `lifetime`, the customer may hold the seat again at once, but only until that long after the first hold began,
+--- including extensions. After that, the cooldown applies.
+---@return Rule rule A rule that rejects with `LIMIT`.
 function M.rehold(spec)
     local given = common.read("rehold", spec, { cooldown = "duration", lifetime = "duration" })
     local cooldown, lifetime = given.cooldown, given.lifetime
@@ -68,7 +67,7 @@ function M.rehold(spec)
         name = "rehold", code = "LIMIT", exempt = given.exempt, on = { "take", "extend" },
         check = function(tx, ask)
             if ask.after == "booked" then return true end
-            local got = ask.order and ask.order.first_held_at or tx.now -- an extend: already there
+            local got = ask.order and ask.order.first_held_at or tx.now -- An extended hold began before now.
             local lapsed = lapses(tx, ask, math.max(got - cooldown - (lifetime or 0), 0))
             for _, place in ipairs(asked(ask)) do
                 local first = place.seat and since(lapsed[place.label], got, cooldown)

@@ -1,4 +1,4 @@
---- How many: limits for customers, parties and events.
+--- Rules that limit the number of places per customer, per order and per event.
 local common = require "usher.rules.common"
 local rule = require("engine.policy").rule
 local heads = common.heads
@@ -8,12 +8,11 @@ local M = {}
 local function is(n) return n == 1 and "1 is" or n .. " are" end
 local function was(n) return n == 1 and "1 was" or n .. " were" end
 
---- At most `n` places for each customer at an event, over holds and bookings. Places of an area count by
---- heads; orders that have ended do not count. A move that adds no place is granted even to a customer who
---- has more.
----@param n integer places
----@param spec? { exempt?: string[], category?: string } category: only places of that one
----@return Rule
+--- Limits the number of places that one customer can have at an event, over all holds and bookings. A move that adds no
+--- places is allowed even if the customer is already over the limit.
+---@param n integer The maximum number of places.
+---@param spec? { exempt?: string[], category?: string } With `category`, only places of that category count.
+---@return Rule rule A rule that rejects with `LIMIT`.
 function M.max_per_customer(n, spec)
     n = common.need("max_per_customer", "the limit", "count", n)
     local given = common.read("max_per_customer", spec, { category = "text" })
@@ -48,12 +47,12 @@ function M.max_per_customer(n, spec)
     }
 end
 
---- How many places one order may take at an event: at least `min`, at most `max`, a multiple of
---- `step`. A hold is judged again when it is confirmed: it may have given places back. So is a move
---- that changes how many the order has at an event. With at = "confirm" a hold may have any size, and
---- the size counts once it is booked.
----@param spec { min?: integer, max?: integer, step?: integer, at?: "confirm", exempt?: string[] }
----@return Rule
+--- Limits the number of places that one order can have at an event. A hold is evaluated again when it is confirmed,
+--- because it may have released places. A move is evaluated if it changes the number of places at the event.
+---@param spec { min?: integer, max?: integer, step?: integer, at?: "confirm", exempt?: string[] } The number must be
+--- between `min` and `max`, and a multiple of `step`. With `at = "confirm"`, a hold may have any size, and the limits
+--- apply only when it is booked.
+---@return Rule rule A rule that rejects with `DENIED`.
 function M.party(spec)
     local given = common.read("party", spec,
         { min = "count", max = "count", step = "count", at = "text" })
@@ -82,10 +81,10 @@ function M.party(spec)
     }
 end
 
---- At most so many places of an event are taken (held and booked, by everybody): a number of
---- places, or a percentage of all seats and capacities of its chart, rounded down.
----@param spec { seats?: integer, percent?: number, exempt?: string[] }
----@return Rule
+--- Limits the total number of held and booked places at an event.
+---@param spec { seats?: integer, percent?: number, exempt?: string[] } Give either `seats`, a number of places, or
+--- `percent`, a percentage of all seats and standing places, which is rounded down.
+---@return Rule rule A rule that rejects with `LIMIT`.
 function M.occupancy(spec)
     local given = common.read("occupancy", spec, { seats = "count", percent = "percent" })
     if (given.seats == nil) == (given.percent == nil) then
@@ -116,7 +115,7 @@ function M.occupancy(spec)
     }
 end
 
--- Whether a place has one of these ticket types. Most parties have none, and are done with this.
+-- Returns whether any place has one of the ticket types. Most requests have none, so this is the quota's fast path.
 local function has_any(places, types)
     for i = 1, #places do
         if types[places[i].type] then return true end
@@ -124,7 +123,7 @@ local function has_any(places, types)
     return false
 end
 
--- Places of an event with that ticket type.
+-- Counts the places at an event that have the given ticket type.
 local function tickets(places, event, kind)
     local n = 0
     for _, place in ipairs(places) do
@@ -133,11 +132,11 @@ local function tickets(places, event, kind)
     return n
 end
 
---- At most so many places of an event are taken with a ticket type: `quota { student = 20 }`. They are counted over
---- holds and bookings of everybody. Types that are not named have no limit.
----@param types table<string, integer> ticket type -> places
----@param spec? { exempt?: string[] }
----@return Rule
+--- Limits the number of tickets of each type at an event, over all customers' holds and bookings. Types that are not
+--- listed are unlimited.
+---@param types table<string, integer> The maximum for each ticket type, such as `{ student = 20 }`.
+---@param spec? { exempt?: string[] } The exempt roles.
+---@return Rule rule A rule that rejects with `LIMIT`.
 function M.quota(types, spec)
     if type(types) ~= "table" or next(types) == nil then
         common.misuse(2, "quota: a table of ticket types and numbers is expected, such as { student = 20 }")
@@ -155,7 +154,7 @@ function M.quota(types, spec)
             for _, kind in ipairs(names) do
                 local more = tickets(ask.seats, ask.event, kind)
                 if more > 0 and ask.order and ask.verb ~= "take" then
-                    -- a swap is judged when it is done: what it brought is counted already
+                    -- A swap is evaluated after it has been applied, so the counts already include its tickets.
                     more = ask.exchange and tickets(ask.gains, ask.event, kind) - tickets(ask.leaves, ask.event, kind)
                         or more - tickets(ask.order.seats, ask.event, kind)
                 end
@@ -177,11 +176,11 @@ function M.quota(types, spec)
     }
 end
 
---- At most `n` places held at a time by one customer at an event; bookings do not count. A move that
---- adds no place is granted even to a customer who holds more.
----@param n integer places
----@param spec? { exempt?: string[] }
----@return Rule
+--- Limits the number of places that one customer can hold at an event at the same time. Bookings do not count. A move
+--- that adds no places is allowed even if the customer is already over the limit.
+---@param n integer The maximum number of held places.
+---@param spec? { exempt?: string[] } The exempt roles.
+---@return Rule rule A rule that rejects with `LIMIT`.
 function M.hold_cap(n, spec)
     n = common.need("hold_cap", "the cap", "count", n)
     local given = common.read("hold_cap", spec, {})
@@ -203,7 +202,7 @@ function M.hold_cap(n, spec)
 end
 
 local function refuse_exempt(roles)
-    if type(roles) == "table" then -- a number is that of an area of this name
+    if type(roles) == "table" then -- A number would be the percentage for an area named "exempt".
         common.misuse(3, "overbook takes no exempt: whom it did not concern would have no limit at all")
     end
 end
@@ -219,15 +218,15 @@ local function check_percentages(areas)
     end
 end
 
--- The event's areas by their category.
+-- Returns a map from each category to an area of that category.
 local function by_category(event)
     local out = {}
     for _, area in ipairs(event:areas()) do out[area.category] = area end
     return out
 end
 
--- How many places of each area the request adds, a numbered seat as one of the area that `of`
--- has for its category: { { area=, count= } }.
+-- Returns the net number of places that the request adds to each area, as a list of { area =, count = }. A numbered
+-- seat counts toward the area that `of` gives for its category.
 local function added(ask, of)
     local list, known = {}, {}
     local function add(places, sign)
@@ -246,7 +245,7 @@ local function added(ask, of)
     return list
 end
 
--- How many numbered seats of a category somebody has.
+-- Counts the held and booked numbered seats of a category.
 local function seats_taken(event, category)
     local n = 0
     for _, row in ipairs(event:rows()) do
@@ -258,16 +257,14 @@ local function seats_taken(event, category)
     return n
 end
 
---- Areas may be sold beyond their capacity: `overbook { FLOOR = 110 }` up to 110 percent,
---- rounded down, of the area called FLOOR; `overbook { default = 105 }` for all others. Areas
---- that are not named end at their capacity. Numbered seats are never sold twice. It takes no
---- `exempt`: an exempted role could sell without any limit.
----
---- With seats = true a numbered seat that is taken counts as a place of the area of its category. That is for
---- cabins whose passengers are given seats later: their places in the area must not be sold again.
----@param areas table<string, number> area name -> percent, 100 or more
----@param spec? { seats?: boolean }
----@return Rule
+--- Allows standing areas to be sold beyond their capacity. For example, `overbook { FLOOR = 110 }` sells up to 110
+--- percent of the area FLOOR, rounded down. Numbered seats are never sold twice. This rule does not accept `exempt`,
+--- because an exempt role could sell without any limit.
+---@param areas table<string, number> The percentage for each area, from 100 to 1000. The key `default` applies to all
+--- other areas. Without it, they are limited to their capacity.
+---@param spec? { seats?: boolean } With `seats = true`, an occupied numbered seat counts as a place in the area of its
+--- category. Use this for airline cabins, so that a place is not sold again when its passenger is assigned a seat.
+---@return Rule rule A rule that rejects with `LIMIT`.
 function M.overbook(areas, spec)
     refuse_exempt(type(areas) == "table" and areas.exempt)
     check_percentages(areas)

@@ -1,10 +1,10 @@
---- Who sits beside whom: no single seats left over, parties together, parties apart.
+--- Rules about adjacent seats: seating a party together, avoiding single free seats, and keeping parties apart.
 local common = require "usher.rules.common"
 local rule = require("engine.policy").rule
 
 local M = {}
 
---- Groups of neighbours among `seats`: never across an aisle, each in physical order.
+--- Groups seats into blocks of adjacent seats. A block never crosses an aisle, and its seats are in physical order.
 ---@param seats Seat[]
 ---@return Seat[][]
 local function blocks_of(seats)
@@ -24,11 +24,10 @@ local function blocks_of(seats)
     return blocks
 end
 
---- A party's numbered seats are next to each other: in one block of neighbours (no aisle
---- between), or in at most `split` of them. An order is judged as a whole, and a hold again when
---- it is confirmed.
----@param spec? { split?: integer, exempt?: string[] }
----@return Rule
+--- Requires an order's numbered seats to be next to each other, with no aisle between them. The rule evaluates the
+--- whole order, and evaluates a hold again when it is confirmed.
+---@param spec? { split?: integer, exempt?: string[] } `split` is the maximum number of blocks. The default is 1.
+---@return Rule rule A rule that rejects with `DENIED`.
 function M.adjacent(spec)
     local given = common.read("adjacent", spec, { split = "count" })
     local split = given.split or 1
@@ -55,15 +54,13 @@ end
 
 local FEASIBLE = { event = true, block = true }
 
---- No request leaves a free seat alone: a free seat without a free neighbour on either side,
---- where aisles and row ends are no neighbours. Seats that were alone before do not count. A
---- move is judged by what it takes and by what it gives up. What is given back is not judged: a customer
---- who takes three seats and releases the one in the middle leaves it alone.
----   aisles    true: a single seat at an aisle or at a row's end may be left
----   feasible  "event" | "block": one may be left when no other block of neighbours of that size
----             and category avoids it, in the whole event or in the section; nil: never
----@param spec? { aisles?: boolean, feasible?: "event"|"block", exempt?: string[] }
----@return Rule
+--- Rejects a request that would leave a single free seat with no free neighbor. Aisles and row ends do not count as
+--- neighbors, and seats that were already isolated are ignored. For a move, both the new and the vacated seats are
+--- checked. Releases are not evaluated, so a customer can still hold three seats and release the middle one.
+---@param spec? { aisles?: boolean, feasible?: "event"|"block", exempt?: string[] } `aisles = true` allows a single
+--- seat next to an aisle or at the end of a row. `feasible` allows a single seat if no other block of the same size and
+--- category avoids one, either in the whole event (`"event"`) or in the same section (`"block"`).
+---@return Rule rule A rule that rejects with `DENIED`.
 function M.no_orphans(spec)
     local given = common.read("no_orphans", spec, { aisles = "boolean", feasible = "text" })
     local aisles, feasible = given.aisles or false, given.feasible
@@ -93,14 +90,13 @@ function M.no_orphans(spec)
     }
 end
 
---- Parties keep a distance of `d`: every seat is at least that far from the seats of other
---- customers (exactly `d` is enough). The unit is that of the chart's x and y; where a chart
---- has none, a seat along the row and a row across. With same_row only the row counts, in
---- seats, aisles included: with d = 2 one seat between two parties stays free. One's own seats,
---- in whatever order, and blocked ones are ignored.
----@param d number
----@param spec? { same_row?: boolean, exempt?: string[] }
----@return Rule
+--- Requires a minimum distance between the seats of different customers. The customer's own seats, in any order, and
+--- blocked seats are ignored.
+---@param d number The minimum distance, in the units of the chart's coordinates. If the chart has no coordinates, one
+--- seat or one row is one unit.
+---@param spec? { same_row?: boolean, exempt?: string[] } With `same_row`, only seats in the same row count, and the
+--- distance is measured in seats, even across aisles. A distance of 2 then leaves one free seat between parties.
+---@return Rule rule A rule that rejects with `DENIED`.
 function M.distance(d, spec)
     d = common.need("distance", "the distance", "number", d)
     local given = common.read("distance", spec, { same_row = "boolean" })

@@ -1,4 +1,4 @@
---- Which seats for whom: accessible places, channels, whole tables, sections one after another.
+--- Rules that restrict particular seats: accessible seats, sales channels, whole tables and the order of sections.
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local rule = policy.rule
@@ -7,19 +7,19 @@ local M = {}
 
 -- ---- Accessible places ------------------------------------------------------------
 
+--- The parameters of `rules.accessible`.
 ---@class AccessibleSpec
----@field companions? integer 0 to 3 for each ticket, 1 when not given
----@field type? string the ticket type, "wheelchair" when not given
----@field release? { companion?: integer|string, accessible?: integer|string }
----@field exempt? string[]
+---@field companions? integer The number of companion seats per wheelchair ticket, from 0 to 3. The default is 1.
+---@field type? string The ticket type for accessible seats. The default is `"wheelchair"`.
+---@field release? { companion?: integer|string, accessible?: integer|string } The times from which companion seats and
+--- accessible seats are sold to everyone, such as `"-2h"`.
+---@field exempt? string[] Roles that the rule does not apply to.
 
---- Accessible seats are for tickets of a type (`A1=wheelchair`), and each such ticket brings up
---- to `companions` people (0 to 3, 1 when not given) into companion seats of the same order.
---- `release` opens them to everybody in stages: `companion` seats first, `accessible` ones
---- later, at a time or at "-2h" before the event's attribute `start`. A hold is judged again when it
---- is confirmed: it may have given the ticket back that its company came with.
----@param spec? AccessibleSpec
----@return Rule
+--- Reserves accessible seats for one ticket type, as in `A1=wheelchair`. Companion seats can be bought only in the same
+--- order as such a ticket. A hold is evaluated again when it is confirmed, because it may have released the wheelchair
+--- ticket.
+---@param spec? AccessibleSpec The rule's parameters.
+---@return Rule rule A rule that rejects with `DENIED`.
 function M.accessible(spec)
     local copy, companions = {}, 1
     for key, value in pairs(spec or {}) do copy[key] = value end
@@ -63,7 +63,7 @@ end
 
 -- ---- Channels -----------------------------------------------------------------------
 
--- Does a word of a channel's `seats` name this seat? "A1", or "A1..A8" in physical order.
+-- Returns whether an entry of a channel's `seats` covers the seat. The entry is a label, or a range such as "A1..A8".
 local function named(seat, word)
     local from, to = word:match("^(.-)%.%.(.+)$")
     if not from then return seat.label == word end
@@ -85,7 +85,7 @@ local function channel_of(number, spec)
     return out
 end
 
--- Refuses what is no list of channels, with `exempt` perhaps.
+-- Raises an error unless `list` is a non-empty list. Its only other key may be `exempt`.
 local function check_channels(list)
     local copy = {}
     for key, value in pairs(type(list) == "table" and list or {}) do
@@ -125,25 +125,24 @@ local function has_area(channel, area)
     return false
 end
 
+--- A sales channel for `rules.channels`. It needs `keys` or `roles`, and `seats`, `sections` or `categories`.
 ---@class Channel
----@field keys? string[]
----@field roles? string[]
----@field seats? string[] labels, ranges such as "A1..A8", names of areas
----@field sections? string[]
----@field categories? string[]
----@field release? integer|string
+---@field keys? string[] Codes that give access to the channel. A client passes one with `--code`.
+---@field roles? string[] Roles that give access to the channel.
+---@field seats? string[] Seat labels, ranges within a row such as `"A1..A8"`, and area names.
+---@field sections? string[] Sections whose seats belong to the channel.
+---@field categories? string[] Categories whose seats and areas belong to the channel.
+---@field release? integer|string The time from which the channel's places are sold to everyone.
 
---- Seats and areas kept for sales channels. Each channel names its seats (labels, ranges "A1..A8" of a
---- row, areas, sections, categories) and who may take them: whoever gives one of its `keys` with --code, or
---- has one of its `roles`. From `release` on they are for everybody. A seat of several channels
---- is open to any of them; a seat of none is open to all.
----@param list Channel[]
----@return Rule
+--- Reserves seats and areas for sales channels, such as a fan club or the press. A seat in several channels is
+--- available through any of them. A seat in no channel is available to everyone.
+---@param list Channel[] The channels. The table may also have the key `exempt`.
+---@return Rule rule A rule that rejects with `DENIED`.
 function M.channels(list)
     check_channels(list)
     local channels, exempt = {}, common.read("channels", { exempt = list.exempt }, {}).exempt
     for i, spec in ipairs(list) do channels[i] = channel_of(i, spec) end
-    -- May it be taken? `has` says whether a channel has it.
+    -- Returns whether the request may take the seat or area. `has(channel, place)` tests whether a channel contains it.
     local function open(tx, ask, place, has)
         local kept = false
         for _, channel in ipairs(channels) do
@@ -173,11 +172,10 @@ end
 
 -- ---- Tables ---------------------------------------------------------------------------
 
---- Tables are sold whole: an order that has a seat at a table has all its seats, but for the
---- tables named in `shared`, which are sold seat by seat. Seats at no table are free to all. A hold
---- is judged again when it is confirmed: it may have given a part of a table back.
----@param spec? { shared?: string[], exempt?: string[] }
----@return Rule
+--- Requires an order with a seat at a table to include all seats at that table. Seats that are not at a table are
+--- unaffected. A hold is evaluated again when it is confirmed, because it may have released part of a table.
+---@param spec? { shared?: string[], exempt?: string[] } `shared` lists the tables that are sold seat by seat.
+---@return Rule rule A rule that rejects with `DENIED`.
 function M.whole_tables(spec)
     local given = common.read("whole_tables", spec, { shared = "texts" })
     local shared = common.set(given.shared)
@@ -208,21 +206,21 @@ end
 
 -- ---- Sections -------------------------------------------------------------------------
 
---- Sections are sold one after another: seats of the next one may be taken only when `at`
---- percent of the seats of each one before are taken (held or booked; blocked ones do not
---- count), or when no block of the party's size is left there. The order is that of `sections`, else
---- that of the chart; sections that are not listed are open.
+--- Opens sections for sale one after another. A section opens when each earlier section is either full enough or has no
+--- block left for the party.
 ---
---- Giving back is not judged: a customer may hold seats for a large party, for which the sections before
---- have no room, release some of them and keep the others.
----@param spec { at: number, sections?: string[], exempt?: string[] }
----@return Rule
+--- Releases are not evaluated. A customer can therefore hold seats for a party that is too large for the earlier
+--- sections, and then release some of them.
+---@param spec { at: number, sections?: string[], exempt?: string[] } `at` is the percentage of a section's seats that
+--- must be held or booked, ignoring blocked seats. `sections` gives the order, and defaults to chart order. Sections
+--- that are not listed are always open.
+---@return Rule rule A rule that rejects with `DENIED`.
 function M.section_order(spec)
     local given = common.read("section_order", spec, { at = "percent", sections = "texts" })
     if not given.at or given.at > 100 then
         common.misuse(2, "section_order: at is a percentage up to 100")
     end
-    -- The sections that are open, by name; those not listed are missing.
+    -- Returns a map from each listed section's name to whether it is open for this request.
     local function open_sections(tx, ask)
         local by_name, names = {}, given.sections or {}
         for _, section in ipairs(ask.event:sections()) do
@@ -242,7 +240,7 @@ function M.section_order(spec)
         end
         return open
     end
-    local key = {} -- under it an ask keeps which sections are open: they are counted once for each ask
+    local key = {} -- A unique key for caching the open sections in the ask, so that they are computed once per request.
     return rule {
         name = "section_order", exempt = given.exempt,
         message = "SEAT is in a section that is not open yet", hint = "take seats of the one before",

@@ -1,11 +1,11 @@
---- What a place costs.
+--- The price function `price_zones`, which looks prices up by category and ticket type.
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local deny = policy.deny
 
 local M = {}
 
--- The types of all categories, sorted.
+-- Returns the sorted ticket types of all categories.
 local function types_in(zones)
     local set, out = {}, {}
     for _, price in pairs(zones) do
@@ -23,10 +23,12 @@ local function check_price(name, amount)
     end
 end
 
---- A price function: minor units by category; a table gives prices by ticket type, its first
---- element the one without a type. `default` is for every category that is not listed.
----@param zones table<string, integer|table>
----@return fun(tx: Tx, ask: Ask, seat: Place): integer
+--- Creates a price function from a price list, such as `{ stalls = 6500, circle = { 4500, student = 2000 } }`. The
+--- function rejects an unlisted category with `DENIED`. If a category has prices by ticket type, it rejects other types
+--- with `BADARG`.
+---@param zones table<string, integer|table> The price of each category. A table gives prices by ticket type, and its
+--- first element is the price without a type. The key `default` applies to all other categories.
+---@return fun(tx: Tx, ask: Ask, seat: Place): integer price The function to use as the policy's `price`.
 function M.price_zones(zones)
     if type(zones) ~= "table" then common.misuse(2, "price_zones: a table is expected") end
     for category, price in pairs(zones) do

@@ -1,11 +1,12 @@
---- When seats are sold.
+--- The `window` rule, which limits when seats are on sale.
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local rule = policy.rule
 
 local M = {}
 
--- codes = { "FAN", "CLUB" } are good from `from` on; { FAN = time } each from its own time on.
+-- Parses the parameter `codes` into a map from each code to true, or to a function that returns when it becomes valid.
+-- The parameter is a list such as { "FAN", "CLUB" }, or a table such as { FAN = time }.
 local function codes_of(codes)
     if codes == nil then return nil end
     local out, any, list = {}, false, {}
@@ -30,19 +31,18 @@ local function codes_of(codes)
     return out
 end
 
+--- The parameters of `rules.window`. At least one of `from`, `to` and `codes` is required.
 ---@class WindowSpec
----@field from? integer|string
----@field to? integer|string
----@field codes? string[]|table<string, integer|string>
----@field exempt? string[]
+---@field from? integer|string The time when the sale starts.
+---@field to? integer|string The time when the sale ends. With `codes`, it is the time when the general sale starts.
+---@field codes? string[]|table<string, integer|string> The presale codes. A table such as `{ GOLD = time, FAN = time
+--- }` gives each code its own start time.
+---@field exempt? string[] Roles that the rule does not apply to.
 
---- Limits when seats are sold. A time is in UTC unless it has an offset or a zone name. "-30d" is
---- 30 calendar days before the event's attribute `start`, in the event's zone.
----   without codes: nothing is sold before `from`, nor from `to` on
----   with codes (a presale): nothing before `from`; until `to` only with one of the codes;
----   from `to` on for everybody. codes = { GOLD = time, FAN = time } are good each from its time
----@param spec WindowSpec
----@return Rule
+--- Limits when seats are sold. Without `codes`, seats are on sale from `from` until `to`. With `codes`, that period is
+--- a presale that requires one of the codes, and everyone can buy after it.
+---@param spec WindowSpec The rule's parameters.
+---@return Rule rule A rule that rejects with `DENIED`.
 function M.window(spec)
     local codes, copy = codes_of(spec and spec.codes), {}
     for key, value in pairs(spec or {}) do

@@ -1,11 +1,11 @@
---- What random customers do (usher.test.customers): each function makes one command as a list of
---- words, or nil when it cannot be done now. They pick from what anybody sees, the seats, and from the
---- orders that they have made.
+--- The actions of the random customers in usher.test.customers. Each action returns a command as a list of arguments,
+--- or nil if it is not possible at the moment. Actions use only what real customers know: the seat map and their
+--- orders.
 local M = {}
 
 -- ---- Places -----------------------------------------------------------------------------
 
--- A free seat of the event when one is found in a few tries: mostly people ask for what they see free.
+-- Picks a random seat. It tries a few times to find a free one, because real customers mostly request free seats.
 local function start_of(crowd, event)
     local random, seats = crowd.random, event.seats
     local seat
@@ -30,7 +30,7 @@ local function neighbours(seat, count)
     return out
 end
 
--- A seat or area as a word; the event stands before it where there are several.
+-- Returns the command argument for a seat or area. It has the prefix "EVENT:" if there are several events.
 local function named(crowd, event, label) return #crowd.events > 1 and event .. ":" .. label or label end
 
 local function with_type(crowd, word)
@@ -38,7 +38,7 @@ local function with_type(crowd, word)
     return word
 end
 
--- Mostly seats side by side, sometimes a few anywhere, sometimes places of an area.
+-- Appends places to a command: usually adjacent seats, and sometimes scattered seats or standing places.
 local function add_places(crowd, line, event)
     local random = crowd.random
     local count = random:int(1, crowd.party)
@@ -67,7 +67,7 @@ local function add_code(crowd, line)
     return line
 end
 
--- One of the events other than this, or nil.
+-- Picks an event other than the given one. Returns nil if there is only one event.
 local function other_event(crowd, event)
     if #crowd.events < 2 then return nil end
     local other
@@ -75,7 +75,7 @@ local function other_event(crowd, event)
     return other
 end
 
--- A taken seat of an order that the customers know, or nil.
+-- Picks an occupied seat whose order was made by a random customer. Returns nil if a few tries find none.
 local function known_seat(crowd, event)
     for _ = 1, #event.seats > 0 and 8 or 0 do
         local seat = crowd.random:pick(event.seats)
@@ -83,19 +83,19 @@ local function known_seat(crowd, event)
     end
 end
 
--- Is the place of an order one of an area?
+-- Returns whether a place of an order is in a standing area.
 local function in_area(crowd, place)
     return crowd.house:event(place.event).by_label[place.seat].capacity ~= nil
 end
 
--- A place of an order as a word; `count` of it when it is one of an area.
+-- Returns the command argument for a place of an order. `count` applies only to standing places.
 local function word_of(crowd, place, count, kind)
     local word = named(crowd, place.event, place.seat)
     if in_area(crowd, place) then word = ("%s*%d"):format(word, count) end
     return kind and word .. "=" .. kind or word
 end
 
--- An order that was made before and its places; nothing when it is over or there is none.
+-- Picks an earlier order and returns its reference and its places. Returns nil if there is none or it has no places.
 local function some_order(crowd)
     local ref = crowd:order()
     local order = ref and crowd.house:order(ref:sub(2))
@@ -103,7 +103,7 @@ local function some_order(crowd)
     return ref, order.seats
 end
 
--- A place of some order: its order, itself, and how many of it are meant.
+-- Picks a place of an earlier order. Returns the order's reference, the place, and a random count up to its size.
 local function some_place(crowd)
     local ref, places = some_order(crowd)
     if not ref then return nil end
@@ -124,7 +124,7 @@ local function take(verb)
     end
 end
 
--- Sometimes only of a category, which a policy may treat by itself.
+-- Sometimes appends --category, because a policy may treat categories differently.
 local function add_category(crowd, line, event)
     if #event.seats == 0 or not crowd.random:chance(20) then return end
     local category = crowd.random:pick(event.seats).category
@@ -162,7 +162,7 @@ local function on_order(verb)
     end
 end
 
--- Some of an order's places, rarely all of them.
+-- Returns an action that runs the command `verb` on a random, non-empty subset of an order's places.
 local function on_part(verb)
     return function(crowd)
         local ref, places = some_order(crowd)
@@ -193,7 +193,7 @@ local function move(crowd)
         named(crowd, event.id, to.label) })
 end
 
--- Into an area, out of it, from one to another, or to another event.
+-- Moves a place to any event's seat or area, so that moves between areas, seats and events are all covered.
 local function move_far(crowd)
     local ref, place, count = some_place(crowd)
     if not ref then return nil end
@@ -224,7 +224,7 @@ end
 
 local function pass(crowd) return { "pass", crowd.random:int(1, 25) * 30 .. "s" } end
 
---- What is done, and how often.
+--- The built-in actions, each with its relative frequency.
 ---@type { [1]: integer, [2]: fun(crowd: Customers): string[]|nil }[]
 M.list = {
     { 45, take "hold" },

@@ -1,5 +1,5 @@
---- Finds the C half of the helpers ("usher.house", src/policy/trial/house.h): inside the program
---- it is there; plain busted loads usher_house.so, built beside the program.
+--- Loads the C part of the test helpers, the module "usher.house" (src/policy/trial/house.h). The usher binary preloads
+--- it. Under plain busted it comes from usher_house.so, which is built next to the binary.
 local function loadable()
     local candidates = {}
     local function add(path) candidates[#candidates + 1] = path end

@@ -1,17 +1,17 @@
---- Random customers: one step at a time, as a list of words. Orders are named by the number of
---- the step that made them ("$17"), so that a step can be left out and the rest still plays.
+--- Generates the commands of random customers, one step at a time. A command refers to an order by the number of the
+--- step that created it ("$17"), so that shrinking can remove a step and still replay the others.
 local actions = require "usher.test.actions"
 local words = require "usher.test.words"
 
 local M = {}
 
 ---@class Customers
----@field house House
----@field random table
----@field events table[] as House:event has them
----@field orders { ref: string, id: string }[] live ones, as far as is known
----@field ref_of table<string, string> by the order's id
----@field count integer how many people there have been
+---@field house House The test fixture.
+---@field random table The seeded random number generator.
+---@field events table[] The events, as House:event returns them.
+---@field orders { ref: string, id: string }[] The orders that are not known to have ended.
+---@field ref_of table<string, string> The reference, such as "$17", for each order ID.
+---@field count integer The number of distinct customers so far.
 local Customers = {}
 Customers.__index = Customers
 
@@ -24,7 +24,8 @@ local function weight_of(list)
 end
 local WEIGHT = weight_of(actions.list)
 
----@param options table of the property
+--- Creates the random customers for one test fixture.
+---@param options table The options of test.property.
 function M.new(house, random, options)
     local self = setmetatable({ house = house, random = random, orders = {}, ref_of = {}, count = 0,
         party = options.party or 6, types = options.types, codes = options.codes, roles = options.roles,
@@ -34,7 +35,7 @@ function M.new(house, random, options)
     return self
 end
 
---- Somebody: one who came before, or one more.
+--- Returns the ID of a returning customer or of a new one.
 ---@return string
 function Customers:customer()
     if self.count > 0 and self.random:chance(25) then return "c" .. self.random:int(1, self.count) end
@@ -42,11 +43,11 @@ function Customers:customer()
     return "c" .. self.count
 end
 
---- An order that was made before, as "$17", or nil: for further actions.
+--- Returns a reference such as "$17" to a random earlier order, or nil if there is none.
 ---@return string|nil
 function Customers:order() return #self.orders > 0 and self.random:pick(self.orders).ref or nil end
 
--- Who asks: customers come as clients, sometimes to a counter that has a role.
+-- Picks the user for a command. It is usually a plain client, and sometimes a client with one of the given roles.
 local function user_of(self)
     if self.user then return self.user end
     if not self.roles or not self.random:chance(15) then return CLIENT end
@@ -61,7 +62,7 @@ local function action_of(self)
     end
 end
 
---- The next step: its words, and who asks.
+--- Generates the next step: a command, and the user who sends it.
 ---@return string[] line
 ---@return table user
 function Customers:step()
@@ -79,7 +80,7 @@ function Customers:step()
     return line, user_of(self)
 end
 
--- Has the order ended, as far as a look at it tells? One of which a part was given back has not.
+-- Returns whether the order has ended. An order that has lost only some of its places is still live.
 local function ended(self, id)
     local order = self.house:order(id)
     return not order or (order.status ~= "held" and order.status ~= "booked")
@@ -94,8 +95,8 @@ local function drop(self, ref)
     end
 end
 
---- Tells what became of step `number`.
----@param order string|nil id of the order that it made or changed
+--- Records the outcome of step `number`, so that later steps can refer to its order.
+---@param order string|nil The ID of the order that the step created or changed.
 function Customers:done(number, line, ok, order)
     local verb = line[1]
     if ok and order and not self.ref_of[order] then

@@ -1,5 +1,5 @@
---- A house to test a policy in: charts, events and orders from short text, commands, refusals,
---- time. Everything is decided by the real VM over the real store (src/policy/trial/house.h).
+--- The test fixture for policies, called a house. It builds charts, events and orders from short text, runs commands
+--- and advances the clock. It uses the real policy VM and the real store (src/policy/trial/house.h).
 local core = require "usher.test.core"
 local plan = require "usher.test.plan"
 local words = require "usher.test.words"
@@ -7,16 +7,20 @@ local words = require "usher.test.words"
 local json = core.json
 local M = { json = json }
 
+--- A test fixture with its own charts, events, orders and clock. `test.house` creates one. Its methods accept command
+--- lines as you would type them in the console. In a command line, `$NAME` is the ID of the order that `house:play`
+--- named NAME, or else of the last order of the customer NAME.
 ---@class House
----@field now integer ms since 1970; `pass` moves it
----@field policy_version integer
+---@field now integer The fixture's current time. `house:pass` and `house:at` advance it.
+---@field policy_version integer The version of the active policy. The default policy is version 0.
 local House = {}
 House.__index = House
 
--- ---- Virtual machines: one for each bundle, kept, as a node keeps its own ----------------
+-- ---- Virtual machines ----------------------------------------------------------------------
 
 local machines = {}
 
+--- Returns the VM for a policy bundle, or nil and a message if it does not load. VMs are reused, as on a real node.
 ---@return userdata|nil vm
 ---@return string|nil message
 local function machine(bundle, version)
@@ -36,7 +40,8 @@ local function exists(path)
     return file ~= nil
 end
 
---- The bundle that `policy` names: Lua text, or a path (beside the spec, else from here).
+--- Returns the bundle for the option `policy`, which is Lua source or a path. A relative path is looked up next to the
+--- spec file first, and then in the working directory.
 local function bundle_of(policy)
     local _, spec = words.caller()
     local folder = spec and spec:match("^(.*)/[^/]*$") or "."
@@ -109,7 +114,8 @@ local function add_events(self, options, taken, blocked)
         end
     end
     table.sort(list, function(a, b) return a.id < b.id end)
-    local free = machine(nil, 0) -- what is there already was not judged by this policy
+    -- Initial orders use the default policy, so that the rules under test cannot reject them.
+    local free = machine(nil, 0)
     for _, one in ipairs(list) do
         if add_event(self, one.id, one.event, options) == "house" then
             for _, run in ipairs(taken) do must(self, free, "book", one.id, "taken", table.unpack(run)) end
@@ -125,7 +131,7 @@ end
 local USER = { name = true, access = true, roles = true }
 local ACCESS = { public = true, client = true, operator = true, admin = true }
 
--- What is wrong with a user as specs write one, or nil: a slip would be somebody else in silence.
+-- Returns an error message if `user` is not a valid user, so that a typo does not silently select other permissions.
 local function wrong_user(user)
     if type(user) ~= "table" then return "a user is { access =, roles = { ... }, name = }" end
     for key in pairs(user) do
@@ -141,7 +147,7 @@ local function wrong_user(user)
     if type(roles) ~= "table" or next(roles) ~= nil and #roles == 0 then return "a user's roles are a list of names" end
 end
 
--- The user that an option names, or nil; fails at the spec's line when it is none.
+-- Returns the option `user`, or nil if it is absent. Fails the test at the spec's line if it is invalid.
 local function user_of(options)
     local user = options and options.user
     local wrong = user ~= nil and wrong_user(user)
@@ -152,13 +158,15 @@ end
 local OPTIONS = { policy = true, kv = true, rows = true, areas = true, charts = true, events = true,
     orders = true, now = true, seed = true, user = true, feature_level = true }
 
---- Fills a fresh store as the options say. The property runner starts its houses so.
+--- Resets the house to a new store that is filled from its options. The property runner calls this before each run.
 function M.fill(self)
     local options = self.options
     self.store = core.store(options.feature_level)
     self.vm:seed(options.seed or 1)
     self.now = self.start
-    self.named, self.newest, self.lost = {}, {}, {} -- orders by name and by customer; why a name has none
+    -- `named` maps names from House:play to order IDs, and `newest` maps customers to their last order ID. `lost` maps
+    -- a name to the reason why its command created no order.
+    self.named, self.newest, self.lost = {}, {}, {}
     self.layouts, self.order_of_events = {}, {}
     if self.bundle then
         self.store:record(self.bundle, self.policy_version, self.now, "test", ("0"):rep(64))
@@ -178,20 +186,27 @@ local function time_of(value)
     return time.ms
 end
 
---- Makes a house.
----
----   policy   a path (beside the spec file first) of a file or folder, or Lua text; default: the
----            policy.lua beside the spec, else the default policy
----   rows     text pictures, see usher.test.plan; they make the chart of event "1"
----   areas    { FLOOR = 100 }           places without numbers
----   charts   { ID = rows or a plan }   further charts (docs/guides/seating-plans.md)
----   events   { "1", "2" } or { ["1"] = { chart=, rules=, attributes=, currency=, closed= } }
----   orders   command lines that come before the policy: nothing judges them
----   kv       { key = value }           the policy's own data
----   now      "2026-01-01 00:00" (UTC) or ms; seed  of ids and tx:random; user  see House:as
----   feature_level  1: a node of the cluster runs version 0.1.0, which cannot read all that this one may write
----@param options table
----@return House
+--- The argument of `test.house`. At least one of `rows`, `areas` and `charts` is required.
+---@class HouseOptions
+---@field policy? string Lua source, or the path of a file or folder, which is looked up next to the spec first. The
+--- default is the `policy.lua` next to the spec, or else the default policy.
+---@field rows? string[] The rows of the default chart, such as `"A stalls: ....|.."`: the row's name, its category,
+--- and one character per seat. `.` is a free seat, `w` accessible, `c` companion, `r` restricted view, `x` booked and
+--- `#` blocked. A vertical bar is an aisle.
+---@field areas? table The standing areas of the default chart with their capacities, such as `{ FLOOR = 100 }`.
+---@field charts? table Further charts by ID. Each is a list of rows or a [seating plan](../guides/seating-plans.md).
+---@field events? table A list of event IDs, or a table that maps each ID to its `chart`, `rules`, `attributes`,
+--- `currency` and `closed`. The default is one event with the ID `"1"`.
+---@field orders? string[] Command lines that create initial orders. The policy does not evaluate them.
+---@field kv? table The initial contents of the policy's key-value store.
+---@field now? string|integer The initial time. The default is `"2026-01-01 00:00"` in UTC.
+---@field seed? integer The seed for order IDs and `tx:random`. The default is 1.
+---@field user? table The user who sends commands, with `name`, `access` and `roles`. The default is an admin.
+---@field feature_level? integer The cluster's feature level. Use 1 to test a cluster that still has a 0.1.0 node.
+
+--- Creates a test fixture.
+---@param options HouseOptions The policy, the seating chart and the initial state.
+---@return House house The fixture.
 function M.new(options)
     local self = setmetatable({}, House)
     local ok, message = pcall(function()
@@ -219,14 +234,15 @@ end
 
 -- ---- Commands -------------------------------------------------------------------------------
 
---- `$name` becomes the order that `name = ...` in House:play or the customer `name` got last.
+--- Replaces `$name` with an order ID: the order that House:play named so, or else the last order of that customer.
 local function expand(self, word)
     local name = word:match("^%$(.+)$")
     if not name then return word end
     return self.named[name] or self.newest[name] or word
 end
 
---- Runs one command; what the store's binding returns: true, json, ids, or false, code, ...
+--- Runs one command and returns the C binding's results unchanged: true, the JSON response and order IDs, or false, the
+--- error code, message, hint and fields.
 function House:raw(line, user, vm)
     local list = type(line) == "table" and line or words.split(line)
     for i, word in ipairs(list) do list[i] = expand(self, word) end
@@ -236,10 +252,10 @@ function House:raw(line, user, vm)
         local verb = list[1]
         if verb == "hold" or verb == "book" or verb == "best" then self.newest[list[3]] = b end
     end
-    return ok, a, b, c, d, unknown -- unknown: no command has this name, which is a mistake in the test
+    return ok, a, b, c, d, unknown -- `unknown` is true if there is no such command, which is a bug in the test.
 end
 
---- The order that a command made, by the ids of those it answered with: a split made its second.
+--- Returns the ID of the order that a command created, given the two IDs in its result. For `split` it is the second.
 ---@param verb string
 ---@param one string|nil
 ---@param two string|nil
@@ -255,11 +271,11 @@ local function refusal_of(code, message, hint, fields)
     return out
 end
 
---- Runs one command.
----@param line string|string[]
----@param options? { user: table } who asks, as House:as takes it, but an admin unless `access` says else
----@return table|nil answer
----@return table|nil refusal { code, message, hint, rule, seat, ... }
+--- Runs a command without asserting anything about its outcome.
+---@param line string|string[] The command line, or its arguments as a list.
+---@param options? { user: table } The user who sends it, as for `house:as`, except that `access` defaults to admin.
+---@return table|nil response The decoded response, or nil if the command was rejected.
+---@return table|nil rejection The rejection, with `code`, `message`, `hint`, `rule`, `seat` and other fields.
 function House:run(line, options)
     local list = type(line) == "table" and line or words.split(line)
     local ok, a, b, c, d = self:raw(list, user_of(options))
@@ -272,7 +288,7 @@ function House:run(line, options)
     return nil, refusal
 end
 
---- A command without effect: its answer or refusal, either with `rules`.
+--- Runs a command with --dry-run. Returns the response, or nil and the rejection. Both have the field `rules`.
 local function dry(self, line, options)
     local list = type(line) == "table" and { table.unpack(line) } or words.split(line)
     list[#list + 1] = "--dry-run"
@@ -281,14 +297,17 @@ local function dry(self, line, options)
     return nil, refusal_of(a, b, c, d)
 end
 
---- What each rule says to a command, which has no effect: { {rule, event, ok, code, message,
---- exempt: the role of the user that the rule does not concern} }.
+--- Runs a command as a dry run and reports the result of each rule.
+---@param line string The command line.
+---@param options? { user: table } The user who sends it.
+---@return table[] results For each rule: `rule`, `event`, `ok`, `code`, `message`, and `exempt`, which is the role
+--- that exempted the user.
 function House:says(line, options)
     local answer, refusal = dry(self, line, options)
     return (answer or refusal).rules or {}
 end
 
---- The labels among a command's words, for the picture.
+--- Returns the set of seat labels that a command mentions, and their event, so that the seat map can mark them.
 local function asked_of(self, line)
     local asked, list = {}, type(line) == "table" and line or words.split(line)
     local event = self:event(list[2]) or self:event()
@@ -323,7 +342,7 @@ local function refusal_text(refusal)
     return out .. (refusal.seat and "; seat " .. tostring(refusal.seat) or "")
 end
 
---- What a failed expectation shows: command, verdict, what each rule says, the house.
+--- Returns the message for a failed assertion: the command, its outcome, each rule's result and the seat map.
 local function story(self, line, verdict, said)
     local asked, event = asked_of(self, line)
     local text = type(line) == "table" and table.concat(line, " ") or line
@@ -363,7 +382,7 @@ function show(value) return type(value) == "string" and ("%q"):format(value) or 
 
 local TEXTS = { message = true, hint = true }
 
---- The first member of `want` that `got` does not have; nil when all agree.
+--- Describes the first field of `want` that `got` does not match. Returns nil if all of them match.
 local function difference(want, got)
     for _, key in ipairs(sorted(want)) do
         local value, is = want[key], got[key]
@@ -390,11 +409,11 @@ local function options_of(want)
     return want or {}
 end
 
---- The command must be granted, with an answer that has the members of `want` (`seats` as
---- "A1 A2" or a list); `want.user` says who asks.
----@param line string
----@param want? table
----@return table answer
+--- Runs a command and asserts that it succeeds.
+---@param line string The command line.
+---@param want? table Fields that the response must have. `seats` may be text such as `"A1 A2"` or a list. The field
+--- `user` selects the user who sends the command.
+---@return table response The decoded response.
 function House:grants(line, want)
     want = options_of(want)
     local answer, refusal = self:run(line, want)
@@ -406,12 +425,12 @@ function House:grants(line, want)
     return answer
 end
 
---- The command must be refused; `want` may name code, rule, seat, alternative and parts of
---- message and hint. A mistake in the policy (INTERNAL) is no refusal unless asked for. It is
---- asked as a dry run: should it be granted, the house stays as it is.
----@param line string
----@param want? table|string a rule's name
----@return table refusal
+--- Asserts that a command is rejected. It runs as a dry run, so the state never changes. An `INTERNAL` error, which is
+--- a bug in the policy, fails the test unless `want` has that code.
+---@param line string The command line.
+---@param want? table|string The name of the rejecting rule, or a table with the expected `code`, `rule`, `seat`,
+--- `alternative`, and substrings of `message` and `hint`. The field `user` selects the user who sends the command.
+---@return table rejection The rejection.
 function House:refuses(line, want)
     want = options_of(want)
     local answer, refusal = dry(self, line, want)
@@ -434,9 +453,9 @@ end
 
 -- ---- Time -----------------------------------------------------------------------------------
 
---- Lets time go by: holds whose time comes expire at the end of it.
----@param duration string|integer "16m", or seconds
----@return integer expired
+--- Advances the clock, and then expires the holds that are due.
+---@param duration string|integer A duration such as `"16m"`, or seconds.
+---@return integer expired The number of holds that expired.
 function House:pass(duration)
     local ms = core.duration(tostring(duration))
     if not ms then words.fail(("%s is no duration such as 16m"):format(tostring(duration))) end
@@ -444,8 +463,10 @@ function House:pass(duration)
     return self.store:expire(self.vm, self.now)
 end
 
---- Lets time go by until then.
----@param time string|integer
+--- Advances the clock to a given time, and then expires the holds that are due.
+---@param time string|integer Text such as `"2026-05-01 10:00"`, or milliseconds since 1970. It must not be in the
+--- past.
+---@return integer expired The number of holds that expired.
 function House:at(time)
     local ok, ms = pcall(time_of, time)
     if not ok then words.fail(ms) end
@@ -454,10 +475,15 @@ function House:at(time)
     return self.store:expire(self.vm, self.now)
 end
 
---- Plays lines as the property runner prints them: commands, `name = command` (of a split: the new
---- order), `pass 5m`, and `as client box-office`, who asks from there on. Refusals are fine.
----@param script string
----@return House
+--- Runs a script in the format that `test.property` prints. A rejected command does not fail the test. Each line is one
+--- of these:
+---
+--- - A command.
+--- - `NAME = COMMAND`, which names the resulting order. For `split`, that is the new order.
+--- - `pass 5m`, which advances the clock.
+--- - `as client box-office`, which sets the access level and roles for the following lines.
+---@param script string The lines to run.
+---@return House house The fixture itself.
 function House:play(script)
     local user
     for line in script:gmatch("[^\n]+") do
@@ -481,7 +507,7 @@ function House:play(script)
     return self
 end
 
--- ---- Looking ----------------------------------------------------------------------------------
+-- ---- Inspecting the state ---------------------------------------------------------------------
 
 local Seat = {}
 function Seat.__index(seat, key)
@@ -495,7 +521,7 @@ function Seat.__index(seat, key)
 end
 Seat.__tostring = function(seat) return seat.label end
 
---- The neighbour at `step`, nil at the row's end and, unless `across`, at an aisle.
+--- Returns the seat `step` positions away. Returns nil at the end of the row, and at an aisle unless `across` is true.
 function Seat.next(seat, step, across)
     local other = seat.row[seat.position + step]
     if other and not across and (step > 0 and seat or other).aisle_after then return nil end
@@ -506,9 +532,11 @@ local Area = {}
 Area.__index = Area
 function Area.use(area) return area.house.store:area(area.event.number, area.number) end
 
---- An event as the tests see it: { id, number, rows, seats, areas, by_label }; seats have
---- label, row, position, category, accessible, ..., and live `status`, `order`, `customer`.
----@param id? string default: the first event
+--- Returns an event's layout. Its seats have `label`, `row`, `position`, `category`, `accessible` and the other
+--- properties from the chart. Their `status`, `order` and `customer` always reflect the current state.
+---@param id? string The event's ID. The default is the first event.
+---@return table|nil event A table with `id`, `rows`, `seats`, `areas` and `by_label`, or nil if there is no such
+--- event.
 function House:event(id)
     id = id or self.order_of_events[1]
     if self.layouts[id] then return self.layouts[id] end
@@ -536,18 +564,35 @@ local function event_of(self, id)
     return event
 end
 
+--- Lists an event's rows.
+---@param event? string The event's ID. The default is the first event.
+---@return table[] rows Each row is a list of seats, as in `house:event`.
 function House:rows(event) return event_of(self, event).rows end
+
+--- Lists an event's numbered seats.
+---@param event? string The event's ID. The default is the first event.
+---@return table[] seats The seats in chart order, as in `house:event`.
 function House:seats(event) return event_of(self, event).seats end
+--- Looks up a seat, and fails the test if it does not exist.
+---@param label string The seat's label.
+---@param event? string The event's ID. The default is the first event.
+---@return table seat The seat, as in `house:event`.
 function House:seat(label, event)
     local seat = event_of(self, event).by_label[label]
     if not seat then words.fail(("there is no seat '%s'"):format(label)) end
     return seat
 end
 
---- "free", "held", "booked" or "blocked".
+--- Returns a seat's status.
+---@param label string The seat's label.
+---@param event? string The event's ID. The default is the first event.
+---@return "free"|"held"|"booked"|"blocked" status The current status.
 function House:status(label, event) return self:seat(label, event).status end
 
---- How many seats have a status.
+--- Counts the numbered seats that have a status.
+---@param status "free"|"held"|"booked"|"blocked" The status to count.
+---@param event? string The event's ID. The default is the first event.
+---@return integer count The number of seats.
 function House:count(status, event)
     local n = 0
     for _, seat in ipairs(self:seats(event)) do
@@ -556,7 +601,9 @@ function House:count(status, event)
     return n
 end
 
---- The live orders on an event's seats: { {order=, customer=, seats={seat, ...}}, ... }.
+--- Lists the live orders that have numbered seats at an event.
+---@param event? string The event's ID. The default is the first event.
+---@return { order: string, customer: string, seats: table[] }[] parties One entry per order.
 function House:parties(event)
     local list, by_order = {}, {}
     for _, seat in ipairs(self:seats(event)) do
@@ -574,8 +621,10 @@ function House:parties(event)
     return list
 end
 
---- An order by its id, its name in House:play, or its customer (then the newest one).
----@return table|nil order
+--- Looks up an order.
+---@param who string An order ID, a name from `house:play`, or a customer ID, which selects that customer's newest
+--- order.
+---@return table|nil order The response of the `order` command, or nil if there is no such order.
 function House:order(who)
     local id = self.named[who]
     if not id then
@@ -585,7 +634,9 @@ function House:order(who)
     return (self:run { "order", id })
 end
 
---- Orders: { customer=, event=, status= }.
+--- Lists orders.
+---@param filter? { customer?: string, event?: string, status?: string } Conditions that the orders must meet.
+---@return table[] orders The response of the `orders` command.
 function House:orders(filter)
     local line = { "orders" }
     for _, key in ipairs { "customer", "event", "status" } do
@@ -597,7 +648,8 @@ function House:orders(filter)
     return assert(self:run(line))
 end
 
---- What the last command emitted (tx:emit): { {name=, data=}, ... }.
+--- Returns the notifications that the last command sent with `tx:emit`.
+---@return { name: string, data: any }[] emits The notifications, in the order in which they were sent.
 function House:emitted()
     local out = {}
     for i, one in ipairs(self.store:emits()) do
@@ -606,18 +658,22 @@ function House:emitted()
     return out
 end
 
---- The policy's own data.
+--- Reads a value from the policy's key-value store.
+---@param key string The key.
+---@return any value The value, or nil if the key does not exist.
 function House:get(key)
     local answer = self:run { "get", key }
     return answer and answer.value
 end
 
---- The house as text.
+--- Draws an event's seat map as text.
+---@param event? string The event's ID. The default is the first event.
+---@return string map One line per row and area, followed by a legend.
 function House:picture(event) return plan.picture(event_of(self, event)) end
 
---- The same house, asked by somebody else: house:as{ access = "client", roles = {"box"} }.
----@param user { name?: string, access?: string, roles?: string[] }
----@return House
+--- Returns a view of the fixture that sends commands as another user: `house:as { roles = { "box-office" } }`.
+---@param user { name?: string, access?: string, roles?: string[] } The user. `access` defaults to `"client"`.
+---@return House house A view that shares its state with the original.
 function House:as(user)
     local wrong = wrong_user(user)
     if wrong then words.fail(wrong) end
@@ -626,8 +682,9 @@ function House:as(user)
         __newindex = function(_, key, value) self[key] = value end })
 end
 
---- Deploys another policy in this house: the orders stay.
----@param policy string
+--- Deploys another policy. Existing orders are kept.
+---@param policy string Lua source, or the path of a file or folder.
+---@return integer version The new policy version.
 function House:deploy(policy)
     local version = self.policy_version + 1
     local bundle = bundle_of(policy)

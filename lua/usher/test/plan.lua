@@ -1,15 +1,15 @@
---- Text pictures of rows, into charts as `add-chart` takes them, and back into pictures.
+--- Converts the text notation for rows in tests into charts for `add-chart`, and draws seat maps as text.
 ---
 ---     "A stalls: ....|......"     row A of category stalls: 4 seats, an aisle, 6 seats
----     . free   w accessible   c companion   r restricted   | aisle   x taken   # blocked
+---     . free   w accessible   c companion   r restricted   | aisle   x booked   # blocked
 local M = {}
 
 local FLAGS = { w = "accessible", c = "companion", r = "restricted" }
 
---- Reads one row.
+--- Parses one row. Raises an error if the notation is invalid.
 ---@param text string
----@return table row as a chart has it
----@return string[] marks one of ". w c r x #" for each seat
+---@return table row The row in the format of `add-chart`.
+---@return string[] marks The character that was given for each seat.
 function M.row(text)
     local head, picture = text:match("^%s*(.-)%s*:%s*(.-)%s*$")
     if not head or head == "" then
@@ -35,12 +35,12 @@ function M.row(text)
     return row, marks
 end
 
---- Rows as one chart, and what stands on its seats.
+--- Builds a chart from rows and areas, and lists the seats that are marked as booked or blocked.
 ---@param rows string[]
 ---@param areas table|nil { FLOOR = 100 } or { { name=, category=, capacity= }, ... }
 ---@param json table
----@return string chart JSON for add-chart
----@return string[][] taken runs of neighbouring taken seats
+---@return string chart The JSON text for `add-chart`.
+---@return string[][] taken The labels of each run of adjacent booked seats.
 ---@return string[] blocked
 function M.chart(rows, areas, json)
     local taken, blocked, list = {}, {}, json.list {}
@@ -87,9 +87,9 @@ end
 
 local SIGN = { free = ".", held = "h", booked = "X", blocked = "#" }
 
---- The house as text: `. free  h held  X booked  # blocked`; `asked` seats get a mark below.
----@param event table as house.lua has it
----@param asked table<string, true>|nil labels
+--- Draws an event's seat map as text, with a legend. Seats in `asked` have a caret below them.
+---@param event table The event, as House:event returns it.
+---@param asked table<string, true>|nil The labels of the seats to mark.
 ---@return string
 function M.picture(event, asked)
     local width, lines = 1, {}

@@ -1,23 +1,22 @@
---- Random customers play against a policy while a stated property is watched; what breaks it
---- is shrunk to few steps and printed as a script that shows it again.
+--- Property testing for policies. Random customers send commands while a property is checked. A sequence that violates
+--- the property is shrunk to a few steps and printed as a script that reproduces it.
 ---
---- A run is many houses, one after another: each is filled until little is free or `length`
---- steps are over. After every step that changed something `holds` is asked. Beside it two
---- things are always watched: no answer may be INTERNAL (a mistake in the policy), and the
---- store's own invariants hold at the end of each house.
+--- A test consists of many runs. Each run starts with a new house, and ends when the house is almost full or after
+--- `length` steps. The function `holds` is called after every successful step. Two more conditions are always checked:
+--- no response is INTERNAL (a bug in the policy), and the store's invariants hold at the end of each run.
 local customers = require "usher.test.customers"
 local house_of = require "usher.test.house"
 local words = require "usher.test.words"
 local Random = require "usher.test.random"
 
---- run_with  customers and seed of every property, whatever its spec says (`usher policy test
----           --customers N --seed N`); each then tells what it played
+--- `run_with` holds the values of `usher policy test --customers N --seed N`, which override those of every property.
+--- With --customers, each property also prints a summary.
 local M = { run_with = {} }
 
 local KEYS = { holds = true, steps = true, customers = true, length = true, party = true, types = true,
     actions = true, name = true, codes = true, roles = true }
 
--- Why the property does not hold, or nil.
+-- Calls `holds`. Returns the reason if the property is violated, and nil otherwise.
 local function broken(holds, house, step)
     local function judge(ok, ...)
         if not ok then return tostring((...)) end
@@ -29,11 +28,11 @@ local function broken(holds, house, step)
     return judge(pcall(holds, house, step))
 end
 
--- What gives back or only asks for more time: no rule looks at what becomes of the order.
+-- Commands after which an order may be one that the rules never evaluated as a party.
 local UNJUDGED = { release = true, cancel = true, ["cancel-seat"] = true, split = true, extend = true }
 
--- One step as `holds` is told of it, with the order that its number stands for; nil when it was
--- refused, and then why it must not be so.
+-- Runs one step, records its order under the step's number, and returns the step as `holds` receives it. Returns nil if
+-- the command was rejected, and also a message if that rejection must fail the test.
 local function play_step(house, step)
     local done = { line = step.line, user = step.user, judged = {} }
     if step.line[1] == "pass" then
@@ -53,7 +52,8 @@ local function play_step(house, step)
     return done
 end
 
--- Plays steps on a house; the reason when the property breaks. `seen` is told of every order.
+-- Resets the house and runs the steps. Returns the reason if the property is violated. The optional callback `seen`
+-- receives each step that has an order, and the order's ID.
 local function replay(house, steps, holds, seen)
     house_of.fill(house)
     for _, step in ipairs(steps) do
@@ -69,7 +69,7 @@ end
 
 -- ---- Shrinking ---------------------------------------------------------------------------------
 
--- Leaves out ever smaller pieces as long as it still breaks.
+-- Removes ever smaller chunks of steps, keeping each removal after which `breaks` still returns true.
 local function drop_steps(steps, breaks)
     local size = #steps // 2
     while size >= 1 do
@@ -92,13 +92,13 @@ end
 
 local function with_line(step, line) return { number = step.number, line = line, user = step.user } end
 
--- Takes words off the ends of commands: fewer seats, no options.
+-- Removes seats and options from each command, keeping each removal after which `breaks` still returns true.
 local function drop_words(steps, breaks)
     for i, step in ipairs(steps) do
         local k = #step.line
         while k > 3 do
             local line = { table.unpack(step.line) }
-            local words_of_it = line[k - 1]:find("^%-%-") and 2 or 1 -- an option goes with its value
+            local words_of_it = line[k - 1]:find("^%-%-") and 2 or 1 -- An option is removed with its value.
             for _ = 1, words_of_it do table.remove(line, k + 1 - words_of_it) end
             local changed = { table.unpack(steps) }
             changed[i] = with_line(step, line)
@@ -111,8 +111,8 @@ local function drop_words(steps, breaks)
     return steps
 end
 
--- `best 1 ann 2` finds other seats when a step before it is left out: as the seats that it found,
--- `hold 1 ann A4 A5`, it stands alone.
+-- Replaces `best` commands with explicit seats: `best 1 ann 2` becomes `hold 1 ann A4 A5`. Otherwise `best` would
+-- choose different seats when an earlier step is removed, and shrinking would get stuck.
 local function name_seats(house, steps, holds, breaks)
     local lines = {}
     replay(house, steps, holds, function(step, order)
@@ -158,7 +158,7 @@ local function user_text(user)
     return ("    as %s %s"):format(user.access, table.concat(user.roles or {}, " ")):gsub("%s+$", "")
 end
 
--- The steps as House:play takes them, with orders named a, b, c; whoever asks is told where it changes.
+-- Formats the steps as a script for House:play. Orders are named a, b, c, and an `as` line marks each change of user.
 local function script_of(steps)
     local used, names, lines, asks = {}, {}, {}, nil
     for _, step in ipairs(steps) do
@@ -215,7 +215,8 @@ local function crowded(house)
     return all > 0 and free * 20 <= all
 end
 
--- Plays one house until it is full, its length is over, or something breaks.
+-- Runs random steps on a new house until it is full or the step limit is reached. If the property is violated, returns
+-- the reason and the steps.
 local function play_house(house, options, random, total, most)
     house_of.fill(house)
     local crowd = customers.new(house, random, options)
@@ -236,7 +237,7 @@ local function play_house(house, options, random, total, most)
         if why then return why, steps end
         if number % 16 == 0 then
             full = crowded(house) and full + 1 or 0
-            if full == 2 then break end -- some time to play on in a full house
+            if full == 2 then break end -- Run a few more steps after the house has filled up.
         end
     end
     total.customers = total.customers + crowd.count
@@ -247,7 +248,7 @@ end
 local LISTS = { "roles", "types", "codes", "actions" }
 local NUMBERS = { "steps", "customers", "length", "party", "seed" }
 
--- The option of these that is of another kind, as a text, or nil.
+-- Returns an error message if one of the named options is not of the Lua type `kind`, and nil otherwise.
 local function wrong_kind(options, names, kind, what)
     for _, name in ipairs(names) do
         local is = type(options[name])
@@ -282,22 +283,33 @@ local function tell(total, options)
         options.name or "property", total.customers, total.houses, options.seed or 1, total.granted, total.refused))
 end
 
---- Plays random customers and fails when `holds` does not. They do what clients can: take, choose by
---- `best`, confirm, extend, wait, let time pass, move, swap, split, and give all or a part back. What else your shop
---- offers, such as `give`, is an action of your own (lua/policy/tour).
+--- The argument of `test.property`. It also accepts all fields of [HouseOptions](#houseoptions). If `user` is given,
+--- that user sends every command.
+---@class PropertyOptions
+---@field holds fun(house: House, step: table): boolean?, string? Checks the property after each successful step. To
+--- report a violation, it returns false and a reason, or raises an error. `step` has `line` (the command's arguments),
+--- `user`, and `judged`: the IDs of the orders that the rules have just allowed. That list is empty after a release, a
+--- cancellation, a split or an extension.
+---@field name? string The property's name in reports.
+---@field steps? integer The total number of commands. The default is 20,000.
+---@field customers? integer The total number of customers, as an alternative to `steps`.
+---@field length? integer The maximum number of commands before the fixture is reset. The default is 150.
+---@field party? integer The maximum number of places per request. The default is 6.
+---@field types? string[] Ticket types that customers request.
+---@field codes? string[] Codes that customers give with `--code`.
+---@field roles? string[] Roles that the user sometimes has.
+---@field actions? function[] Additional actions. Each is called with `(house, random, crowd)` and returns a command
+--- line or nil. `crowd:customer()` returns a customer ID, and `crowd:order()` returns a reference to an earlier order
+--- or nil.
+
+--- Sends commands from random customers, and fails the test if a property is violated. The failure shows a short script
+--- that reproduces the violation with `house:play`.
 ---
---- Beside the options of test.house (`user`, when given, asks for all of them):
----   holds      function(house, step): false (and why), or an error, when the property is broken; step
----              is what was granted last: { line = words, user=, judged = ids }, the orders that the
----              rules have granted as they are now: giving back and splitting is judged by none
----   steps      how many commands in all (20000), or customers = how many people
----   length     at most so many in one house (150);  party  at most so many seats at once (6)
----   types      ticket types that people ask for;  codes  that they give with --code
----   roles      of counters that some of them come to;  seed  (1)
----   actions    { function(house, random, crowd) return "wait 1 c1 2" end, ... }: further steps, or
----              nil; crowd:order() is an order that was made before ("$17"), or nil
----@param options table
----@return { steps: integer, customers: integer, granted: integer, refused: integer, houses: integer }
+--- The customers hold, book, use `best`, confirm, extend, wait, move, swap, split, release and cancel, and time passes.
+--- Add other commands, such as `give`, with `actions`. `lua/policy/tour` has an example.
+---@param options PropertyOptions The property and the fixture.
+---@return { steps: integer, customers: integer, granted: integer, refused: integer, houses: integer } totals The
+--- numbers of steps, customers, successful and rejected commands, and fixtures used.
 function M.run(options)
     local mistake = say_mistake(options)
     if mistake then words.fail(mistake) end

@@ -1,5 +1,4 @@
---- Reproducible randomness for the property runner (splitmix64): the same seed plays the same
---- customers on every machine.
+--- A seeded random number generator (splitmix64) for property tests. A seed gives the same sequence on every machine.
 local Random = {}
 Random.__index = Random
 
@@ -14,12 +13,12 @@ function Random:bits()
     return z ~ (z >> 31)
 end
 
---- An integer from `low` to `high`.
+--- Returns a random integer from `low` to `high`, inclusive.
 function Random:int(low, high)
     return low + math.tointeger((self:bits() >> 1) % (high - low + 1))
 end
 
---- One element of a list.
+--- Returns a random element of a list.
 function Random:pick(list) return list[self:int(1, #list)] end
 
 function Random:chance(percent) return self:int(1, 100) <= percent end

@@ -1,13 +1,13 @@
---- `usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]`: busted over a policy's
---- *_spec.lua, in the program's own process. Ends the process when something fails, as busted does.
-local path, kind = ... -- the folder or file; "folder" or "file"
+--- Implements `usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]`. It runs busted on a policy's
+--- *_spec.lua files inside the usher process. Like busted, it exits the process if a test fails.
+local path, kind = ... -- `kind` is "folder" or "file".
 
 local function fail(text)
     io.stderr:write("usher: ", text, "\n")
     os.exit(1, true)
 end
 
--- A spec that ended the program would pass for specs that held: only busted may, when something failed.
+-- If a spec called os.exit, the run could look successful. Only busted keeps the real function; it is disabled below.
 local exit = os.exit
 local there, compatibility = pcall(require, "busted.compatibility")
 if there then compatibility.exit = function(code) exit(code == 0, true) end end
@@ -17,7 +17,7 @@ if not ok then
     fail("`policy test` runs specs with busted, which is not installed here: apt-get install lua-busted")
 end
 
--- A lone policy.lua has its specs beside it; a lone spec is run alone.
+-- For a spec file, run only that file. For any other file, run all specs in its folder.
 local folder, root = path, "."
 if kind == "file" then
     folder, root = path:match("^(.*)/([^/]*)$")
@@ -25,7 +25,7 @@ if kind == "file" then
     if not root:find("_spec%.lua$") then root = "." end
 end
 
---- Takes `--name N` or `--name=N` out of the arguments, for every property of the run.
+--- Removes `--name N` or `--name=N` from the arguments, and applies the value to every property test.
 local function take_number(name)
     for i, word in ipairs(arg) do
         local value = word == "--" .. name and arg[i + 1] or word:match("^%-%-" .. name .. "=(.*)$")
@@ -51,6 +51,6 @@ rawset(_G, "arg", line)
 -- luacheck: globals os.exit
 os.exit = function() error("os.exit: a spec does not end the program", 2) end
 
--- A folder's own modules are found by its specs as the policy finds them.
+-- Let specs require the modules in the policy's folder, as the policy itself does.
 package.path = "./?.lua;" .. package.path
 runner { standalone = false }

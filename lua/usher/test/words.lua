@@ -1,7 +1,7 @@
---- Command lines in tests: words, as the console splits them.
+--- Splits the command lines of tests into arguments, and reports failures at the spec's own line.
 local M = {}
 
---- Splits a line at blanks; '..' and ".." quote, a word that begins with { or [ is JSON.
+--- Splits a line at whitespace. Quoted text is one argument, and so is JSON that starts with { or [.
 ---@param line string
 ---@return string[]
 function M.split(line)
@@ -24,7 +24,7 @@ function M.split(line)
     end
 end
 
---- Level of the first stack frame outside these helpers, for error() in the caller, and its file.
+--- Finds the first stack frame outside the test helpers. Returns its level, for error() in the caller, and its file.
 ---@return integer level, string|nil path
 function M.caller()
     local level = 2
@@ -37,7 +37,7 @@ function M.caller()
     end
 end
 
---- Fails the running test at the spec's own line.
+--- Fails the current test, and reports the line in the spec as the location.
 ---@param message string
 function M.fail(message)
     local level = M.caller()
