@@ -539,9 +539,10 @@ function Tx:policy_put(files, author, restored) end
 
 --- Builds the response of the `seats` command.
 ---@param event Event The event.
----@param full boolean Whether to describe every seat, as `seats --full` does.
+---@param full? boolean Whether to describe every seat, as `seats --full` does.
+---@param own? string A JSON list of seat labels, which becomes the field `own` of the response.
 ---@return any response A value for the command to return.
-function Tx:seats_view(event, full) end
+function Tx:seats_view(event, full, own) end
 
 --- The conditions of `tx:orders` and `tx:each_order`. An order must meet all that are given.
 ---@class OrderFilter

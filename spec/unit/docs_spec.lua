@@ -1,5 +1,8 @@
 -- Checks that the Lua API reference is current, and that the annotations that it is generated from are complete.
+package.path = ".ci/docs/?.lua;" .. package.path
+local annotations = require "lib.annotations"
 local docs = dofile ".ci/docs/lua_api.lua"
+local script_docs = dofile ".ci/docs/script_api.lua"
 
 local read = require("spec.support.files").read
 
@@ -33,7 +36,7 @@ describe("the Lua API reference", function()
         end
         assert.truthy(types:find("\n---@type Json\njson = ", 1, true))
         local function annotated(class, key)
-            local block = types:match("\n%-%-%-@class " .. class .. " (.-)\n\n")
+            local block = types:match("\n%-%-%-@class " .. class .. "\n(.-)\n\n")
             assert.truthy(block:find("@field " .. key .. "%??%s"), class .. "." .. key)
         end
         for _, name in ipairs { "SETTINGS", "POLICY" } do
@@ -55,7 +58,47 @@ describe("the Lua API reference", function()
     it("documents every built-in rule", function()
         local page = read(docs.page)
         for name in pairs(require "usher.rules") do
-            if name ~= "time" then assert.truthy(page:find("### `rules." .. name .. "(", 1, true), name) end
+            if name ~= "time" then assert.truthy(page:find("### `rules." .. name .. "`", 1, true), name) end
         end
     end)
+end)
+
+describe("the script API reference", function()
+    it("is up to date", function()
+        assert.equal(script_docs.text(), read(script_docs.page), "run ./dev docs")
+    end)
+
+    it("documents every global that the script VM defines", function()
+        local page = read(script_docs.page)
+        local globals = assert(read("src/script/tasks/script_vm.c"):match "globals%[%] = (%b{})")
+        for name in globals:gmatch '"(%w+)"' do assert.truthy(page:find("\n### `" .. name .. "[`.]"), name) end
+    end)
+end)
+
+describe("the annotation renderer", function()
+    local function render(source)
+        local page, items = annotations.page(), annotations.parse(source)
+        page:define(items)
+        for _, item in ipairs(items) do page:item(item) end
+        return table.concat(page.blocks, "\n")
+    end
+
+    it("joins continuation lines and links to types", function()
+        local text = render "--- A box.\n---@class Box\n---@field inner? Box[] The boxes\n--- inside it."
+        assert.truthy(text:find("| `inner` | list of [Box](#box) (optional) | The boxes inside it. |", 1, true))
+    end)
+
+    for problem, case in pairs {
+        ["a class without a description"] = { "---@class Box", "description of Box" },
+        ["a function without a description"] = { "function open() end", "description of open" },
+        ["a field without a description"] = { "--- A box.\n---@class Box\n---@field size integer", "field 'size'" },
+        ["a result without a description"] = { "--- Opens.\n---@return boolean ok\nfunction f() end", "result 'ok'" },
+        ["an undocumented parameter"] = { "--- Opens.\nfunction open(box) end", "@param" },
+        ["an undefined type"] = { "--- A box.\n---@class Box\n---@field lid Lid The lid.", "type Lid" },
+        ["a repeated anchor"] = { "--- A box.\n---@class Box\n\n--- A box.\n---@class BOX", "#box" },
+    } do
+        it("rejects " .. problem, function()
+            assert.error_matches(function() render(case[1]) end, case[2], 1, true)
+        end)
+    end
 end)

@@ -1,0 +1,36 @@
+-- Generates the reference of the script API from the annotations in lua/node/script_types.lua.
+local annotations = require "lib.annotations"
+local markdown = require "lib.markdown"
+
+local M = { page = "docs/reference/script-api.md" }
+
+local SOURCE = "lua/node/script_types.lua"
+
+local INTRODUCTION = [[
+This page lists the globals of Lua code that runs on a node: node scripts, scripts started with `usher run`, and
+statements in the console. [Scripts](../guides/scripts.md) explains how they run, their delivery guarantees and their
+limits. Policies have a different API, which is described in the [Lua API](lua-api.md).
+
+- Times are integers in milliseconds since 1970.
+- An invalid argument raises an error. An expected failure returns `nil, message, code`, and often a hint.
+- A node script cannot wait while it is loading. Call commands, `sleep`, `append` and `http` only from its handlers and
+  commands.]]
+
+function M.text()
+    local page, items = annotations.page(), annotations.read(SOURCE)
+    page:define(annotations.read "lua/usher/types.lua", "lua-api.md")
+    page:define(annotations.read "lua/engine/dates.lua", "lua-api.md")
+    page:define(items)
+    page:heading(1, "Script API")
+    page:add(INTRODUCTION)
+    for _, item in ipairs(items) do
+        if item.kind == "section" then
+            page:heading(2, item.name)
+        else
+            page:item(item, (item.name:gsub("^Context:", "ctx:")))
+        end
+    end
+    return markdown.page(SOURCE, page.blocks)
+end
+
+return M

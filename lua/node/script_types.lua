@@ -1,0 +1,256 @@
+---@meta
+--- LuaCATS annotations for the globals of scripts. Editors read them, and docs/reference/script-api.md is generated
+--- from them. This file contains no code: the functions are implemented in script_runtime.lua.
+-- luacheck: ignore 11. 12. 14. 21. 24.
+
+-- ---- Calling commands ----
+
+--- Every command is a function in the table `usher`, with underscores in place of hyphens. Pass the arguments either
+--- in order, or in one table by position or by name:
+---
+---     usher.hold("1", "ann", "A1")
+---     usher.add_event { "2", "main-hall", currency = "EUR" }
+---
+--- The table may also contain the common options `request`, `dry_run`, `min_index`, `local` and `linearizable`. A
+--- command that returns a list is called repeatedly until the list is complete, unless you pass a `limit`. An unknown
+--- command name raises an error.
+---@param ... any The command's arguments.
+---@return any response The decoded response, or nil if the command failed.
+---@return string? message The error message.
+---@return string? code The error code.
+---@return string? hint Advice on how to fix the error.
+function usher.COMMAND(...) end
+
+--- Runs a command once. An unknown command name is returned as the error `NOTFOUND`. A truncated list ends with a row
+--- that has the fields `more` and `next`.
+---@param name string The command's name.
+---@param ... any The command's arguments, in order or in one table.
+---@return any response The decoded response, or nil if the command failed.
+---@return string? message The error message.
+---@return string? code The error code.
+---@return string? hint Advice on how to fix the error.
+function usher.call(name, ...) end
+
+--- Iterates over a list of any length, and fetches each page when it is needed. It raises an error if a page fails.
+---
+---     for order in usher.each("orders", { event = "1", status = "booked" }) do print(order.order) end
+---@param name string A command that returns a list, such as `orders`, `events`, `keys` or `log`.
+---@param arguments? table The command's arguments. `limit` stops the iteration after that many rows.
+---@return fun(): any iterator Returns the next row.
+function usher.each(name, arguments) end
+
+-- ---- Hooks, timers and checks ----
+
+--- Registers a handler for a hook. The handler receives one event at a time. Its queue holds 1,000 events or 8 MiB,
+--- and further events are dropped. The next payload that is delivered then has the number of dropped events in the
+--- field `missed`.
+---
+--- | Hook | Runs when | Payload |
+--- |---|---|---|
+--- | `commit` | This node has applied a committed log entry. | [Commit](#commit) |
+--- | `leader` | This node sees a new leader or term. | `leader` (the address), `term`, `self` |
+--- | `member` | The cluster's members have changed. | `address`, `change`, `voters` |
+--- | `start` | This node starts serving. | `address`, `profile`, `version` |
+--- | `stop` | This node is stopping. Handlers have 1.5 seconds. | None |
+--- | `snapshot` | This node has written a snapshot. | `index`, `log_bytes` |
+--- | `restore` | A snapshot has replaced the state, so `commit` did not run for entries up to `index`. | `index` |
+--- | `policy` | The node starts, or another policy becomes active. | `version`, `previous`, `hash`, `author`, `time` |
+---@param name string The hook's name.
+---@param f? fun(payload: table) The handler. If it is omitted, `on` lists the hook's handlers and their counters.
+---@param options? HandlerOptions The nodes on which the handler runs.
+function on(name, f, options) end
+
+--- Calls a function periodically. If the previous call is still running, the next one is skipped.
+---@param duration number|string The period, from 10 ms to 7 days, in seconds or as a duration such as `"30s"`. For a
+--- time of day, use `"24h at 03:00"` (UTC) or `"24h at 03:00 Europe/Berlin"`.
+---@param f fun() The function to call.
+---@param options? HandlerOptions The nodes on which the function runs.
+function every(duration, f, options) end
+
+--- Adds a check to the `doctor` command. A check that raises an error or takes over 5 seconds is reported as an error.
+---@param name string The name that `doctor` shows.
+---@param f fun(): string, string?, string? Returns the status (`"ok"`, `"warn"` or `"error"`), a description and
+--- advice.
+function check(name, f) end
+
+--- The options of `on` and `every`.
+---@class HandlerOptions
+---@field where? "each"|"leader" `"each"`, the default, runs the handler on every node, and delivers each commit at
+--- least once. `"leader"` runs it only on the leader, and delivers each commit at most once in the cluster.
+
+--- The payload of the hook `commit`.
+---@class Commit
+---@field index integer The entry's log index. Use it to detect a repeated delivery.
+---@field term integer The entry's Raft term.
+---@field time integer The entry's time.
+---@field transactions Transaction[] The commands in the entry.
+---@field changes Change[] The seats and standing places that changed.
+---@field missed? integer The number of earlier events that were dropped because the handler was too slow.
+
+--- One command in a committed log entry.
+---@class Transaction
+---@field command string The command's name.
+---@field user string The name of the user who sent it.
+---@field request? string The request ID.
+---@field policy integer The version of the policy that evaluated it.
+---@field code? string The error code, if the request was rejected and its result was stored.
+---@field emits { name: string, data: any }[] The notifications that the policy sent with `tx:emit`.
+
+--- A status change of one seat, or of some places in a standing area.
+---@class Change
+---@field event string The event's ID.
+---@field seat? string The seat's label.
+---@field area? string The area's name.
+---@field count? integer The number of places.
+---@field from string The previous status: `free`, `held`, `booked` or `blocked`.
+---@field to string The new status.
+---@field order? string The order's ID.
+---@field customer? string The customer's ID.
+---@field reason? string `released`, `cancelled`, `expired`, `moved`, or the reason given for a block.
+
+-- ---- Defining commands ----
+
+--- Creates a command. A node script adds it by returning it, alone or in a list.
+---@param spec CommandSpec The command's definition. Its `run` function receives a [Context](#context) in place of
+--- `tx`. It returns the response, optionally followed by `{ columns = { ... } }`, or `nil, message, code, hint`.
+---@return table command The command.
+function command(spec) end
+
+--- The context that a node script's command receives as `ctx`.
+---@class Context
+---@field user { name: string, access: string, roles: string[] } The user who called the command.
+---@field request? string The request ID that the client gave with `--request`.
+---@field streams boolean Whether the client receives rows while the command is still running.
+local Context = {}
+
+--- Adds a line to the command's output. The output becomes the response if the command returns nothing.
+---@param ... any The values to print, which are separated by tabs.
+function Context:print(...) end
+
+--- Shows a progress line that replaces the previous one.
+---@param text string The text. If it ends with a newline, it stays on the screen.
+function Context:progress(text) end
+
+--- Sends one row to the client immediately. Check `ctx.streams` first.
+---@param value table The row.
+function Context:row(value) end
+
+--- Sets the columns of the table in which the client shows rows.
+---@param names string[] The field names, in display order.
+function Context:columns(names) end
+
+-- ---- Output ----
+
+--- Prints a line to the client that runs the script. In a handler, it writes to the node's log.
+---@param ... any The values to print, which are separated by tabs.
+function print(...) end
+
+--- Displays a value in the same way as the console displays a response.
+---@param value any The value, which must be encodable as JSON.
+---@param options? { columns: string[] } The columns of a table, in display order.
+function show(value, options) end
+
+--- Writes a line to the node's log at the level `debug`.
+---@param ... any The values to log, which are separated by spaces.
+function log.debug(...) end
+
+--- Writes a line to the node's log at the level `info`.
+---@param ... any The values to log, which are separated by spaces.
+function log.info(...) end
+
+--- Writes a line to the node's log at the level `warn`.
+---@param ... any The values to log, which are separated by spaces.
+function log.warn(...) end
+
+--- Writes a line to the node's log at the level `error`.
+---@param ... any The values to log, which are separated by spaces.
+function log.error(...) end
+
+-- ---- Files and HTTP ----
+
+--- Appends text to a file in the folder `files/` of the node's data directory. The file is rotated when it reaches
+--- `script_file_bytes`. It is not synced, so the text may be lost in a power failure.
+---@param file string The file's name, which consists of letters, digits, `.`, `_` and `-`.
+---@param text string The text to append.
+---@return true|nil done True once the text is written, or nil on failure.
+---@return string? message The error message.
+---@return string? code The error code. After `NOSPACE`, none of the text was written.
+function append(file, text) end
+
+--- Sends an HTTP request and waits for the response. Redirects are not followed.
+---
+--- | Error code | Meaning |
+--- |---|---|
+--- | `NOTREADY` | Nothing was sent: the host is unknown, the connection failed, or the certificate is not trusted. |
+--- | `UNKNOWN` | The request was sent, but no complete response arrived. The server may have acted on it. |
+--- | `NOPERM` | The configuration key `outgoing` does not allow the URL. |
+--- | `BADARG` | The URL, a header or the method is invalid. |
+--- | `TOOBIG` | The request body exceeds 16 MiB, or the response body exceeds 4 MiB. |
+--- | `BUSY` | Scripts on this node already have 32 open requests. |
+---@param request HttpRequest The request.
+---@return HttpResponse|nil response The response, whatever its status, or nil if no complete response arrived.
+---@return string? message The error message.
+---@return string? code The error code.
+---@return string? hint Advice on how to fix the error.
+---@return integer? status The HTTP status, if it arrived before the failure.
+function http(request) end
+
+--- The argument of `http`.
+---@class HttpRequest
+---@field url string An `http` or `https` URL that the configuration key `outgoing` allows.
+---@field method? string The HTTP method. The default is `POST` if there is a body, and `GET` otherwise.
+---@field headers? table<string, string> The request headers, such as `{ ["X-Shop"] = "7" }`.
+---@field body? string|table The request body. A table is sent as JSON.
+---@field timeout? number|string The time limit for the whole request, in seconds or as a duration such as `"5s"`. The
+--- default is 20 seconds, and the maximum is 5 minutes.
+
+--- The result of `http`.
+---@class HttpResponse
+---@field status integer The HTTP status code.
+---@field headers table<string, string> The headers, with lower-case names. Repeated headers are joined with commas.
+---@field body string The response body.
+
+-- ---- Time ----
+
+--- Returns the current time.
+---@return integer ms Milliseconds since 1970.
+function now() end
+
+--- Pauses the script. The node and other scripts keep running.
+---@param duration number|string Seconds, or a duration such as `"500ms"` or `"15m"`.
+function sleep(duration) end
+
+--- Converts a date and time to a timestamp. Fields that are out of range carry over, so day 32 of May is June 1. A
+--- time that daylight saving skips is an error, and a time that occurs twice means the first occurrence.
+---@param date string|Date Text such as `"2026-05-01 10:00"`, which may end with an offset or a zone name, or a table
+--- like the one that `date` returns.
+---@param zone? string A time zone, such as `"Europe/Helsinki"`. The default is UTC.
+---@return integer ms Milliseconds since 1970.
+function time(date, zone) end
+
+--- Converts a timestamp to a local date and time.
+---@param ms? integer Milliseconds since 1970. The default is the current time.
+---@param zone? string A time zone, such as `"Europe/Helsinki"`. The default is UTC.
+---@return Date date The date and time in that zone.
+function date(ms, zone) end
+
+-- ---- Arguments, modules and exit status ----
+
+--- The arguments of `usher run SCRIPT ARG...`, starting at `arg[1]`. An argument `@FILE` is replaced by the file's
+--- text, converted to UTF-8 with `\n` line endings.
+---@type string[]
+arg = {}
+
+--- Encodes and decodes JSON, in the same way as in a policy.
+---@type Json
+json = {}
+
+--- Loads a built-in module. A script is a single file, so it cannot load modules of its own.
+---@param name "cjson"|"cjson.safe"|"usher.money" The module's name. `cjson` has the interface of lua-cjson 2.1.0, and
+--- `usher.money` is described in the [Lua API](lua-api.md#amounts).
+---@return table module The module.
+function require(name) end
+
+--- Ends the script.
+---@param status? integer The exit status of `usher run`. The default is 0.
+function exit(status) end
