@@ -1,4 +1,4 @@
-/* Rules that are often wanted, to be put into the policy by a click. docs/rules.md has them all. */
+/* Rules that are often wanted, to be put into the policy by a click. See docs/reference/lua-api.md. */
 import { h } from "../../shared/dom.js";
 
 /** @type {[string, string][]} what it does, and its Lua */
