@@ -1,8 +1,8 @@
---- Mirrors every change of a seat into files/changes.jsonl of each node: one JSON object a line, in
---- the order of the log, for whatever reads files. Put into the profile:
+--- Appends every seat change to files/changes.jsonl on each node, as one JSON object per line in log order. To enable
+--- it, add it to the profile:
 ---     scripts = { "lua/hooks/mirror.lua" }
---- A line may come twice after a crash (docs/scripts.md), so a reader keeps the highest `index` it
---- has. Customers stay out of it.
+--- Lines may be repeated after a crash (docs/guides/scripts.md), so a reader should remember the highest `index` that
+--- it has processed. The file contains no customer IDs.
 on("commit", function(entry)
     local lines = {}
     if entry.missed then lines[1] = json.encode { index = entry.index, missed = entry.missed } .. "\n" end

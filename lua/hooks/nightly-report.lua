@@ -1,13 +1,13 @@
---- Writes what was sold into files/report-DATE.csv of the node that leads, every night at HOUR, and
---- on demand with the command `report`. Put into the profile:
+--- Writes a sales report to files/report-DATE.csv on the leader every night at HOUR. The command `report` produces it
+--- on demand. To enable it, add it to the profile:
 ---     scripts = { "lua/hooks/nightly-report.lua" }
---- It is sent to another host as well when the profile names that (`outgoing`) and a key says where:
+--- To also send the report over HTTP, allow the host under `outgoing` in the profile and store the URL:
 ---     set report/url https://reports.example/usher
-local HOUR = 2 -- UTC; date(now(), "Europe/Helsinki") below would make it the hour of Helsinki
+local HOUR = 2 -- In UTC. For local time, pass a zone to date() below, such as "Europe/Helsinki".
 
 local COLUMNS = { "event", "status", "free", "held", "booked", "blocked", "orders", "revenue", "currency" }
 
---- What the booked orders of an event are worth, in minor units of its currency.
+--- Returns the number of booked orders for an event, their revenue in minor units, and the currency.
 local function sales(event)
     local orders, revenue, currency = 0, 0, nil
     for order in usher.each("orders", { event = event, status = "booked", linearizable = true }) do
@@ -33,7 +33,7 @@ end
 
 local function quoted(value)
     local text = tostring(value == nil and "" or value)
-    if type(value) == "string" and text:find "^[=+@-]" then text = "'" .. text end -- a spreadsheet would compute it
+    if type(value) == "string" and text:find "^[=+@-]" then text = "'" .. text end -- Prevents spreadsheet formulas.
     return text:find('[,"\n]') and '"' .. text:gsub('"', '""') .. '"' or text
 end
 
@@ -54,7 +54,7 @@ local function write(day)
     return { file = file }
 end
 
---- The value of a key, nil where there is none.
+--- Returns the value of a key in the key-value store, or nil if the key does not exist.
 local function kept(key)
     local answer, message, code = usher.get(key)
     if not answer and code ~= "NOTFOUND" then error(message, 0) end
@@ -73,7 +73,7 @@ local function send(day)
     return { sent = url }
 end
 
-local written -- the day that has its report; when something fails the next minute tries it again
+local written -- The date of the last report. After a failure, the timer tries again a minute later.
 every("1m", function()
     local today = date(now())
     if today.hour ~= HOUR then return end
@@ -81,7 +81,7 @@ every("1m", function()
         assert(write(today.date))
         written = today.date
     end
-    if kept "report/url" and kept "report/sent" ~= today.date then -- a key: another node may lead by now
+    if kept "report/url" and kept "report/sent" ~= today.date then -- A replicated key survives a change of leader.
         assert(send(today.date))
         assert(usher.set("report/sent", today.date))
     end

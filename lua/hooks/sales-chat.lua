@@ -1,10 +1,10 @@
---- Tells a chat what was sold, some seconds later and at most six times a minute. Slack, Mattermost and others
---- take { "text": ... } at an address of their own ("incoming webhook"). Put into the profile:
+--- Posts sales to a chat every 10 seconds. It sends { "text": ... } to an incoming webhook, which Slack, Mattermost and
+--- others accept. To enable it, add it to the profile:
 ---     scripts = { "lua/hooks/sales-chat.lua" },
 ---     outgoing = { "https://chat.example" },
---- and say where to: set sales/url https://chat.example/hooks/7H2K
---- A program that must miss nothing gets webhooks instead (docs/webhooks.md).
-local sold = {} -- seats by event, not told yet
+--- Then store the webhook's URL: set sales/url https://chat.example/hooks/7H2K
+--- A sale can be missed if the leader fails. For reliable delivery, use Usher's webhooks (docs/guides/webhooks.md).
+local sold = {} -- For each event, the number of sold seats that have not been posted yet.
 
 on("commit", function(entry)
     for _, change in ipairs(entry.changes) do
@@ -30,6 +30,6 @@ every("10s", function()
     sold = {}
     local answer, message = http { url = url.value, body = { text = text_of(telling) } }
     if answer and answer.status // 100 == 2 then return end
-    for event, count in pairs(telling) do sold[event] = (sold[event] or 0) + count end -- the next time
+    for event, count in pairs(telling) do sold[event] = (sold[event] or 0) + count end -- Retry next time.
     error(message or ("the chat answered %d"):format(answer.status), 0)
 end)

@@ -1,7 +1,8 @@
---- The commands of the older Python reservation console, as aliases and formatting: a showtime is an
---- event, and everything is done by Usher's own commands with the rights of whoever types. Every node
---- loads this file by itself; it is also the example of how commands of one's own are added: a file
---- like this one, named in the profile's `scripts`, then `scripts reload`.
+--- Defines the commands of the older Python reservation console. A showtime is an event, and each command calls Usher's
+--- own commands with the caller's permissions. Every node loads this file automatically.
+---
+--- The file is also an example of how to add commands: write a file like this one, list it under `scripts` in the
+--- profile, and run `scripts reload`.
 
 local function showtime_ids(prefix)
     local out = {}
@@ -11,7 +12,7 @@ local function showtime_ids(prefix)
     return out
 end
 
---- The attributes of an event as a table, {} when it has none.
+--- Returns an event's attributes as a table, which is empty if there are none.
 local function attributes(event)
     local value = event.attributes
     if type(value) == "string" then value = json.decode(value) end
@@ -21,8 +22,7 @@ end
 local SHOWTIME = { "showtime", "event", help = "the showtime's ID",
     complete = function(_, prefix) return showtime_ids(prefix) end }
 
---- Calls a command that writes, under the request id of the command that calls it: sent again, it has
---- one effect and the same answer.
+--- Calls a write command with the caller's request ID, so that a retried request takes effect only once.
 local function write(ctx, name, arguments)
     arguments.request = ctx.request
     return usher[name](arguments)
@@ -63,7 +63,7 @@ local function reserve_seat(ctx, req)
         req.user, order.order)
 end
 
---- What is taken of one showtime, or of all of them.
+--- Lists the taken seats of one showtime, or of all showtimes.
 local function get_state(_, req)
     local ids, state = { req.showtime }, json.list()
     if not req.showtime then
@@ -89,7 +89,7 @@ end
 
 local function get_raw_logs(_, req) return usher.log { limit = req.count } end
 
---- The fields that the older system's status had, with their names.
+--- Returns the node's status with the field names that the older console used.
 local function get_node_status()
     local status, message, code, hint = usher.call("status")
     if not status then return nil, message, code, hint end

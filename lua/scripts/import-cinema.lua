@@ -1,10 +1,11 @@
---- Imports a cinema (theaters, movies, showtimes) as charts and events:
+--- Imports a cinema's theaters, movies and showtimes as charts and events:
 ---     usher run lua/scripts/import-cinema.lua @lua/scripts/cinema.json [Europe/Helsinki | 2026-05-01+03:00]
---- A theater becomes the chart `theater-ID`, a showtime the event `ID`; seats that were paid for become
---- booked orders of the customer `import`. Run again, it adds what is new. The time of a showtime becomes the
---- attribute `start`, from which rules count. A local time is in the given zone, or else in UTC.
---- With a date and its offset all showtimes move
---- by whole days, so that the first evening is that one (the demo's is today).
+--- Each theater becomes the chart `theater-ID`, and each showtime the event `ID`. Paid seats become bookings of the
+--- customer `import`. Running the script again adds only what is new.
+---
+--- A showtime's time becomes the attribute `start`, which time-based rules use. A local time is in the given zone, or
+--- else in UTC. If a date with an offset is given instead, all showtimes are shifted by whole days so that the first
+--- one is on that date. The demo uses this to start today.
 if not arg[1] then
     print("usage: usher run import-cinema.lua @cinema.json [ZONE | DATE+OFFSET]")
     exit(2)
@@ -17,10 +18,10 @@ local first, offset = (arg[2] or ""):match "^(%d%d%d%d%-%d%d%-%d%d)([+-]%d%d:%d%
 local zone = not first and arg[2] or nil
 local added, kept, booked, lapsed = 0, 0, 0, 0
 
---- 1.0, as some programs write it, is 1.
+--- Converts an ID to text. Some programs write the ID 1 as 1.0.
 local function id_of(value) return tostring(value ~= nil and math.tointeger(value) or value) end
 
---- Counts what a command has made. Was it new? What is there already stays as it is.
+--- Counts the result of an add command, and returns whether the object is new. An existing object is left unchanged.
 local function is_new(what, made, message, code, hint)
     if made then
         added = added + 1
@@ -63,7 +64,7 @@ local function check_input()
     end
 end
 
---- Moves the showtimes so that the first evening is the one that is asked for.
+--- Shifts all showtimes by whole days, so that the earliest is on the requested date.
 local function move_showtimes(showtimes)
     local earliest = math.huge
     for _, showtime in ipairs(showtimes) do earliest = math.min(earliest, time(showtime.time:sub(1, 10))) end

@@ -1,7 +1,7 @@
---- Load-tests an event, from one place and one request after the other, and leaves it as it was:
+--- Runs a simple load test on an event, one request at a time:
 ---     usher run lua/scripts/load-test.lua EVENT [BOOKINGS] [PARTY]
---- It books the best seats for parties of PARTY (2) until BOOKINGS (200) are made or the house is
---- full, says how fast that went, and cancels them all again. `usher bench` presses harder.
+--- It books the best seats for parties of PARTY (default 2) until it has made BOOKINGS (default 200) bookings or the
+--- event is full. It then cancels them all and reports the speed. For a heavier load, use `usher bench`.
 local event, bookings, party = arg[1], math.tointeger(arg[2] or 200), math.tointeger(arg[3] or 2)
 if not event or not bookings or not party then
     print("usage: usher run load-test.lua EVENT [BOOKINGS] [PARTY]")

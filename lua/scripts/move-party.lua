@@ -1,7 +1,7 @@
---- Moves a whole party to other seats of its event, together:
----     usher run lua/scripts/move-party.lua ORDER ROW         side by side in a row, nearest to its middle
----     usher run lua/scripts/move-party.lua ORDER SEAT...     to these very seats, in this order
---- All of them move or none; the policy's rules judge the new seats as they would a new booking.
+--- Moves all seats of an order to other seats at the same event:
+---     usher run lua/scripts/move-party.lua ORDER ROW       to adjacent seats near the middle of a row
+---     usher run lua/scripts/move-party.lua ORDER SEAT...   to the given seats, in this order
+--- The move is atomic, and the policy's rules evaluate the new seats.
 local id = arg[1]
 if not id or #arg < 2 then
     print("usage: usher run move-party.lua ORDER ROW | SEAT...")
@@ -21,8 +21,8 @@ for i, place in ipairs(order.seats) do
     party[i] = place.seat
 end
 
---- All lists of neighbours in a row that have room for the party, those nearest to its middle first. The
---- party's own seats count as free. Nil when there is no such row.
+--- Returns the blocks of adjacent free seats in a row that fit the party, closest to the middle first. The party's own
+--- seats count as free. Returns nil if there is no such row.
 local function blocks_in(name)
     local own, row = {}, nil
     for _, seat in ipairs(party) do own[seat] = true end
@@ -30,7 +30,7 @@ local function blocks_in(name)
         if one.row == name then row = one.seats end
     end
     if not row then return nil end
-    local blocks, free = {}, {} -- `free`: the labels of the neighbours up to here
+    local blocks, free = {}, {} -- `free` is the run of free seats that ends at the current seat.
     for i, seat in ipairs(row) do
         if seat.status == "free" or own[seat.seat] then free[#free + 1] = seat.seat else free = {} end
         if #free >= #party then
@@ -44,7 +44,7 @@ local function blocks_in(name)
     return blocks
 end
 
---- Moves those who do not sit there already: `move` takes pairs, FROM TO FROM TO.
+--- Moves the party to `seats`. The `move` command takes FROM TO pairs, and seats that do not change are left out.
 local function move_to(seats)
     local words = { id }
     for i, from in ipairs(party) do

@@ -1,7 +1,7 @@
---- A picture of an event's seats as plain text, for a printer or a mail:
+--- Prints an event's seat map as plain text, for example for an email:
 ---     usher run lua/scripts/seat-map.lua EVENT [--categories]
---- `.` free, `w` free and accessible, `h` held, `X` booked, `#` blocked; a gap is an aisle. With
---- --categories free seats show the letter of their category.
+--- `.` is free, `w` free and accessible, `h` held, `X` booked and `#` blocked. A gap is an aisle. With --categories, a
+--- free seat shows the letter of its category.
 local event, by_category = arg[1], arg[2] == "--categories"
 if not event then
     print("usage: usher run seat-map.lua EVENT [--categories]")

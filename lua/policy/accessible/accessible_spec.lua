@@ -7,8 +7,8 @@ local function house(now)
         events = { ["1"] = { attributes = { start = "2026-05-01 20:00" } } } }
 end
 
-describe("accessible places", function()
-    it("are for wheelchair users and up to three companions each", function()
+describe("the accessible policy", function()
+    it("reserves accessible seats for wheelchair users and up to three companions each", function()
         local h = house()
         h:grants("book 1 ann A1=wheelchair A2 A3 A4", { price = 1500 + 3 * 3000 })
         h:refuses("book 1 bob B1", { rule = "accessible", hint = "B1=wheelchair" })
@@ -16,24 +16,24 @@ describe("accessible places", function()
         h:grants "book 1 bob B3 B4"
     end)
 
-    it("have a ticket that no other seat has", function()
+    it("sells wheelchair tickets only for accessible seats", function()
         local h = house()
         h:refuses("book 1 bob A5=wheelchair", { rule = "wheelchair-ticket", seat = "A5" })
         h:refuses("book 1 bob A1=wheelchair A2=wheelchair", { rule = "wheelchair-ticket", seat = "A2" })
         h:play "o = book 1 ann B3"
         h:refuses("move $o B3 B3=wheelchair", { rule = "wheelchair-ticket" })
         h:play "p = book 1 cid B1=wheelchair"
-        h:refuses("move $p B1 A6", { rule = "wheelchair-ticket" }) -- the ticket goes along
+        h:refuses("move $p B1 A6", { rule = "wheelchair-ticket" }) -- A move keeps the ticket type.
     end)
 
-    it("cannot be kept with the companion gone elsewhere", function()
+    it("rejects moving the wheelchair user away from a companion seat", function()
         local h = house()
         h:play "o = book 1 ann A1=wheelchair A2"
         h:grants "move $o A2 A3"
-        h:refuses("move $o A1 A5", { rule = "accessible" }) -- no wheelchair place, but a companion seat
+        h:refuses("move $o A1 A5", { rule = "accessible" }) -- The order would have only a companion seat.
     end)
 
-    it("are offered to everybody in stages", function()
+    it("opens companion seats and then accessible seats to everyone", function()
         local h = house()
         h:at "2026-04-29 20:00"
         h:grants "book 1 ann B2"
@@ -42,12 +42,12 @@ describe("accessible places", function()
         h:grants "book 1 bob B1"
     end)
 
-    it("are the last that best offers", function()
+    it("makes best prefer ordinary seats", function()
         local h = house "2026-05-01 17:00"
         h:grants("best 1 ann 4", { seats = "A5 A6 A7 A8" })
     end)
 
-    it("leave the gallery to the charity until a week before", function()
+    it("reserves the gallery for the charity until a week before the event", function()
         local h = house()
         h:refuses("book 1 ann C1", { rule = "channels" })
         h:grants("book 1 ann C1 --code CHARITY", { price = 1000 })
@@ -55,8 +55,9 @@ describe("accessible places", function()
         h:grants "book 1 bob C2"
     end)
 
-    it("never go to anybody else, whatever people try", function()
-        -- Is a seat taken by somebody it is not for? And: how many companions and wheelchair users has an order?
+    it("never sells reserved seats to ineligible random customers", function()
+        -- Returns the label of an accessible seat that lacks a wheelchair ticket. Otherwise returns nil and the order's
+        -- numbers of companions and wheelchair users.
         local function look(h, id)
             local users, company = 0, 0
             for _, place in ipairs(h:order(id).seats) do
@@ -76,7 +77,7 @@ describe("accessible places", function()
                     local seat = look(h, party.order)
                     if seat then return false, seat end
                 end
-                -- only what the rules have judged: a booking may give its wheelchair place back and keep the rest
+                -- Check only orders that the rules evaluated. A booking may cancel just its wheelchair seat.
                 for _, id in ipairs(step.judged) do
                     local _, company, users = look(h, id)
                     if company > 3 * users then return false, "too much company" end

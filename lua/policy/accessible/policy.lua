@@ -1,11 +1,11 @@
--- A hall with places for wheelchair users, their companions, and a channel for a charity.
+-- A hall with seats for wheelchair users and their companions, and a sales channel for a charity.
 local rules = require "usher.rules"
 
--- The wheelchair ticket is cheaper, so no other seat is sold with it.
+-- The wheelchair ticket is discounted, so it is valid only for accessible seats.
 local wheelchair_ticket = rule {
     name = "wheelchair-ticket",
     check = function(_, ask)
-        for _, place in ipairs(ask.seats) do -- all: a move may change the ticket of a seat that stays
+        for _, place in ipairs(ask.seats) do -- Not only `gains`: a move may change a kept seat's ticket type.
             if place.type == "wheelchair" and not place.accessible then
                 return nil, { seat = place.label, message = "SEAT is no place for a wheelchair",
                     hint = "the ticket is for accessible seats" }
@@ -20,8 +20,8 @@ return policy {
     hold_ttl = "15m",
     rules = {
         rules.max_per_customer(6),
-        -- a ticket `A1=wheelchair` brings up to three companions; what is left is for everybody:
-        -- companion seats two days before, wheelchair places on the day
+        -- Each ticket such as `A1=wheelchair` allows up to three companions. Unsold companion seats go on general sale
+        -- two days before the event, and unsold accessible seats four hours before.
         rules.accessible { companions = 3, release = { companion = "-48h", accessible = "-4h" },
             exempt = { "box-office" } },
         wheelchair_ticket,

@@ -1,7 +1,7 @@
---- check-in ORDER gives the passengers of a booking seats of their cabin, side by side where possible. It is
---- open from 24 h to 45 min before departure; an order of several flights is checked in for those that are open.
---- Passengers who find their cabin full are denied boarding: the order stays as it was, for the desk.
--- Before departure; it closes with the sale: see the window in policy.lua.
+--- The command `check-in ORDER` assigns seats to a booking's passengers, adjacent ones if possible. Check-in is open
+--- from 24 hours until 45 minutes before departure. For an order with several flights, it checks in those that are
+--- open. If a cabin is full, the passengers are denied boarding, and the order is left unchanged for the staff.
+-- Times before departure. Check-in closes when the sale does: see the window rule in policy.lua.
 local OPENS_MS, CLOSES_MS = 24 * 60 * 60 * 1000, 45 * 60 * 1000
 
 local function seats_of(cabin)
@@ -20,8 +20,7 @@ end
 
 local function key_of(place) return place.event.id .. ":" .. place.category end
 
---- The places without a number, summed up by cabin: a cabin is asked for once, however many
---- ticket types the passengers have.
+--- Returns the order's passengers without a seat, counted per cabin regardless of their ticket types.
 local function cabins_of(order)
     local cabins = {}
     for _, place in ipairs(order.seats) do
@@ -41,7 +40,7 @@ local function is_open(tx, event)
     return left <= OPENS_MS and left > CLOSES_MS
 end
 
---- Seats for the cabins whose check-in is open, by cabin.
+--- Returns the chosen seats for each cabin whose check-in is open. Rejects the request if none is open.
 local function seats_for(tx, order)
     local free, any = {}, false
     for key, cabin in pairs(cabins_of(order)) do

@@ -1,15 +1,15 @@
--- An airline: cabins are sold beyond their capacity, seats are given at check-in.
+-- An airline. Cabins are overbooked, and seats are assigned at check-in.
 local rules = require "usher.rules"
 
 return policy {
     name = "airline",
     hold_ttl = "20m", hold_max = "1h", late_confirm = true,
     rules = {
-        -- seats = true: passengers who have checked in have a seat, and still count as sold
+        -- With `seats = true`, passengers who have checked in still count toward their cabin's limit.
         rules.overbook({ ECONOMY = 110, BUSINESS = 102 }, { seats = true }),
         rules.max_per_customer(9, { exempt = { "groups" } }),
         rules.window { from = "-330d", to = "-45m" },
-        -- passengers get seats of their cabin, and only `check-in` sees to that
+        -- Only `check-in` may assign seats, because it ensures that they are in the passenger's cabin.
         rule {
             name = "check-in-only",
             seat = function(_, ask) return ask.command == "check-in" end,

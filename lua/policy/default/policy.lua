@@ -1,12 +1,12 @@
--- The policy of a cluster that was given none: a free seat may be taken by anybody, a hold
--- lasts 10 minutes and at most 30 in all, seats cost nothing. Start your own from here:
+-- The default policy, which a cluster uses until you deploy one. Any customer may take any free seat at no cost. A hold
+-- lasts 10 minutes and can be extended to 30. To start your own policy, copy this file and add rules and prices:
 --
 --     local rules = require "usher.rules"
 --     rules = { rules.max_per_customer(6), rules.no_orphans { aisles = true } },
 --     price = rules.price_zones { stalls = 6500, circle = 4500 },
 --
--- What the commands themselves do (hold, book, best, wait ...) is in lua/commands, in the same
--- language: a copy of one in your bundle's `commands` takes its place.
+-- The commands, such as hold, book, best and wait, are also written in Lua and are in lua/commands. To change one, add
+-- a modified copy to your policy's `commands`.
 return policy {
     name = "default",
     hold_ttl = "10m",

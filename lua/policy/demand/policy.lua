@@ -1,5 +1,5 @@
--- A hall whose prices rise with demand: by a tenth for each quarter of the seats that is gone. Seats with a
--- restricted view cost less, and a booking fee is not given back.
+-- A hall with dynamic pricing. Prices rise by 10 percent for each quarter of the seats that is taken. Seats with a
+-- restricted view cost less, and the booking fee is not refundable.
 local PRICES = { stalls = 6000, balcony = 4000 }
 
 return policy {

@@ -5,8 +5,8 @@ local AREAS = { { name = "FIELD", category = "field", capacity = 30 },
 
 local function house() return test.house { policy = "policy.lua", areas = AREAS } end
 
-describe("the festival", function()
-    it("sells tickets for the field by type", function()
+describe("the festival policy", function()
+    it("prices field tickets by ticket type", function()
         local h = house()
         h:grants("book 1 ann FIELD*2", { price = 2 * 8900 })
         h:grants("book 1 ann FIELD*1=child", { price = 0 })
@@ -14,7 +14,7 @@ describe("the festival", function()
         h:refuses("book 1 cid FIELD*1=senior", { code = "BADARG", rule = "price_zones" })
     end)
 
-    it("lets nobody camp without a ticket", function()
+    it("requires a field ticket for each camping place", function()
         local h = house()
         h:refuses("book 1 ann CAMP*2", { rule = "camp-with-ticket" })
         h:grants "book 1 ann FIELD*2 CAMP*1"
@@ -22,11 +22,11 @@ describe("the festival", function()
         h:refuses("book 1 ann CAMP*1", { rule = "camp-with-ticket" })
     end)
 
-    it("books no tent with tickets that are only held", function()
+    it("does not count held field tickets when camping is booked", function()
         local h = house()
         h:play "o = hold 1 ann FIELD*2"
         h:refuses("book 1 ann CAMP*2", { rule = "camp-with-ticket" })
-        h:play "p = hold 1 ann CAMP*2" -- held together: they are judged when they are booked
+        h:play "p = hold 1 ann CAMP*2" -- Held tickets count for a hold, but not for its confirmation.
         h:refuses("confirm $p", { rule = "camp-with-ticket", hint = "FIELD" })
         h:play "q = book 1 bob FIELD*2 CAMP*1\nr = hold 1 bob FIELD*1"
         h:refuses("move $q FIELD*1 CAMP*1", { rule = "camp-with-ticket" })
@@ -34,7 +34,7 @@ describe("the festival", function()
         h:grants "confirm $p"
     end)
 
-    it("counts the tickets and tents of all that a customer has, whatever is asked", function()
+    it("counts tickets and camping places over all of a customer's orders", function()
         local h = house()
         h:play "o = book 1 ann FIELD*4\np = book 1 ann CAMP*4"
         h:refuses("move $o FIELD*2 CAMP*2", { rule = "camp-with-ticket", message = "field: 4" })
@@ -43,17 +43,17 @@ describe("the festival", function()
         h:refuses("move $o FIELD*1 CAMP*1", { rule = "camp-with-ticket", hint = "FIELD" })
     end)
 
-    it("books no tent whose ticket was given back, and refuses nobody a ticket", function()
+    it("rejects camping whose ticket was released, but still sells field tickets", function()
         local h = house()
         h:play "o = hold 1 ann FIELD*2 CAMP*2\nrelease $o FIELD*2"
         h:refuses("confirm $o", { rule = "camp-with-ticket" })
-        h:grants "book 1 ann FIELD*1" -- one of two: no tent more
+        h:grants "book 1 ann FIELD*1" -- This covers only one of the two camping places.
         h:refuses("confirm $o", { rule = "camp-with-ticket", message = "field: 1" })
         h:grants "book 1 ann FIELD*1"
         h:grants "confirm $o"
     end)
 
-    it("gives back the ticket that is named, at its price", function()
+    it("cancels the ticket of the given type and deducts its price", function()
         local h = house()
         h:play "x = book 1 ann FIELD*2 CAMP*1"
         h:grants("move $x CAMP*1 FIELD*1=day", { price = 2 * 8900 + 3900 })
@@ -76,7 +76,7 @@ describe("the festival", function()
         h:grants("cancel $x FIELD*1=day FIELD*1", { price = 8900 })
     end)
 
-    it("stops at 95 percent of all places", function()
+    it("stops selling at 95 percent of capacity", function()
         local h = house()
         for i = 1, 4 do h:grants(("book 1 c%d FIELD*5 CAMP*2"):format(i)) end
         h:grants "book 1 c5 FIELD*8 CAMP*1"
@@ -84,7 +84,7 @@ describe("the festival", function()
         h:grants "book 1 c6 FIELD*1"
     end)
 
-    it("gives what comes back to those who wait", function()
+    it("offers cancelled places to the waiting list", function()
         local h = house()
         for i = 1, 3 do h:grants(("book 1 c%d FIELD*10"):format(i)) end
         h:grants("wait 1 eve 2 --category field", { place = 1 })
@@ -93,13 +93,13 @@ describe("the festival", function()
         local got = h:orders({ customer = "eve" })[1]
         assert.equal("held", got.status)
         assert.equal(0, #h:orders { customer = "tom" })
-        h:pass "40m" -- eve does not confirm (a hold lasts 40 minutes here): tom is next
+        h:pass "40m" -- Eve's hold expires, so Tom is next.
         assert.equal("held", h:orders({ customer = "tom" })[1].status)
     end)
 
-    it("never sells more than there is, nor camping without tickets", function()
+    it("never exceeds the capacity or books camping without a ticket", function()
         local GIVES_BACK = { release = true, cancel = true, pass = true }
-        local missing, store = {}, nil -- booked tickets, by customer, before the last step
+        local missing, store = {}, nil -- Each customer's camping places minus tickets, before the last step.
         local function lacks_tickets(h, step)
             local now = {}
             for _, order in ipairs(h:orders { status = "booked" }) do
@@ -110,7 +110,7 @@ describe("the festival", function()
             end
             local before = store == h.store and missing or {}
             missing, store = now, h.store
-            if GIVES_BACK[step.line[1]] then return nil end -- giving a ticket back is not judged
+            if GIVES_BACK[step.line[1]] then return nil end -- Rules do not evaluate a release or cancellation.
             for who, n in pairs(now) do
                 if n > 0 and n > (before[who] or 0) then return who end
             end

@@ -1,7 +1,7 @@
--- A festival: areas with a capacity, day tickets, and camping for people who have a ticket for the field.
+-- A festival with standing areas and day tickets. Camping requires a ticket for the field.
 local rules = require "usher.rules"
 
--- How many more camping places than tickets for the field there are among the places.
+-- Returns the number of camping places minus the number of field tickets among `places`.
 local function tents_without_ticket(places, event)
     local n = 0
     for _, place in ipairs(places) do
@@ -11,15 +11,15 @@ local function tents_without_ticket(places, event)
     return n
 end
 
--- What the customer has of a category already. A booking counts booked tickets alone, for a hold may be
--- given back.
+-- Returns how many places of a category the customer already has. For a booking, only booked places count, because held
+-- ones may still be released.
 local function count(tx, ask, category)
     local held, booked = tx:count(ask.event, ask.customer, category)
     return ask.after == "booked" and booked or held + booked
 end
 
--- Campers need a ticket for the field, whichever of their orders it is in. A customer who has given one back
--- may still take other tickets, and book what needs none.
+-- Each camping place needs a field ticket, in any of the customer's orders. A customer who is short of tickets after a
+-- cancellation may still make any request that does not increase the shortfall.
 local camp_with_ticket = rule {
     name = "camp-with-ticket", on = { "take", "reseat", "confirm" },
     check = function(tx, ask)
@@ -37,7 +37,7 @@ return policy {
     hold_ttl = "20m", hold_max = "40m", wait_ttl = "40m",
     rules = {
         rules.max_per_customer(10),
-        rules.occupancy { percent = 95 }, -- the fire brigade wants room to move
+        rules.occupancy { percent = 95 }, -- Fire regulations require spare room.
         camp_with_ticket,
     },
     price = rules.price_zones { field = { 8900, day = 3900, child = 0 }, camp = 2500 },

@@ -1,4 +1,4 @@
--- A restaurant: tables are booked whole, by the number of guests; the bar is sold stool by stool.
+-- A restaurant. Guests book a whole table for their party size, but stools at the bar are booked individually.
 local rules = require "usher.rules"
 
 return policy {

@@ -1,7 +1,8 @@
---- reserve EVENT CUSTOMER GUESTS: the smallest free table where all guests fit, whole. The event is an evening.
+--- The command `reserve EVENT CUSTOMER GUESTS` books the smallest free table that seats all guests. Each event is one
+--- evening.
 local function free_table(event, guests)
     for _, seats in ipairs(event:tables { free = true, min = guests }) do
-        if seats[1].table ~= "bar" then return seats end -- its stools are sold one by one
+        if seats[1].table ~= "bar" then return seats end -- Bar stools are booked individually.
     end
 end
 

@@ -1,6 +1,6 @@
 local test = require "usher.test"
 
--- Tables of 2, 4 and 6, and three stools.
+-- Returns a chart with tables for 2, 4 and 6 guests, and three bar stools.
 local function chart()
     local seats = {}
     for name, size in pairs { T2 = 2, T4 = 4, T6 = 6, bar = 3 } do
@@ -15,7 +15,7 @@ local function house()
         events = { ["1"] = { attributes = { start = "2026-05-01 19:00" } } } }
 end
 
-describe("the restaurant", function()
+describe("the restaurant policy", function()
     it("seats guests at the smallest table where they fit", function()
         local h = house()
         h:grants("reserve 1 ann 3", { metadata = { guests = 3, table = "T4" } })
@@ -25,7 +25,7 @@ describe("the restaurant", function()
         h:grants "book 1 dan bar-1 bar-2"
     end)
 
-    it("sells no half tables", function()
+    it("rejects booking part of a table", function()
         local h = house()
         h:refuses("book 1 ann T4-1 T4-2", { rule = "whole_tables",
             alternative = { "T4-1", "T4-2", "T4-3", "T4-4" } })
@@ -34,7 +34,7 @@ describe("the restaurant", function()
         h:refuses("confirm $o", "whole_tables")
     end)
 
-    it("gives a table that is cancelled to who waits for one of its size", function()
+    it("offers a cancelled table to a waiting party of that size", function()
         local h = house()
         for _, who in ipairs { "a", "b", "c" } do h:grants(("reserve 1 %s 1"):format(who)) end
         h:grants "wait 1 eve 4"
@@ -42,13 +42,13 @@ describe("the restaurant", function()
         assert.equal(4, #h:orders({ customer = "eve" })[1].seats)
     end)
 
-    it("takes nothing in the last half hour", function()
+    it("rejects reservations in the last half hour", function()
         local h = house()
         h:at "2026-05-01 18:30"
         h:refuses("reserve 1 ann 2", { rule = "window" })
     end)
 
-    it("never seats two customers at one table, nor sells half of one", function()
+    it("never seats two customers at one table or sells part of one", function()
         local function half_table(order)
             local seats = {}
             for _, place in ipairs(order.seats) do

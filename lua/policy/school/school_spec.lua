@@ -4,26 +4,26 @@ describe("the school policy", function()
     local house
     before_each(function() house = test.house { policy = "policy.lua", areas = { HALL = 200 } } end)
 
-    it("lets a teacher in for free for each fifteen students", function()
+    it("admits one teacher free for every fifteen students", function()
         house:grants("hold 1 oak HALL*30=student HALL*3=teacher", { price = 30 * 500 + 900 })
         house:grants("hold 1 elm HALL*14=student HALL*1=teacher", { price = 14 * 500 + 900 })
     end)
 
-    it("prices the class anew when somebody stays at home", function()
+    it("reprices the class when a student is removed", function()
         house:grants "hold 1 oak HALL*30=student HALL*2=teacher"
         house:grants("release $oak HALL*1=student", { price = 29 * 500 + 900 })
         house:refuses("confirm $oak --price 15000", { code = "CONFLICT", message = "costs 15400" })
         house:grants "confirm $oak --price 15400"
     end)
 
-    it("sends no class without a teacher", function()
+    it("rejects a class without a teacher", function()
         house:refuses("hold 1 oak HALL*20=student", "with-teacher")
         house:grants "hold 1 oak HALL*20=student HALL*1=teacher"
         house:grants "release $oak HALL*1=teacher"
         house:refuses("confirm $oak", "with-teacher")
     end)
 
-    it("is cheaper for nobody who buys in steps", function()
+    it("never undercharges an order that was built in several steps", function()
         test.property {
             policy = "policy.lua", areas = { HALL = 120 }, types = { "student", "teacher" }, party = 40,
             customers = 300,

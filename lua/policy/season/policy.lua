@@ -1,5 +1,5 @@
--- Season tickets: `renewals 2026 2027 --until 2027-06-01` holds last season's seats for those who had them. They keep
--- what they confirm in time; all else goes to the waiting list by itself.
+-- Season tickets. The command `renewals 2026 2027 --until 2027-06-01` holds last season's seats for their previous
+-- owners. Seats that are not confirmed by the deadline automatically go to the waiting list.
 local rules = require "usher.rules"
 
 local function seats_of(order, old, new)
@@ -16,13 +16,14 @@ local function renew(tx, req)
     if req["until"] <= tx.now then deny { code = "BADARG", message = "--until is over" } end
     for order in tx:each_order { event = req.old, status = "booked", after = req.after } do
         local seats = seats_of(order, req.old, req.new)
-        if #seats > 0 then -- longer than hold_max, so without the rules; they judge the confirm
+        if #seats > 0 then -- The hold exceeds hold_max, so bypass the rules. They still apply to `confirm`.
             local new = tx:take { customer = order.customer, seats = seats, hold = req["until"] - tx.now,
                 rules = false }
-            tx:emit("renewal", { order = new.id, customer = new.customer, price = new.price }) -- a hook writes to them
+            -- A node script can send an email.
+            tx:emit("renewal", { order = new.id, customer = new.customer, price = new.price })
             held = held + 1
         end
-        if tx:used() > 50 then return { held = held, next = order.id } end -- more than fits into one transaction
+        if tx:used() > 50 then return { held = held, next = order.id } end -- Continue later with --after.
     end
     return { held = held }
 end

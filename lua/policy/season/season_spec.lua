@@ -11,15 +11,15 @@ describe("season tickets", function()
 
     local function customer_of(label) return house:event("2027").by_label[label].customer end
 
-    it("are held for who had them, at this season's price", function()
+    it("are held for their previous owners at this season's price", function()
         house:refuses("book 2027 cid A1", { code = "TAKEN" })
         local order = house:run("my-orders ann --event 2027")[1]
         assert.equal(65000, order.price)
         house:grants("confirm " .. order.order, { status = "booked" })
-        assert.equal(0, house:run("renewals 2026 2027 --until 2027-06-01").held) -- asked again, by mistake
+        assert.equal(0, house:run("renewals 2026 2027 --until 2027-06-01").held) -- Repeating the command is harmless.
     end)
 
-    it("go to the waiting list when the time is over", function()
+    it("go to the waiting list after the deadline", function()
         house:grants("confirm " .. house:run("my-orders ann --event 2027")[1].order)
         house:grants "book 2027 dan A4 A5 A6"
         house:grants "wait 2027 cid 1"

@@ -1,4 +1,5 @@
--- A stadium's on-sale: buyers queue, members come first, nobody hoards, the lower tier fills first.
+-- A stadium sale with high demand. Buyers queue, members get a presale, holds are limited, and the lower tier is sold
+-- first.
 local rules = require "usher.rules"
 
 local queue = require("usher.queue").new {
@@ -10,7 +11,7 @@ return policy {
     hold_ttl = "8m", hold_max = "15m", wait_ttl = "15m",
     rules = {
         queue.rule,
-        -- members for two days, then fans of the club, then everybody
+        -- Members can buy for the first two days, then fans too, and after four days everyone.
         rules.window { from = "-60d", to = "-56d", codes = { MEMBER = "-60d", FAN = "-58d" },
             exempt = { "box-office" } },
         rules.max_per_customer(4),

@@ -5,16 +5,16 @@ local CHART = [[{"sections":[{"name":"lower","rows":[{"name":"L","seats":10}]},
 
 local function house(now)
     return test.house { policy = "policy.lua", charts = { house = CHART }, now = now or "2026-03-01 09:00",
-        events = { ["1"] = { attributes = { start = "2026-05-01 20:00" } } } } -- opens 2026-03-02 20:00
+        events = { ["1"] = { attributes = { start = "2026-05-01 20:00" } } } } -- The sale opens 2026-03-02 20:00.
 end
 
--- Lets a customer in, as the queue does.
+-- Adds the customers to the queue. They are admitted at once if it is open and has room.
 local function enter(h, ...)
     for _, customer in ipairs { ... } do h:grants(("join 1 %s"):format(customer)) end
 end
 
 describe("the stadium's queue", function()
-    it("draws among those who came before the opening", function()
+    it("admits customers who joined before the opening in random order", function()
         local h = house()
         for i = 1, 150 do h:grants(("join 1 c%d"):format(i), { status = "joined" }) end
         h:refuses("hold 1 c1 L1 --code MEMBER", { rule = "queue", message = "not your turn" })
@@ -25,13 +25,13 @@ describe("the stadium's queue", function()
             if at.status == "admitted" then admitted = admitted + 1 end
             if at.status == "admitted" and i <= 100 then first = first + 1 end
         end
-        assert.equal(100, admitted) -- the rate, and not more within the minute
-        assert.truthy(first < 100) -- and not those who came first
+        assert.equal(100, admitted) -- This is the rate per minute.
+        assert.truthy(first < 100) -- They are not simply the first 100 to join.
         h:pass "1m"
         assert.equal("admitted", h:run("place 1 c1").status)
     end)
 
-    it("puts late comers behind, in order", function()
+    it("admits later customers in order of arrival", function()
         local h = house "2026-03-02 20:00"
         for i = 1, 100 do h:grants(("join 1 c%d"):format(i), { status = "admitted" }) end
         h:grants("join 1 x", { status = "waiting", ahead = 0 })
@@ -42,7 +42,7 @@ describe("the stadium's queue", function()
         h:grants("place 1 x", { status = "admitted" })
     end)
 
-    it("lets people buy for a while only", function()
+    it("lets an admitted customer buy only for a limited time", function()
         local h = house "2026-03-02 20:00"
         enter(h, "ann")
         h:pass "15m"
@@ -51,17 +51,17 @@ describe("the stadium's queue", function()
         h:grants "hold 1 ann L1 --code MEMBER"
     end)
 
-    it("goes on when the event's start is moved, at the same rate", function()
-        local h = house "2026-03-07 20:00" -- five days after the opening
+    it("keeps the same rate when the event's start time changes", function()
+        local h = house "2026-03-07 20:00" -- Five days after the opening.
         for i = 1, 100 do h:grants(("join 1 c%d"):format(i), { status = "admitted" }) end
         h:grants("join 1 x", { status = "waiting" })
-        h:grants [[set-event 1 --attributes {"start":"2026-05-06 20:00"}]] -- opens now
-        h:grants("place 1 x", { status = "waiting" }) -- no second hundred within the minute
+        h:grants [[set-event 1 --attributes {"start":"2026-05-06 20:00"}]] -- The sale now opens at this moment.
+        h:grants("place 1 x", { status = "waiting" }) -- This minute's quota is still used up.
         h:pass "1m"
         h:grants("place 1 x", { status = "admitted" })
     end)
 
-    it("ends with the event: nobody is let in to another one of that name", function()
+    it("is deleted with its event, so that a new event with the same ID starts empty", function()
         local h = house "2026-03-02 20:00"
         enter(h, "ann")
         h:grants "remove-event 1"
@@ -70,8 +70,8 @@ describe("the stadium's queue", function()
         h:refuses("hold 1 ann L1 --code MEMBER", { rule = "queue", hint = "join 1 ann" })
     end)
 
-    it("forgets people", function()
-        local h = house() -- before the opening
+    it("removes a customer on forget", function()
+        local h = house() -- Before the opening.
         enter(h, "ann", "bob")
         h:grants "forget ann"
         for _, key in ipairs(h:run "keys queue:") do
@@ -81,17 +81,17 @@ describe("the stadium's queue", function()
         h:at "2026-03-02 20:00"
         h:grants("place 1 bob", { status = "admitted" })
         h:grants "forget bob"
-        assert.same({ "queue:1" }, h:run "keys queue:") -- how many more may come in within the minute
+        assert.same({ "queue:1" }, h:run "keys queue:") -- Only the current minute's quota remains.
         h:refuses("forget bob", { code = "NOTFOUND" })
     end)
 
-    it("tells strangers to join", function()
+    it("tells a customer who has not joined how to join", function()
         house():refuses("hold 1 zoe L1", { rule = "queue", hint = "join 1 zoe" })
     end)
 end)
 
 describe("the stadium's sale", function()
-    it("lets each code in at its time", function()
+    it("accepts each presale code from its own start time", function()
         local h = house "2026-03-02 20:00"
         enter(h, "ann")
         h:refuses("hold 1 ann L1", { rule = "window" })
@@ -105,13 +105,13 @@ describe("the stadium's sale", function()
         h:grants "hold 1 cid L3"
     end)
 
-    it("stops hoarders", function()
+    it("limits the number and the total duration of holds", function()
         local h = house "2026-03-10"
         enter(h, "ann")
         h:play "o = hold 1 ann L1..L4"
         h:refuses("hold 1 ann L5", { rule = "max_per_customer" })
         h:pass "9m"
-        h:refuses("hold 1 ann L1", { rule = "rehold" }) -- until minute 17: over its lifetime
+        h:refuses("hold 1 ann L1", { rule = "rehold" }) -- The hold would last until minute 17, beyond the lifetime.
         h:grants "hold 1 ann L5"
     end)
 
@@ -124,14 +124,14 @@ describe("the stadium's sale", function()
         h:grants "hold 1 cid M1"
     end)
 
-    it("offers what comes free to who waits, however long ago it was let in", function()
+    it("offers freed seats to a waiting customer whose time to buy has run out", function()
         local h = house "2026-03-10"
         enter(h, "bob", "cid", "eve", "fay")
         for i, who in ipairs { "bob", "cid", "eve" } do
             h:grants(("book 1 %s L%d..L%d"):format(who, i * 4 - 3, math.min(i * 4, 10)))
         end
         h:grants "block 1 M1..M10"
-        h:refuses("wait 1 stranger 1", { rule = "queue" }) -- never came through the queue
+        h:refuses("wait 1 stranger 1", { rule = "queue" }) -- This customer never joined the queue.
         h:grants("wait 1 fay 2", { place = 1 })
         h:grants "join 1 gil"
         h:pass "20m"
@@ -147,7 +147,7 @@ describe("the stadium's sale", function()
         assert.equal("held", h:orders({ customer = "gil" })[1].status)
     end)
 
-    it("lets nobody pass the queue by waiting for seats", function()
+    it("rejects joining the waiting list before being admitted", function()
         local h = house "2026-03-10"
         h:grants "block 1 L1..L10"
         h:grants "block 1 M1..M10"
@@ -159,20 +159,20 @@ describe("the stadium's sale", function()
         h:grants("wait 1 c2 1", { place = 2 })
         h:pass "2m"
         h:grants("place 1 zoe", { status = "admitted" })
-        h:grants("wait 1 zoe 1", { place = 3 }) -- behind those who were let in before
+        h:grants("wait 1 zoe 1", { place = 3 }) -- After the customers who were admitted earlier.
         h:grants "unblock 1 L1"
         assert.equal("held", h:orders({ customer = "c1" })[1].status)
         assert.same({}, h:orders { customer = "zoe" })
     end)
 
-    it("exempts no role from the queue that waits: nobody at the counter takes what is offered", function()
+    it("does not exempt the box office from the queue when joining the waiting list", function()
         local h = house "2026-03-10"
         h:grants "block 1 L1..L10"
         h:grants "block 1 M1..M10"
         h:refuses("wait 1 zoe 1", { rule = "queue", user = { roles = { "box-office" } } })
     end)
 
-    it("sells nobody more than four, and nothing to who never came through the queue", function()
+    it("never sells more than four seats to a customer, or any to one who did not queue", function()
         test.property {
             policy = "policy.lua", charts = { house = CHART }, now = "2026-03-10",
             events = { ["1"] = { attributes = { start = "2026-05-01 20:00" } } },

@@ -1,5 +1,5 @@
--- A theatre: no single seat is left between two parties, and a hold that has run out can still be confirmed
--- while its seats are free.
+-- A theater. Parties may not leave a single free seat between them, and an expired hold can still be confirmed while
+-- its seats are free.
 local rules = require "usher.rules"
 
 return policy {
@@ -7,9 +7,9 @@ return policy {
     hold_ttl = "15m", hold_max = "30m", late_confirm = true,
     rules = {
         rules.max_per_customer(6, { exempt = { "box-office" } }),
-        -- one seat at an aisle may stay empty; elsewhere only if the section has no better place
+        -- A single free seat is allowed at an aisle, or if the party cannot avoid one in that section.
         rules.no_orphans { aisles = true, feasible = "block" },
-        rules.window { to = "-0s" }, -- nothing is sold once the play has begun
+        rules.window { to = "-0s" }, -- The sale ends when the play starts.
     },
     price = rules.price_zones { stalls = 6500, circle = { 4500, student = 2000 }, default = 3000 },
 }

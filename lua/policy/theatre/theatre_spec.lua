@@ -7,33 +7,33 @@ local function house(rows)
         events = EVENTS, now = "2026-04-01" }
 end
 
-describe("the theatre", function()
-    it("leaves nobody a single seat", function()
+describe("the theatre policy", function()
+    it("rejects leaving a single free seat between parties", function()
         local h = house()
         h:grants "hold 1 ann A5 A6"
         h:refuses("book 1 bob A8", { rule = "no_orphans", seat = "A7", alternative = { "A9" } })
         h:grants "book 1 bob A7"
-        h:grants "book 1 cid A2" -- A1 stays, but at the row's end
+        h:grants "book 1 cid A2" -- A1 may stay free, because it is at the end of the row.
     end)
 
-    it("lets the last ones sit where they can", function()
+    it("allows a single free seat if there is no alternative", function()
         local h = house { "A stalls: x..x" }
         h:grants "book 1 ann A2"
     end)
 
-    it("knows students in the circle and no other discounts", function()
+    it("offers a student discount in the circle and rejects other ticket types", function()
         local h = house()
         h:grants("book 1 ann B5=student B6", { price = 6500 })
         h:refuses("book 1 bob B1=child", { code = "BADARG", rule = "price_zones" })
     end)
 
-    it("gives the box office as many seats as it needs", function()
+    it("exempts the box office from the per-customer limit", function()
         local h = house()
         h:refuses("book 1 club B1..B8", { rule = "max_per_customer" })
         h:grants("book 1 club B1..B8", { user = { roles = { "box-office" } } })
     end)
 
-    it("confirms late when the seats are still there, but judges again", function()
+    it("confirms an expired hold only while its seats are free", function()
         local h = house()
         h:play "o = hold 1 ann A5 A6\np = hold 1 bob B1 B2"
         h:pass "16m"
@@ -42,26 +42,26 @@ describe("the theatre", function()
         h:refuses("confirm $p", { code = "TAKEN" })
     end)
 
-    it("sells nothing once the play has begun", function()
+    it("stops selling when the play starts", function()
         local h = house()
         h:at "2026-05-01 20:00"
         h:refuses("book 1 ann A5", { rule = "window", message = "ended" })
     end)
 
-    -- What is free, by label; `look` is taken before and after a step of the random customers.
+    -- Returns a map from each seat's label to whether it is free.
     local function look(h)
         local free = {}
         for _, seat in ipairs(h:seats()) do free[seat.label] = seat.status == "free" end
         return free
     end
 
-    -- Alone inside the row: taken on both sides (an aisle or the row's end is no side).
+    -- Returns whether a free seat is between two occupied seats. Aisles and row ends do not count as occupied.
     local function alone(seat, free)
         local left, right = seat:next(-1), seat:next(1)
         return free[seat.label] and left and right and not free[left.label] and not free[right.label]
     end
 
-    -- Could `n` neighbours of a category have sat elsewhere without leaving anybody alone?
+    -- Returns whether any block of `n` free seats in the category could be taken without isolating a seat.
     local function avoidable(h, free, n, category)
         for _, first in ipairs(h:seats()) do
             local block, seat = {}, first
@@ -79,7 +79,7 @@ describe("the theatre", function()
         return false
     end
 
-    it("never leaves a seat alone inside a row that a party could have spared", function()
+    it("never isolates a seat when the party could have avoided it", function()
         local was, store
         local GIVES_BACK = { release = true, cancel = true, ["cancel-seat"] = true, pass = true }
         test.property {
@@ -92,9 +92,9 @@ describe("the theatre", function()
                 for _, seat in ipairs(h:seats()) do
                     if before[seat.label] ~= false and not free[seat.label] then taken[#taken + 1] = seat end
                 end
-                -- giving back is nobody's fault, also when somebody who waits gets a part of it
+                -- Releases are not evaluated, even if the waiting list then takes some of the seats.
                 if #taken == 0 or GIVES_BACK[step.line[1]] then return true end
-                local met = {} -- what the party could choose from: what it gave up, too
+                local met = {} -- The seats that the party could choose from, including those that it vacated.
                 for label, now in pairs(free) do met[label] = now or before[label] ~= false end
                 for _, seat in ipairs(h:seats()) do
                     if alone(seat, free) and not (before[seat.label] ~= nil and alone(seat, before))

@@ -1,5 +1,5 @@
--- A tour of several nights: a household has at most four tickets over all of them, whatever it moves, splits or is
--- given, and a ticket changes hands once. Each event names its tour: add-event ... --attributes '{"tour":"2026"}'
+-- A concert tour. A household may have at most four tickets over all dates, including transferred ones, and each ticket
+-- may be transferred only once. Each event names its tour: add-event ... --attributes '{"tour":"2026"}'
 local MOST = 4
 
 local function tickets(places, tour)

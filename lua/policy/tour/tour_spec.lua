@@ -9,7 +9,7 @@ describe("the tour policy", function()
             events = { ["1"] = NIGHT, ["2"] = NIGHT, gala = {} } }
     end)
 
-    it("counts a household's tickets over all nights", function()
+    it("counts a household's tickets over all dates", function()
         house:grants "book 1 smith A1 A2"
         house:grants "book 2 smith A1 A2"
         house:refuses("book 2 smith A3", "household")
@@ -18,7 +18,7 @@ describe("the tour policy", function()
         house:grants "book 2 smith A3"
     end)
 
-    it("counts what a household is given", function()
+    it("counts tickets that are transferred to a household", function()
         house:grants "book 1 smith A1 A2"
         house:grants "book 2 jones A1 A2 A3"
         house:refuses("give $jones smith", "household")
@@ -26,7 +26,7 @@ describe("the tour policy", function()
         house:grants "give $jones smith"
     end)
 
-    it("lets tickets change hands once, in whatever parts", function()
+    it("allows only one transfer, even if the order is split afterward", function()
         house:grants "book 1 smith A1 A2"
         house:grants "give $smith jones"
         house:refuses("give $smith brown", "resold-once")
@@ -34,7 +34,7 @@ describe("the tour policy", function()
         house:refuses("give $o brown", "resold-once")
     end)
 
-    it("has no way around", function()
+    it("never lets a household exceed four tickets", function()
         test.property {
             policy = "policy.lua", rows = { "A: ........", "B: ........" }, events = { ["1"] = NIGHT, ["2"] = NIGHT },
             steps = 3000,

@@ -1,9 +1,9 @@
--- A train: each leg between two stops is an event, all with the train's chart. A journey takes the
--- same seats on every leg, or none.
+-- A train. Each leg between two stops is an event, and all legs use the train's chart. A journey reserves the same
+-- seats on every leg.
 local rules = require "usher.rules"
 
--- Passengers keep their seats on all legs of a journey, also after a move. It is judged at the `confirm`, too:
--- the hold may have given a seat back on one leg.
+-- Passengers must have the same seats on all legs, even after a move. The rule also applies to `confirm`, because the
+-- hold may have released a seat on one leg.
 local same_seat = rule {
     name = "same-seat", on = { "take", "reseat", "confirm" },
     check = function(_, ask)
@@ -29,6 +29,6 @@ return policy {
         rules.max_per_customer(9),
         rules.channels { { keys = { "GROUPS" }, categories = { "group" }, release = "-1d" } },
     },
-    price = rules.price_zones { default = { 900, child = 450 }, first = 1600, group = 600 }, -- a leg
+    price = rules.price_zones { default = { 900, child = 450 }, first = 1600, group = 600 }, -- Per leg.
     commands = { require "ride" },
 }

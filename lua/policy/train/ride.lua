@@ -1,6 +1,6 @@
---- ride TRAIN FROM TO CUSTOMER COUNT: seats from stop to stop (numbers from 1); leg 1 of train ICE7
---- is the event ICE7-1. Among free seats it takes those whose neighbouring legs are sold, so that
---- long journeys find whole seats later.
+--- The command `ride TRAIN FROM TO CUSTOMER COUNT` holds seats between two stops, which are numbered from 1. Leg 1 of
+--- train ICE7 is the event ICE7-1. It prefers seats that are already sold on the adjacent legs, so that other seats
+--- stay free for long journeys.
 local scores = require "usher.scores"
 
 local function ride(tx, req)

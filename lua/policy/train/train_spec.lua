@@ -5,7 +5,7 @@ local function house(rows)
         events = { "ICE7-1", "ICE7-2", "ICE7-3" } }
 end
 
-describe("the train", function()
+describe("the train policy", function()
     it("sells the same seat on every leg of a journey", function()
         local h = house()
         local answer = h:grants("ride ICE7 1 4 ann 2", { status = "held", price = 2 * 3 * 900 })
@@ -23,21 +23,21 @@ describe("the train", function()
         h:refuses("ride ICE7 1 4 cid", { code = "TAKEN", hint = "two parts" })
     end)
 
-    it("lets groups ride in their own cars, with their code", function()
+    it("sells the group cars only with the group code", function()
         local h = test.house { policy = "policy.lua", rows = { "C1-: ..", "C9- group: ...." },
             events = { ["ICE7-1"] = { attributes = { start = "2026-02-01 10:00" } } } }
         h:refuses("ride ICE7 1 2 ann 3 --category group", { code = "TAKEN" })
         h:grants("ride ICE7 1 2 ann 3 --category group --code GROUPS", { price = 1800 })
     end)
 
-    it("fills the gaps before it breaks a free stretch", function()
+    it("prefers a seat that is already sold on the adjacent leg", function()
         local h = house { "C1-: ...." }
         h:grants "book ICE7-1 ann C1-1"
         h:grants "ride ICE7 2 4 bob"
         assert.equal("held", h:status("C1-1", "ICE7-2"))
     end)
 
-    it("gives a journey back leg by leg or at once", function()
+    it("releases and moves a journey as a whole, and rejects invalid stops", function()
         local h = house()
         h:play "o = ride ICE7 1 3 ann"
         h:grants "release $o"
@@ -49,7 +49,7 @@ describe("the train", function()
         h:refuses("ride ICE7 3 9 ann", { code = "NOTFOUND", message = "leg 4" })
     end)
 
-    it("books no journey of which a seat was given back on one leg", function()
+    it("rejects confirming a journey that released a seat on only one leg", function()
         local h = house()
         h:play "o = ride ICE7 1 3 ann 2\nrelease $o ICE7-1:C1-1"
         h:refuses("confirm $o", { rule = "same-seat" })
@@ -57,8 +57,9 @@ describe("the train", function()
         h:grants "confirm $o"
     end)
 
-    it("never sells a journey over two seats", function()
-        -- A seat of the order that is not on every leg, on how many it is, and how many there are.
+    it("never sells a journey whose seats differ between legs", function()
+        -- Finds a seat of the order that is missing on some leg. Returns it, its number of legs, and the order's number
+        -- of legs.
         local function broken(order)
             local count, legs, n = {}, {}, 0
             for _, place in ipairs(order.seats) do

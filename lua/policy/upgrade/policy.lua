@@ -1,4 +1,4 @@
---- A policy with a command of its own, `upgrade`.
+--- A policy that adds a custom command, `upgrade`.
 local rules = require "usher.rules"
 
 return policy {

@@ -1,6 +1,6 @@
---- Moves a booked order to the best seats of a better category, side by side, and prices it anew.
+--- The command `upgrade` moves a booking to the best adjacent seats of a more expensive category, and reprices it.
 
---- The order's event, and the ticket type of each of its places (false: none).
+--- Returns the order's event and the ticket type of each place, with false for none.
 local function tickets_of(order)
     local event, types = nil, {}
     for _, place in ipairs(order.seats) do

@@ -7,14 +7,14 @@ describe("upgrade", function()
         house:play "o = book 1 ann C1 C2"
     end)
 
-    it("moves an order to the best seats of a category, priced anew", function()
+    it("moves an order to the best seats of a category and reprices it", function()
         house:grants("upgrade $o circle --note birthday", { seats = "B1 B2", price = 9000,
             metadata = { note = "birthday" } })
         assert.equal("free", house:status "C1")
         assert.equal("upgraded", house:emitted()[1].name)
     end)
 
-    it("upgrades every place of an area, and each ticket keeps its type", function()
+    it("upgrades standing places and keeps their ticket types", function()
         local h = test.house { policy = "policy.lua", rows = { "A stalls: ...." }, areas = { FLOOR = 9 } }
         h:play "o = book 1 ann FLOOR*2 FLOOR*1=child"
         local order = h:grants("upgrade $o stalls", { price = 3 * 6500 })
@@ -23,7 +23,7 @@ describe("upgrade", function()
         assert.same({ "", "", "child" }, types)
     end)
 
-    it("refuses what would cost less, what is full and what is only held", function()
+    it("rejects a cheaper category, a full category and an order that is only held", function()
         house:grants "upgrade $o stalls"
         house:refuses("upgrade $o circle", { code = "DENIED", message = "costs less" })
         house:grants "book 1 bob B1 B2 B4"

@@ -1,5 +1,5 @@
--- Vouchers: `voucher SPRING 1000` makes one, `hold 1 ann A1 --code SPRING` pays with it. It is used once, comes back
--- with the seats, and stays with an order that is moved.
+-- Vouchers. `voucher SPRING 1000` creates one, and `hold 1 ann A1 --code SPRING` redeems it. A voucher pays for one
+-- order and stays with that order when it moves. It becomes valid again if the order ends.
 local function used_by(tx, order, by)
     for code in pairs(tx:codes(order)) do
         local voucher = tx:get("voucher:" .. code)

@@ -7,14 +7,14 @@ describe("a voucher", function()
         house:grants "voucher SPRING 1000"
     end)
 
-    it("is a line of the order, and used once", function()
+    it("appears as a line of the order and can be used only once", function()
         local order = house:grants("hold 1 ann A1 --code SPRING", { price = 1500 })
         assert.same({ "Voucher SPRING", -1000 }, { order.lines[2].text, order.lines[2].total })
         house:refuses("hold 1 bob A2 --code SPRING", "voucher")
         house:grants("hold 1 bob A2 --code WINTER", { price = 2500 })
     end)
 
-    it("comes back when the seats do", function()
+    it("becomes valid again when its order expires or is cancelled", function()
         house:grants "hold 1 ann A1 --code SPRING"
         house:pass "11m"
         house:grants "book 1 bob A1 --code SPRING"
@@ -22,7 +22,7 @@ describe("a voucher", function()
         house:grants("book 1 cid A1 --code SPRING", { price = 1500 })
     end)
 
-    it("stays with an order that is moved, and cannot be had twice by a split", function()
+    it("stays with a moved order, and cannot be duplicated by a split", function()
         house:grants "book 1 ann A1 A2 --code SPRING"
         house:grants("move $ann A1 A5", { price = 4000 })
         house:refuses("split $ann A2", "voucher")
