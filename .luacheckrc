@@ -1,11 +1,10 @@
--- luacheck over everything that is Lua here. Each set of files knows the globals that its
--- virtual machine gives it (docs/lua.md) and no others.
+-- Configures luacheck for all Lua files. Each group of files may use only the globals that its VM provides.
 std = "lua54"
 max_line_length = 120
 codes = true
 exclude_files = { "build/**" }
 
--- The policy VM and bundles (docs/lua.md).
+-- The policy VM.
 local vm = { "command", "policy", "rule", "deny", "json" }
 files["lua/commands/*.lua"] = { std = "lua54", read_globals = vm }
 files["lua/usher/*.lua"] = { read_globals = vm }
@@ -14,7 +13,7 @@ files["lua/usher/rules/*.lua"] = { read_globals = vm }
 files["lua/policy"] = { read_globals = vm }
 files["tests/fuzz/policy/policy.lua"] = { read_globals = vm }
 
--- Node commands and scripts (docs/lua.md).
+-- The script VM.
 local node = { "command", "json", "usher", "on", "every", "append", "check", "arg", "http", "show", "exit",
     "now", "time", "date", "sleep", "log", "print" }
 files["lua/commands/node"] = { read_globals = node }
@@ -27,4 +26,4 @@ files["tests/fuzz/policy/storm_spec.lua"] = { std = "+busted" }
 files["config.lua"] = { read_globals = { "env" } }
 files["contrib/**/config.lua"] = { read_globals = { "env" } }
 files["lua/policy/**/*_spec.lua"] = { std = "+busted", read_globals = vm }
-files["lua/usher/types.lua"] = { ignore = { "121", "21.", "24.", "631" } } -- annotations, no code
+files["lua/usher/types.lua"] = { ignore = { "121", "21.", "24.", "631" } } -- This file has only annotations.

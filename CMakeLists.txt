@@ -1,4 +1,4 @@
-# Usher: one static library per module; the link lines are the architecture.
+# Builds Usher. Each module is a static library that links only the modules below it.
 cmake_minimum_required(VERSION 3.25)
 project(usher VERSION 0.3.0 LANGUAGES C)
 
@@ -23,7 +23,7 @@ endif()
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
-# Below 0.22 the library has safety holes, above it entry memory changes owner.
+# Versions before 0.22 can lose entries, and later ones change who owns an entry's memory.
 pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22 raft<0.23)
 pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(LUA REQUIRED IMPORTED_TARGET lua5.4)
@@ -41,11 +41,11 @@ pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
 pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing>=2.2)
-find_library(AIO aio REQUIRED) # it has no .pc file
+find_library(AIO aio REQUIRED) # libaio has no pkg-config file.
 pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
 
-# What differs between distributions by its file's name is linked in, so that one program runs on all
-# of them; a call into Lua is also cheaper without the detour over the dynamic linker's table.
+# Libraries whose file names differ between distributions are linked statically, so that one binary
+# runs on all of them. This also makes calls into Lua cheaper.
 option(USHER_LINK_IN "Link libraft, Lua, hiredis, libaio and liburing into the program" ${USHER_RELEASE})
 if(USHER_LINK_IN)
   include(contrib/package/link_in.cmake)
@@ -55,7 +55,7 @@ add_compile_definitions(_GNU_SOURCE USHER_VERSION="${PROJECT_VERSION}")
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wvla -Wmissing-prototypes
                     -fno-omit-frame-pointer)
 if(CMAKE_C_COMPILER_ID STREQUAL "Clang")
-  # Its -Wconversion also speaks of every enum that becomes an int, whose values are small.
+  # Clang's -Wconversion also warns about every enum that is converted to int.
   add_compile_options(-Wno-sign-conversion)
 endif()
 if(USHER_WERROR)
@@ -66,21 +66,21 @@ if(USHER_SANITIZE)
   add_link_options(-fsanitize=${USHER_SANITIZE})
 endif()
 if(USHER_FUZZ)
-  # Every module, not only the target itself: else the fuzzer is blind where it matters.
+  # Instrument every module, so that the fuzzer gets coverage from the code under test.
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 if(USHER_RELEASE)
-  add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=) # nothing tells who built it
+  add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=) # Keep build paths out of the binary.
   set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
   set(CMAKE_C_COMPILE_OPTIONS_IPO -flto=auto -fno-fat-lto-objects)
-  # A booking calls Lua's library some hundred times: without a stub for each function in the
-  # instruction cache, which is what a booking lacks most (5 % fewer misses).
+  # A booking is limited by instruction cache misses and calls into Lua hundreds of times. Avoiding
+  # the PLT stubs saves 5% of the misses.
   add_compile_options(-fno-plt)
-  # For the same reason: a function that begins a cache line shares none (8 % fewer misses).
+  # Aligning functions to cache lines saves another 8% of the misses.
   add_compile_options(-falign-functions=64)
-  # `best` and maps walk over all seats of an event: loops of any length in vectors.
+  # `best` and seat maps loop over all seats of an event, so vectorize loops of any length.
   add_compile_options($<$<C_COMPILER_ID:GNU>:-fvect-cost-model=dynamic>)
-  # `rep movs` and `rep stos` are slow to start, and a booking's pieces are short.
+  # `rep movs` and `rep stos` start slowly, and a booking copies only short pieces.
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     add_compile_options($<$<C_COMPILER_ID:GNU>:-mstringop-strategy=libcall>)
   endif()
@@ -102,7 +102,7 @@ add_custom_command(
   DEPENDS ${USHER_LUA} ${PROJECT_SOURCE_DIR}/src/base/embed.cmake
   VERBATIM)
 
-# ---- Modules, lowest first (docs/hacking.md) ----------------------------------
+# ---- Modules, lowest first (docs/internals/contributing.md) ----
 function(usher_module name)
   cmake_parse_arguments(M "" "" "LINK;EXTRA" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/${name}/*.c)
@@ -128,12 +128,10 @@ usher_module(policy LINK usher_store usher_command PkgConfig::CJSON PkgConfig::C
 
 set(USHER_PROFILED base store sandbox command policy)
 
-# ---- Profile of these modules -------------------------------------------------------
-# What a booking runs is some 45 KiB of code, more than the instruction cache holds. GCC lays the
-# usual ways out together when it knows them (a booking takes 8 to 10 % less): the modules are
-# built a first time with counters and run over the bookings, refusals and searches of
-# bench_policy.c; what was counted guides the real build. Code that did not run there is built as
-# without a profile.
+# Profile-guided optimization. A booking runs about 45 KiB of code, which exceeds the instruction
+# cache. With a profile, GCC places the common paths together, which makes a booking 8 to 10%
+# faster. The modules are first built with counters and trained with bench_policy.c. Code that the
+# training does not run is optimized as usual.
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
    AND NOT CMAKE_CROSSCOMPILING)
   set(profile ${PROJECT_BINARY_DIR}/profile)
@@ -152,7 +150,7 @@ if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
     VERBATIM)
   add_custom_target(usher_profile DEPENDS ${profile}.done)
   foreach(module ${USHER_PROFILED})
-    # GCC knows a static function again by what -dumpdir says, or else by the object's path.
+    # GCC matches static functions to their profile by -dumpdir, or else by the object's path.
     set(options "SHELL:-dumpdir ${module}/" -fprofile-prefix-path=${PROJECT_BINARY_DIR})
     get_target_property(sources usher_${module} SOURCES)
     add_library(usher_train_${module} OBJECT EXCLUDE_FROM_ALL ${sources})
@@ -171,7 +169,7 @@ usher_module(cluster LINK usher_raftio usher_store PkgConfig::RAFT)
 usher_module(script LINK usher_cluster usher_policy)
 usher_module(service LINK usher_script)
 
-# The page: its files are compiled in, too.
+# The files of the web pages are compiled in too.
 file(GLOB_RECURSE USHER_PAGE CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/page/*.html
      ${PROJECT_SOURCE_DIR}/src/page/*.css ${PROJECT_SOURCE_DIR}/src/page/*.js
      ${PROJECT_SOURCE_DIR}/src/page/*.svg ${PROJECT_SOURCE_DIR}/src/page/*.png)
@@ -188,7 +186,7 @@ usher_module(net EXTRA ${USHER_PAGE_FILES} LINK usher_service PkgConfig::UV PkgC
              PkgConfig::CURL PkgConfig::QRENCODE PkgConfig::ZLIB)
 usher_module(node LINK usher_net)
 
-# Another project's add_subdirectory() or FetchContent gets the library alone.
+# A project that uses add_subdirectory() or FetchContent gets only the library.
 if(NOT PROJECT_IS_TOP_LEVEL)
   add_library(usher INTERFACE)
   target_include_directories(usher INTERFACE ${PROJECT_SOURCE_DIR}/include)
@@ -212,8 +210,9 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/src/main.c)
   target_include_directories(usher PRIVATE ${PROJECT_BINARY_DIR}/made)
 endif()
 
-# ---- The test helpers of policies as a module for plain busted (lua/usher/test/core.lua) ------
-# Compiled apart: position independent, without sanitizers, so that any lua5.4 can load it.
+# The C part of usher.test, as a Lua module for plain busted (lua/usher/test/core.lua). It is
+# compiled separately, as position-independent code without sanitizers, so that any lua5.4 can load
+# it.
 set(house_sources)
 foreach(module ${USHER_PROFILED})
   get_target_property(sources usher_${module} SOURCES)
@@ -234,13 +233,14 @@ add_executable(usher-embed-example tests/embed/example.c)
 target_include_directories(usher-embed-example PRIVATE include)
 target_link_libraries(usher-embed-example PRIVATE usher_node)
 
-# All modules as one object that shows usher_* only (no name of ours meets one of the program's),
-# made when it is installed: `cmake --install build/release --prefix DIR`.
+# libusher.a combines all modules into one object that exports only the usher_* symbols, so that no
+# internal name can clash with the embedding program. `cmake --install` builds it.
 set(USHER_MODULES base store sandbox command policy raftio cluster script service net node)
 list(TRANSFORM USHER_MODULES PREPEND usher_)
 list(TRANSFORM USHER_MODULES REPLACE "(.+)" "$<TARGET_FILE:\\1>" OUTPUT_VARIABLE USHER_ARCHIVES)
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
-  set(USHER_MERGE -O2 -flto=auto -flinker-output=nolto-rel) # so that any compiler can link it
+  # Emit machine code, so that any compiler can link it.
+  set(USHER_MERGE -O2 -flto=auto -flinker-output=nolto-rel)
 endif()
 add_custom_command(
   OUTPUT libusher.a
@@ -254,8 +254,8 @@ add_custom_command(
 add_custom_target(usher_library DEPENDS libusher.a)
 include(GNUInstallDirs)
 
-# The same as a shared library, compiled apart and only when it is asked for:
-# `cmake --build build/release --target usher_shared` before the installation.
+# The shared library is compiled separately and only on request. Before installing, run `cmake
+# --build build/release --target usher_shared`.
 set(shared_sources)
 foreach(module ${USHER_MODULES})
   get_target_property(sources ${module} SOURCES)
@@ -268,7 +268,7 @@ target_include_directories(usher_shared PRIVATE src include)
 file(CONFIGURE OUTPUT usher.map CONTENT "{ global: usher_*; local: *; };\n")
 target_link_options(usher_shared PRIVATE -Wl,--no-undefined
                     -Wl,--version-script=${PROJECT_BINARY_DIR}/usher.map)
-# Never the archives of link_in.cmake: they are not made for a shared library.
+# Link shared libraries here. The archives of link_in.cmake are not position-independent.
 target_include_directories(usher_shared SYSTEM PRIVATE ${RAFT_INCLUDE_DIRS} ${LUA_INCLUDE_DIRS})
 target_link_libraries(usher_shared PRIVATE aio ${RAFT_LINK_LIBRARIES} ${LUA_LINK_LIBRARIES}
                       ${CJSON_LINK_LIBRARIES} ${QRENCODE_LINK_LIBRARIES} PkgConfig::UV
@@ -299,9 +299,9 @@ install(FILES contrib/package/usher-config.cmake ${PROJECT_BINARY_DIR}/usher-con
 
 include(contrib/package/package.cmake)
 
-# ---- Tests: tests/unit/MODULE/test_*.c link that module; the other sources there are shared -----
+# Unit tests. Each tests/unit/MODULE/test_*.c links that module and the other sources in its folder.
 enable_testing()
-# Only ./dev proof runs these: each takes more than a minute, or half a minute of CPU.
+# Only ./dev proof runs these tests. Each takes over a minute, or half a minute of CPU time.
 set(SLOW_TESTS test_founding test_store_size spec/functional/embed_build spec/functional/churn
     spec/functional/quorum spec/functional/disk spec/functional/follow spec/functional/clients_table
     spec/functional/webhooks_failover spec/functional/webhooks_manual spec/page/embed spec/page/proxy
@@ -318,7 +318,7 @@ if(CMOCKA_FOUND)
   target_include_directories(test_support PUBLIC tests src)
   target_link_libraries(test_support PUBLIC PkgConfig::CMOCKA PRIVATE PkgConfig::LUA)
 
-  add_custom_target(tests) # all of these programs
+  add_custom_target(tests) # Builds all unit test programs.
   file(GLOB folders CONFIGURE_DEPENDS LIST_DIRECTORIES true ${PROJECT_SOURCE_DIR}/tests/unit/*)
   foreach(folder ${folders})
     cmake_path(GET folder FILENAME module)
@@ -346,7 +346,7 @@ if(CMOCKA_FOUND)
   endforeach()
 endif()
 
-# Preloaded by specs into the real program, so never instrumented.
+# Specs preload this library into the real program, so it must not be instrumented.
 add_library(usher_faults MODULE ${PROJECT_SOURCE_DIR}/tests/shim/faults.c)
 target_compile_options(usher_faults PRIVATE -fno-sanitize=all)
 target_link_options(usher_faults PRIVATE -fno-sanitize=all)
@@ -367,17 +367,17 @@ foreach(spec ${specs})
   endif()
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS ${label}
                        ENVIRONMENT "USHER=$<TARGET_FILE:usher>")
-  if(name IN_LIST SLOW_TESTS OR name MATCHES "^spec/released/") # these need a second build
+  if(name IN_LIST SLOW_TESTS OR name MATCHES "^spec/released/") # These need builds of the releases.
     set_property(TEST ${name} APPEND PROPERTY LABELS slow)
   endif()
 endforeach()
-# These begin first, so that no long one is left alone at the end.
+# Start the longest specs first, so that none of them runs alone at the end.
 set_property(TEST spec/functional/terminal spec/functional/membership spec/functional/failover
              spec/functional/surfaces spec/functional/console spec/functional/deploy
              PROPERTY COST 100)
-# Its nodes elect after 100 ms of silence, which other tests on the same cores could cause.
+# This spec uses an election timeout of 100 ms, which parallel tests could trigger.
 set_property(TEST spec/functional/slow_policy PROPERTY RUN_SERIAL ON)
-# What specs start or load.
+# The programs and libraries that specs use.
 add_custom_target(spec_programs DEPENDS usher usher_house usher_faults hostile_peer
                                         usher-embed-example)
 
@@ -386,7 +386,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/usher_sim.c)
   add_executable(usher-sim ${sim_sources})
   target_include_directories(usher-sim PRIVATE ${PROJECT_SOURCE_DIR}/tests)
   target_link_libraries(usher-sim PRIVATE usher_service)
-  # The tap between transport and cluster (tests/sim/sim_frames.c).
+  # Intercept frames between the transport and the cluster (tests/sim/sim_frames.c).
   target_link_options(usher-sim PRIVATE -Wl,--wrap=transport_new,--wrap=transport_close,--wrap=transport_send)
 endif()
 
@@ -394,7 +394,7 @@ file(GLOB bench_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/bench/benc
 foreach(source ${bench_sources})
   cmake_path(GET source STEM name)
   add_executable(${name} ${source})
-  if(name STREQUAL bench_raft_uv) # the peer as Debian ships it, not its archive
+  if(name STREQUAL bench_raft_uv) # Use Debian's shared libraft for the comparison.
     target_link_libraries(${name} PRIVATE usher_base ${RAFT_LINK_LIBRARIES} PkgConfig::UV)
   else()
     target_link_libraries(${name} PRIVATE usher_console)
@@ -405,7 +405,8 @@ if(USHER_FUZZ)
   file(GLOB fuzz_support CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/sim/env_sim*.c
        ${PROJECT_SOURCE_DIR}/tests/fuzz/options.c)
   file(GLOB fuzz_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/fuzz/fuzz_*.c)
-  # The simulated world is not what is looked into, and it would take most of the time.
+  # Do not instrument the simulated environment. It is not under test and would take most of the
+  # time.
   set_source_files_properties(${fuzz_support} PROPERTIES COMPILE_OPTIONS
                               -fno-sanitize=fuzzer-no-link)
   foreach(source ${fuzz_sources})

@@ -1,9 +1,9 @@
--- Profiles of clusters: `usher node --id N --config PROFILE` starts node N of one.
--- A profile is a list of addresses, or a table (docs/config.md lists its keys).
+-- Cluster profiles. `usher node --id N --config PROFILE` starts node N of a profile. A profile is a list of
+-- addresses, or a table with the keys in docs/reference/configuration.md.
 return {
     default = {
         nodes = { "localhost:6000", "localhost:6001", "localhost:6002" },
-        web = { listen = "localhost:8000" }, -- the others take 8001 and 8002
+        web = { listen = "localhost:8000" }, -- The other nodes use ports 8001 and 8002.
     },
 
     staging = {

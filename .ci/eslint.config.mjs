@@ -1,4 +1,4 @@
-// The page's JavaScript. `./dev` installs ESLint below build/, so it is not found from here by name.
+// Configures ESLint for the pages. `./dev` installs it under build/, so its modules are loaded from there.
 import { createRequire } from "node:module";
 
 const require = createRequire(new URL("../build/page/node_modules/", import.meta.url));
@@ -15,13 +15,13 @@ const rules = {
     "no-var": "error",
     "prefer-const": ["error", { destructuring: "all" }],
     "no-restricted-properties": ["error",
-        { property: "innerHTML", message: "text is a text node: shared/dom.js" },
-        { property: "outerHTML", message: "text is a text node: shared/dom.js" },
-        { property: "insertAdjacentHTML", message: "text is a text node: shared/dom.js" }],
+        { property: "innerHTML", message: "insert text as a text node, with shared/dom.js" },
+        { property: "outerHTML", message: "insert text as a text node, with shared/dom.js" },
+        { property: "insertAdjacentHTML", message: "insert text as a text node, with shared/dom.js" }],
 };
 
 export default [
     { files: ["src/page/**/*.js", "contrib/example-shop/**/*.js"], languageOptions: { globals: globals.browser }, rules },
-    { files: ["src/page/**/words/*.js"], rules: { "max-len": "off" } }, // a sentence is a line
+    { files: ["src/page/**/words/*.js"], rules: { "max-len": "off" } }, // Each translation stays on one line.
     { files: ["spec/page/**/*.js", "contrib/example-shop/**/*.mjs"], languageOptions: { globals: { ...globals.node, ...globals.browser } }, rules },
 ];

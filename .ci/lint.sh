@@ -1,9 +1,10 @@
 # shellcheck shell=bash
-# Checks of the source's form, for `dev`. Each says how many files it read; of the whole tree it fails
-# on none. With SINCE (a commit) they read what differs from it.
+
+# The lint commands of `dev`. Each check prints how many files it read, and fails if it found none in the whole
+# tree. If SINCE names a commit, the checks read only the files that differ from it.
 SINCE=
 
-files() { # files PATTERN...: what git tracks or would track
+files() { # files PATTERN...: prints the matching files that Git tracks or would track.
     if [ -n "$SINCE" ]; then
         git diff --name-only --diff-filter=d "$SINCE" -- "$@"
         git ls-files --others --exclude-standard -- "$@"
@@ -13,12 +14,12 @@ files() { # files PATTERN...: what git tracks or would track
 }
 c_files() { files 'src/*.[ch]' 'include/*.h' 'tests/*.[ch]' 'spec/*.c'; }
 
-some() { # some COUNT NAME: is there anything to read?
+some() { # some COUNT NAME: prints the count, and fails if a full run found no files.
     printf '%s: %s files\n' "$2" "$1"
     [ "$1" -gt 0 ] || [ -n "$SINCE" ] || { printf '%s: read no file\n' "$2" >&2; return 1; }
 }
 
-# Each version of clang-format breaks some lines in its own way. The source follows 14, that of Debian 12.
+# Versions of clang-format break lines differently. The source follows version 14, from Debian 12.
 has_our_format() { clang-format --version | grep -q 'version 14\.'; }
 lint_format() {
     local list; mapfile -t list < <(c_files)
@@ -30,8 +31,8 @@ lint_tidy() {
     some "${#list[@]}" clang-tidy || return
     [ "${#list[@]}" != 0 ] || return 0
     [ -f build/dev/compile_commands.json ] || cmake --preset dev >/dev/null
-    cmake --build --preset dev --target usher_commit >/dev/null # a header that is made
-    # Some functions have more paths than the analyzer could ever follow: it may try so many steps in each.
+    cmake --build --preset dev --target usher_commit >/dev/null # Generate a header that main.c includes.
+    # Limit the analyzer's steps per function, because some functions have too many paths to explore.
     printf '%s\0' "${list[@]}" |
         xargs -0 -n 2 -P "$(nproc)" clang-tidy -p build/dev --quiet --warnings-as-errors='*' \
             --extra-arg={-Xclang,-analyzer-config,-Xclang,max-nodes=20000} 2>/dev/null
@@ -41,7 +42,7 @@ lint_lua() {
     some "${#list[@]}" luacheck || return
     [ "${#list[@]}" = 0 ] || luacheck -q --no-color "${list[@]}"
 }
-lint_page() { # the page's modules, with the types in their comments
+lint_page() { # Lints the JavaScript and checks its JSDoc types.
     local list; mapfile -t list < <(files 'src/page/*.js' 'spec/page/*.js' 'contrib/*.js' 'contrib/*.mjs')
     some "${#list[@]}" page || return
     [ "${#list[@]}" != 0 ] || return 0
@@ -51,7 +52,7 @@ lint_page() { # the page's modules, with the types in their comments
 lint_includes() { lua5.4 .ci/check-includes.lua; }
 lint_messages() { lua5.4 .ci/check-messages.lua; }
 lint_docs() { lua5.4 .ci/docs.lua --check; }
-lint_text() { # no stray white space, no tab, nothing built or otherwise binary, no file over 1 MB
+lint_text() { # Rejects trailing whitespace, tabs, binary files and files over 1 MB.
     some "$(git ls-files | wc -l)" text &&
         ! git grep -nIP '[ \t]+$|\t' -- '*.c' '*.h' '*.lua' '*.md' '*.txt' '*.cmake' dev .ci &&
         ! git grep -laP '\x00' -- ':!tests/fuzz/corpus' ':!spec/data' ':!docs/*.png' &&

@@ -1,10 +1,13 @@
 # shellcheck shell=bash
-# What takes longer than a contributor waits, for `dev`. CI runs it behind ./dev test.
+
+# The long-running checks of `dev`. CI runs them after ./dev test.
 
 cmd_proof() {
     deps proof
     say "clang-tidy"
     step clang-tidy lint_tidy
+    say "manual"
+    step site cmd_site
     say "slow tests"
     step build build asan
     if git cat-file -e "${RELEASES[0]}" 2>/dev/null; then
@@ -20,16 +23,16 @@ cmd_proof() {
     closing
 }
 
-test_release() { # what users run is built in another way: all modules at once, along a profile
+test_release() { # Tests the release build, which uses link-time and profile-guided optimization.
     say "release build"
     local programs=(test_model test_commands test_rules test_policy_best)
     step build build release usher "${programs[@]}"
     run_tests release -R "^($(IFS='|'; echo "${programs[*]}")|spec/functional/readme)\$"
-    step "what links shared libraries" build release usher_shared bench_raft_uv
+    step "targets that link shared libraries" build release usher_shared bench_raft_uv
     step package test_package
 }
 
-test_package() { # its program runs, and a C program is built from what it installs
+test_package() { # Checks that the packaged program runs, and that C programs build against the package.
     local root=build/unpacked
     rm -rf "$root"
     # shellcheck disable=SC2046
@@ -47,18 +50,18 @@ package_satisfies() {
     cmake -S "$project" -B "$project/build" -DCMAKE_PREFIX_PATH="$PWD/build/unpacked/usr" >/dev/null
 }
 
-test_sim() { # bounded simulator run
+test_sim() { # test_sim SECONDS
     say "simulator, $1 s on all cores"
     step simulator build/asan/usher-sim --seconds "$1" --jobs "$(nproc)" --no-table
 }
-cmd_sim() { # ten minutes on all cores, or what the arguments say
+cmd_sim() { # Runs for ten minutes on all cores, unless there are arguments.
     deps build
     build release usher-sim
     [ $# -gt 0 ] || set -- --minutes 10 --jobs "$(nproc)"
     exec build/release/usher-sim "$@"
 }
 
-test_fuzz() { # each fuzzer for a few seconds
+test_fuzz() { # test_fuzz SECONDS: runs each fuzzer for that long.
     say "fuzzers, $1 s each"
     build fuzz
     local f n=0
@@ -70,8 +73,8 @@ test_fuzz() { # each fuzzer for a few seconds
     done
     [ "$n" -gt 0 ] || step fuzzers false
 }
-# Its seeds: tests/fuzz/corpus/NAME.tar.gz, and single files in a folder NAME there until somebody packs them
-# (tar -czf NAME.tar.gz NAME).
+# fuzz_one PROGRAM SECONDS: the seeds come from tests/fuzz/corpus/NAME.tar.gz, and from loose files in the folder
+# NAME next to it. Pack those with `tar -czf NAME.tar.gz NAME`.
 fuzz_one() {
     local name; name=$(basename "$1")
     local log=build/fuzz/$name.log seeds=build/seeds/$name packed=tests/fuzz/corpus/$name.tar.gz

@@ -1,10 +1,11 @@
 # shellcheck shell=bash
-# Running tests, for `dev`. CTest knows them all: a C program tests/unit/MODULE/test_X.c is the test
-# test_X, a file spec/policy/rules_spec.lua the test spec/policy/rules. A spec mostly waits for its
-# nodes, so twice as many run as there are cores; a C test counts as two.
 
-# run_tests PRESET CTEST-ARGUMENT...: runs what the arguments choose, side by side. Shows a line for
-# each file, the output of those that failed, and counts the cases.
+# The test commands of `dev`. CTest runs all tests: tests/unit/MODULE/test_X.c is named test_X, and
+# spec/policy/rules_spec.lua is named spec/policy/rules. Specs mostly wait for their nodes, so two run per core. A C
+# test counts as two.
+
+# run_tests PRESET CTEST-ARGUMENT...: runs the selected tests in parallel and counts their cases. It prints one line
+# per file, and the output of failed tests.
 run_tests() {
     local preset=$1 log=build/$1/Testing/Temporary/LastTest.log ok bad
     shift
@@ -32,7 +33,7 @@ build_released() {
 }
 
 # ---- ./dev t --------------------------------------------------------------------------
-# run_named NAME[:CASE] on the build for daily work (or PRESET=asan), of which it builds what is needed.
+# run_named NAME[:CASE]: builds what the test needs and runs it, in the dev build or in $PRESET.
 run_named() {
     local name=${1%%:*} preset=${PRESET:-dev} targets tests
     case "$1" in *:*) export TEST_CASE=${1#*:} ;; *) unset TEST_CASE ;; esac
@@ -66,7 +67,7 @@ cmd_t() {
 }
 
 # ---- ./dev check ----------------------------------------------------------------------
-cmd_check() { # what differs from the upstream, or from HEAD
+cmd_check() { # Lints the files that differ from the upstream branch, or from HEAD.
     deps test
     SINCE=$(git merge-base HEAD '@{upstream}' 2>/dev/null || echo HEAD)
     say "lint of what differs from $(git rev-parse --short "$SINCE")"
@@ -79,7 +80,7 @@ cmd_check() { # what differs from the upstream, or from HEAD
 }
 
 # ---- ./dev test -----------------------------------------------------------------------
-cmd_test() { # under the sanitizers; CMakeLists.txt names the slow ones, which ./dev proof runs
+cmd_test() { # Uses the sanitizers, and leaves the SLOW_TESTS of CMakeLists.txt to ./dev proof.
     deps test
     say "lint"
     lint_quick
