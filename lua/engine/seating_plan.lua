@@ -155,8 +155,9 @@ end
 ---@return Plan
 function M.parse(text, options)
     text = text:gsub("^\u{feff}", "")
+    if text:find "^```" then text = text:match "^```%w*(\r?\n.*)```%s*$" or text end -- a Markdown code block
     local source, message = json.decode(text)
-    if source == nil and text:find "^%s*[%[{`]" then report.reject(nil, nil, nil, "%s", message) end
+    if source == nil and text:find "^%s*[%[{]" then report.reject(nil, nil, nil, "%s", message) end
     if type(source) == "string" then return M.parse(source, options) end -- HTTP clients send a file as a JSON string.
     if source == nil and text:find "^%s*/[/*]" and text:find "\n%s*[%[{]" then
         report.reject(nil, nil, "remove the comment", "%s", message)

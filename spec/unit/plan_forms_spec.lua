@@ -32,6 +32,8 @@ cases("a grid", {
     { "reports a jump in the numbers", "Row,Seats,,,\nA,1,2,33,4\n", "A: A1 A2 A33 A4", "line 2, column 4" },
     { "rejects a cell that is not a seat", "A,1,2,pillar,4\nB,1,2,3,4\n", false, "line 1, column 4: 'pillar'" },
     { "rejects a mark among numbers", "A,1,2,x,4\nB,1,2,3,4\n", false, "line 1, column 4: 'x'" },
+    { "rejects words below a numbered header", "Row,1,2\nA,gold,gold\n", false, "line 2, column 2: 'gold'" },
+    { "may hold ranges", "A,1-2,,3-4\n", "A: A1 A2 | A3 A4", "" },
     { "rejects two kinds of marks", "A,x,o,x\nB,x,x,x\n", false, "line 1, column 3" },
     { "is not confused with a table that has no header", "A,1,12\nB,1,14\n", false, "--columns" },
 })
@@ -145,6 +147,22 @@ cases("a name", {
             "the ID 'A2'" },
     { "is left out as a table's alias if it is another seat's label", "id,row,seat\nA2,A,1\nx,A,2\n", "A: A1 A2",
         "the ID 'A2'" },
+})
+
+cases("a file from another program", {
+    { "may be in a Markdown code block", "```csv\nrow,seat\nA,1-2\n```\n", "A: A1 A2", "" },
+    { "may have exponents and full-width digits", "Row,Seats,,\nA,1E+00,\u{ff12},3.0\n", "A: A1 A2 A3", "" },
+    { "may have terminal colours and padding", "row,seat,category\nA,1,\27[32mgold\27[0m\0\n", "A: <gold> A1", "" },
+    { "may have only one known column", "flight,seat_number\nL5,A1\nL5,A2\n", "A: A1 A2", "'flight'" },
+    { "may have a footer", "row,seat\nA,1-2\nPrinted 2026-01-01\n", "A: A1 A2", "line 3, column 1" },
+    { "is reported if it lists aisles", "row,seat,type\nA,1,aisle\n", "A: <aisle> A1", "line 2, column 3" },
+    { "is reported if its seats are shuffled", "1A\n1C\n1B\n", "1: 1A 1C 1B", "line 1: the seats of row '1'" },
+    { "may be a bare list of labels", "1A,\n1B,\n", "1: 1A 1B", "" },
+    { "does not get a section from its title", "Annual report\nA,1,2,3\n", "A: A1 A2 A3", "line 1: 'Annual report'" },
+    { "is rejected if a first seat is not a number", "Row,From,To\nA,NaN,12\n", false, "line 2, column 2" },
+    { "is rejected if its columns are unknown numbers", "a,b,c,d\n7001,1,9042,150\n7002,2,9064,150\n", false,
+        "line 1" },
+    { "is rejected at the first label that cannot be split", "seat\nA1\n12 left\n", false, "line 3, column 1" },
 })
 
 cases("the short form", {

@@ -289,7 +289,7 @@ local function has_seats(layout)
     local at = layout.at
     return at.row or at.seat or at.label or at.first or at.last or at.first_row
         or at.table and (at.count or layout.ruler)
-        or at.capacity and (at.section or at.table)
+        or at.capacity and (at.section or at.table) or at.alias and (at.section or layout.halls[1])
 end
 
 --- Finds the header: the first line with the most known column names, and at least two of them.

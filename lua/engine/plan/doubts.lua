@@ -32,6 +32,9 @@ local function note_spellings(uses, kind, notes)
             if near ~= use and (near.rows == 1 or use.rows == 1) then other = other or near end
             by_variant[variant] = near
         end
+        if use.name:find "<%a+>" or use.name:find "&%a+;" then
+            notes:note(use.where, nil, "the name %s contains HTML and was kept as it is", quote(use.name))
+        end
         if other then
             notes:note((other.rows < use.rows and other or use).where, nil,
                 "%s and %s are two %s; if they are the same, spell them alike", quote(other.name), quote(use.name),

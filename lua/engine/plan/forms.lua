@@ -23,8 +23,11 @@ local function find_layout(lines, mapping)
         return layout
     end
     if grid.looks_typed(lines) then return nil end
-    layout = #lines[1] == 1 and lines[2] and columns.of_header(lines[1], mapping, 1)
-    if layout and (layout.at.seat or layout.at.label) then return layout end -- a list of labels
+    -- One known name is enough in the first line if it is the seat's, and if the line does not look like a grid's.
+    local first = lines[1]
+    layout = lines[2] and first[#first] ~= "" and not table.concat(first):find "%d"
+        and columns.of_header(first, mapping, 1)
+    if layout and (layout.at.seat or layout.at.label) then return layout end
     return grid.infer(lines)
 end
 
@@ -84,10 +87,16 @@ end
 ---@param notes PlanReport
 ---@return PlanRows
 function M.read_text(text, options, notes)
-    if text:find "^%s*<" or text:find "^%%PDF" or text:find "[%z\1-\8]" then
-        report.reject(nil, nil, "save the plan as .xlsx, .ods or CSV", "this file format is not supported")
+    if text:find "^%s*<" or text:find "^%%PDF" or not utf8.len(text) then
+        report.reject(nil, nil, "save the plan as .xlsx, .ods or CSV in UTF-8", "this file format is not supported")
     end
-    text = text:gsub("\r+\n?", { ["\r\n"] = "\n", ["\r\r\n"] = "\n" }):gsub("\r", "\n"):gsub("\26%s*$", "")
+    text = text:gsub("\r\r?\n?", { ["\r\r"] = "\n\n", ["\r"] = "\n", ["\r\n"] = "\n", ["\r\r\n"] = "\n" })
+    text = text:gsub("\27%[[%d;]*m", ""):gsub("[\0\26]", "") -- terminal colours, padding and DOS's end of file
+    local control = text:find "[\1-\8\14-\31]"
+    if control then
+        report.reject({ number = select(2, text:sub(1, control):gsub("\n", "")) + 1 }, nil, "delete it",
+            "the line contains the control character %d", text:byte(control))
+    end
     local mapping, rows = columns.parse_option(options.columns), new_rows(notes)
     local lines = csv.read(text, choose_separator(text, mapping), notes)
     if #lines == 0 then report.reject(nil, nil, "check that the file was saved", "the plan is empty") end

@@ -96,13 +96,13 @@ end
 local function drawn_lines(lines, kinds)
     local drawn, first = {}, math.huge
     for _, line in ipairs(lines) do
-        local seats, from = 0, nil
+        local seats, filled, from = 0, 0, nil
         for column, cell in ipairs(line) do
             local kind = kinds[cell].kind
-            if kind ~= "gap" then from = from or column end
+            if kind ~= "gap" then filled, from = filled + 1, from or column end
             if IS_SEAT[kind] or kind == "letter" and column > from then seats = seats + 1 end
         end
-        if seats >= 2 or seats == 1 and #line == 1 and kinds[line[1]].kind == "label" then
+        if seats >= 2 or seats == 1 and filled == 1 and kinds[line[from]].kind == "label" then
             drawn[#drawn + 1], first = line, math.min(first, from)
         end
     end
@@ -227,7 +227,7 @@ function M.reader(lines, layout, notes)
     end
     local only_ones = marks + letters + others == 0
     local marked, mark = only_ones or marks > ones + others + letters // 2, nil
-    local lettered = not marked and letters > ones + others
+    local lettered = not marked and letters > ones + others and not (ruler and tonumber(select(2, next(ruler)) or ""))
     if marked and not ruler and lines[1] then
         notes:note(lines[1], nil,
             "the grid has marks instead of seat numbers, so each row was numbered from 1, from left to right")
@@ -235,7 +235,7 @@ function M.reader(lines, layout, notes)
 
     local function marked_run(line, column, position)
         local text, cell = line[column], kinds[line[column]]
-        if not (cell.mark or cell.wheelchair or only_ones) then return nil end
+        if not (cell.mark or cell.wheelchair or only_ones and text == "1") then return nil end
         mark = mark or cell.mark
         if cell.mark and cell.mark ~= mark then
             report.reject(line, column, "mark every seat in the same way, and leave the other cells empty",

@@ -51,13 +51,19 @@ local function starts_seats(tokens, i, runs, after)
     if second and second.first then -- In "Stalls, 12, 1-10", 12 is the row.
         return before ~= "," and before ~= ";" or (tonumber(first.number) or 0) < second.first
     end
-    return #runs > 2 or second ~= nil and before == ":"
+    local near = 0 -- Numbers that are far apart are the columns of a table, not seats.
+    for k = 2, #runs do
+        local a, b = runs[k - 1].last or tonumber(runs[k - 1].number), runs[k].first or tonumber(runs[k].number)
+        if runs[k].first then return true end
+        if not a or not b or math.abs(a - b) <= 2 then near = near + 1 end
+    end
+    return #runs > 2 and 2 * near >= #runs or second ~= nil and before == ":"
 end
 
 --- Reads a row drawn with marks, such as "xxx xxx", from the end of the line.
 local function marked_runs(tokens)
     local i, blocks, runs, count = #tokens, {}, {}, 0
-    while i > 0 and (tokens[i]:find "^[xX_%.]*[xX][xX_%.]*$" or tokens[i]:find "^[_%.|]$") do i = i - 1 end
+    while i > 0 and (tokens[i]:find "^[_%.%-]*[xX][xX_%.%-]*$" or tokens[i]:find "^[_%.|]$") do i = i - 1 end
     if i == 0 and #tokens > 1 and tokens[1]:find "^X" and tokens[2]:find "^x" then i = 1 end
     local drawing = table.concat(tokens, " ", i + 1)
     if not drawing:find "[xX][xX]" then drawing = drawing:gsub(" ", "") end
@@ -280,7 +286,9 @@ local function read_line(text, line, section, notes)
         local following, next_row = read_remarks(tokens, after, parts[#parts], line, notes)
         if following then
             runs, after = seat_numbers.scan(tokens, following)
-            if runs[1] then runs[1].aisle_before = tokens[following - 1] == "|" end
+            local part = parts[#parts] -- A change of category or flags is not an aisle.
+            local is_plain = not (part.category or part.accessible or part.companion or part.restricted)
+            if runs[1] then runs[1].aisle_before = is_plain or tokens[following - 1] == "|" end
             if #runs == 0 then reject(line, nil, LINE_HINT, "%s has no seats", quote(tokens[following])) end
             next_row = next_row or runs[1].row ~= label_row and runs[1].row
         end
@@ -323,7 +331,7 @@ function M.read(lines, rows, section)
             end
             found, heading = true, nil
         elseif kind == "row" or kind == "title" and found and text:find "%d$"
-            or (kind == "title" or kind == "section") and name:find "[^%s,;][,;\t][^%s,;]" then
+            or kind ~= "total" and kind ~= "rule" and not is_comment and name:find "[^%s,;][,;\t][^%s,;]" then
             failed = failed or { line, text }
         elseif kind == "section" or kind == "title" and not (found and name:find "^%l%S*%s+%S+%s") then
             if heading then ignore(heading.line, section) end

@@ -108,6 +108,18 @@ local function mark_gaps(row, notes)
     end
 end
 
+--- Notes a row of lettered seats that are neither in ascending nor in descending order.
+local function check_letter_order(row, notes)
+    local seats = row.seats
+    for i = 3, #seats do
+        local a, b, c = seats[i - 2].number, seats[i - 1].number, seats[i].number
+        if (a .. b .. c):find "^%a%a%a$" and (a < b) ~= (b < c) then
+            return notes:note(row.where, nil, "the seats of row %s are not in alphabetical order; their order was kept",
+                report.quote(row.name))
+        end
+    end
+end
+
 local function arrange(row, notes)
     local placed, numbered = true, true
     for _, seat in ipairs(row.seats) do
@@ -124,6 +136,8 @@ local function arrange(row, notes)
                 report.quote(row.name))
         end
         if not row.explicit_aisles then mark_gaps(row, notes) end
+    elseif not row.drawn then
+        check_letter_order(row, notes)
     end
 end
 

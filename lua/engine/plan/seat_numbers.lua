@@ -33,6 +33,17 @@ for word in pairs(words.set "even evens gerade pair pairs paires par pares") do 
 ---@field [integer] string
 ---@field at integer[] where each token starts in the text
 
+--- Rewrites a whole number that a program wrote as 12.0, 1.2E+01 or with full-width digits. Other text is unchanged.
+---@param text string
+---@return string
+function M.plain_number(text)
+    if text:find "\239\188" then
+        text = text:gsub("\239\188([\144-\153])", function(byte) return byte:byte() - 144 end)
+    end
+    local number = text:find "^%d+%.?%d*[eE]%+%d+$" and math.tointeger(tonumber(text))
+    return number and tostring(number) or text:match "^(%d+)%.0+$" or text
+end
+
 local function end_kind(word)
     return word:find "^%d+$" and "number" or word:find("^" .. LETTERS .. "%d+$") and "label"
         or word:find "^%d+%a$" and "lettered" or word:find "^%u%u?$" and "letters" or nil
@@ -56,8 +67,8 @@ function M.tokenize(text)
     while at do
         local raw = text:match("^[^%s,;:|()%[%]+&]+", at) or text:sub(at, at)
         local word = raw
-        if raw:find "[%.~\226]" then
-            word = raw:gsub("\226..", DASHES):gsub("%.%.+", "-"):gsub("~", "-"):gsub("(%d)%.$", "%1")
+        if raw:find "[%.~\226\239]" then
+            word = M.plain_number(raw):gsub("\226..", DASHES):gsub("%.%.+", "-"):gsub("~", "-"):gsub("(%d)%.$", "%1")
         end
         local before, core, after = word:match "^(%-?)(.-)(%-?)$"
         if before ~= "" then push_token(tokens, before, at) end
@@ -191,6 +202,7 @@ end
 ---@param text string trimmed
 ---@return SeatRun[]|nil
 function M.read(text)
+    text = M.plain_number(text)
     if text:find "^%d+$" then return { { text = text, number = text } } end
     if words.is_date(text) then return nil end
     local row, number = text:match("^(" .. LETTERS .. ")%s[%s%-]*(%d+)$")

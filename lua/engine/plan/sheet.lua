@@ -18,6 +18,7 @@ local LONG_ROW = 500 -- A count above this is more likely a mistake than a row.
 local YES = words.set "1 1.0 true t yes y x ja j wahr oui vrai si verdadero"
 local NO = words.set "0 0.0 false f no n - nein falsch non faux falso null"
 local NO_VALUE = words.set "- -- ? ?? ??? n/a null nan"
+local NOT_A_SEAT = words.set "aisle gap space empty blank none noseat blocked unavailable pillar"
 local FLAGS = { "accessible", "companion", "restricted" }
 local SEAT_HINT = "write a number, a range such as 1-12 or 1-11 odd, or a list such as 1-6, 8-12; any other name of a "
     .. "seat goes into a column 'label'"
@@ -35,7 +36,7 @@ local SEAT_HINT = "write a number, a range such as 1-12 or 1-11 odd, or a list s
 local Reader = {}
 Reader.__index = Reader
 
-local function whole_number(text) return text:match "^(%d+)%.0+$" or text end
+local whole_number = seat_numbers.plain_number
 
 -- ---- Names and attributes ----
 
@@ -83,6 +84,10 @@ function Reader:category(line)
     end
     if not self.at.accessible and words.key(text):find "^wheelchair" then
         self.notes:note(line, column, "the category %s does not make a seat accessible; add a column 'accessible'",
+            quote(text))
+    end
+    if NOT_A_SEAT[words.key(text)] then
+        self.notes:note(line, column, "seats of the category %s are for sale; delete the lines that are not seats",
             quote(text))
     end
     self.categories[text] = text:gsub("%c+", " ")
@@ -226,7 +231,10 @@ function Reader:runs(line)
     end
     if at.numbering then text = text .. self:numbering(line) end
     local runs = self.parsed[text]
-    if not runs then
+    if self.ranged and not (runs and runs[1].first and #runs == 1) then
+        reject(line, column, "write the numbers of the first and the last seat, such as 1 and 12",
+            "%s is not a range of seats", quote(text))
+    elseif not runs then
         table_lines.check_cell(line, column, "seat")
         if text == "" then reject(line, column, SEAT_HINT, "the seat is missing") end
         reject(line, column, SEAT_HINT, "%s is neither a seat number nor a range", quote(text))
@@ -499,13 +507,14 @@ function Reader:note_columns(data, header, unused)
     end
 end
 
---- Suggests the unused column that most likely tells two lines with the same seat apart.
+--- Suggests the unused column that most likely tells two lines with the same seat apart: the one whose value
+--- changes least often.
 function Reader:duplicate_hint(data, unused, line, other)
     local best, fewest = nil, #data
     for i = 1, math.min(#unused, 50) do
-        local column, seen, count = unused[i], {}, 0
-        for _, each in ipairs(line[column] ~= other[column] and data or {}) do
-            count, seen[each[column] or ""] = count + (seen[each[column] or ""] and 0 or 1), true
+        local column, count = unused[i], 0
+        for k = 2, line[column] ~= other[column] and #data or 0 do
+            if data[k][column] ~= data[k - 1][column] then count = count + 1 end
         end
         if count > 0 and count < fewest then best, fewest = column, count end
     end

@@ -99,17 +99,14 @@ local function total_detector(at)
     end
 end
 
---- Handles a line with a single cell of text. Returns the name of a section if the line is a heading.
+--- Handles a line with a single cell of text. If it is a heading, returns the section's name and the heading's kind.
 local function read_heading(line, column, layout, is_last, notes)
     local at, text = layout.at, line[column]
     local kind, name = words.classify(text)
-    if kind == "row" or column == at.row and #text <= 2 and kind ~= "rule" then
+    if kind == "row" and not text:find "^%a%a%a%a+%s" or column == at.row and #text <= 2 and kind ~= "rule" then
         report.reject(line, column, "write the row's seats, or delete the line", "%s has no seats", quote(text))
     elseif (kind == "section" or kind == "title") and not is_last and (not at.section or column == at.section) then
-        if kind == "title" and not at.section then
-            notes:note(line, column, "%s was read as the section of the lines below it", quote(text))
-        end
-        return name
+        return name, kind
     elseif kind ~= "rule" then
         notes:note(line, column, "%s has no seats and was ignored", quote(text))
     end
@@ -122,6 +119,7 @@ local function is_lone_seat(line, column, layout)
         return column >= layout.cells[1] and not text:find "%a%a%a" and text:find "[%w?#]" ~= nil
             and words.classify(text) ~= "comment"
     end
+    if #layout.names == 1 then return text:find "^[^#]*%d" ~= nil end
     return (column == at.seat or column == at.label)
         and (column > 1 or text:find "^[^#].*%d%a?$" ~= nil or text:find "^%d%a?$" ~= nil)
 end
@@ -137,11 +135,25 @@ local function is_bare_total(line, column, data, at)
     return true
 end
 
+--- Notes the headings that do not clearly name a section. If one such heading covers the whole plan, it is a title.
+local function report_headings(headings, data, notes)
+    if #headings == 1 and headings[1].title and data[1].heading then
+        notes:note(headings[1], nil, "%s was read as a title and ignored", quote(headings[1].title))
+        for _, line in ipairs(data) do line.heading = nil end
+        return
+    end
+    for _, line in ipairs(headings) do
+        if line.title then
+            notes:note(line, nil, "%s was read as the section of the lines below it", quote(line.title))
+        end
+    end
+end
+
 --- Returns the lines below the header that hold seats. A line gets `heading` if a heading applies to it, and
 --- `total` is set on the line before a total.
 local function select_lines(lines, layout, notes)
     local data, is_total, heading, unused_heading = {}, total_detector(layout.at), nil, nil
-    local names, has_section = layout.names, layout.at.section
+    local names, has_section, headings = layout.names, layout.at.section, {}
     local function drop_unused_heading()
         if unused_heading then notes:note(unused_heading, nil, "%s has no seats and was ignored", quote(heading)) end
         unused_heading = nil
@@ -157,10 +169,10 @@ local function select_lines(lines, layout, notes)
             notes:note(line, nil, "%s is a total and was ignored", quote(text_of(line)))
             if data[#data] then data[#data].total = line end
         elseif not more and not is_lone_seat(line, first, layout) then
-            local name = read_heading(line, first, layout, i == #lines, notes)
+            local name, kind = read_heading(line, first, layout, i == #lines, notes)
             if name then
                 drop_unused_heading()
-                heading, unused_heading = name, line
+                heading, unused_heading, line.title = name, line, kind == "title" and name or nil
             end
         elseif line[first]:find "^[%-:=#]" and (line[first]:find "^# " or not table.concat(line):find "[^%-:=]") then
             if line[first]:find "^#" then
@@ -168,6 +180,7 @@ local function select_lines(lines, layout, notes)
             end
         else
             if not has_section then
+                headings[#headings + 1] = unused_heading
                 line.heading, unused_heading = heading, nil
             elseif unused_heading and (line[has_section] or "") == "" then
                 line[has_section], unused_heading = heading, nil
@@ -178,6 +191,7 @@ local function select_lines(lines, layout, notes)
         ::continue::
     end
     drop_unused_heading()
+    report_headings(headings, data, notes)
     return data
 end
 
