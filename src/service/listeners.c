@@ -1,4 +1,5 @@
-/* See listeners.h. Nothing of the service is called from here: whoever has news can tell it. */
+/* Keeps the listeners registered with service_listen() and notifies them of events. This file calls
+ * no other part of the service, so every part can call it. */
 #include "service/listeners.h"
 
 #include "base/assert.h"
@@ -10,7 +11,7 @@ struct listeners {
     unsigned count;
 };
 
-/* Calls the member `event` of every listener that has one. */
+/* Calls the `event` callback of every listener that has one. */
 #define TELL(s, event, ...)                                                                        \
     do {                                                                                           \
         const struct listeners *all_ = (s)->listeners;                                             \

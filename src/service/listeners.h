@@ -1,13 +1,13 @@
-/* What the service announces to those who listen (service_listen()): hooks, metrics, the node. */
+/* Notifies the listeners registered with service_listen(): script hooks, metrics and the node. */
 #ifndef USHER_SERVICE_LISTENERS_H
 #define USHER_SERVICE_LISTENERS_H
 
 #include "service/service_impl.h"
 
-/* NULL: out of memory. Freed with mem_free(). */
+/* Returns an empty set of listeners, or NULL if memory runs out. Free it with mem_free(). */
 struct listeners *listeners_new(void);
 
-/* The members of struct service_events. */
+/* Each function calls the matching callback in every listener's struct service_events. */
 void tell_role(struct service *s, int role, const char *leader, uint64_t term);
 void tell_committed(struct service *s, uint64_t index, uint64_t term, struct span entry, bool mine);
 void tell_restored(struct service *s, struct store *store);

@@ -1,7 +1,7 @@
-/* Node commands: the scripts carry them out, through the hook of service_options.
+/* Runs node commands by passing them to the scripts through service_options.node_command.
  *
- * How it fails: the client goes away, and the script is told to end; the run stays until it has
- * answered. */
+ * If the client disconnects, the script is asked to stop. The command's state stays allocated until
+ * the script has responded. */
 #include "service/node_commands.h"
 
 #include "base/assert.h"
@@ -24,12 +24,14 @@ struct node_commands *node_commands_new(const struct service_options *o)
     return c;
 }
 
-/* A node command keeps its own copies: its client may go away before it ends. */
+/* A running node command. It has its own copy of the request, because the client may disconnect
+ * before the command finishes. */
 struct node_run {
-    struct request proxy; /* what the script sees */
+    struct request proxy; /* The copy of the request that the script receives. */
     struct kept_words *words;
     struct pending *pending;
-    uint64_t seen_index; /* what it asks for in its turn is of its client's session */
+    /* The client's session index, shared by the requests that the script makes. */
+    uint64_t seen_index;
 };
 
 static void node_run_free(struct node_run *run)
@@ -84,7 +86,8 @@ int node_command_run(struct pending *p, struct error *e)
         return error_set(e, ERR_NOMEM, "node commands cannot run now");
     }
     if (p->r->output != NULL) {
-        p->deadline_ms = UINT64_MAX; /* it says how it goes on; whoever asked may end it */
+        /* A command that streams output has no deadline; the client can cancel it. */
+        p->deadline_ms = UINT64_MAX;
     }
     pending_move(p, PENDING_NODE);
     run->pending = p;
@@ -122,7 +125,7 @@ void service_answer(struct service *s, struct request *r, int code, const struct
         *seen = run->seen_index;
     }
     struct buf offers = BUF_INIT;
-    if (code != 0) { /* a user's script offers seats through its hint */
+    if (code != 0) { /* A user's script suggests alternative seats in the error's hint. */
         (void)offer_put_from_hint(&offers, OFFER_FREE_NEARBY, span_of(e->hint));
         (void)offer_put_from_hint(&offers, OFFER_POSSIBLE, span_of(e->hint));
     }
@@ -139,7 +142,7 @@ void service_answer(struct service *s, struct request *r, int code, const struct
 static struct request *reader_of(struct request *r)
 {
     const struct node_run *run = r->impl;
-    struct request *to = run->pending->r; /* NULL: canceled */
+    struct request *to = run->pending->r; /* NULL if the client cancelled the request. */
     return to != NULL && to->output != NULL ? to : NULL;
 }
 

@@ -1,9 +1,9 @@
-/* The way in: handing in requests and canceling them, and the life of the service.
+/* The service's entry points: creating and freeing it, and submitting and cancelling requests.
  *
- * service_submit() only parses a request and files it; the work is done once per turn of the loop
+ * service_submit() only parses and queues a request. The work is done once per event loop iteration
  * (requests/service_turn.c).
  *
- * How it fails: the number of requests that wait is bounded, the next one gets BUSY. */
+ * The number of pending requests is limited. Requests beyond the limit get BUSY. */
 #include "service/service.h"
 
 #include <stdio.h>
@@ -34,7 +34,7 @@ static void answer_surface(struct pending *p, const struct answer *a)
 {
     struct request *r = p->r;
     if (r == NULL) {
-        return; /* canceled */
+        return; /* The request was cancelled. */
     }
     p->r = NULL;
     r->impl = NULL;
@@ -52,7 +52,8 @@ static void answer_surface(struct pending *p, const struct answer *a)
 
 static const struct pending_origin from_surface = { .answer = answer_surface };
 
-/* An old leader that rejects a transaction does not know whether the previous leader ran it. */
+/* Delivers the response to a transaction. If an old leader rejects a retried transaction as
+ * unsupported, the previous leader may still have run it, so the client gets UNKNOWN. */
 static void answer_transaction(struct pending *p, const struct answer *a)
 {
     static const struct error unknown = { .code = ERR_UNKNOWN,
@@ -70,7 +71,7 @@ static void error_closing(struct error *e)
     error_hint(e, "ask another node");
 }
 
-/* There is no room for it, or no time. */
+/* Rejects a request without queueing it, because the queue is full or the node is stopping. */
 static void refuse_at_once(struct service *s, struct request *r)
 {
     struct error e;
@@ -86,7 +87,8 @@ static void refuse_at_once(struct service *s, struct request *r)
     r->cb(r, &(struct answer){ .code = e.code, .error = &e });
 }
 
-/* Whether a transaction can wait here, or go on from here to the leader. */
+/* Returns an error if this node can neither queue nor forward a request, because it is outside a
+ * cluster or is draining. */
 static int check_role(struct service *s, bool local_read, struct error *e)
 {
     if (is_outside_cluster(s) && !local_read) {
@@ -102,7 +104,8 @@ static int check_role(struct service *s, bool local_read, struct error *e)
     return 0;
 }
 
-/* An unknown command may belong to a policy that this node has not loaded yet. */
+/* Replaces an unknown-command error with NOTREADY if the command may belong to a policy that this
+ * node has not loaded yet. */
 static void doubt_unknown_command(const struct pending *p, struct error *e)
 {
     struct service *s = p->service;
@@ -157,7 +160,7 @@ static void submit(struct service *s, struct request *r, bool transaction)
         return;
     }
     p->r = r;
-    p->begun_ns = s->env->ops->mono_ns(s->env); /* the one look at the clock */
+    p->begun_ns = s->env->ops->mono_ns(s->env); /* The deadline reuses this reading of the clock. */
     p->argv = r->argv;
     p->argc = r->argc;
     p->user = r->user;
@@ -186,12 +189,12 @@ void service_cancel(struct service *s, struct request *r)
     if (p != NULL) {
         r->impl = NULL;
         p->r = NULL;
-        p->answered = true; /* it is not evaluated any more; its container frees it */
+        p->answered = true; /* This prevents evaluation. The request's container frees it. */
         node_command_cancel(p);
     }
 }
 
-/* ---- Life ------------------------------------------------------------------------ */
+/* ---- Lifecycle ------------------------------------------------------------------- */
 
 static void on_resume(void *arg) { service_wake(arg); }
 
@@ -275,7 +278,8 @@ static void end_request(struct pending *p)
     }
 }
 
-/* The scripts are gone by now: nobody frees a request meanwhile. */
+/* Fails all pending requests at shutdown. The scripts have already stopped, so no callback can free
+ * a request during the loop. */
 static void end_requests(struct service *s)
 {
     struct buf all = BUF_INIT;
@@ -322,7 +326,7 @@ void service_free(struct service *s)
     mem_free(s);
 }
 
-/* ---- What others see of it --------------------------------------------------------- */
+/* ---- Accessors --------------------------------------------------------------------- */
 
 void service_sink(struct service *s, struct request_sink *out)
 {

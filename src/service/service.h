@@ -1,12 +1,12 @@
-/* The service: one place that every surface hands its requests to.
+/* The service processes the requests of every client interface (RESP, HTTP, scripts and the C API).
  *
- * It parses them with the registry, decides where they run (here, or forwarded to the leader over
- * the link between nodes), makes one log entry of many transactions, holds answers until their
- * entry has committed, remembers results, serves reads, and tells watchers about committed changes.
- * It knows no sockets, so it runs in the simulator too.
+ * It parses each request and either runs it here or forwards it to the leader. It batches many
+ * transactions into one log entry, holds responses until their entry commits, stores results for
+ * retries, serves reads, and notifies watchers of committed changes. It uses no sockets, so it also
+ * runs in the simulator.
  *
- * A surface fills a `struct request` (command/request.h) and submits it; the callback gets the
- * code, the JSON and the log index of the answer. */
+ * A caller fills in a `struct request` (command/request.h) and submits it. The request's callback
+ * receives the result code, the JSON and the log index of the response. */
 #ifndef USHER_SERVICE_H
 #define USHER_SERVICE_H
 
@@ -19,83 +19,92 @@
 
 struct service;
 
-/* Node commands (kind "node") are run by the script module through this hook; it must
- * call the request's answer function exactly once, later or at once. */
+/* Runs a node command (kind "node") in the script module. The callback must call service_answer()
+ * exactly once, either immediately or later. */
 typedef void (*service_node_cb)(void *arg, struct request *r, const struct call *call);
 
 struct service_options {
     struct env *env;
-    struct cluster *cluster; /* may be set later with service_attach */
+    struct cluster *cluster; /* May be NULL and set later with service_attach(). */
     struct policy *policy;
     struct registry *registry;
-    service_node_cb node_command; /* NULL: node commands are refused */
-    /* The client of a node command went away (may be NULL): it should end soon. The request
-     * given to node_command is the service's own copy: it and its call stay valid until
-     * service_answer, which must still come. */
+    service_node_cb node_command; /* If NULL, node commands are rejected. */
+    /* Asks a node command to stop because its client has disconnected. May be NULL. The request
+     * passed to node_command is the service's own copy. That copy and its call stay valid until
+     * service_answer(), which must still be called. */
     void (*node_cancel)(void *arg, struct request *r);
     void *arg;
-    struct span first_policy;      /* bundle for a new cluster, may be empty; copied */
-    const char *first_policy_path; /* where it was read, for messages; copied, may be NULL */
-    const char *dir; /* of the node: refusals are recorded there; NULL: they are not */
+    struct span first_policy;      /* Policy bundle for a new cluster. Copied; may be empty. */
+    const char *first_policy_path; /* The bundle's path, for messages. Copied; may be NULL. */
+    /* Directory in which rejected requests are recorded, or NULL to record none. */
+    const char *dir;
 };
 
-/* Made before the cluster (whose events it receives) and freed after the listener, the
- * cluster and the scripts are gone: by then every read and wait given to the cluster has
- * come back, and no node command will answer any more. */
+/* Creates the service. Create it before the cluster, whose events it receives. Free it after the
+ * listener, the cluster and the scripts, so that no cluster callback or node command is
+ * outstanding. */
 int service_new(const struct service_options *o, struct service **out, struct error *e);
-/* The cluster is gone: nothing more begins by itself. Jobs on workers may still come back. */
+/* Stops the service's timers after the cluster has closed. Background jobs may still complete. */
 void service_detach(struct service *s);
-void service_free(struct service *s); /* answers UNKNOWN or NOTREADY to what still waits */
-/* Before the loop runs; also where the store's policy is loaded. */
+void service_free(struct service *s); /* Pending requests get UNKNOWN or NOTREADY. */
+/* Connects the service to its cluster and schedules loading the stored policy. Call it before the
+ * event loop runs. */
 void service_attach(struct service *s, struct cluster *c);
-/* The cluster's events; main wires cluster_options.on to these, with the service as arg. */
+/* Fills in the callbacks for cluster_options.on. Their argument must be the service. */
 void service_cluster_events(struct cluster_events *on);
 
-/* What main and the script hooks want to know. Any member may be NULL. */
+/* Callbacks through which the node, the metrics and the script hooks observe the service. Any of
+ * them may be NULL. */
 struct service_events {
     void (*role)(void *arg, int role, const char *leader, uint64_t term);
-    /* As cluster_events.committed: inside, store_changes() works when entry is not empty. */
+    /* Mirrors cluster_events.committed. If `entry` is not empty, the callback may call
+     * store_changes(). */
     void (*committed)(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine);
     void (*restored)(void *arg, struct store *store);
     void (*member)(void *arg, const struct cluster_member_change *m);
-    void (*policy)(void *arg, uint32_t version); /* another policy is active on this node */
+    /* A different policy version became active on this node. */
+    void (*policy)(void *arg, uint32_t version);
     void (*fatal)(void *arg, const struct error *e, bool stop_process);
-    /* A request of a client or script of this node was answered, with 0 or an error code.
-     * command: its name, "" when it is none; valid during the call. */
+    /* A request from a local client or script finished with `code` (0 for success). `command` is
+     * the command's name, or "" if the request was not parsed. It is valid only during the call. */
     void (*answered)(void *arg, const char *command, int code, uint64_t took_ns);
-    /* This node leads, and an entry of its requests has committed. */
+    /* A log entry that this node proposed as leader has committed. */
     void (*entry_committed)(void *arg, uint64_t took_ns);
 };
-/* At most SERVICE_LISTENERS_MAX; `on` must outlive the service. */
+/* Registers a listener. There can be at most SERVICE_LISTENERS_MAX. `on` must outlive the
+ * service. */
 void service_listen(struct service *s, const struct service_events *on, void *arg);
-/* The service as scripts see it. */
+/* Fills in the interface through which scripts use the service. */
 void service_sink(struct service *s, struct request_sink *out);
 
 void service_submit(struct service *s, struct request *r);
-/* The same for a request whose words are a transaction (requests/transaction.h). */
+/* Submits a request whose arguments encode a transaction (requests/transaction.h). */
 void service_submit_transaction(struct service *s, struct request *r);
-/* The client went away: cb is not called any more; a proposal already in the log stays. */
+/* Cancels a request, so that its callback is never called. A write that is already in the log still
+ * takes effect. */
 void service_cancel(struct service *s, struct request *r);
-/* Answer of a node command. */
+/* Sends the response to a node command. */
 void service_answer(struct service *s, struct request *r, int code, const struct error *e,
                     struct span json);
 
-/* Committed seat changes of one event, in index order: JSON text (docs/protocol.md). Index 0 and
- * no text: a snapshot replaced the state, changes were missed; read `seats` anew. */
+/* A watch reports the committed seat changes of an event as JSON, in log order (see
+ * docs/reference/resp.md). A call with index 0 and no JSON means that a snapshot replaced the state
+ * and changes were missed, so the watcher must read `seats` again. */
 struct watch;
 typedef void (*watch_cb)(void *arg, struct span event, uint64_t index, struct span json);
-struct watch *service_watch(struct service *s, struct span event /* empty: all */, watch_cb cb,
-                            void *arg);
+struct watch *service_watch(struct service *s, struct span event /* empty for all events */,
+                            watch_cb cb, void *arg);
 void service_unwatch(struct watch *w);
 
 struct service_counters {
     uint64_t requests, granted, refused, forwarded, batches, batched_requests, reads_local,
-        reads_linearizable, queue /* waiting now */, duplicates, expired, unknown;
+        reads_linearizable, queue /* currently pending */, duplicates, expired, unknown;
 };
-/* Fills in policy_state and policy_place. */
+/* Fills in v->policy_state and v->policy_place, which report the policy's health to other nodes. */
 void service_vitals(const struct service *s, struct cluster_vitals *v);
 void service_counters(const struct service *s, struct service_counters *out);
-/* As cluster_check_current(), and ERR_NOTREADY while the service has no cluster. */
+/* Returns the result of cluster_check_current(), or ERR_NOTREADY if this node is not in a
+ * cluster. */
 int service_check_current(struct service *s, struct error *e);
 /* Returns the newest log index in this node's responses to admin commands, such as `key revoke`.
  * A follower relays a response before it has applied that index. */

@@ -1,11 +1,10 @@
-/* What the files of the service share; nobody else includes it.
+/* The service's internal state. Only files of the service include this header.
  *
- * A request on its way through this node is a `struct pending` (requests/pending.h). A surface or
- * another node hands it in, and the turn (requests/service_turn.c) moves all of them on, once per
- * turn of the loop.
+ * Each request from a client or another node is a `struct pending` (requests/pending.h).
+ * service_turn() processes all of them once per event loop iteration.
  *
- * Each room keeps its state in a struct that only one file knows; the pointers to them stand at the
- * end. What more than one room works with stands in `struct service` itself. */
+ * Each submodule keeps its state in a private struct, and `struct service` ends with the pointers
+ * to those. State that several submodules share is in `struct service` itself. */
 #ifndef USHER_SERVICE_SERVICE_IMPL_H
 #define USHER_SERVICE_SERVICE_IMPL_H
 
@@ -15,12 +14,12 @@
 struct pending;
 struct answer_group;
 
-/* In order of arrival; a request is in one list at most. */
+/* A queue of requests in arrival order. A request is in at most one queue. */
 struct pending_list {
     struct pending *head, *tail;
 };
 
-/* In order of evaluation. */
+/* A queue of response groups in evaluation order. */
 struct answer_groups {
     struct answer_group *head, *tail;
 };
@@ -31,26 +30,26 @@ struct service {
     struct policy *policy;
     struct registry *registry;
 
-    int role;                           /* enum cluster_role, as the cluster told it last */
-    char leader[ADDRESS_BYTES_MAX + 1]; /* "" when unknown */
-    uint64_t leaderless_ms; /* mono time since when no leader is known; 0: there is one */
-    /* A proof of leadership failed: nothing is decided until the cluster tells a role or the next
-     * tick, for deciding at once could fail at once, for ever. */
+    int role;                           /* The enum cluster_role that the cluster last reported. */
+    char leader[ADDRESS_BYTES_MAX + 1]; /* The leader's address, or "" if unknown. */
+    uint64_t leaderless_ms; /* Monotonic time since which no leader is known, or 0 if one is. */
+    /* True after a leadership check has failed. Evaluation pauses until the next role event or
+     * tick, because an immediate retry could fail immediately and loop forever. */
     bool doubted;
 
-    struct env_defer turn;    /* moves requests on at the end of this turn of the loop */
-    struct env_timer *resume; /* a turn had too much to do: the next one soon */
-    struct env_timer *tick;   /* deadlines, and what has to be sent again */
+    struct env_defer turn;    /* Runs service_turn() at the end of the current iteration. */
+    struct env_timer *resume; /* Continues the work after an iteration used up its time budget. */
+    struct env_timer *tick;   /* Checks deadlines and resends forwarded requests. */
     bool ticking, in_turn;
-    bool closing; /* nothing is accepted any more */
+    bool closing; /* New requests are rejected. */
 
-    uint64_t answered_index; /* the newest that an answer of this node has named */
-    uint64_t admin_index;    /* the same, for admin commands only */
+    uint64_t answered_index; /* The highest log index in any response to a local client. */
+    uint64_t admin_index;    /* The highest log index in any response to an admin command. */
 
-    struct pending_list queue;  /* to be decided by the leader, or sent to it */
-    struct pending_list reads;  /* to be read in the next window */
-    struct answer_groups ready; /* to be answered in this turn */
-    uint64_t answering_ns;      /* when the group began that is being answered; 0: none is */
+    struct pending_list queue;  /* Requests to evaluate as leader, or to forward to the leader. */
+    struct pending_list reads;  /* Reads to evaluate in the next window. */
+    struct answer_groups ready; /* Responses to send in this iteration. */
+    uint64_t answering_ns;      /* When sending of the current response group began, or 0. */
     struct service_counters counters;
 
     struct pending_pool *pool;         /* requests/pending.c */
@@ -62,7 +61,7 @@ struct service {
     struct listeners *listeners;       /* listeners.c */
     struct active_policy *active;      /* upkeep/active_policy.c */
     struct housekeeping *housekeeping; /* upkeep/housekeeping.c */
-    struct recorder *recorder;         /* upkeep/refusal_recorder.c; NULL: nothing is recorded */
+    struct recorder *recorder;         /* upkeep/refusal_recorder.c; NULL if recording is off */
     struct watching *watching;         /* watching/seat_watch.c */
     struct node_commands *commands;    /* node_commands.c */
 };
@@ -71,7 +70,7 @@ static inline uint64_t service_now(const struct service *s) { return s->env->ops
 
 static inline bool service_leads(const struct service *s) { return s->role == ROLE_LEADER; }
 
-/* A turn at the end of this turn of the loop. */
+/* Schedules service_turn() for the end of the current event loop iteration. */
 static inline void service_wake(struct service *s)
 {
     if (!s->in_turn) {
@@ -79,7 +78,7 @@ static inline void service_wake(struct service *s)
     }
 }
 
-/* A turn after other events had their chance. */
+/* Schedules service_turn() for a later iteration, so that other events are handled first. */
 static inline void service_resume(struct service *s) { s->env->ops->timer_start(s->resume, 1); }
 
 #endif

@@ -1,7 +1,7 @@
-/* See answer_group.h.
+/* Stores responses until they may be sent, and then sends them.
  *
- * An answer is kept as bytes in the group's buffer and offsets in the request, so that a batch of a
- * thousand bookings costs no allocation once the buffers have grown. */
+ * A response is stored as bytes in the group's buffer, with offsets in the request. Once the
+ * buffers have grown, a batch of a thousand bookings therefore needs no allocation. */
 #include "service/requests/answer_group.h"
 
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 
-/* A spare group keeps its buffer unless one huge answer made it this large. */
+/* A freed group keeps its buffer for reuse, unless the buffer has grown beyond this size. */
 #define SPARE_BYTES_MAX ((size_t)1024 * 1024)
 
 struct answer_group *answer_group_new(struct service *s, enum answer_group_kind kind)
@@ -160,7 +160,7 @@ void answer_group_send(struct answer_group *g)
 {
     struct service *s = g->service;
     struct pending *p;
-    s->answering_ns = s->env->ops->mono_ns(s->env); /* one look at the clock for all */
+    s->answering_ns = s->env->ops->mono_ns(s->env); /* Read the clock once for the whole group. */
     while ((p = pending_pop(&g->requests)) != NULL) {
         send_answer(g, p);
         pending_free(p);

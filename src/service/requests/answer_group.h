@@ -1,9 +1,9 @@
-/* Requests that are answered together, and the text of their answers.
+/* A group is a set of requests whose responses are sent together. Its kind determines when:
  *
- *   GROUP_ENTRY  one log entry: answered when it has committed
- *   GROUP_ROUND  nothing was written: answered when leadership is proved and the entries that its
- *                decisions rest on have committed
- *   GROUP_READS  linearizable reads: evaluated when leadership is proved */
+ * - GROUP_ENTRY: the requests of one log entry. The responses are sent when the entry commits.
+ * - GROUP_ROUND: requests that wrote nothing. The responses are sent when leadership is confirmed
+ *   and the entries that they depend on have committed.
+ * - GROUP_READS: linearizable reads. They are evaluated when leadership is confirmed. */
 #ifndef USHER_SERVICE_ANSWER_GROUP_H
 #define USHER_SERVICE_ANSWER_GROUP_H
 
@@ -15,27 +15,28 @@ struct answer_group {
     struct answer_group *next;
     struct service *service;
     struct pending_list requests;
-    struct buf text;      /* of the answers */
-    uint64_t index;       /* ENTRY: its log index; ROUND: the entry it rests on, 0 for none */
-    uint64_t proposed_ns; /* ENTRY */
+    struct buf text; /* The bytes of all stored responses. */
+    uint64_t index;  /* GROUP_ENTRY: its log index. GROUP_ROUND: the entry it depends on, or 0. */
+    uint64_t proposed_ns; /* GROUP_ENTRY: the monotonic time at which the entry was proposed. */
     enum answer_group_kind kind;
-    bool proving; /* a cluster_read() will call back */
+    bool proving; /* True while the cluster_read() callback is outstanding. */
     bool proved;
-    bool dead; /* its requests were taken back; freed by the callback */
+    bool dead; /* The requests were requeued; the cluster_read() callback frees the group. */
 };
 
 struct answer_group *answer_group_new(struct service *s, enum answer_group_kind kind);
-void answer_group_free(struct answer_group *g); /* without requests */
-/* Adds a request with its answer, which is copied. */
+void answer_group_free(struct answer_group *g); /* The group must be empty. */
+/* These functions add a request to the group, with a copy of its response or error. */
 void answer_group_add(struct answer_group *g, struct pending *p, const struct policy_answer *a);
 void answer_group_refuse(struct answer_group *g, struct pending *p, const struct error *e);
-/* Answers every request and frees the group. */
+/* Sends the response of every request, then frees the requests and the group. */
 void answer_group_send(struct answer_group *g);
 
 void answer_groups_push(struct answer_groups *l, struct answer_group *g);
-struct answer_group *answer_groups_pop(struct answer_groups *l); /* NULL: it is empty */
+/* Returns NULL if the list is empty. */
+struct answer_group *answer_groups_pop(struct answer_groups *l);
 void answer_groups_remove(struct answer_groups *l, struct answer_group *g);
-/* At the end of the service, when every request is answered. */
+/* These functions free the groups' memory at shutdown, after every request has its response. */
 void answer_groups_free(struct answer_groups *l);
 void answer_groups_free_spare(struct service *s);
 

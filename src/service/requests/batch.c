@@ -1,20 +1,23 @@
-/* How the leader writes: the requests of one turn of the loop become one log entry.
+/* The leader's write path. The requests of one event loop iteration become one log entry: the
+ * leader opens the entry, adds housekeeping, evaluates the requests (batch_fill.c), proposes the
+ * entry, and responds when it commits.
  *
- *   open the entry -> housekeeping -> the requests (batch_fill.c) -> propose -> (commit) -> answer
+ * An evaluated request changes the speculative store immediately, while its response waits in the
+ * entry's group. A batch that wrote nothing proposes no entry. Its responses still depend on
+ * speculative state, so they wait until the entries in flight have committed and a round of
+ * messages has confirmed that this node was still the leader after the evaluation (GROUP_ROUND).
  *
- * A request decided here changes the speculative store at once; its answer waits in the group of
- * the entry. A batch in which nothing was written proposes nothing. Its answers rest on speculation
- * all the same, so they wait until the entries in flight have committed and a round of messages has
- * proved that this node led after the evaluation (GROUP_ROUND).
+ * Failures:
+ * - If the pipeline is full, requests stay in the queue unevaluated.
+ * - If leadership is lost before the entry is appended, or cannot be confirmed, the requests are
+ *   routed again.
+ * - If leadership is lost after the append, the outcome is unknown. A request with an ID is retried
+ *   under that ID. This is safe because the new leader evaluates it on top of every entry that can
+ *   still commit. A request without an ID gets UNKNOWN. So does a forwarded request, which the
+ *   follower then retries.
  *
- * How it fails. The pipeline is full: everything waits, undecided. Leadership is lost before the
- * entry was appended, or the proof fails: the requests are routed again. It is lost afterwards: the
- * outcome is unknown. Then requests with an id are asked again under it, for the new leader
- * evaluates over every entry that can still commit, so the id settles it; the others get UNKNOWN.
- * So do those of another node, which knows their id.
- *
- * Always true: between cluster_batch_open() and propose or abandon no callback of a surface runs.
- * The entry holds a transaction exactly when the store does, in the same order. */
+ * Invariants: no client callback runs between cluster_batch_open() and the call that proposes or
+ * abandons the batch. The entry and the store contain the same transactions in the same order. */
 #include "service/requests/batch.h"
 
 #include "base/assert.h"
@@ -29,24 +32,27 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-/* Batches of refusals propose nothing and so are not held up by the pipeline. */
+/* Limits the time spent on batches in one iteration. Batches of rejections propose nothing, so a
+ * full pipeline would never stop them. */
 #define TURN_TIME_NS    (2 * BATCH_TIME_NS)
-/* An entry costs the nodes as much as some twenty bookings in it. Behind one that is about to
- * commit, fewer requests than this wait for it, but no longer than a quick commit takes. */
+/* A log entry costs the nodes about as much as twenty bookings. While an entry is in flight, a
+ * queue with fewer than GATHER_REQUESTS requests therefore waits for more, for at most GATHER_NS
+ * after that entry was proposed. */
 #define GATHER_REQUESTS 32
 #define GATHER_NS       (2ull * 1000 * 1000)
-/* Waking up is a fifth of a commit that is quicker than this. So the leader stays awake for as long
- * as the last one took, and behind it for as long as a client nearby needs to ask again. */
+/* When commits are faster than QUICK_COMMIT_NS, waking from sleep accounts for a fifth of their
+ * latency. The leader then polls instead of sleeping for the duration of the previous commit, plus
+ * the time that a nearby client needs to send its next request. */
 #define QUICK_COMMIT_NS (700ull * 1000)
 #define ASK_AGAIN_NS    (150ull * 1000)
 
 struct batches {
-    struct answer_groups flight; /* ENTRY and ROUND, in order of evaluation */
-    uint64_t last_open;          /* index of the newest ENTRY in flight, 0: none */
-    uint64_t last_open_ns;       /* when it was proposed */
-    uint64_t commit_ns;          /* what the last commit took */
-    struct policy_answer answer; /* of the request that is decided */
-    struct buf entry;            /* that is being filled */
+    struct answer_groups flight; /* GROUP_ENTRY and GROUP_ROUND groups, in evaluation order. */
+    uint64_t last_open;          /* Index of the newest entry in flight, or 0 if none. */
+    uint64_t last_open_ns;       /* Monotonic time at which that entry was proposed. */
+    uint64_t commit_ns;          /* Duration of the most recent commit. */
+    struct policy_answer answer; /* Response to the request being evaluated. */
+    struct buf entry;            /* The log entry being filled. */
 };
 
 struct batches *batches_new(void) { return mem_zalloc(sizeof(struct batches)); }
@@ -61,7 +67,8 @@ void batches_free(struct batches *b)
     }
 }
 
-/* Takes a group's requests back: undecided, in their old order, before what came later. */
+/* Discards a group's results and routes its requests again, in their original order and ahead of
+ * newer requests. */
 static void take_back(struct service *s, struct answer_group *g)
 {
     struct pending_list old = g->requests;
@@ -83,7 +90,7 @@ static void take_back(struct service *s, struct answer_group *g)
 
 static bool is_settled(const struct service *s, const struct answer_group *g)
 {
-    /* last_open == 0 says that nothing is in flight any more. */
+    /* A confirmed round is ready once no entry that it depends on is still in flight. */
     const struct answer_group *first = s->batches->flight.head;
     if (g->kind == GROUP_ENTRY || !g->proved) {
         return false;
@@ -96,7 +103,7 @@ static bool is_settled(const struct service *s, const struct answer_group *g)
     return true;
 }
 
-/* Rounds whose entries have all committed. */
+/* Moves confirmed rounds whose entries have all committed to the list of ready responses. */
 static void settle_rounds(struct service *s)
 {
     struct answer_group *next;
@@ -109,7 +116,8 @@ static void settle_rounds(struct service *s)
     }
 }
 
-/* A proof that fails leaves its requests undecided, never refused. */
+/* Handles the result of a leadership check. If the check failed, the requests are requeued instead
+ * of rejected. */
 static void on_round_proved(void *group, int status)
 {
     struct answer_group *g = group;
@@ -179,7 +187,8 @@ static void close_batch(struct service *s, struct batch *b)
         return;
     }
     entry_end(b->entry, b->transactions);
-    struct buf entry = buf_copy(b->entry); /* the log keeps it for long: without spare room */
+    /* The log keeps the entry for a long time, so give it an exactly sized copy. */
+    struct buf entry = buf_copy(b->entry);
     buf_recycle(b->entry, 2 * BATCH_BYTES_SOFT);
     if (entry.failed) {
         cluster_batch_abandon(s->cluster);
@@ -198,7 +207,7 @@ static void close_batch(struct service *s, struct batch *b)
     stay_awake(s, all->last_open_ns + all->commit_ns);
 }
 
-/* Nothing can be decided for want of disk: say so, reads go on. */
+/* Rejects all queued writes because the disk is full. Queued reads are still served. */
 static void refuse_queue(struct service *s, const struct error *e)
 {
     struct answer_group *g = answer_group_new(s, GROUP_ROUND);
@@ -218,7 +227,7 @@ static void refuse_queue(struct service *s, const struct error *e)
     answer_groups_push(&s->ready, g);
 }
 
-/* False: no batch can be opened now. */
+/* Opens, fills and closes one batch. Returns false if no batch can be opened now. */
 static bool run_one_batch(struct service *s)
 {
     struct batches *all = s->batches;
@@ -230,7 +239,7 @@ static bool run_one_batch(struct service *s)
         if (rc == ERR_NOSPACE) {
             refuse_queue(s, &e);
         }
-        return false; /* `ready` or `role` will call again */
+        return false; /* The cluster's `ready` or `role` event triggers the next attempt. */
     }
     b.decided = answer_group_new(s, GROUP_ENTRY);
     b.malformed = answer_group_new(s, GROUP_ROUND);
@@ -238,7 +247,8 @@ static bool run_one_batch(struct service *s)
     entry_begin(b.entry, b.time_ms, cluster_batch_digest(s->cluster),
                 cluster_feature_level(s->cluster));
     b.transactions = housekeeping_run(s, b.entry, b.index, b.time_ms);
-    b.stop_ns = s->env->ops->mono_ns(s->env) + BATCH_TIME_NS; /* slow expiries starve no request */
+    /* Requests get their own time budget, so slow expiries cannot starve them. */
+    b.stop_ns = s->env->ops->mono_ns(s->env) + BATCH_TIME_NS;
     enum stage before = stage_enter(STAGE_POLICY);
     batch_fill(s, &b);
     (void)stage_enter(STAGE_ENCODE);
@@ -248,7 +258,8 @@ static bool run_one_batch(struct service *s)
     return true;
 }
 
-/* Reads that waited in the queue for a leader need no batch. */
+/* Moves reads from the front of the queue, where they waited for a leader, to the list of reads.
+ * They need no batch. */
 static void move_reads(struct service *s)
 {
     while (s->queue.head != NULL && (s->queue.head->is_read || s->queue.head->answered)) {
@@ -317,8 +328,9 @@ void batch_committed(struct service *s, uint64_t index)
     settle_rounds(s);
 }
 
-/* The entry may still commit elsewhere: only an id can settle what became of it. What
- * wrote nothing is simply decided again. */
+/* Handles a request whose entry was in flight when leadership was lost. The entry may still commit
+ * under another leader, so a write can be retried only if it has an ID. A request that wrote
+ * nothing is evaluated again. */
 static void settle_lost(struct pending *p)
 {
     if (!p->wrote && !p->answered) {
@@ -355,7 +367,7 @@ void batch_undone(struct service *s, uint64_t first)
     while ((g = answer_groups_pop(&old)) != NULL) {
         if (g->kind == GROUP_ENTRY && g->index < first) {
             answer_groups_push(&s->batches->flight,
-                               g); /* committed: its event comes, or has come */
+                               g); /* This entry did commit; batch_committed() handles it. */
             s->batches->last_open = g->index;
             continue;
         }

@@ -1,17 +1,19 @@
-/* The entries that the leader writes: see batch.c. */
+/* Turns the leader's queued requests into log entries (batch.c). */
 #ifndef USHER_SERVICE_BATCH_H
 #define USHER_SERVICE_BATCH_H
 
 #include "service/service_impl.h"
 
-struct batches *batches_new(void); /* NULL: out of memory */
+struct batches *batches_new(void); /* Returns NULL if memory runs out. */
 void batches_free(struct batches *b);
 
-/* Decides what waits in s->queue, as far as there is time and the cluster takes entries. */
+/* Evaluates the requests in s->queue until the time budget is used up or the cluster accepts no
+ * more entries. */
 void batch_run(struct service *s);
-/* The entry of this index, which this node proposed, has committed: its answers may leave. */
+/* Releases the responses of the entry at `index`, which this node proposed and which has
+ * committed. */
 void batch_committed(struct service *s, uint64_t index);
-/* Entries from `first` on will not commit by this node's doing: it leads no more. */
+/* Handles a loss of leadership: this node will not commit the entries from index `first` onward. */
 void batch_undone(struct service *s, uint64_t first);
 
 #endif

@@ -1,6 +1,7 @@
-/* See batch_fill.h. For each request:
+/* Evaluates queued requests and adds their transactions to the open log entry.
  *
- *   is its id known? the old answer -> else evaluate -> remember the result -> add to the entry */
+ * A request whose ID is already known gets its earlier result. Any other request is evaluated by
+ * the policy, its result is stored under its ID, and its effects are added to the entry. */
 #include "service/requests/batch_fill.h"
 
 #include <string.h>
@@ -11,7 +12,7 @@
 #include "service/upkeep/active_policy.h"
 #include "service/upkeep/refusal_recorder.h"
 
-/* Room that the encoding of one transaction needs beside its parts. */
+/* Upper bound on the bytes that encoding a transaction adds to the size of its fields. */
 #define TX_OVERHEAD_BYTES 1024
 
 static void set_refusal(struct policy_answer *a, int code, const char *message, const char *hint)
@@ -23,7 +24,8 @@ static void set_refusal(struct policy_answer *a, int code, const char *message, 
     a->wrote = false;
 }
 
-/* What a later duplicate may be told: a decision, not a circumstance. */
+/* Returns whether a result with this code is final and may be replayed to a retry. Transient
+ * failures are not. */
 static bool is_result(int code)
 {
     switch (code) {
@@ -63,8 +65,9 @@ static int remember_result(struct service *s, const struct batch *b, const struc
     return rc;
 }
 
-/* Of a refusal only the code is remembered. Its reason is found by deciding the request once more,
- * for nothing; where that gives another answer today, the code has to do. */
+/* Rebuilds the error of a retried request. Only the error code is stored, so the request is
+ * evaluated again, without effect, to get the message. If it now gives a different code, the
+ * response is built from the stored code alone. */
 static void find_reason_again(struct service *s, const struct batch *b, const struct pending *p,
                               const struct result *known)
 {
@@ -77,7 +80,7 @@ static void find_reason_again(struct service *s, const struct batch *b, const st
     }
 }
 
-/* The answer of a request whose id is known. False: not known. */
+/* Puts the earlier result of request `id` into b->answer. Returns false if the ID is unknown. */
 static bool answer_known(struct service *s, const struct batch *b, const struct pending *p,
                          struct span id)
 {
@@ -101,8 +104,8 @@ static bool answer_known(struct service *s, const struct batch *b, const struct 
     return true;
 }
 
-/* The same for a write that a client's library has sent again, under an id of the node that took
- * it. */
+/* Detects a write that a client library retried without a request ID (see resend.h), and puts the
+ * earlier result into b->answer. Returns false if the write is new. */
 static bool answer_resent(struct service *s, const struct batch *b, const struct pending *p,
                           struct span id)
 {
@@ -114,7 +117,8 @@ static bool answer_resent(struct service *s, const struct batch *b, const struct
                                   call_digest(&p->call), b->time_ms, text));
 }
 
-/* Puts the open transaction into the entry. False: it must wait for the next one. */
+/* Adds the store's open transaction to the entry. Returns false, after undoing the transaction, if
+ * it must wait for the next entry. */
 static bool add_transaction(struct service *s, struct batch *b, struct pending *p, struct span id)
 {
     struct store *store = cluster_store(s->cluster);
@@ -148,7 +152,7 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
     return true;
 }
 
-/* A refusal that leaves no result in the log: kept apart, for rehearsals. */
+/* Records a rejection that leaves no result in the log, so that policy rehearsals can replay it. */
 static void record_refusal(struct service *s, const struct batch *b, const struct pending *p)
 {
     if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&
@@ -166,7 +170,7 @@ static void record_refusal(struct service *s, const struct batch *b, const struc
     }
 }
 
-/* Decides one request inside the open group. False: it must wait for the next one. */
+/* Evaluates one request in the open batch. Returns false if it must wait for the next batch. */
 static bool decide_request(struct service *s, struct batch *b, struct pending *p)
 {
     struct store *store = cluster_store(s->cluster);
@@ -181,8 +185,9 @@ static bool decide_request(struct service *s, struct batch *b, struct pending *p
         return true;
     }
     struct span id = p->call.request.len > 0 ? p->call.request : p->id;
-    if (p->call.dry_run || p->call.def->read != READ_NONE) { /* a transaction may contain reads */
-        id = (struct span){ "", 0 }; /* decides nothing: remembers nothing */
+    if (p->call.dry_run || p->call.def->read != READ_NONE) { /* A transaction may contain reads. */
+        /* Dry runs and reads change nothing, so their results are not stored. */
+        id = (struct span){ "", 0 };
     }
     if (!answer_known(s, b, p, id) && !answer_resent(s, b, p, id)) {
         if (active_policy_missing(s) && strcmp(p->call.def->group, "policy") != 0) {
@@ -209,9 +214,9 @@ static bool decide_request(struct service *s, struct batch *b, struct pending *p
         }
     }
     if (b->answer->code == ERR_INTERNAL) {
-        /* A fault of the policy, not a statement about the state: it waits for no proof. Without
-         * the proof it would be tried on the next leader, and a policy that loops would stop them
-         * all. */
+        /* This is a bug in the policy and says nothing about the state, so respond without
+         * confirming leadership. Otherwise a failed confirmation would retry the request on the
+         * next leader, and a policy that loops would stall every node in turn. */
         answer_group_refuse(b->malformed, p, &b->answer->error);
         return true;
     }

@@ -1,4 +1,4 @@
-/* What the cluster announces, and who of the service has to know it. */
+/* Receives the cluster's events and dispatches them to the parts of the service that need them. */
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,7 @@
-/* Requests that have waited for too long. Without a leader they wait; after LEADERLESS_MS those
- * whose outcome cannot be in a log get NOQUORUM, the others go on until their deadline and then get
- * UNKNOWN. */
+/* Fails requests that have waited too long.
+ *
+ * Requests wait while there is no leader. After LEADERLESS_MS, those that cannot be in any log get
+ * NOQUORUM. The others wait until their deadline and then get UNKNOWN. */
 #include "service/requests/deadlines.h"
 
 #include <stdio.h>
@@ -32,7 +33,8 @@ static void refuse_expired(struct pending *p)
     }
 }
 
-/* The leader's word comes through, this node's does not (a cut one way): it would wait in vain. */
+/* Fails a forwarded request during a one-way partition: this node receives the leader's messages,
+ * but the leader does not receive this node's, so waiting would not help. */
 static void refuse_deaf_leader(struct pending *p)
 {
     struct service *s = p->service;
@@ -48,7 +50,8 @@ static void refuse_deaf_leader(struct pending *p)
     }
 }
 
-/* A malformed request is told so even while nobody leads. */
+/* Rejects a request because there is no leader. A malformed request gets its parse error
+ * instead. */
 static void refuse_no_leader(struct pending *p)
 {
     struct error e;
@@ -61,8 +64,8 @@ static void refuse_no_leader(struct pending *p)
 
 struct sweep {
     uint64_t now;
-    bool leaderless; /* for so long that waiting is given up */
-    bool deaf;       /* the leader does not hear this node */
+    bool leaderless; /* There has been no leader for LEADERLESS_MS. */
+    bool deaf;       /* The leader does not receive this node's messages. */
 };
 
 static bool must_be_refused(const struct sweep *w, const struct pending *p)
@@ -78,7 +81,7 @@ static bool must_be_refused(const struct sweep *w, const struct pending *p)
 static void refuse_one(const struct sweep *w, struct pending *p)
 {
     if (p->answered) {
-        return; /* by the callback of another one */
+        return; /* The callback of another request already responded to it. */
     }
     if (w->now >= p->deadline_ms) {
         refuse_expired(p);
@@ -89,8 +92,8 @@ static void refuse_one(const struct sweep *w, struct pending *p)
     }
 }
 
-/* Callbacks may end node commands and so free requests of that kind. So what is to be told is
- * collected first, and only from containers that nobody empties meanwhile. */
+/* A response callback may finish node commands and thereby free their requests. The overdue
+ * requests are therefore collected first, and node commands are never among them. */
 void deadlines_check(struct service *s)
 {
     struct sweep w = { .now = service_now(s) };

@@ -1,10 +1,10 @@
-/* Pending requests: their pool, their states, parsing and answering them.
+/* Manages pending requests: their pool, their state transitions, parsing and responding.
  *
- * They are taken from the system many at a time and never given back: their number is bounded by
- * QUEUE_REQUESTS_MAX and a busy node needs them again. One table says which state may follow which;
- * a move outside it is our own mistake.
+ * Requests are allocated in blocks that are kept until shutdown, because QUEUE_REQUESTS_MAX bounds
+ * their number and a busy node will need them again. A table lists the valid state transitions, and
+ * any other transition fails an assertion.
  *
- * How it fails: no memory for more of them means BUSY to the client. */
+ * If the pool cannot grow, the client gets BUSY. */
 #include "service/requests/pending.h"
 #include "service/listeners.h"
 
@@ -14,14 +14,15 @@
 #include "base/mem.h"
 #include "base/released_texts.h"
 
-#define POOL_REQUESTS 256 /* taken from the system at once */
+#define POOL_REQUESTS 256 /* Number of requests allocated in one block. */
 
 #define TICK_MS      100
-#define TICK_LONG_MS 500 /* with many requests a look at all of them costs something */
+#define TICK_LONG_MS 500 /* The tick scans all requests, so it runs less often above TICK_MANY. */
 #define TICK_MANY    8192
 
-/* A free one keeps the memory of its call, since the next request is much like the last: but not
- * what a huge request or a flood of them took. */
+/* A freed request keeps the buffers of its parsed call, because the next request is probably
+ * similar. The buffers are freed if they exceed CALL_BYTES_KEPT or more than CALLS_KEPT requests
+ * are pending. */
 #define CALL_BYTES_KEPT 4096
 #define CALLS_KEPT      4096
 
@@ -34,14 +35,15 @@ struct pending_pool {
     struct pending *free;
     struct pending_block *blocks;
     struct pending *all;
-    size_t count;                    /* in `all` */
-    uint64_t id_prefix, ids_counted; /* of request ids made here */
+    size_t count;                    /* Number of requests in `all`. */
+    uint64_t id_prefix, ids_counted; /* Random prefix and counter for generated request IDs. */
 };
 
 #define TO(state) (1u << (state))
 
 static const unsigned moves[PENDING_STATES] = {
-    /* Back at once: another node's request that arrives where nobody leads any more. */
+    /* FREE to FREE occurs when a forwarded request arrives at a node that is no longer the
+     * leader. */
     [PENDING_FREE] = TO(PENDING_QUEUED) | TO(PENDING_READ) | TO(PENDING_NODE) | TO(PENDING_FREE),
     [PENDING_QUEUED] =
         TO(PENDING_FREE) | TO(PENDING_FLIGHT) | TO(PENDING_FORWARDED) | TO(PENDING_READ),
@@ -232,7 +234,7 @@ void pending_route(struct pending *p)
     service_wake(s);
 }
 
-/* ---- Words ------------------------------------------------------------------------ */
+/* ---- Parsing ---------------------------------------------------------------------- */
 
 static int check_access(const struct command_def *def, const struct policy_user *user,
                         struct error *e)
@@ -280,7 +282,7 @@ const struct command_def *pending_find_command(struct pending *p, struct error *
     return def != NULL && check_access(def, &p->user, e) == 0 ? def : NULL;
 }
 
-/* ---- Answers ---------------------------------------------------------------------- */
+/* ---- Responses -------------------------------------------------------------------- */
 
 void pending_answer(struct pending *p, const struct answer *a)
 {
@@ -338,7 +340,7 @@ void pending_make_id(struct pending *p)
     p->id = span_make(p->id_text, n);
 }
 
-/* ---- Words that outlive their buffer -------------------------------------------------- */
+/* ---- Copied arguments ----------------------------------------------------------------- */
 
 struct kept_words *kept_words_new(const uint8_t *data, size_t len, size_t spans, size_t roles)
 {

@@ -1,18 +1,21 @@
-/* Reads show the committed state. All that wait are evaluated in one window per turn of the loop,
- * for taking the store back to that state and forth again costs what the entries in flight cost.
- * Their answers are gathered and leave after it.
+/* Evaluates reads against the committed state.
  *
- *   local         this node's committed state, once it is known to be of this run; NOTFOUND makes
- *                 it a linearizable read, unless --local was given
- *   --min-index   waits for that index first. So does a local read whose session was told of a
- * later one (a follower passes an answer on before it learns of the commit): a session reads its
- * own writes and never goes back in time (Terry et al., Session Guarantees for Weakly Consistent
- * Replicated Data, 1994) linearizable  on the leader: one cluster_read() for all of a turn, then
- * the window; elsewhere: forwarded
+ * Rewinding the store to the committed state and replaying it afterwards costs as much as the
+ * entries in flight. All waiting reads therefore share one rewind per event loop iteration, called
+ * a window. Their responses are sent after the window closes.
  *
- * How it fails. No leader: the read waits in the queue, and the tick refuses it in time. The proof
- * of leadership fails: it is routed again. The deadline passes: NOQUORUM, or NOTREADY where it
- * waited for an index. */
+ * - A local read uses this node's committed state, once cluster_local_ready() allows it. If the
+ *   result is NOTFOUND, it is repeated as a linearizable read, unless --local was given.
+ * - A read with --min-index first waits for that index. A local read also waits for the newest
+ *   index that its session has seen, because a follower relays a response before it learns of the
+ *   commit. A session thus reads its own writes and never goes back in time (Terry et al., Session
+ *   Guarantees for Weakly Consistent Replicated Data, 1994).
+ * - A linearizable read is forwarded to the leader, which confirms its leadership with one
+ *   cluster_read() for all reads of an iteration and then evaluates them in a window.
+ *
+ * Without a leader, a linearizable read waits in the queue until the tick rejects it. If the
+ * leadership check fails, the read is routed again. At its deadline a read gets NOQUORUM, or
+ * NOTREADY if it was waiting for an index. */
 #include "service/requests/read_window.h"
 
 #include "base/mem.h"
@@ -20,23 +23,24 @@
 #include "service/requests/forwarding/forward.h"
 #include "service/requests/forwarding/no_leader.h"
 
-/* A window stops growing here: its answers are copied. */
+/* A window closes once the copies of its responses exceed this size. */
 #define WINDOW_BYTES_MAX ((size_t)64 * 1024 * 1024)
-/* Clients with a pool of connections write through one and read through another, so a read also
- * waits for what others were told, which takes some ms. A node that is cut off then goes on. */
+/* A client with a connection pool may write on one connection and read on another. A read therefore
+ * also waits for indexes returned to other sessions, which normally takes a few milliseconds. After
+ * this timeout, a partitioned node serves the read anyway. */
 #define OTHERS_WAIT_MS   1000
 #define AHEAD_HINT       "ask another node; --local, without --min-index, takes what this one has"
 
 struct read_windows {
-    struct answer_groups proving; /* GROUP_READS whose proof is under way */
-    struct policy_answer answer;  /* of the read that is evaluated */
+    struct answer_groups proving; /* GROUP_READS groups that wait for a leadership check. */
+    struct policy_answer answer;  /* Response to the read being evaluated. */
 };
 
-/* The one that is open. */
+/* The state of the current read window. */
 struct window {
     struct store *store;
     struct answer_group *answers, *proving;
-    struct pending_list waiting; /* for an index */
+    struct pending_list waiting; /* Reads that must wait for a log index. */
     bool open;
 };
 
@@ -115,7 +119,8 @@ static void read_linearizable(struct service *s, struct window *w, struct pendin
     }
 }
 
-/* What this node does not find may be newer than its state, so the leader has to confirm that. */
+/* Repeats a local read that gave NOTFOUND as a linearizable read, because the missing object may be
+ * newer than this node's state. */
 static void confirm_missing(struct service *s, struct window *w, struct pending *p)
 {
     struct error e;
@@ -140,7 +145,8 @@ static void evaluate_read(struct service *s, struct window *w, struct pending *p
     answer_group_add(w->answers, p, &s->windows->answer);
 }
 
-/* What the answer must not be older than. With --local any age will do. */
+/* Returns the lowest log index that the read may be served from: the greater of --min-index and the
+ * session's index. With --local, the session's index is ignored. */
 static uint64_t index_wanted(const struct pending *p)
 {
     const uint64_t *seen = p->r != NULL ? p->r->seen_index : NULL;
@@ -150,7 +156,8 @@ static uint64_t index_wanted(const struct pending *p)
     return *seen;
 }
 
-/* The same for what this node has told others. */
+/* Returns the newest index that this node has returned to any client, or 0 if the read need not
+ * wait for it. */
 static uint64_t index_of_others(const struct service *s, const struct pending *p)
 {
     bool session = p->r != NULL && p->r->seen_index != NULL;
@@ -158,7 +165,8 @@ static uint64_t index_of_others(const struct service *s, const struct pending *p
     return any ? 0 : s->answered_index;
 }
 
-/* True: it waits until this node has the index that it needs. */
+/* If this node has not reached the index that the read needs, adds the read to w->waiting and
+ * returns true. */
 static bool waits_for_index(struct service *s, struct window *w, struct pending *p)
 {
     uint64_t wanted = index_wanted(p), others = index_of_others(s, p);
@@ -191,7 +199,7 @@ static void run_read(struct service *s, struct window *w, struct pending *p)
     }
     if (!p->proved && cluster_local_ready(s->cluster, &e) != 0) {
         if (s->role == ROLE_FOUNDING) {
-            error_no_leader(s, &e); /* names the nodes that are missing */
+            error_no_leader(s, &e); /* This error lists the missing nodes. */
         }
         refuse_read(w, p, &e);
         return;
@@ -227,7 +235,8 @@ static void on_reads_proved(void *group, int status)
             pending_refuse(p, &e);
             pending_free(p);
         } else {
-            /* Its role has not been told yet, or never will be: the cluster is ending. */
+            /* Leadership is lost but the role event has not arrived yet, or the cluster is shutting
+             * down. */
             s->doubted = true;
             pending_move(p, PENDING_QUEUED);
             pending_push(&s->queue, p);

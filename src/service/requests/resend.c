@@ -1,11 +1,12 @@
-/* Which earlier write a write repeats (see resend.h).
+/* Finds the earlier write that an automatic retry repeats (see resend.h).
  *
- * Each granted write of such a user leaves a second result in the log, under an id that counts: the
- * words, a slice of time as long as the window, and how many came before it in that slice. So the
- * last equal write is found by looking ids up, on whatever node leads, and after any restart.
+ * For a user with `resends`, each successful write stores a second result in the log under a
+ * derived ID. That ID consists of a hash of the arguments, a time slice as long as the retry
+ * window, and the number of identical writes before it in that slice. Any leader can therefore find
+ * the last identical write by looking up IDs, even after a restart.
  *
- * Only the leader decides this, over the state in which every write before this one stands: a write
- * that is still on its way to a majority counts, and is waited for. */
+ * Only the leader does this lookup, against the speculative state. An earlier write that has not
+ * committed yet is found too, and the response waits for it. */
 #include "service/requests/resend.h"
 
 #include <inttypes.h>
@@ -54,7 +55,8 @@ static bool is_there(const struct store *store, struct span user, const struct r
     return store_result(store, user, numbered(r, words, slice, n, id), &known);
 }
 
-/* How many equal writes the slice has: they are numbered from 0 without a gap. */
+/* Returns the number of identical writes in the time slice. They are numbered from 0 without gaps,
+ * so an exponential search finds the count. */
 static uint64_t count_equal(const struct store *store, struct span user, const struct resend *r,
                             uint64_t words, uint64_t slice)
 {
@@ -63,7 +65,7 @@ static uint64_t count_equal(const struct store *store, struct span user, const s
         low = high;
         high *= 2;
     }
-    while (low + 1 < high) { /* `low` are there, and fewer than `high` */
+    while (low + 1 < high) { /* The count is at least `low` and less than `high`. */
         uint64_t middle = low + (high - low) / 2;
         if (is_there(store, user, r, words, slice, middle - 1)) {
             low = middle;
@@ -79,7 +81,8 @@ struct span resend_of(const struct store *store, struct span user, const struct 
 {
     struct result known;
     uint64_t slice = time_ms / r->window_ms, back = r->back;
-    for (int i = 0; i < 2 && back > 0; i++, slice--) { /* what is older is too old */
+    /* Only the current and previous slices can be within the window. */
+    for (int i = 0; i < 2 && back > 0; i++, slice--) {
         uint64_t n = count_equal(store, user, r, words, slice);
         if (n >= back) {
             struct span id = numbered(r, words, slice, n - back, out);

@@ -1,35 +1,36 @@
-/* Writes that a client library sends again by itself, without a request id of its own.
+/* Deduplicates writes that a client library retries automatically without a request ID.
  *
- * A user of the profile may have `resends`, a time within which equal words on a new connection are
- * one request, through any node. The node that takes a write of such a user gives it a request id
- * made here. The leader reads in it what to compare the write with: the results that the log
- * remembers of equal writes (resend.c). */
+ * A user in the profile may have a `resends` window. Within that time, identical arguments on a new
+ * connection to any node count as the same request. The node that receives such a user's write
+ * gives it an ID made by resend_id(). The leader decodes that ID and compares the write with the
+ * stored results of identical writes. */
 #ifndef USHER_SERVICE_REQUESTS_RESEND_H
 #define USHER_SERVICE_REQUESTS_RESEND_H
 
 #include "base/buf.h"
 #include "store/store.h"
 
-#define RESEND_ID_BYTES 80 /* with its NUL */
+#define RESEND_ID_BYTES 80 /* Includes the terminating NUL. */
 
 struct resend {
     uint64_t window_ms;
-    /* 0: it is certainly a new wish. 1: it may be the last equal write again, 2: the one before,
-     * ... */
+    /* Which identical write this one may repeat: 1 for the latest, 2 for the one before, and so on.
+     * 0 means that it is certainly a new request. */
     unsigned back;
-    uint64_t name;   /* hash of what the client calls its connection */
-    uint64_t unique; /* of this write */
+    uint64_t name;   /* Hash of the client's name for its connection. */
+    uint64_t unique; /* A value that is unique to this write. */
 };
 
 void resend_id(const struct resend *r, char out[RESEND_ID_BYTES]);
-bool resend_read(struct span id, struct resend *out); /* false: another request id */
+/* Returns false if resend_id() did not make `id`. */
+bool resend_read(struct span id, struct resend *out);
 
-/* For the leader. `words`: digest of the command and its arguments; the ids are written to `out`.
- */
-/* Id of the result that r may repeat; empty: none. */
+/* The leader calls the next two functions. `words` is the digest of the command and its arguments.
+ * The returned ID points into `out`. */
+/* Returns the ID of the earlier result that `r` repeats, or an empty span if there is none. */
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
                       uint64_t words, uint64_t time_ms, char out[RESEND_ID_BYTES]);
-/* Id under which r's own result is found as that of an equal write. */
+/* Returns the ID under which to store the result of `r`, so that a later retry finds it. */
 struct span resend_next(const struct store *store, struct span user, const struct resend *r,
                         uint64_t words, uint64_t time_ms, char out[RESEND_ID_BYTES]);
 

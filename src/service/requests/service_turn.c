@@ -1,9 +1,11 @@
-/* The turn moves requests on, once at the end of each turn of the loop in which something arrived:
- * answers whose entry has committed leave, the leader decides what waits as one batch, a follower
- * packs it into one frame, reads share one window, frames go out.
+/* Processes pending requests at the end of each event loop iteration in which something happened.
  *
- * Callbacks of surfaces run only before and after that work, never while a batch is open or the
- * store shows the committed state alone. */
+ * It sends the responses of committed entries. The leader then evaluates its queue in batches,
+ * while a follower packs its queue into one frame. Finally, reads are evaluated in one window and
+ * the frames are sent.
+ *
+ * Client callbacks run only before and after the evaluation, never while a batch is open or the
+ * store is rewound to the committed state. */
 #include "service/requests/service_turn.h"
 
 #include "raftio/stages.h"
@@ -16,8 +18,9 @@
 #include "service/requests/read_window.h"
 #include "service/upkeep/active_policy.h"
 
-/* A follower sends on what waits; without a leader it goes on waiting. What another
- * node sent while this one led goes back: it finds out by itself who leads now. */
+/* Forwards a follower's queued requests to the leader, or keeps them queued if there is none.
+ * Requests that other nodes forwarded while this node was the leader are returned to their senders,
+ * which find the new leader themselves. */
 static void forward_queue(struct service *s)
 {
     struct pending_list all = s->queue;
@@ -64,7 +67,8 @@ void service_turn(void *arg)
     }
     read_window_run(s);
     s->in_turn = false;
-    answer_ready(s); /* may submit more: another turn, at once */
+    /* The callbacks may submit new requests, which schedules another pass immediately. */
+    answer_ready(s);
     forward_flush(s);
     forwarded_flush(s);
 }

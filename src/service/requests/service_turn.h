@@ -1,10 +1,11 @@
-/* When the service works. Callbacks of its timers; `service` is the struct service. */
+/* The event loop callbacks that drive the service. Their argument is the struct service. */
 #ifndef USHER_SERVICE_TURN_H
 #define USHER_SERVICE_TURN_H
 
-/* Moves requests on, at the end of a turn of the loop. */
+/* Processes pending requests at the end of an event loop iteration. */
 void service_turn(void *service);
-/* Deadlines and what is sent again, as long as a request waits. */
+/* Checks deadlines and resends forwarded requests. Runs periodically while any request is
+ * pending. */
 void service_tick(void *service);
 
 #endif

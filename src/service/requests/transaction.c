@@ -1,9 +1,9 @@
-/* See transaction.h. At the leader, each command becomes a request of its own (a part) with an ID
- * that derives from the transaction's. The parts are adjacent in the queue, so nothing but the
- * expiry of holds comes between them, even if they fill more than one entry.
+/* Runs transactions on the leader. Each command becomes a request of its own (a part) with an ID
+ * derived from the transaction's ID. The parts are adjacent in the queue, so only the expiry of
+ * holds can come between them, even if they fill more than one entry.
  *
- * If leadership is lost, the whole transaction goes to the next leader. Its own writes may have
- * broken its guards by then, so a remembered result of a part counts as proof that they held. */
+ * If leadership is lost, the whole transaction is sent to the next leader. Its own writes may have
+ * broken its guards by then, so a stored result of a part counts as proof that the guards held. */
 #include "service/requests/transaction.h"
 
 #include <stdio.h>
@@ -15,16 +15,16 @@
 enum { RECORD_GUARD, RECORD_COMMAND };
 
 struct part_result {
-    size_t at, len; /* in `texts` */
+    size_t at, len; /* Offset and length in the transaction's `texts`. */
     bool ok;
 };
 
-/* A transaction whose parts are under way. It owns its request until the last part is done. */
+/* A transaction whose parts are running. It owns its request until the last part finishes. */
 struct transaction {
     struct pending *request;
     size_t count, open;
-    bool lost;      /* a part was undecided when leadership was lost */
-    uint64_t index; /* the newest in the responses of its parts */
+    bool lost;      /* Leadership was lost before a part was evaluated. */
+    uint64_t index; /* The highest log index in the responses of its parts. */
     struct buf texts;
     struct part_result results[];
 };
@@ -75,8 +75,9 @@ static void respond(struct transaction *t, struct answer_group *g)
     policy_answer_free(&a);
 }
 
-/* The request is freed with its answer group, never here: callers may be iterating over requests.
- */
+/* Counts one part as finished. After the last part, it responds to the transaction or retries it.
+ * The request is freed with its response group and never here, because callers may be iterating
+ * over requests. */
 static void finish_part(struct transaction *t)
 {
     struct pending *p = t->request;
@@ -90,7 +91,7 @@ static void finish_part(struct transaction *t)
         pending_route(p);
     } else {
         struct answer_group *g = answer_group_new(s, GROUP_ROUND);
-        respond(t, g); /* a follower sends it again after UNKNOWN */
+        respond(t, g); /* A follower retries the transaction if this response is UNKNOWN. */
         answer_groups_push(&s->ready, g);
         service_wake(s);
     }
@@ -118,17 +119,19 @@ static void on_part_lost(struct pending *part)
 
 static const struct pending_origin from_transaction = { on_part_answered, on_part_lost };
 
-/* ---- Deciding -------------------------------------------------------------------------------- */
+/* ---- Evaluation ------------------------------------------------------------------------------ */
 
-/* What one pass over the encoded transaction finds. */
+/* The result of one pass over an encoded transaction. */
 struct survey {
     bool holds;
-    uint64_t oldest; /* the lowest index of a guard */
-    size_t first_at; /* the offset of the first command */
+    uint64_t oldest; /* The lowest log index among the guards. */
+    size_t first_at; /* The offset of the first command. */
     size_t commands, words;
 };
 
-/* Returns false if the encoding is malformed. Appends to `exists` a byte for each guard. */
+/* Checks the guards and counts the commands of an encoded transaction. For each guard, appends a
+ * byte to `exists` that says whether its event exists. Returns false if the encoding is
+ * malformed. */
 static bool survey(struct span encoded, const struct store *store, struct survey *out,
                    struct buf *exists)
 {
@@ -167,8 +170,8 @@ static void free_parts(struct pending_list *parts)
     }
 }
 
-/* Makes the parts, with their own copy of the words: the client may leave while they run. Returns
- * false if memory runs out. */
+/* Creates a request for each command. The parts share a copy of the arguments, because the client
+ * may disconnect while they run. Returns false if memory runs out. */
 static bool make_parts(struct transaction *t, const struct survey *found, struct pending_list *out)
 {
     const struct pending *p = t->request;
@@ -211,7 +214,7 @@ static bool has_begun(const struct pending_list *parts, const struct store *stor
         struct result known;
         struct error e;
         if (pending_parse(part, &e) == 0 && part->call.def->read == READ_NONE &&
-            !part->call.dry_run) { /* the first write decides */
+            !part->call.dry_run) { /* Checking the first write is enough. */
             struct span id = part->call.request.len > 0 ? part->call.request : part->id;
             return store_result(store, part->user.name, id, &known) && known.index > after &&
                    known.args_digest == call_digest(&part->call);
@@ -220,7 +223,8 @@ static bool has_begun(const struct pending_list *parts, const struct store *stor
     return false;
 }
 
-/* Returns 0 with *started set if the parts are in the queue, or ERR_BUSY or ERR_NOMEM. */
+/* Puts the parts at the front of the queue if the guards hold or an earlier attempt has begun, and
+ * sets *started accordingly. Returns 0, ERR_BUSY or ERR_NOMEM. */
 static int start_parts(struct service *s, struct pending *p, const struct survey *found,
                        bool *started, struct error *e)
 {

@@ -1,7 +1,7 @@
 /* A transaction is a list of commands that the leader runs without other requests between them, and
  * only if none of its guarded events has changed. It implements WATCH and EXEC.
  *
- * It travels as one request with two words: TRANSACTION_COMMAND and the encoded guards and
+ * It travels as one request with two arguments: TRANSACTION_COMMAND and the encoded guards and
  * commands. A leader of an older version rejects it as an unknown command and runs nothing. */
 #ifndef USHER_SERVICE_TRANSACTION_H
 #define USHER_SERVICE_TRANSACTION_H
@@ -10,17 +10,17 @@
 
 #define TRANSACTION_COMMAND "USHER.TRANSACTION"
 
-/* What a client knows of an event. */
+/* The state of an event when the client started watching it. */
 struct event_guard {
-    uint64_t index; /* a change after this log index breaks the guard */
-    bool exists;    /* if so, the event's removal breaks it too */
+    uint64_t index; /* A change after this log index breaks the guard. */
+    bool exists;    /* If true, removing the event also breaks the guard. */
 };
-/* A guard that nothing breaks. It serves to learn whether the event exists. */
+/* A guard that always holds. It is used to find out whether an event exists. */
 #define EVENT_GUARD_NONE ((struct event_guard){ UINT64_MAX, false })
 
 bool event_guard_holds(struct event_guard guard, const struct store *store, struct span event);
 
-/* Encode the second word: first the guards, then the commands. */
+/* These functions encode the transaction's second argument. Add all guards before any command. */
 void transaction_put_guard(struct buf *b, struct span event, struct event_guard guard);
 void transaction_put_command(struct buf *b, const struct span *argv, size_t argc);
 
@@ -38,7 +38,7 @@ static inline bool transaction_is_unsupported(int code)
     return code == ERR_BADARG || code == ERR_NOTFOUND;
 }
 
-/* For the service only. */
+/* The rest of this header is internal to the service. */
 struct pending;
 struct batch;
 bool pending_is_transaction(const struct pending *p);

@@ -1,7 +1,7 @@
-/* The policy that this node runs: the first one of a new cluster, loading the committed one.
+/* Manages the policy that this node runs. It supplies the first policy of a new cluster, and loads
+ * each policy that commits.
  *
- * How it fails: a policy that does not load is told in the log, and the node goes on with the one
- * it has. */
+ * If a policy fails to load, the error is logged and the node keeps its current policy. */
 #include "service/upkeep/active_policy.h"
 
 #include <string.h>
@@ -14,16 +14,17 @@
 #include "base/log.h"
 
 struct active_policy {
-    struct buf first;    /* bundle for a new cluster; empty: none */
-    char *first_path;    /* where it was read, NULL: not told */
-    bool first_checked;  /* it compiles */
-    uint32_t first_told; /* version whose difference from it was told */
+    struct buf first;    /* Policy bundle for a new cluster, or empty. */
+    char *first_path;    /* The bundle's path, or NULL if unknown. */
+    bool first_checked;  /* The bundle is known to compile. */
+    uint32_t first_told; /* The last version that was compared with the bundle. */
 
-    bool stale;       /* the committed version may be newer than the loaded one */
-    uint32_t refused; /* a committed version that does not load here; 0: none */
-    uint32_t told;    /* the version that the listeners know */
+    bool stale;       /* The committed version may be newer than the loaded one. */
+    uint32_t refused; /* A committed version that failed to load on this node, or 0. */
+    uint32_t told;    /* The version last reported to the listeners. */
 
-    struct policy_errors errors; /* of the active one; the place may be why `refused` is */
+    /* Errors of the active policy, or the location of the load failure. */
+    struct policy_errors errors;
 };
 
 struct active_policy *active_policy_new(struct span first, const char *first_path)
@@ -71,7 +72,7 @@ void active_policy_complain(struct service *s, const struct error *e)
 {
     struct active_policy *a = s->active;
     if (a->refused == 0) {
-        /* Otherwise the place is why another policy does not load. */
+        /* The location of a load failure takes priority and must not be overwritten. */
         policy_errors_note_place(&a->errors, e);
     }
     policy_errors_tell(&a->errors, service_now(s), policy_version(s->policy), e);
@@ -79,7 +80,8 @@ void active_policy_complain(struct service *s, const struct error *e)
 
 /* ---- The first policy of a cluster ----------------------------------------------------- */
 
-/* The bundle must compile before it is given to the cluster. */
+/* Returns whether the profile's policy compiles, and logs the error if not. A policy that does not
+ * compile must not be proposed. */
 static bool first_compiles(const struct active_policy *a)
 {
     struct policy_options o = { .seed = { 1, 2 } };
@@ -125,7 +127,7 @@ bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HE
     return true;
 }
 
-/* The file that the profile names is not what is active: say how to deploy it. */
+/* Logs, once per version, how to deploy the profile's policy if it differs from the active one. */
 static void tell_difference(struct active_policy *a, const struct policy_record *rec)
 {
     char sha[SHA256_HEX_BYTES];
@@ -168,7 +170,8 @@ void active_policy_note_commit(struct service *s)
     }
 }
 
-/* `again`: the version is active already. */
+/* Loads the policy in `rec` and logs the outcome. `again` is true when the active version is being
+ * reloaded. */
 static void load_policy(struct service *s, const struct policy_record *rec, bool again)
 {
     struct active_policy *a = s->active;
@@ -179,7 +182,7 @@ static void load_policy(struct service *s, const struct policy_record *rec, bool
     if (policy_load(s->policy, version, rec->bundle, &e) == 0) {
         a->refused = 0;
         if (!again) {
-            a->errors.failed_ms = 0; /* they were another one's */
+            a->errors.failed_ms = 0; /* The recorded errors belong to the previous policy. */
         }
         log_info("policy %u is active", (unsigned)version);
         return;
@@ -206,7 +209,8 @@ bool active_policy_update(struct service *s)
         log_error("policy %u has filled its memory: it is loaded anew, what it kept is lost",
                   (unsigned)policy_version(s->policy));
     }
-    store_rewind(store); /* a version that is only in flight may yet be undone */
+    /* Use the committed state, because a version that is still in flight may be undone. */
+    store_rewind(store);
     if (store_policy(store, 0, &rec) && (again || rec.version != policy_version(s->policy)) &&
         rec.version != a->refused) {
         load_policy(s, &rec, again);

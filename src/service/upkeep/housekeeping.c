@@ -1,11 +1,11 @@
-/* Housekeeping that the leader proposes: expiry, dropping what is too old, the first policy of a
- * new cluster.
+/* The leader's background work: expiring holds, deleting old results and orders, and deploying the
+ * first policy of a new cluster.
  *
- * Everything here is a transaction of the batch that is open anyway, before its requests, so a
- * request never meets a hold whose time is over. A timer opens a batch when nobody else does. The
- * work of one batch is bounded, and what is left makes the next one due at once.
+ * Each action is a transaction at the start of the open batch, so a request never sees a hold that
+ * is past its expiry. A timer opens a batch when no request does. The work per batch is limited,
+ * and any remainder makes the next batch due immediately.
  *
- * How it fails: what the store refuses is told in the log, and the next round comes later. */
+ * If the store rejects an action, the error is logged and the next attempt is delayed. */
 #include "service/upkeep/housekeeping.h"
 
 #include <string.h>
@@ -16,23 +16,23 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-/* Slices of results dropped by one effect, so that no turn is long. */
+/* One effect deletes at most this time span of stored results, which keeps each iteration short. */
 #define RESULT_SLICE_MS 50
-/* How far the timer looks ahead. */
+/* The longest time for which the timer is set. */
 #define LOOK_AHEAD_MS   60000
-/* After something was refused, so that it does not become a loop. */
+/* Delay after a failed action, which prevents a busy loop. */
 #define PAUSE_MS        5000
 
 struct housekeeping {
     struct service *service;
     struct env_timer *timer;
-    bool due;          /* a batch is to be opened for it */
-    bool failed;       /* something was refused: not again at once */
-    struct buf *entry; /* of the open batch */
-    uint32_t added;    /* transactions in it */
-    uint64_t stop_ns;  /* for the expiries of this batch */
-    uint64_t tick;     /* the last minute that policy_tick() was called in, of cluster time */
-    bool ticking;      /* it had no time to do all */
+    bool due;          /* A batch must be opened for housekeeping. */
+    bool failed;       /* An action failed, so the next attempt is delayed. */
+    struct buf *entry; /* The log entry of the open batch. */
+    uint32_t added;    /* Number of transactions added to that entry. */
+    uint64_t stop_ns;  /* Monotonic time at which this batch stops expiring holds. */
+    uint64_t tick;     /* The minute of cluster time in which policy_tick() last ran. */
+    bool ticking;      /* policy_tick() ran out of time and must continue. */
 };
 
 static void on_timer(void *arg)
@@ -74,7 +74,7 @@ bool housekeeping_is_due(const struct service *s) { return s->housekeeping->due;
 
 /* ---- Transactions of the open batch ------------------------------------------------------ */
 
-static const struct span no_args = { "\0", 1 }; /* an encoded argv of no tokens */
+static const struct span no_args = { "\0", 1 }; /* An encoded empty argument list. */
 
 static void add_transaction(struct housekeeping *h, const char *command, struct span effects)
 {
@@ -89,7 +89,8 @@ static void add_transaction(struct housekeeping *h, const char *command, struct 
     h->added++;
 }
 
-/* One effect as one transaction. False: it was refused. */
+/* Applies one effect and adds it to the entry as a transaction. Returns false if the store rejects
+ * it. */
 static bool add_effect(struct service *s, const char *command, const struct effect *f)
 {
     struct store *store = cluster_store(s->cluster);
@@ -162,8 +163,9 @@ static void drop_ended(struct service *s, struct store *store, uint64_t time_ms)
     }
 }
 
-/* A hook or a long waiting list makes each expiry slow: what there is no time for is due again at
- * once, in a turn of its own, with heartbeats in between. */
+/* Adds a transaction from an expiry or policy tick to the entry, and returns whether there is time
+ * for more. A hook or a long waiting list can make each expiry slow. The remainder runs in a later
+ * iteration, so that heartbeats are sent in between. */
 static bool on_expired(void *arg, const char *command, struct span effects)
 {
     struct service *s = arg;
@@ -177,7 +179,8 @@ static void expire_holds(struct service *s, struct store *store, uint64_t index,
     struct housekeeping *h = s->housekeeping;
     struct error e;
     if (active_policy_missing(s)) {
-        h->failed = true; /* whoever waits would be served by no rules: later */
+        /* Try later: without the policy, waiting lists would be served with no rules. */
+        h->failed = true;
         return;
     }
     if (!expiry_due(store, time_ms) && !policy_waiting_due(store)) {
@@ -207,7 +210,7 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     h->tick = time_ms / POLICY_TICK_MS;
     if (active_policy_missing(s)) {
         h->ticking = false;
-        return; /* whoever waits would be served by no rules */
+        return; /* Without the policy, waiting lists would be served with no rules. */
     }
     h->ticking = !policy_tick(s->policy, store, time_ms, index, !h->ticking, on_expired, s);
     if (policy_failed(s->policy, &e)) {

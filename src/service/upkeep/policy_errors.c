@@ -1,9 +1,9 @@
-/* What a policy gets wrong, in the log of the node that runs it.
+/* Logs the runtime errors of the active policy.
  *
- * Whoever asks sees the whole error, but the operator may never meet one. The text of an error may
- * name a customer or a code, which no log shows: only the place is told, FILE:LINE, once in
- * COMPLAIN_MS. The other nodes get it with the vitals, so that `doctor` shows it wherever it is
- * asked. */
+ * The client receives the full error, but the operator might never see it. An error message may
+ * contain a customer or an access code, which must not be logged. Only the location (FILE:LINE) is
+ * therefore logged, at most once per COMPLAIN_MS. The location is also sent to the other nodes with
+ * the vitals, so that `doctor` shows it on any node. */
 #include "service/upkeep/policy_errors.h"
 
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "base/log.h"
 
 #define COMPLAIN_MS      60000
-#define POLICY_FAILED_MS 300000 /* so long `doctor` tells of it */
+#define POLICY_FAILED_MS 300000 /* How long `doctor` reports an error. */
 #define PLACE_BYTES_MAX  120
 
 static bool in_name(char c)
@@ -21,7 +21,7 @@ static bool in_name(char c)
            c == '-' || c == '.' || c == '/';
 }
 
-/* The first NAME.lua:LINE in a message; empty when there is none. */
+/* Returns the first NAME.lua:LINE in a message, or an empty span if there is none. */
 static struct span place_in(const char *message)
 {
     for (const char *at = message; (at = strstr(at, ".lua:")) != NULL; at += 5) {
@@ -39,7 +39,8 @@ static struct span place_in(const char *message)
     return span_make(NULL, 0);
 }
 
-/* Of a long one the end, where the file's name and the line are. */
+/* Stores the location of an error. A long location is cut at the front, which keeps the file name
+ * and line. */
 void policy_errors_note_place(struct policy_errors *all, const struct error *e)
 {
     struct span place = place_in(e->message);

@@ -1,16 +1,15 @@
-/* See refusal_recorder.h.
+/* Records rejected requests on disk and collects them from all nodes for policy rehearsals.
  *
- *   note -> a buffer -> (a second later, or 64 KiB) a job appends it to DIR/refused; a full
- *   file becomes refused.1, the one before is gone: about REFUSALS_FILE_BYTES twice are kept
+ * Records are buffered. After one second or 64 KiB, a background job appends them to DIR/refused. A
+ * full file is renamed to refused.1, replacing the previous one, so about twice REFUSALS_FILE_BYTES
+ * is kept. A collection flushes and reads the local files and asks every other member for theirs.
  *
- *   gather -> write and read here, and ask every other member; each answers with its files
+ * Jobs run one at a time and in order, so a read sees all earlier writes. Only one collection runs
+ * at a time, and its callback is called exactly once.
  *
- * Jobs run one at a time and in order, so a read sees every write asked for before it. One
- * gathering runs at a time, and its callback comes exactly once.
- *
- * How it fails: a disk that refuses costs records, which is logged once; nothing waits for it.
- * Nothing is synced: refusals are evidence, not state. A member that does not answer in time is
- * counted as missing. A record cut by a crash ends its file (refusal_next). */
+ * A disk error loses records and is logged once. No request waits for the disk, and the files are
+ * not synced, because they are not part of the state. A member that does not respond in time is
+ * counted as missing. A record truncated by a crash ends its file (see refusal_next()). */
 #include "service/upkeep/refusal_recorder.h"
 
 #include <stdio.h>
@@ -30,11 +29,11 @@
 #define GATHER_MS 2000
 #define PATH_LEN  4200
 
-/* Somebody who wants this node's records: the gathering here, or a peer. */
+/* A request for this node's records, from the local collection or from a peer. */
 struct refusal_reader {
     struct refusal_reader *next;
-    uint64_t number;                     /* the peer's gathering */
-    char address[ADDRESS_BYTES_MAX + 1]; /* "": ours */
+    uint64_t number;                     /* The number of the requester's collection. */
+    char address[ADDRESS_BYTES_MAX + 1]; /* The peer's address, or "" for this node. */
 };
 
 struct recorder {
@@ -46,19 +45,20 @@ struct recorder {
     bool ticking, due;
     uint64_t dropped;
     bool told;
-    /* The job's while busy. */
+    /* While `busy` is true, the background job owns `bytes`, `status` and `error`. */
     struct env_job job;
     bool busy, reading;
     struct buf bytes;
     int status;
     struct error error;
     struct refusal_reader *readers, *served;
-    /* The gathering. */
+    /* The collection in progress, if `cb` is not NULL. */
     request_refusals_cb cb;
     void *arg;
     struct buf all;
     uint64_t number;
-    unsigned waiting, missing; /* members that may still answer; that cannot */
+    /* Members that may still respond, and members that are unreachable. */
+    unsigned waiting, missing;
     struct env_timer *deadline;
 };
 
@@ -164,7 +164,7 @@ void recorder_note(struct recorder *r, const struct refusal *one)
     }
 }
 
-/* ---- On the worker ------------------------------------------------------------------------ */
+/* ---- On the background thread ------------------------------------------------------------- */
 
 static int append_records(struct recorder *r, const char *path)
 {
@@ -201,7 +201,7 @@ static void read_records(struct recorder *r, const char *path)
     uint64_t size = 0;
     size_t got = 0;
     if (ops->file_open(r->env, path, ENV_READ, &f, &r->error) != 0) {
-        return; /* there is none yet */
+        return; /* The file does not exist yet. */
     }
     if (ops->file_size(f, &size, &r->error) == 0 && size <= 2 * REFUSALS_FILE_BYTES &&
         buf_reserve(&r->bytes, (size_t)size) &&
@@ -227,7 +227,7 @@ static void run_job(struct env_job *job)
     r->status = 0;
 }
 
-/* ---- On the loop ----------------------------------------------------------------------------- */
+/* ---- On the event loop ----------------------------------------------------------------------- */
 
 static void give_records(struct recorder *r, const struct refusal_reader *w)
 {
@@ -242,7 +242,7 @@ static void give_records(struct recorder *r, const struct refusal_reader *w)
     buf_put_u8(&b, FRAME_REFUSALS);
     buf_put_varint(&b, w->number);
     buf_put_bytes(&b, r->bytes.data, r->bytes.len);
-    if (r->service->cluster != NULL) { /* NULL: the node is stopping */
+    if (r->service->cluster != NULL) { /* The cluster is NULL while the node is stopping. */
         (void)cluster_send(r->service->cluster, w->address, &b);
     }
     buf_free(&b);

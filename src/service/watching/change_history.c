@@ -1,6 +1,8 @@
-/* One list of all changes in order, to drop the oldest, and lists by event, to find those of one.
- * Events share these lists by their hash. They are searched from the newest on: whoever asks lacks
- * a few. */
+/* Stores recent seat changes in memory.
+ *
+ * Each change is in two lists. One has all changes in log order and is used to drop the oldest. The
+ * other is the hash bucket of the change's event. Buckets are searched from the newest change
+ * backward, because a reader is usually only a few changes behind. */
 #include "service/watching/change_history.h"
 
 #include <string.h>
@@ -13,22 +15,22 @@
 #define BUCKETS 4096
 
 struct kept_change {
-    struct kept_change *newer;                       /* of all */
-    struct kept_change *bucket_older, *bucket_newer; /* of its bucket */
+    struct kept_change *newer;                       /* Next change in the list of all changes. */
+    struct kept_change *bucket_older, *bucket_newer; /* Neighbors in the hash bucket. */
     uint64_t index;
-    char *json; /* NULL: nobody has asked for it yet */
+    char *json; /* NULL until a reader first needs the JSON. */
     size_t json_len;
     uint32_t bucket, id_len, record_len;
     bool removed;
-    char bytes[]; /* the event's id, then the record */
+    char bytes[]; /* The event ID, followed by the change record. */
 };
 
 struct change_history {
     struct kept_change *oldest, *newest;
-    struct kept_change *buckets[BUCKETS]; /* the newest of each */
+    struct kept_change *buckets[BUCKETS]; /* The newest change in each bucket. */
     size_t bytes;
     uint64_t from, reached;
-    uint64_t drops; /* changes dropped so far: places of before may point to one */
+    uint64_t drops; /* Number of changes dropped so far. A cursor from before a drop may dangle. */
     bool known;
 };
 
@@ -39,7 +41,8 @@ static size_t bytes_of(const struct kept_change *k)
     return sizeof *k + k->id_len + k->record_len + k->json_len;
 }
 
-/* What it costs to be told it, the message around its text included. */
+/* Estimates the bytes needed to send a change to a client, including the message around its
+ * JSON. */
 static size_t text_bytes_of(const struct kept_change *k)
 {
     return sizeof *k + (k->json != NULL ? k->json_len : change_text_bytes(k->record_len));
@@ -52,7 +55,7 @@ static uint32_t bucket_of(struct span event)
     return (uint32_t)(hash64(event.data, event.len) % BUCKETS);
 }
 
-/* The oldest of all is the oldest of its bucket, too. */
+/* Drops the oldest change, which is also the oldest in its bucket. */
 static void drop_oldest(struct change_history *h)
 {
     struct kept_change *k = h->oldest;
@@ -97,7 +100,7 @@ static bool keep_text(struct kept_change *k, struct span json)
     return k->json != NULL;
 }
 
-/* NULL: it is too large, or there is no memory. */
+/* Returns a copy of the change, or NULL if it is too large or memory runs out. */
 static struct kept_change *keep_change(const struct event_change *c)
 {
     if (c->record.len + c->json.len > CHANGES_KEPT_BYTES / 4) {
@@ -197,15 +200,17 @@ static bool make_text(struct change_history *h, struct kept_change *k)
                        k->removed);
     bool made = !text.failed && keep_text(k, buf_span(&text));
     buf_free(&text);
-    h->bytes += k->json_len; /* the next change drops what is too much */
+    /* If this exceeds the limit, the next history_put() drops old changes. */
+    h->bytes += k->json_len;
     return made;
 }
 
-/* False: there is no memory for its text. */
+/* Fills `out` with the change, building its JSON if necessary. Returns false if memory runs out. */
 static bool tell_change(struct change_history *h, struct kept_change *k, struct told_change *out)
 {
     if (k->json == NULL && !make_text(h, k)) {
-        h->from = h->reached; /* others may still read what they were given */
+        /* Empty the range but free nothing, because other readers may still use their changes. */
+        h->from = h->reached;
         return false;
     }
     *out = (struct told_change){ .index = k->index,
@@ -247,7 +252,8 @@ bool history_exceeds(const struct change_history *h, struct span event, uint64_t
     size_t sum = 0;
     for (const struct kept_change *k = h->buckets[bucket_of(event)];
          k != NULL && k->index > after && sum <= bytes; k = k->bucket_older) {
-        sum += text_bytes_of(k); /* of others in the bucket, too: they cost time all the same */
+        /* Other events in the bucket count too, because skipping them takes time. */
+        sum += text_bytes_of(k);
     }
     return sum > bytes;
 }

@@ -1,8 +1,8 @@
-/* The newest committed seat changes of this node, for those who are told of them now or when they
- * come back. Each becomes JSON when the first of them takes it, once for all.
+/* The most recent committed seat changes on this node, for connected watchers and for clients that
+ * reconnect. A change is converted to JSON once, when the first reader needs it.
  *
- * A node that starts applies the log behind its snapshot again, so the history is there again, too.
- * It ends where memory does (CHANGES_KEPT_BYTES). */
+ * The history is limited to CHANGES_KEPT_BYTES. After a restart it is rebuilt as the node applies
+ * the log entries after its snapshot. */
 #ifndef USHER_SERVICE_CHANGE_HISTORY_H
 #define USHER_SERVICE_CHANGE_HISTORY_H
 
@@ -10,49 +10,55 @@
 
 struct change_history;
 
-/* What one entry changed in one event. Valid until the next change of the history. */
+/* The changes that one log entry made to one event. Valid until the history is next modified. */
 struct told_change {
     uint64_t index;
     struct span json;
-    bool removed; /* the event is gone */
+    bool removed; /* The event was removed. */
 };
 
-struct change_history *history_new(void); /* NULL: out of memory */
+struct change_history *history_new(void); /* Returns NULL if memory runs out. */
 void history_free(struct change_history *h);
 
-/* Entries come in order; an entry's changes come before history_reach() with its index. */
+/* The input of history_put(). Add entries in log order, and call history_reach() with an entry's
+ * index after adding all of its changes. */
 struct event_change {
     struct span event;
     uint64_t index;
-    struct span record; /* change_record.h */
-    struct span json;   /* of the record; empty: made when somebody takes it */
-    bool removed;       /* the event is gone */
+    struct span record; /* The encoded changes (change_record.h). */
+    struct span json;   /* The record as JSON, or empty to build it on demand. */
+    bool removed;       /* The event was removed. */
 };
 void history_put(struct change_history *h, const struct event_change *c);
 void history_reach(struct change_history *h, uint64_t index);
-/* What changed up to `index` is not known any more. */
+/* Discards the history up to and including `index`. */
 void history_cut(struct change_history *h, uint64_t index);
-/* The state was replaced: nothing is known until the next entry. */
+/* Discards the whole history after a snapshot has replaced the state. It starts again with the next
+ * entry. */
 void history_forget(struct change_history *h);
 
-/* False: no entry has come yet since the beginning or history_forget(). Else every change with
- * an index above `from`, up to `reached`, is there. */
+/* Gets the covered range: the history has every change with an index in (from, reached]. Returns
+ * false if no entry has been added since creation or history_forget(). */
 bool history_range(const struct change_history *h, uint64_t *from, uint64_t *reached);
-/* Where a reader stands, so that the next change is found without a search. Begins as zero. */
+/* A reader's position, which lets history_next() continue without a search. Initialize it to
+ * zero. */
 struct history_place {
     const struct kept_change *at;
     uint64_t drops;
 };
-/* The oldest change of the event above `after`; false: there is none. Without memory for its text
- * the history begins anew: the reader finds out when it looks again. */
+/* Gets the oldest change of `event` with an index above `after`. Returns false if there is none. It
+ * also returns false if there is no memory for the JSON; the covered range then becomes empty,
+ * which the reader notices on its next check. */
 bool history_next(struct change_history *h, struct span event, uint64_t after,
                   struct history_place *place, struct told_change *out);
-/* The next change of any event behind `k`, which is above `after`; NULL begins, NULL ends. It looks
- * at all that is kept: for who comes back, not for each change. */
+/* Iterates over the changes of all events with an index above `after`. Pass NULL as `k` to start,
+ * and then the previous result. Returns NULL at the end. It scans the whole history, so use it to
+ * catch up after a reconnect and not for each new change. */
 struct kept_change *history_next_of_all(struct change_history *h, struct kept_change *k,
                                         uint64_t after, struct told_change *out);
 bool history_has(const struct change_history *h, struct span event, uint64_t after);
-/* Whether the event's changes above `after` are more than `bytes` of text, or about so. */
+/* Returns whether the changes of `event` above index `after` amount to more than roughly `bytes` of
+ * JSON. */
 bool history_exceeds(const struct change_history *h, struct span event, uint64_t after,
                      size_t bytes);
 

@@ -1,6 +1,7 @@
-/* A record is a list of places, one behind the other:
+/* Encodes change records and converts them to JSON.
  *
- *   u8 from | to << 2 | AREA, varint length and bytes of the name, of an area varint count */
+ * A record is a sequence of changed seats and areas. Each has a status byte (from | to << 2 |
+ * AREA), a name with a varint length and, for an area, a varint count. */
 #include "service/watching/change_record.h"
 
 #include "base/json.h"
@@ -54,6 +55,7 @@ void change_record_text(struct buf *out, struct span event, uint64_t index, stru
 
 size_t change_text_bytes(size_t record_bytes)
 {
-    enum { HEAD = 48, RATIO = 5 }; /* a seat called A12 takes 5 bytes here and 32 there */
+    /* For example, seat A12 takes 5 bytes in a record and 32 as JSON. */
+    enum { HEAD = 48, RATIO = 5 };
     return HEAD + record_bytes * RATIO;
 }

@@ -1,22 +1,23 @@
-/* What one entry changed in one event: short, for most changes are never read, and as JSON for
- * those that are. */
+/* A change record lists the seats that one log entry changed in one event. It is a compact binary
+ * form, because most changes are never read, and is converted to JSON on demand. */
 #ifndef USHER_SERVICE_CHANGE_RECORD_H
 #define USHER_SERVICE_CHANGE_RECORD_H
 
 #include "store/store.h"
 
-/* A seat or an area by its name: the chart may be gone when the record is read. */
+/* A status change of a seat or area. It uses the name, because the seating chart may no longer
+ * exist when the record is read. */
 struct place_change {
     struct span name;
-    uint32_t count; /* of an area; 0: a seat */
+    uint32_t count; /* Number of standing places for an area, or 0 for a seat. */
     uint8_t from, to;
 };
 
 void change_record_put(struct buf *record, const struct place_change *c);
-/* {"event":"1","index":42,"changes":[...]} */
+/* Appends the record as JSON: {"event":"1","index":42,"changes":[...]} */
 void change_record_text(struct buf *out, struct span event, uint64_t index, struct span record,
                         bool removed);
-/* About how long the text is. */
+/* Estimates the size of the JSON for a record of this size. */
 size_t change_text_bytes(size_t record_bytes);
 
 #endif

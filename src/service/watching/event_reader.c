@@ -1,9 +1,12 @@
-/* A reader has the index of the newest change that it was given. What it lacks comes from the
- * history; when that does not reach back so far, or it lacks too much, the whole state is next.
+/* Delivers an event's changes to one reader.
  *
- * An index that this node has not reached is that of a client who comes from a node that is ahead:
- * it waits for what is newer. Only when the leader has not reached it either is it no index of this
- * cluster, and the state is next. */
+ * A reader stores the index of the newest change that it has received, and gets later changes from
+ * the history. If the history does not go back that far, or the backlog is too large, the reader
+ * gets the full state instead.
+ *
+ * A client that reconnects from a more up-to-date node may have an index that this node has not
+ * reached. Its reader waits for newer changes. If the leader has not reached that index either, the
+ * index is not from this cluster, and the reader gets the full state. */
 #include "service/watching/event_reader_impl.h"
 
 #include <string.h>
@@ -19,15 +22,16 @@ struct event_reader {
     void *arg;
     uint64_t after;
     struct history_place place;
-    struct event_state *state; /* to be taken next, or waited for */
-    struct event_state *shown; /* given out: its text is valid until the next call */
-    struct event_reader *next_waiting, **waiting_link; /* what points to this one, or NULL */
-    uint64_t weighed; /* its backlog up to this index is known to be short */
+    struct event_state *state; /* The state to deliver next. It may still be loading. */
+    struct event_state *shown; /* The state last delivered, kept alive until the next call. */
+    /* Links in the state's list of waiting readers. */
+    struct event_reader *next_waiting, **waiting_link;
+    uint64_t weighed; /* The backlog up to this index is known to be within the limit. */
     int access;
-    bool checks;  /* the state is asked for only to see whether its index reaches `after` */
-    bool joined;  /* somebody else had asked before: the answer may be older than `after` */
-    bool genuine; /* it does: `after` is an index of this cluster */
-    bool missing; /* this node does not have the event; the leader may */
+    bool checks;  /* The state was requested only to check that its index reaches `after`. */
+    bool joined;  /* The state was requested by another reader, so it may be older than `after`. */
+    bool genuine; /* `after` is known to be a valid index of this cluster. */
+    bool missing; /* This node does not have the event, but the leader might. */
     uint32_t id_len;
     char id[ID_BYTES_MAX];
 };
@@ -40,7 +44,8 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     (void)event;
     (void)index;
     (void)json;
-    watch_pause(r->watch, true); /* until it takes: the history has what comes meanwhile */
+    /* Pause until the next event_reader_take(). The history keeps the changes in between. */
+    watch_pause(r->watch, true);
     r->cb(r->arg);
 }
 
@@ -66,7 +71,7 @@ struct event_reader *event_reader_open(struct service *s, struct span event, uin
     return r;
 }
 
-/* ---- The state ------------------------------------------------------------------------------ */
+/* ---- The full state ------------------------------------------------------------------------- */
 
 static void start_waiting(struct event_reader *r)
 {
@@ -105,14 +110,15 @@ static void give_back(struct event_state **st)
     }
 }
 
-/* Whether asking again could end otherwise. */
+/* Returns whether an error is transient, so that a retry could succeed. */
 static bool is_passing(int code)
 {
     return code == ERR_NOTREADY || code == ERR_NOQUORUM || code == ERR_BUSY || code == ERR_NOMEM ||
            code == ERR_UNKNOWN || code == ERR_CANCELED || code == ERR_NOTLEADER;
 }
 
-/* NEWS_NONE: the reader goes on with changes. */
+/* Consumes the loaded state and returns what to deliver. NEWS_NONE means that there is nothing to
+ * deliver from it and the caller must decide again what the reader needs. */
 static enum event_news take_state(struct event_reader *r, struct event_news_item *out)
 {
     r->shown = r->state;
@@ -123,19 +129,22 @@ static enum event_news take_state(struct event_reader *r, struct event_news_item
         return NEWS_NONE;
     }
     if (st->error.code != 0) {
-        /* The event may still come: then its changes tell, and nobody asks each second. */
+        /* The event may be created later. Its changes will then wake the reader, so there is no
+         * need to poll. */
         r->genuine = r->genuine || st->error.code == ERR_NOTFOUND;
         out->error = &st->error;
         return is_passing(st->error.code) ? NEWS_LATER : NEWS_FAILED;
     }
     bool reaches = r->after == EVENT_READER_NEW || st->index >= r->after;
-    r->joined = r->joined && !reaches; /* it may share the next state, too */
+    /* A reader that got a usable state may share the next one too. */
+    r->joined = r->joined && !reaches;
     if (r->checks && reaches) {
         r->genuine = true;
         return NEWS_NONE;
     }
     if (!reaches && r->joined) {
-        return NEWS_NONE; /* asked for by somebody who needed less: the next question is its own */
+        /* The shared state is too old, so the reader makes its own request next. */
+        return NEWS_NONE;
     }
     r->after = st->index;
     r->genuine = true;
@@ -146,11 +155,11 @@ static enum event_news take_state(struct event_reader *r, struct event_news_item
 enum need {
     NEED_NOTHING,
     NEED_STATE,
-    NEED_NEWEST, /* the same through the leader */
-    NEED_CHECK   /* its index */
+    NEED_NEWEST, /* The full state, read through the leader. */
+    NEED_CHECK   /* Only the index of the leader's state, to validate `after`. */
 };
 
-/* The event is not here and did not go away either since `after`. */
+/* Returns whether this node has neither the event nor any change to it after the reader's index. */
 static bool is_unheard_of(const struct event_reader *r)
 {
     return store_event(cluster_store(r->service->cluster), event_of(r)) == NULL &&
@@ -166,7 +175,7 @@ static enum need need_of(struct event_reader *r)
         return state;
     }
     if (!watch_range(r->service, &from, &reached)) {
-        return NEED_NOTHING; /* the node is starting */
+        return NEED_NOTHING; /* The node is starting. */
     }
     if (!r->genuine && (r->after > reached || is_unheard_of(r))) {
         return NEED_CHECK;
@@ -179,7 +188,8 @@ static enum need need_of(struct event_reader *r)
     return NEED_NOTHING;
 }
 
-/* NEWS_NONE: it is there already. */
+/* Requests the event's full state. Returns NEWS_NONE if it is available immediately, NEWS_LATER if
+ * the reader must wait, or NEWS_FAILED if the reader lacks access. */
 static enum event_news ask_state(struct event_reader *r, bool newest, struct event_news_item *out)
 {
     static const struct error refused = { .code = ERR_NOPERM,
@@ -198,7 +208,7 @@ static enum event_news ask_state(struct event_reader *r, bool newest, struct eve
     return r->state == NULL || r->state->asked ? NEWS_LATER : NEWS_NONE;
 }
 
-/* ---- Taking --------------------------------------------------------------------------------- */
+/* ---- Delivering updates --------------------------------------------------------------------- */
 
 static enum event_news take_change(struct event_reader *r, struct event_news_item *out)
 {

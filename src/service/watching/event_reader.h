@@ -1,8 +1,8 @@
-/* Follows one event from a log index on, through whichever node and after a restart: it misses
- * nothing and is told nothing twice.
+/* An event reader follows one event from a given log index. It neither misses nor repeats a change,
+ * even if the client moves to another node or the node restarts.
  *
- * A reader takes what there is when it has room for it: one that is slow finds the newest state
- * instead of a backlog. Texts are encoded once for all readers. */
+ * The caller pulls updates when it can send them. A slow reader gets the latest state instead of a
+ * long backlog. The JSON is encoded once for all readers. */
 #ifndef USHER_SERVICE_EVENT_READER_H
 #define USHER_SERVICE_EVENT_READER_H
 
@@ -11,35 +11,37 @@
 struct event_reader;
 
 enum event_news {
-    NEWS_NONE,    /* woken when there is some */
-    NEWS_LATER,   /* the same, and the state has been asked for */
-    NEWS_CHANGE,  /* what one entry changed */
-    NEWS_STATE,   /* the answer of `seats`: it stands for all changes up to its index */
-    NEWS_REMOVED, /* the event's last change */
-    NEWS_FAILED   /* the state cannot be had, and asking again would not help */
+    NEWS_NONE,    /* There is nothing new. The callback runs when there is. */
+    NEWS_LATER,   /* There is nothing yet, because the full state is still loading. */
+    NEWS_CHANGE,  /* The changes of one log entry. */
+    NEWS_STATE,   /* The response of `seats`, which replaces all changes up to its index. */
+    NEWS_REMOVED, /* The event was removed. This is its last change. */
+    NEWS_FAILED   /* The state cannot be read, and retrying would not help. */
 };
 
-/* Valid until the next call for the same reader, and during this turn of the loop only. */
+/* One update. It is valid until the next call on the same reader, and only in the current event
+ * loop iteration. */
 struct event_news_item {
     uint64_t index;
     struct span json;
-    const struct error *error; /* of NEWS_FAILED */
+    const struct error *error; /* Set for NEWS_FAILED. */
 };
 
-/* The index of who has seen nothing yet: the state comes first. */
+/* The `after` value for a client that has seen nothing yet. It receives the full state first. */
 #define EVENT_READER_NEW UINT64_MAX
 
-/* There may be something to take. Also from inside a commit; the reader may be closed in it.
- * Of further changes it is told only once it has taken again. */
+/* Signals that an update may be available. It may be called during a commit, and it may close the
+ * reader. Further changes are not signaled until event_reader_take() has been called. */
 typedef void (*event_reader_cb)(void *arg);
 
-/* after   the newest index that was seen, or EVENT_READER_NEW
- * access  of who reads: below that of `seats` the state is refused with NOPERM
- * NULL: out of memory, or the event's id is too long. Take first, then wait for cb. */
+/* Opens a reader. `after` is the newest index that the client has seen, or EVENT_READER_NEW.
+ * `access` is the client's access level; if it is too low for `seats`, reading the full state fails
+ * with NOPERM. Returns NULL if memory runs out or the event ID is too long. Call
+ * event_reader_take() before waiting for `cb`. */
 struct event_reader *event_reader_open(struct service *s, struct span event, uint64_t after,
                                        int access, event_reader_cb cb, void *arg);
-/* Call it until it gives NEWS_NONE or NEWS_LATER; once a second besides: what failed for now is
- * tried again. */
+/* Gets the next update. Call it until it returns NEWS_NONE or NEWS_LATER. Also call it once per
+ * second, so that transient failures are retried. */
 enum event_news event_reader_take(struct event_reader *r, struct event_news_item *out);
 void event_reader_close(struct event_reader *r);
 

@@ -1,10 +1,10 @@
-/* Between the reader of an event and the state it may wait for. */
+/* The part of the event reader that event_state.c calls. */
 #ifndef USHER_SERVICE_EVENT_READER_IMPL_H
 #define USHER_SERVICE_EVENT_READER_IMPL_H
 
 #include "service/watching/event_reader.h"
 
-/* Takes it off its state's list, then calls it. */
+/* Removes the reader from its state's list of waiting readers and calls its callback. */
 void event_reader_wake(struct event_reader *r);
 
 #endif

@@ -1,5 +1,7 @@
-/* States are kept for those who come soon after, as long as the history still has what changed
- * since; the oldest go first when they are many or large. */
+/* Loads and caches the full state of events.
+ *
+ * A cached state is reused by later readers as long as the history has all changes since its index.
+ * The oldest states are evicted when the cache exceeds its count or size limit. */
 #include "service/watching/event_state.h"
 
 #include <string.h>
@@ -23,7 +25,7 @@ void event_states_free(struct event_state **all)
     }
 }
 
-/* Those that nobody needs now and nobody will want. */
+/* Frees unused states that failed to load or exceed the cache limits. */
 static void drop_spare(struct service *s)
 {
     size_t bytes = 0, count = 0;
@@ -55,7 +57,7 @@ static void on_answer(struct request *r, const struct answer *a)
         }
     }
     st->asked = false;
-    st->readers++; /* those who are woken may give it back */
+    st->readers++; /* Hold a reference, because the woken readers may release theirs. */
     while (st->waiting != NULL) {
         event_reader_wake(st->waiting);
     }

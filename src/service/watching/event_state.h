@@ -1,5 +1,5 @@
-/* The whole state of an event, as the command `seats` answers: asked for once for all readers that
- * have to begin with it. */
+/* The full state of an event, as returned by the `seats` command. One request serves all readers
+ * that need it. */
 #ifndef USHER_SERVICE_EVENT_STATE_H
 #define USHER_SERVICE_EVENT_STATE_H
 
@@ -10,14 +10,15 @@ struct event_reader;
 struct event_state {
     struct event_state *next;
     struct service *service;
-    struct event_reader *waiting; /* woken when the answer is there */
-    unsigned readers;             /* that hold it */
-    bool shared;                  /* it was given to a second one */
-    bool asked;                   /* the answer is still to come */
-    bool newest;                  /* through the leader: nothing committed before it is missing */
-    struct error error;           /* code 0: granted */
+    struct event_reader *waiting; /* Readers to wake when the response arrives. */
+    unsigned readers;             /* Reference count. */
+    bool shared;                  /* More than one reader has used it. */
+    bool asked;                   /* The response has not arrived yet. */
+    bool newest;        /* It is a linearizable read, so it includes all earlier commits. */
+    struct error error; /* The code is 0 on success. */
     uint64_t index;
-    uint64_t seen_index; /* it reads as a client does: not before what this node has told others */
+    /* Makes the read a session read, so it is no older than any response this node has sent. */
+    uint64_t seen_index;
     struct buf json;
     struct request request;
     struct span words[3];
@@ -25,12 +26,13 @@ struct event_state {
     char id[ID_BYTES_MAX];
 };
 
-/* One that is not older than `index`, or one that is still asked for: give it back in any case.
- * shared  false: ask for one anew, for others began before `index` was there
- * NULL: out of memory. */
+/* Returns a state that is at least as new as `index`, or one that is still loading. If `newest` is
+ * true, it is read through the leader. If `shared` is false, a new request is always made; use that
+ * when a shared request turned out to be too old. Returns NULL if memory runs out. Release the
+ * result with event_state_release(). */
 struct event_state *event_state_get(struct service *s, struct span event, uint64_t index,
                                     bool newest, bool shared);
 void event_state_release(struct event_state *st);
-void event_states_free(struct event_state **all); /* nobody reads any more */
+void event_states_free(struct event_state **all); /* All readers must be closed. */
 
 #endif

@@ -1,10 +1,9 @@
-/* What scripts see of the requests that arrive at this node, before anything is decided about them:
+/* Reports each incoming request, before it is evaluated, to scripts that follow the request feed:
  *
- *   {"time":1795477303120,"client":7,"user":"app","command":"hold","words":["1","ann","A1"]}
+ * {"time":1795477303120,"client":7,"user":"app","command":"hold","words":["1","ann","A1"]}
  *
- * The value of every --code and --password is replaced by ***: the feed is for operators, but a
- * code that opens a sale is nobody's to read. It costs one branch per request while nobody follows.
- */
+ * The values of --code and --password are replaced by ***, because even operators must not see
+ * them. Without a subscriber, the feed costs one branch per request. */
 #include "service/watching/request_feed.h"
 
 #include <string.h>
@@ -13,7 +12,7 @@
 #include "base/text.h"
 #include "service/watching/seat_watch.h"
 
-#define WORDS_MAX      64 /* of one request: a line is for reading */
+#define WORDS_MAX      64 /* Arguments shown per request, which keeps the line readable. */
 #define WORD_BYTES_MAX 256
 
 static void put_word(struct buf *b, struct span word)

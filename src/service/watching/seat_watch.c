@@ -1,17 +1,16 @@
-/* Watches: committed seat changes of an event, for those who watch now and for those who come back
- * (change_history.c). JSON is built once per event and commit, and only for an event that somebody
- * follows.
+/* Delivers committed seat changes to watchers, and adds them to the history (change_history.c) for
+ * clients that reconnect. The JSON is built once per event and commit, and only for watched events:
  *
- *   {"event":"1","index":42,"changes":[{"seat":"A1","status":"held"},
- *                                      {"area":"FLOOR","status":"booked","count":3,"was":"held"}]}
- *   {"event":"1","index":43,"changes":[],"removed":true}     the last of an event
+ * {"event":"1","index":42,"changes":[{"seat":"A1","status":"held"}]}
+ * {"event":"1","index":43,"changes":[{"area":"FLOOR","status":"booked","count":3,"was":"held"}]}
+ * {"event":"1","index":44,"changes":[],"removed":true}
  *
- * Scripts follow the same, the requests that arrive here and the indices that commit
- * (script_feeds.c). When a snapshot replaces the state, changes were not seen one by one: every
- * watcher is told so (index 0, no JSON) and begins anew.
+ * Scripts can also follow incoming requests and committed indexes. When a snapshot replaces the
+ * state, the individual changes are unknown, so every watcher is called with index 0 and no JSON
+ * and must start over.
  *
- * A watcher may end any watch from inside its callback. Such a watch is only marked then, and freed
- * when all have been told. */
+ * A callback may close any watch. The watch is then only marked, and is freed after all watchers
+ * have been notified. */
 #include "service/watching/seat_watch.h"
 
 #include <stdlib.h>
@@ -26,18 +25,20 @@
 #define BUCKETS 256
 
 struct watch {
-    struct watch *next, **link; /* what points to this one: a crowd leaves without a search */
+    /* `link` is the pointer to this watch, which allows removal in constant time. */
+    struct watch *next, **link;
     struct service *service;
-    watch_cb cb;  /* or */
-    feed_cb feed; /* of a script */
+    watch_cb cb;  /* Set for service_watch(). */
+    feed_cb feed; /* Set instead of `cb` for a script's feed. */
     void *arg;
     bool paused;
-    bool dead; /* ended while watchers are being told */
+    bool dead; /* It was closed during a notification and is not freed yet. */
     uint32_t id_len;
-    char id[ID_BYTES_MAX]; /* of the event; empty: all */
+    char id[ID_BYTES_MAX]; /* The event ID, or empty for all events. */
 };
 
-/* The lists of watches: by event, and those that have one of their own. */
+/* The first BUCKETS lists hold watches by the hash of their event. These special lists follow
+ * them. */
 enum { LIST_ALL = BUCKETS, LIST_REQUESTS, LIST_COMMITS, LIST_PAUSED, LISTS };
 
 #define WATCH_BUFFER_KEPT_BYTES ((size_t)1 << 20)
@@ -46,7 +47,7 @@ struct watching {
     struct watch *lists[LISTS];
     struct change_history *history;
     struct event_state *states;
-    /* Of the entry that is told now; their memory is kept for the next. */
+    /* Scratch buffers for the entry being delivered, reused between entries. */
     struct buf changes, record, text;
     bool telling, any_dead;
 };
@@ -74,7 +75,7 @@ bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached)
         return false;
     }
     if (!history_range(s->watching->history, from, reached)) {
-        *from = *reached = store_index(cluster_store(s->cluster)); /* of its snapshot */
+        *from = *reached = store_index(cluster_store(s->cluster)); /* The index of the snapshot. */
     }
     return true;
 }
@@ -134,7 +135,8 @@ struct watch *service_watch(struct service *s, struct span event, watch_cb cb, v
     return w;
 }
 
-/* What all events have changed behind `after`, or word that some of it is not known any more. */
+/* Passes `cb` the changes of all events after index `after`. If some are no longer in the history,
+ * it calls `cb` with index 0. */
 static void tell_missed(struct service *s, uint64_t after, feed_cb cb, void *arg)
 {
     uint64_t from, reached;
@@ -148,7 +150,7 @@ static void tell_missed(struct service *s, uint64_t after, feed_cb cb, void *arg
         cb(arg, change.index, change.json);
     }
     if (!watch_range(s, &from, &reached) || after < from) {
-        cb(arg, 0, SPAN_EMPTY); /* there was no memory for one */
+        cb(arg, 0, SPAN_EMPTY); /* Memory ran out for one of the changes. */
     }
 }
 
@@ -222,7 +224,7 @@ static void tell_list(struct watching *all, size_t list, uint64_t index, struct 
     bool outer = all->telling;
     all->telling = true;
     for (struct watch *w = all->lists[list], *next; w != NULL; w = next) {
-        next = w->next; /* it may pause itself */
+        next = w->next; /* The callback may pause this watch, which moves it to another list. */
         if (!w->dead) {
             tell_one(w, span_make(w->id, w->id_len), index, json);
         }
@@ -263,15 +265,16 @@ void watch_lose(struct service *s)
 
 /* ---- Seat changes of an entry ----------------------------------------------------------- */
 
-/* One change, copied: sorted by event, in their old order within it. */
+/* A copy of one seat change. The changes are sorted by event, and `at` preserves their order within
+ * an event. */
 struct seat_change {
     uint32_t event, at, number, count;
     uint8_t from, to;
 };
 
 struct change_list {
-    struct buf *all; /* struct seat_change */
-    bool mixed;      /* not yet in order of events */
+    struct buf *all; /* An array of struct seat_change. */
+    bool mixed;      /* The array is not sorted by event. */
 };
 
 static bool follows_event(const struct watch *w, struct span event)
@@ -318,7 +321,8 @@ static int by_event(const void *a, const void *b)
     return x->at < y->at ? -1 : x->at > y->at;
 }
 
-/* The numbers are of the chart at that moment; the event may have another one by now. */
+/* Returns whether the changed seat or area exists in `chart`. The event's seating chart may have
+ * been replaced since the change was made. */
 static bool in_chart(const struct chart *chart, const struct seat_change *t)
 {
     return (t->number & PLACE_AREA) != 0 ? (t->number & ~PLACE_AREA) < chart_areas(chart)
@@ -343,14 +347,14 @@ static void put_change(struct buf *record, const struct chart *chart, const stru
 static void tell_matching(struct watch *list, struct span event, uint64_t index, struct span json)
 {
     for (struct watch *w = list, *next; w != NULL; w = next) {
-        next = w->next; /* it may pause itself */
+        next = w->next; /* The callback may pause this watch, which moves it to another list. */
         if (follows_event(w, event)) {
             tell_one(w, event, index, json);
         }
     }
 }
 
-/* The history comes first: who is told may ask it. */
+/* Adds a change to the history and then notifies the watchers, which may read the history. */
 static void tell_all(struct service *s, struct event_change *c)
 {
     struct watching *w = s->watching;
@@ -388,7 +392,7 @@ static void tell_event(struct service *s, uint64_t index, const struct seat_chan
     const struct event *ev = store_event_number(cluster_store(s->cluster), t->event);
     struct buf *record = &s->watching->record;
     if (ev == NULL || ev->chart == NULL) {
-        return; /* removed by the same entry */
+        return; /* The same entry removed the event. */
     }
     if (count > EVENT_CHANGES_MAX && !is_watched(s, ev->id)) {
         history_cut(s->watching->history, index);
@@ -412,7 +416,7 @@ void watch_tell(struct service *s, uint64_t index)
     if (g.all->failed) {
         history_cut(watching->history, index);
     }
-    /* malloc alignment suits struct seat_change: the array starts the buffer. */
+    /* The cast is safe because the array starts at the beginning of a malloc'd buffer. */
     struct seat_change *all = (struct seat_change *)(void *)g.all->data;
     if (g.mixed) {
         qsort(all, count, sizeof *all, by_event);

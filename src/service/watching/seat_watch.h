@@ -1,4 +1,4 @@
-/* Those who follow what happens on this node: service_watch() and the feeds of scripts. */
+/* Manages the subscribers on this node: watches from service_watch() and the feeds of scripts. */
 #ifndef USHER_SERVICE_SEAT_WATCH_H
 #define USHER_SERVICE_SEAT_WATCH_H
 
@@ -7,29 +7,33 @@
 
 struct event_state;
 
-struct watching *watching_new(void); /* NULL: out of memory */
+struct watching *watching_new(void); /* Returns NULL if memory runs out. */
 void watching_free(struct watching *w);
 
 struct change_history *watch_history(const struct service *s);
-/* Every change with an index above `from`, up to `reached`, is in the history. False: the node is
- * starting or stopping. */
+/* Gets the covered range: the history has every change with an index in (from, reached]. Returns
+ * false while the node is starting or stopping. */
 bool watch_range(const struct service *s, uint64_t *from, uint64_t *reached);
-struct event_state **watch_states(struct service *s); /* event_state.c: the newest first */
+/* Returns the list of cached states, newest first. */
+struct event_state **watch_states(struct service *s);
 
-/* A paused watch of an event is told nothing, and costs a commit nothing. While watchers are told,
- * each may pause only itself. */
+/* Pauses or resumes a watch of an event. A paused watch gets no notifications and adds no cost to a
+ * commit. During a notification, a callback may pause only its own watch. */
 void watch_pause(struct watch *w, bool paused);
 
-/* Tells the seat changes of the entry that has just committed; inside cluster_events.committed. */
+/* Delivers the seat changes of the entry that has just committed. Call it from
+ * cluster_events.committed. */
 void watch_tell(struct service *s, uint64_t index);
-/* The state was replaced: changes were not seen. */
+/* Notifies watchers that a snapshot replaced the state and that they have missed changes. */
 void watch_lose(struct service *s);
 
-/* For scripts (request_sink.feed). NULL: out of memory, or the event's id is too long. */
+/* Opens a feed for a script (request_sink.feed). Returns NULL if memory runs out or the event ID is
+ * too long. */
 struct watch *feed_open(struct service *s, int kind, struct span event, uint64_t after, feed_cb cb,
                         void *arg);
 void feed_tell_commit(struct service *s, uint64_t index);
-bool feed_has_requests(const struct service *s); /* somebody follows FEED_REQUESTS */
+/* Returns whether FEED_REQUESTS has a subscriber. */
+bool feed_has_requests(const struct service *s);
 void feed_tell_request(struct service *s, struct span json);
 
 #endif

@@ -1,25 +1,27 @@
-/* Requests that this node sends to the leader, and the leader's answers.
+/* The follower's side of forwarding: sends requests to the leader and receives its responses.
  *
- * All requests that leave in one turn of the loop are one frame, and so are all answers. A request
- * is filed here under a number until its answer has come.
+ * All requests of one event loop iteration travel in one frame, and so do all responses. Each
+ * request is kept in a table under a number until its response arrives. A frame is a u8 kind
+ * followed by records made of varints, byte strings and u8 values:
  *
- *   frame    = u8 kind, record ...
- *   REQUESTS   number user access roles left_ms id argc arg...     (varints, bytes, u8)
- *   ANSWERS    number verdict ...
- *              ANSWERED json | REFUSED code message hint fields | BACK
+ * - FRAME_REQUESTS: number user access roles left_ms id argc arg...
+ * - FRAME_ANSWERS: number, then ANSWERED json, or REFUSED code message hint fields, or BACK
  *
  * The leader puts the facts of each response (command/answer_facts.h) in front of it, as an
  * ANSWERED record for FACTS_NUMBER. An old follower ignores that record, because it has no such
  * request. A response without that record is from an old leader: see released_leader.h.
  *
- * How it fails. The link is down: the frame is dropped, and the tick sends its requests again. No
- * answer comes: they are sent again to the same leader, at growing intervals, until the deadline.
- * The leader changes: everything is taken back and sent to the new one. BACK (that node does not
- * lead): sent again by the tick or when the leader changes. UNKNOWN from a leader that lost its
- * office: sent again, since the request id settles what became of it.
+ * Failures:
+ * - If the connection is down, the frame is dropped and the tick sends its requests again.
+ * - If no response arrives, the request is sent again at growing intervals until its deadline.
+ * - If the leader changes, all requests are requeued and sent to the new leader.
+ * - After BACK (that node is not the leader), the request is sent again on the next tick or leader
+ *   change.
+ * - After UNKNOWN from a deposed leader, the request is sent again; its ID prevents a second
+ *   effect.
  *
- * Always true: a write is forwarded only under a request id, and always under the same one. An
- * answer counts only for the number that it names, and only once. */
+ * Invariants: a write is always forwarded with a request ID, and always with the same one. A
+ * response applies only to the request number that it names, and only once. */
 #include "service/requests/forwarding/forward.h"
 
 #include <string.h>
@@ -28,16 +30,16 @@
 #include "base/mem.h"
 #include "service/requests/forwarding/released_leader.h"
 
-#define SLOT_BITS 17 /* more slots than QUEUE_REQUESTS_MAX */
+#define SLOT_BITS 17 /* Gives more slots than QUEUE_REQUESTS_MAX. */
 #define SLOTS_MAX (1u << SLOT_BITS)
 #define SLOT_MASK (SLOTS_MAX - 1)
 
 struct forwarding {
-    struct pending **slots; /* by the low bits of their number */
+    struct pending **slots; /* Forwarded requests, indexed by the low bits of their number. */
     uint32_t slots_count, slots_hint, slots_used;
-    uint64_t generation; /* high bits of the newest number */
-    struct buf out;      /* requests to the leader, sent at the end of the turn */
-    uint64_t frame;      /* number of the frame that `out` becomes */
+    uint64_t generation; /* The high bits of the newest request number. */
+    struct buf out;      /* The frame of requests that is sent at the end of this iteration. */
+    uint64_t frame;      /* Sequence number of the frame in `out`. */
 };
 
 struct forwarding *forwarding_new(struct env *env)
@@ -181,7 +183,7 @@ void forward_flush(struct service *s)
     }
 }
 
-/* Its outcome may be in a log once a frame has left with it. */
+/* Records that a write may be in a log, which is the case once it has been sent. */
 static void note_sent(struct pending *p) { p->maybe = p->maybe || (p->sent && !p->is_read); }
 
 void forward_take_back(struct service *s)
@@ -225,7 +227,7 @@ void forward_resend(struct service *s, uint64_t now)
     }
 }
 
-/* ---- Answers of the leader -------------------------------------------------------- */
+/* ---- Responses from the leader ---------------------------------------------------- */
 
 static void copy_text(char *out, size_t cap, struct span text)
 {
@@ -238,7 +240,7 @@ struct leader_answer {
     uint64_t number;
     unsigned verdict;
     struct span json, code, message, hint, fields;
-    struct span facts; /* of the preceding record; data is NULL if there was none */
+    struct span facts; /* From the preceding record; data is NULL if there was none. */
 };
 
 static bool read_answer(struct reader *r, struct leader_answer *a)
@@ -294,12 +296,12 @@ static void take_answer(struct service *s, const struct leader_answer *a)
 {
     struct pending *p = find_slot(s->forwarding, a->number);
     if (p == NULL) {
-        return; /* answered already, canceled, or of an earlier life of this node */
+        return; /* The request is finished, was cancelled, or predates a restart of this node. */
     }
     int code = a->verdict == REFUSED ? error_from_wire(a->code.data, a->code.len) : 0;
     if (!p->answered && (a->verdict == BACK || code == ERR_UNKNOWN)) {
         p->maybe = p->maybe || (code == ERR_UNKNOWN && !p->is_read);
-        p->sent = false; /* the tick or a new leader sends it again */
+        p->sent = false; /* The next tick or leader change sends it again. */
         return;
     }
     leave_slot(p);

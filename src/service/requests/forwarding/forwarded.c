@@ -1,11 +1,11 @@
-/* Requests that other nodes send to this one because it leads, and the answers to them.
+/* The leader's side of forwarding: receives requests from other nodes and sends back the responses.
  *
- * The frames are described in forward.c. All answers to one node that are ready in one turn of the
- * loop are one frame. What another node has sent is never sent on, so it cannot go round: when this
- * node does not lead it goes back undecided.
+ * forward.c describes the frames. All responses to one node that become ready in one event loop
+ * iteration travel in one frame. A forwarded request is never forwarded again, so it cannot loop:
+ * if this node is not the leader, it returns the request unevaluated.
  *
- * How it fails: an answer that cannot be sent is dropped, and a request for which there is no
- * memory too; the other node asks again under the same request id. */
+ * A response that cannot be sent is dropped, and so is a request for which there is no memory. The
+ * other node then retries with the same request ID. */
 #include "service/requests/forwarding/forwarded.h"
 
 #include <string.h>
@@ -18,11 +18,11 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-/* Another node that forwards to this one. */
+/* A node that forwards requests to this one. */
 struct asking_node {
     struct asking_node *next;
-    struct buf answers; /* to be sent at the end of the turn */
-    struct buf facts;   /* scratch space for the facts of one response */
+    struct buf answers; /* The frame of responses that is sent at the end of this iteration. */
+    struct buf facts;   /* Scratch space for the facts of one response. */
     char address[ADDRESS_BYTES_MAX + 1];
 };
 
@@ -56,9 +56,10 @@ void forwarded_free(struct service *s)
     }
 }
 
-/* ---- Answers ------------------------------------------------------------------------ */
+/* ---- Responses ---------------------------------------------------------------------- */
 
-/* Beside what waits in the same frame already. */
+/* The largest response that can be forwarded. It leaves space for responses already in the
+ * frame. */
 #define ANSWER_BYTES_MAX (FRAME_BYTES_MAX - 2 * FORWARD_BYTES_SOFT)
 
 static struct buf *begin_answer(struct pending *p, uint64_t number)
@@ -94,14 +95,15 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
     return b;
 }
 
-/* An old follower makes `free_nearby` and `possible` from the hint and must not get them twice. */
+/* Returns the error's fields without `free_nearby` and `possible`. An old follower builds those
+ * from the hint and would otherwise show them twice. */
 static struct span fields_without_offers(const struct answer *a)
 {
     uint64_t offers = facts_read(a->facts).offer_bytes;
     if (offers == 0) {
         return a->fields;
     }
-    offers++; /* the comma after them */
+    offers++; /* Also skip the comma after them. */
     return offers < a->fields.len ? span_make(a->fields.data + offers, a->fields.len - offers)
                                   : SPAN_EMPTY;
 }
@@ -167,7 +169,8 @@ struct foreign_request {
     size_t argc;
 };
 
-/* Reads one record; spans and roles are stored when the arrays are given. */
+/* Reads one request record. Stores its arguments in `argv` and its roles in `roles`, unless those
+ * are NULL. Returns false if the record is malformed. */
 static bool read_request(struct reader *r, struct foreign_request *in, struct span *argv,
                          const char **roles, size_t *roles_count)
 {
@@ -211,7 +214,7 @@ static void accept_request(struct service *s, struct asking_node *from, struct k
     struct pending *p =
         pending_count(s) < QUEUE_REQUESTS_MAX ? pending_new(s, &from_another_node) : NULL;
     if (p == NULL) {
-        return; /* the node asks again later, under the same id */
+        return; /* The follower retries later with the same ID. */
     }
     uint64_t left = in->left_ms < REQUEST_DEADLINE_MS * 4 ? in->left_ms : REQUEST_DEADLINE_MS * 4;
     p->asker = from;
@@ -228,7 +231,8 @@ static void accept_request(struct service *s, struct asking_node *from, struct k
     pending_route(p);
 }
 
-/* Read twice: to count, then to fill arrays of that size. */
+/* The frame is read twice: first to validate it and count the arguments and roles, then to fill
+ * arrays of that size. */
 bool forwarded_take(struct service *s, const char *address, const uint8_t *data, size_t len)
 {
     struct reader r;
@@ -246,7 +250,7 @@ bool forwarded_take(struct service *s, const char *address, const uint8_t *data,
     struct asking_node *from = find_asking_node(s, address);
     struct kept_words *words = from != NULL ? kept_words_new(data, len, spans, roles) : NULL;
     if (words == NULL) {
-        return true; /* out of memory: the node asks again */
+        return true; /* Out of memory; the follower retries. */
     }
     struct span *argv = words->spans;
     const char **role = words->roles;

@@ -1,4 +1,5 @@
-/* Why nobody can decide a request, from what the cluster knows of its state. */
+/* Builds the error for a request that no leader can serve, using the cluster's status to explain
+ * why. */
 #include "service/requests/forwarding/no_leader.h"
 
 #include <stdio.h>
@@ -9,7 +10,8 @@ bool is_outside_cluster(const struct service *s)
            s->role == ROLE_REMOVED;
 }
 
-/* In no cluster: founders are missing, or there is a cluster that has to add this node. */
+/* Sets the error for a node that is not in a cluster yet. Either some bootstrap nodes are missing,
+ * or an existing cluster has to add this node. */
 static void say_founding(const struct cluster_status *st, struct error *e)
 {
     const char *waiting = st->waiting;
@@ -24,7 +26,7 @@ static void say_founding(const struct cluster_status *st, struct error *e)
     }
 }
 
-/* Names the voters that do not answer. */
+/* Sets a hint that lists the unreachable voters. */
 static void hint_unreachable(const struct cluster_status *st, struct error *e)
 {
     char names[ERROR_HINT_BYTES / 2];

@@ -1,12 +1,13 @@
-/* What to say when nobody can decide a request. */
+/* Explains why no leader can serve a request (no_leader.c). */
 #ifndef USHER_SERVICE_NO_LEADER_H
 #define USHER_SERVICE_NO_LEADER_H
 
 #include "service/service_impl.h"
 
-/* Waiting cannot help: this node belongs to no cluster (founding, quarantined, removed). */
+/* Returns whether this node is outside any cluster (bootstrapping, quarantined or removed), in
+ * which case waiting for a leader cannot help. */
 bool is_outside_cluster(const struct service *s);
-/* Why nothing can be decided now, and what to do about it. */
+/* Sets `e` to the reason why requests cannot be served now, with a hint on what to do. */
 void error_no_leader(struct service *s, struct error *e);
 
 #endif

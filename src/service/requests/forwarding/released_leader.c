@@ -1,4 +1,5 @@
-/* See released_leader.h. If memory runs out, `facts` is marked as failed. */
+/* Recovers the facts of a response from the JSON or error text that an old leader sent. If memory
+ * runs out, the `facts` buffer is marked as failed. */
 #include "service/requests/forwarding/released_leader.h"
 
 #include "base/json.h"
@@ -7,7 +8,7 @@
 #include "base/released_texts.h"
 #include "command/answer_facts.h"
 
-/* The longest command line that continues a list has two quoted keys. */
+/* Space for the longest next-page command of a list, which contains two quoted keys. */
 #define NEXT_BYTES_MAX 2048
 
 static uint64_t count_seats(struct span order)
@@ -48,7 +49,8 @@ static void put_order(struct buf *facts, struct span json)
     facts_put_number(facts, FACT_SEATS, count_seats(json));
 }
 
-/* An index counts only as the last member, where the leader itself puts it. */
+/* Adds the response's log index to the facts. Only an "index" that is the last member of the JSON
+ * object counts, because that is where the leader puts it. */
 static void put_index(struct buf *facts, struct span json)
 {
     struct span raw;
