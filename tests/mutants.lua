@@ -688,7 +688,8 @@ return {
     {
         name = "forwarded-by-anybody", breaks = "X-Forwarded-For counts only from web.proxies",
         file = "src/net/http/guard/http_proxy.c",
-        from = "    return false;\n}\n\nstatic bool peer_is_trusted", to = "    return true;\n}\n\nstatic bool peer_is_trusted",
+        from = "    return false;\n}\n\nstatic bool peer_is_trusted",
+        to = "    return true;\n}\n\nstatic bool peer_is_trusted",
         spec = "spec/functional/shop_guest_spec.lua", case = "no more holds than one address", seconds = 400,
     },
     {
