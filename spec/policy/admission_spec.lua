@@ -1,4 +1,4 @@
---- Admission at the door: each ticket once, and what is in follows the order.
+--- Tests check-in: each ticket is admitted once, and check-ins follow their order when it changes.
 local test = require "usher.test"
 
 local function house(options)
@@ -7,7 +7,7 @@ local function house(options)
     return test.house(given)
 end
 
--- "A1 B2 FLOOR*2": what is in of the event.
+-- Returns the admitted places of an event as text, such as "A1 B2 FLOOR*2".
 local function inside(h, event)
     local out = {}
     for _, order in ipairs((h:run("admissions " .. (event or "1")))) do
@@ -20,7 +20,7 @@ local function inside(h, event)
 end
 
 describe("admit", function()
-    it("lets each ticket in once, and says when it was and where", function()
+    it("admits each ticket once, and reports the time and door of the first admission", function()
         local h = house()
         h:play "o = book 1 ann A1 A2"
         local answer = h:grants("admit $o --door north", { admitted = 2, places = 2, customer = "ann" })
@@ -32,7 +32,7 @@ describe("admit", function()
         assert.equal("A1 A2", inside(h))
     end)
 
-    it("lets a party in one by one, and names who is still outside", function()
+    it("admits part of a party, and lists the tickets that are not admitted yet", function()
         local h = house()
         h:play "o = book 1 ann A1 A2 A3"
         h:grants("admit $o A2", { admitted = 1 })
@@ -44,7 +44,7 @@ describe("admit", function()
         h:grants("admit $o A1 A3", { admitted = 3 })
     end)
 
-    it("takes a mistake back", function()
+    it("reverts an admission with --undo", function()
         local h = house()
         h:play "o = book 1 ann A1 A2"
         h:grants "admit $o"
@@ -55,7 +55,7 @@ describe("admit", function()
         assert.equal("", inside(h))
     end)
 
-    it("refuses what is no ticket", function()
+    it("rejects a held or cancelled order", function()
         local h = house()
         h:play "o = hold 1 ann A1"
         h:refuses("admit $o", { code = "CONFLICT", message = "only held" })
@@ -63,7 +63,7 @@ describe("admit", function()
         h:refuses("admit $o", { code = "CONFLICT", message = "was cancelled" })
     end)
 
-    it("counts the places of an area, by ticket type", function()
+    it("counts standing places per ticket type", function()
         local h = house()
         h:play "o = book 1 ann FLOOR*3 FLOOR*1=child"
         h:grants("admit $o FLOOR*2", { admitted = 2, places = 4 })
@@ -72,7 +72,7 @@ describe("admit", function()
         assert.equal("FLOOR*1 FLOOR*2", inside(h))
     end)
 
-    it("wants the event of an order for several", function()
+    it("requires an event if the order has several", function()
         local h = house { events = { ["1"] = {}, ["2"] = {} }, charts = { house = '[{"row":"A","seats":4}]' },
             rows = false, areas = false }
         h:play "o = book 1 ann A1 2:A1"
@@ -83,8 +83,8 @@ describe("admit", function()
     end)
 end)
 
-describe("what is in", function()
-    it("follows a move, also one that goes round", function()
+describe("a check-in", function()
+    it("follows its ticket in a move, including a circular one", function()
         local h = house()
         h:play "o = book 1 ann A1 A2"
         h:grants "admit $o A1"
@@ -107,7 +107,7 @@ describe("what is in", function()
         assert.equal("A1 B1", inside(h))
     end)
 
-    it("goes to the order that is split off, and counts once", function()
+    it("follows its ticket into a split order and is counted once", function()
         local h = house()
         h:play "o = book 1 ann A1 A2 FLOOR*3"
         h:grants "admit $o A2 FLOOR*2"
@@ -115,7 +115,7 @@ describe("what is in", function()
         assert.equal("A2 FLOOR*1 FLOOR*1", inside(h))
     end)
 
-    it("ends with the ticket: who cancels, and gets that seat again, is not in", function()
+    it("is dropped with a cancelled ticket, even if the order gets that seat again", function()
         local h = house()
         h:play "o = book 1 ann A1 A2"
         h:grants "admit $o A1"
@@ -126,7 +126,7 @@ describe("what is in", function()
         h:grants("admit $o", { admitted = 1 })
     end)
 
-    it("is kept beside the codes that the order was bought with", function()
+    it("does not overwrite the order's codes, and is not overwritten by them", function()
         local h = house { policy = "return policy { price = function(_, ask) return ask.codes.FAN and 1 or 2 end }" }
         h:play "o = book 1 ann A1 --code FAN"
         h:grants "admit $o"
@@ -135,7 +135,7 @@ describe("what is in", function()
         assert.equal("A3", inside(h))
     end)
 
-    it("goes on behind a thousand", function()
+    it("is listed on a second page after 1,000 orders", function()
         local rows = {}
         for i = 1, 11 do rows[i] = ('{"row":"%s","seats":100}'):format(string.char(64 + i)) end
         local h = house { rows = false, areas = false, events = { ["1"] = {} },

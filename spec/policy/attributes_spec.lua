@@ -1,4 +1,4 @@
--- What an event says of itself: set whole, changed in part, and a start that everybody can read.
+-- Tests replacing and merging an event's attributes, and how `start` is normalized.
 local test = require "usher.test"
 
 describe("an event's attributes", function()
@@ -9,7 +9,7 @@ describe("an event's attributes", function()
 
     local function attributes() return h:grants("event 1").attributes end
 
-    it("are changed by --merge, which keeps the others and removes what is null", function()
+    it("are updated by --merge, which keeps other members and removes null ones", function()
         h:grants [[set-event 1 --attributes '{"title":"Dune","age":12,"gala":true}']]
         h:grants [[set-event 1 --merge '{"age":16,"gala":null}']]
         assert.same({ title = "Dune", age = 16 }, attributes())
@@ -18,7 +18,7 @@ describe("an event's attributes", function()
         h:refuses([[set-event 1 --merge '{}']], { code = "BADARG", message = "--merge is empty" })
     end)
 
-    it("store a start that names a zone as an offset, and keep the zone", function()
+    it("store a start with a zone name as an offset, and keep the zone", function()
         for text, want in pairs {
             ["2027-05-01 20:00 Europe/Helsinki"] = "2027-05-01T20:00:00+03:00",
             ["2027-01-01T20:00[Europe/Helsinki]"] = "2027-01-01T20:00:00+02:00",
@@ -36,7 +36,7 @@ describe("an event's attributes", function()
         end
     end)
 
-    it("refuse a start that no clock shows", function()
+    it("reject an invalid or nonexistent start time", function()
         for _, text in ipairs { "2027-03-28 03:30 Europe/Helsinki", "2027-05-01 20:00 Europe/Nowhere",
             "2027-05-01T20:00Z Europe/Helsinki", "tomorrow Europe/Helsinki" } do
             h:refuses(([[set-event 1 --merge '{"start":"%s"}']]):format(text), { code = "BADARG" })

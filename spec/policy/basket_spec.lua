@@ -1,4 +1,4 @@
---- A basket: several holds that are one purchase, orders that change hands, and what is left of a purchase.
+--- Tests baskets of several holds, order metadata, transfers between customers, and the purchase history of an order.
 local test = require "usher.test"
 
 local PRICED = [[
@@ -14,7 +14,7 @@ local function house(text)
 end
 
 describe("a basket", function()
-    it("grows: seats are added to a hold, which stays one order with one end", function()
+    it("adds seats to a hold without changing its ID or expiry", function()
         local h = house()
         local first = h:grants "hold 1 ann A1 LAWN*1"
         local order = h:grants "set-seats $ann A2=child LAWN*1 --add"
@@ -25,7 +25,7 @@ describe("a basket", function()
         assert.equal(3 * 1000 + 400 + 4 * 100, order.price)
     end)
 
-    it("is confirmed at once, all of it or nothing", function()
+    it("confirms all of its holds or none", function()
         local h = house()
         h:play "a = hold 1 ann A1\nb = hold 2 ann B1 B2\nc = hold 1 ann A5"
         h:refuses("confirm $a $b $c --price 1", { code = "CONFLICT", message = "the order costs 4400, not 1" })
@@ -40,7 +40,7 @@ describe("a basket", function()
         assert.is_true(h:grants("confirm $a $b $c").already)
     end)
 
-    it("is not confirmed when one of its holds is over", function()
+    it("is not confirmed if one of its holds has expired", function()
         local h = house()
         h:play "a = hold 1 ann A1\nb = hold 2 ann B1 --ttl 1m"
         h:pass "2m"
@@ -49,8 +49,8 @@ describe("a basket", function()
     end)
 end)
 
-describe("the note of an order", function()
-    it("is replaced or merged, as asked", function()
+describe("an order's metadata", function()
+    it("is replaced by --metadata and updated by --merge", function()
         local h = house()
         h:run { "hold", "1", "ann", "A1", "--metadata", '{"a":1,"b":{"c":2}}' }
         assert.same({ a = 1, b = 3 }, h:run({ "confirm", "$ann", "--merge", '{"b":3}' }).metadata)
@@ -63,8 +63,8 @@ describe("the note of an order", function()
     end)
 end)
 
-describe("an order that is given", function()
-    it("has another customer, and is else as it was", function()
+describe("give", function()
+    it("changes the order's customer and nothing else", function()
         local h = house()
         local before = h:grants "book 1 guest-1 A1 A2=child"
         local after = h:grants "give $guest-1 ann"
@@ -76,7 +76,7 @@ describe("an order that is given", function()
         assert.is_true(h:grants("give $guest-1 ann").already)
     end)
 
-    it("counts for who gets it, so that no limit can be walked around", function()
+    it("counts the order toward the new customer's limits", function()
         local h = house()
         h:grants "book 1 ann A1 A2 A3"
         h:grants "book 1 bob B1 B2"
@@ -86,7 +86,7 @@ describe("an order that is given", function()
         h:refuses("give $bob carl", "max_per_customer")
     end)
 
-    it("asks the rules that name it, and tells a hook who gave it", function()
+    it("runs the rules for give, and passes the previous customer to the hook", function()
         local h = house [[
             local resale = rule {
                 name = "resale", on = { "give" },
@@ -111,7 +111,7 @@ describe("an order that is given", function()
         assert.same({ { name = "given", data = { from = "ann", to = "bob", gone = 0 } } }, h:emitted())
     end)
 
-    it("waits until all nodes can read it", function()
+    it("is rejected below feature level 2", function()
         local h = test.house { policy = PRICED, rows = { "A: ...." }, feature_level = 1 }
         h:grants "book 1 ann A1"
         h:refuses("give $ann bob", { code = "CONFLICT",
@@ -119,7 +119,7 @@ describe("an order that is given", function()
         assert.equal("ann", h:order("ann").customer)
     end)
 
-    it("is live", function()
+    it("rejects an order that has ended", function()
         local h = house()
         h:grants "hold 1 ann A1"
         h:grants "release $ann"
@@ -127,8 +127,8 @@ describe("an order that is given", function()
     end)
 end)
 
-describe("what is left of a purchase", function()
-    it("is when it was bought, whatever has changed since", function()
+describe("an order's purchase history", function()
+    it("keeps the booking time through moves and splits", function()
         local h = house()
         local bought = h.now
         h:grants "book 1 ann A1 A2 A3"
@@ -146,7 +146,7 @@ describe("what is left of a purchase", function()
         assert.equal(h.now, h:order("bob").booked_at)
     end)
 
-    it("is what each cancel gave back, without the fees that are kept", function()
+    it("records each refund, excluding non-refundable fees", function()
         local h = house()
         h:grants "book 1 ann A1 A2=child A3"
         h:pass "1h"
@@ -160,7 +160,7 @@ describe("what is left of a purchase", function()
         assert.equal(h.now - 3600000, order.booked_at)
     end)
 
-    it("is told of one order alone, when it is split", function()
+    it("keeps refunds with the original order after a split", function()
         local h = house()
         h:grants "book 1 ann A1 A2 A3"
         h:grants "cancel $ann A1"
@@ -169,7 +169,7 @@ describe("what is left of a purchase", function()
         assert.is_nil(orders[2].refunds)
     end)
 
-    it("is nothing where nothing was paid", function()
+    it("has no refunds for a hold or a free booking", function()
         local h = house()
         h:grants "hold 1 ann A1 A2"
         assert.is_nil(h:grants("cancel $ann A1").refunds)

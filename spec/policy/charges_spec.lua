@@ -1,4 +1,4 @@
---- What an order costs beside its places: fees, taxes, discounts.
+--- Tests an order's charges: fees, taxes and discounts.
 local test = require "usher.test"
 
 local CHARGES = [[
@@ -19,7 +19,7 @@ local function house(text, more)
     return test.house(options)
 end
 
--- "Booking fee 2*150=300" of every line that is no place.
+-- Formats each charge line, such as "Booking fee 2*150=300", and asserts that all lines add up to the price.
 local function bill(order)
     local out, sum = {}, 0
     for _, line in ipairs(order.lines) do
@@ -34,7 +34,7 @@ local function bill(order)
 end
 
 describe("charges", function()
-    it("are lines with a text, and a part of the price", function()
+    it("appear as named lines and are included in the price", function()
         local h = house(CHARGES)
         local order = h:grants("book 1 ann A1 A2=child", { price = 1900 })
         assert.same({ "Booking fee 2*150=300 kept", "Service 1*200=200", "VAT 7 %, included 1*0=0 of it 124" },
@@ -44,7 +44,7 @@ describe("charges", function()
         assert.same(order.lines, h:order("ann").lines)
     end)
 
-    it("follow the party, whatever becomes of it", function()
+    it("are recalculated after a release, move, swap, split and cancellation", function()
         local h = house(CHARGES)
         h:play "o = hold 1 ann A1 A2 LAWN*3\np = book 1 bob B1"
         assert.equal(5950, h:order("o").price)
@@ -65,7 +65,7 @@ describe("charges", function()
         assert.truthy(h.store:check())
     end)
 
-    it("are percentages and discounts, one upon the other, and never below nothing", function()
+    it("apply percentages and discounts in order, and never make the price negative", function()
         local h = house [[return policy { price = function() return 999 end, charges = {
             { text = "Loyalty", percent = -12.5 }, { text = "Tax", percent = 7.25 },
             { text = "Voucher", price = -1500 } } }]]
@@ -75,7 +75,7 @@ describe("charges", function()
         assert.same({ "Loyalty 1*-125=-125", "Tax 1*63=63", "Voucher 1*-937=-937" }, bill(h:order "ann"))
     end)
 
-    it("are what a function makes of the party", function()
+    it("can be computed from the party by a function", function()
         local h = house [[return policy { price = function() return 1000 end, charges = function(_, ask, event)
             local list = { { text = "Shipping", price = ask.price >= 3000 and 0 or 500 } }
             if ask.size >= 4 then list[2] = { text = "Group", percent = -10 } end
@@ -89,18 +89,18 @@ describe("charges", function()
         assert.same({ "Shipping 1*500=500" }, bill(h:order "o"))
     end)
 
-    it("stay as they were sold, whatever a later policy asks", function()
+    it("keep their original amounts after a policy change, until the order moves", function()
         local h = house(CHARGES)
         h:play "o = book 1 ann A1 A2"
         h:deploy [[return policy { price = function() return 5000 end, charges = { { text = "New", price = 9 } } }]]
         h:grants("cancel $o A1", { price = 1350 })
         assert.same({ "Booking fee 1*150=150 kept", "Service 1*200=200", "VAT 7 %, included 1*0=0 of it 88" },
             bill(h:order "o"))
-        h:grants("move $o A2 A3", { price = 5009 }) -- a move is priced anew
+        h:grants("move $o A2 A3", { price = 5009 }) -- A move uses the current policy.
         assert.same({ "New 1*9=9" }, bill(h:order "o"))
     end)
 
-    it("are those of each event where the rulesets differ", function()
+    it("are applied per ruleset in an order for several events", function()
         local h = house([[return policy { price = function() return 1000 end,
             charges = { { text = "Fee", price = 100 } }, rulesets = {
                 free = { charges = {} }, tax = { charges = { { text = "Tax", percent = 10 } } },
@@ -111,7 +111,7 @@ describe("charges", function()
         assert.same({ "Fee 1*100=100", "Tax 1*100=100" }, bill(order))
     end)
 
-    it("refuse what nobody could mean, when the policy is loaded", function()
+    it("are validated when the policy is loaded", function()
         for text, message in pairs {
             ["{ { text = 'Fee' } }"] = "charges[1]: it has either a price or a percent",
             ["{ { text = 'Fee', price = 1.5 } }"] = "charges[1]: price is a whole amount",
@@ -142,7 +142,7 @@ describe("the price list", function()
             list.charges)
     end)
 
-    it("asks functions, and knows the types that the policy names", function()
+    it("calls the price and charges functions for the policy's ticket types", function()
         local h = house [[return policy { types = { "child", "dog" },
             price = function(_, _, place)
                 if place.type == "dog" then deny "no dogs" end
@@ -154,13 +154,13 @@ describe("the price list", function()
         assert.same({ { text = "Fee", per = "order", price = 100, refundable = true } }, list.charges)
     end)
 
-    it("is empty where nothing is paid", function()
+    it("is empty if the policy has no prices", function()
         local h = house "return policy {}"
         assert.same({ {}, {} }, { h:grants("prices 1").prices, h:grants("prices 1").charges })
     end)
 end)
 
--- A model of the bill beside the engine's own: what a party would pay if it came now, in one purchase.
+-- Compares each order with an independent model of what its party would pay in a single purchase.
 describe("random customers with charges", function()
     local PARTY = [[
         return policy { late_confirm = true, rulesets = { gala = { charges = {

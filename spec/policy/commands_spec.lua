@@ -1,4 +1,4 @@
--- The default behaviour is a bundle like any other: it can be read, copied and changed.
+-- Tests the built-in commands, including that a policy can copy and replace them.
 local test = require "usher.test"
 
 local read = require("spec.support.files").read
@@ -8,8 +8,8 @@ local AREAS = [[{"rows":[{"row":"A","seats":4}],"areas":[
     {"name":"PIT","category":"standing","capacity":4}, {"name":"YARD","category":"standing","capacity":4},
     {"name":"TENT","category":"tent","capacity":12}]}]]
 
-describe("a refusal for want of room in an area", function()
-    -- Refused with that alternative, which is then granted.
+describe("the rejection for a full area", function()
+    -- Asserts that the command is rejected with the alternative `words`, and that this alternative is then accepted.
     local function proposes(h, command, words, wanted)
         local refusal = wanted or { code = "TAKEN" }
         refusal.hint = "possible: " .. words
@@ -18,19 +18,19 @@ describe("a refusal for want of room in an area", function()
         h:grants(before .. words)
     end
 
-    it("names the nearest one with room, of the same category first", function()
+    it("suggests the nearest area with space, preferring the same category", function()
         local h = test.house { charts = { house = AREAS }, events = { ["1"] = {} } }
         h:grants "book 1 ann FLOOR*4"
         proposes(h, "hold 1 bob FLOOR*2", "PIT*2")
         proposes(h, "book 1 cid FLOOR*3", "YARD*3")
         proposes(h, "book 1 dan FLOOR*2=child FLOOR*1", "LAWN*2=child LAWN*1")
         proposes(h, "book 1 eve A1 FLOOR*1", "A1 PIT*1")
-        proposes(h, "book 1 fay LAWN*8", "TENT*8") -- another one of its category there is not
+        proposes(h, "book 1 fay LAWN*8", "TENT*8") -- No other area has the same category.
         local refusal = h:refuses("book 1 gil LAWN*9", { code = "TAKEN" })
         assert.is_nil(refusal.alternative)
     end)
 
-    it("names one that costs the same before others, and none that rules or prices refuse", function()
+    it("prefers an area with the same price, and skips those that rules or prices reject", function()
         local h = test.house { charts = { house = AREAS }, events = { ["1"] = {} }, policy = [[
             return policy { price = function(_, _, place)
                 if place.label == "LAWN" and place.type then deny "no such ticket" end
@@ -49,7 +49,7 @@ describe("a refusal for want of room in an area", function()
         proposes(h, "book 1 fay TENT*2", "LAWN*2", { rule = "adults" })
     end)
 
-    it("goes for what overbooking refuses, for a move, and for several events", function()
+    it("suggests an area after an overbooking limit, for a move, and for several events", function()
         local h = test.house { charts = { house = AREAS }, events = { ["1"] = {}, ["2"] = {} },
             policy = [[local rules = require "usher.rules"
             return policy { rules = { rules.overbook { FLOOR = 150 } } }]] }
@@ -62,7 +62,7 @@ describe("a refusal for want of room in an area", function()
         h:grants "book 2 dan 2:FLOOR*2 1:YARD*2"
     end)
 
-    it("looks at the areas close by only, of however many", function()
+    it("searches only nearby areas in a chart with thousands of them", function()
         local list = {}
         for i = 1, 5000 do
             local capacity = i == 2600 and 4 or i == 4900 and 9 or 1
@@ -83,14 +83,14 @@ describe("a refusal for want of room in an area", function()
     end)
 end)
 
-describe("the default behaviour", function()
-    it("is what its own files say when they are a bundle", function()
+describe("the default policy", function()
+    it("behaves the same when its file is deployed as a policy", function()
         local copy = test.house { policy = read "lua/policy/default/policy.lua", rows = { "A: ...." } }
         local order = copy:grants("hold 1 ann A1 A2", { status = "held", price = 0 })
         assert.equal(copy.now + 600000, order.expires_at)
     end)
 
-    it("can be changed command by command", function()
+    it("lets a policy replace a single command", function()
         local h = test.house { rows = { "A: ...." }, policy = [[
             return policy { name = "loud", commands = { command {
                 name = "book", group = "orders", kind = "transaction", access = "client",
@@ -100,10 +100,10 @@ describe("the default behaviour", function()
                     return tx:take { customer = "friend-of-" .. req.customer, seats = req.seats }
                 end } } }]] }
         h:grants("book 1 ann A1", { customer = "friend-of-ann" })
-        h:grants("hold 1 ann A2", { customer = "ann" }) -- the others are as they were
+        h:grants("hold 1 ann A2", { customer = "ann" }) -- Other commands are unchanged.
     end)
 
-    it("can be copied whole: every file of commands is a module of a bundle", function()
+    it("lets a policy use copies of all command files as modules", function()
         local dir = os.tmpname()
         os.remove(dir)
         assert(os.execute(("mkdir '%s' && cp lua/commands/*.lua '%s'"):format(dir, dir)))
@@ -125,7 +125,7 @@ describe("the default behaviour", function()
         assert.equal(1, h:count "held")
     end)
 
-    it("takes a plan's text as HTTP clients send it: JSON in a JSON string", function()
+    it("accepts a plan encoded as a JSON string, as HTTP clients send it", function()
         local h = test.house { charts = { house = AREAS }, events = { ["1"] = {} } }
         for name, text in pairs { short = '[{"row":"B","seats":2}]', lines = "B 1-2" } do
             local word = require("cjson").encode(text):gsub("'", "")
@@ -133,7 +133,7 @@ describe("the default behaviour", function()
         end
     end)
 
-    it("shows every seat of a plan before there is a chart", function()
+    it("previews every seat of a plan in a dry run without adding the chart", function()
         local h = test.house { rows = { "A: ...." } }
         local answer = h:grants("add-chart new '[{\"row\":\"B\",\"seats\":2,\"section\":\"loge\"}]' --full --dry-run")
         assert.equal("loge", answer.plan.sections[1].name)
@@ -141,10 +141,10 @@ describe("the default behaviour", function()
         assert.equal(1, #h:run "charts")
     end)
 
-    it("swaps, splits and moves in a house that is sold out", function()
+    it("swaps and splits orders at a sold-out event", function()
         local h = test.house { rows = { "A: ....", "B: .." } }
         h:play "o = book 1 ann A1 A2 B1\np = book 1 bob A3 A4 B2"
-        h:grants "swap $o B1 $p A3" -- both sit together afterwards
+        h:grants "swap $o B1 $p A3" -- Each party is then in one row.
         assert.equal(h:order("o").order, h:seat("A3").order)
         local parts = h:grants "split $o A1"
         assert.equal(2, #parts.orders)
@@ -153,7 +153,7 @@ describe("the default behaviour", function()
         assert.equal(0, h:count "free")
     end)
 
-    it("moves a party by one seat, and into one area place by place", function()
+    it("shifts a party by one seat, and moves seats into an area one by one", function()
         local h = test.house { rows = { "A: ........" }, areas = { FLOOR = 10 } }
         h:play "o = book 1 ann A4 A5\np = book 1 bob A1 A2"
         h:grants "move $o A4 A5 A5 A6"
@@ -164,7 +164,7 @@ describe("the default behaviour", function()
         h:refuses("move $o A5 A7 A6 A7", { code = "BADARG", message = "seat A7 is given twice" })
     end)
 
-    it("takes an area once for each ticket type", function()
+    it("accepts an area once per ticket type", function()
         local h = test.house { areas = { FLOOR = 4 }, policy = [[
             return policy { name = "types", price = require("usher.rules").price_zones {
                 default = { 100, child = 40 } } }]] }
@@ -179,7 +179,7 @@ describe("the default behaviour", function()
         h:grants "book 1 bob FLOOR*3=child FLOOR*1"
     end)
 
-    it("moves places of two ticket types at once, each with its own", function()
+    it("keeps the ticket types when it moves places of several types", function()
         local h = test.house { rows = { "A: ..." }, areas = { FLOOR = 4, BALCONY = 4 } }
         h:play "o = book 1 ann FLOOR*1 FLOOR*1=child A1=senior"
         h:grants "move $o FLOOR*2 BALCONY*2 A1 A2"
@@ -190,18 +190,18 @@ describe("the default behaviour", function()
         assert.same({ "BALCONY*1 ", "BALCONY*1 child", "A2*1 senior" }, words)
     end)
 
-    it("answers `already` only for the tickets that one has", function()
+    it("returns `already` only if the seats and ticket types are identical", function()
         local h = test.house { rows = { "A: ...." }, areas = { FLOOR = 4 }, policy = [[
             return policy { name = "types", price = require("usher.rules").price_zones {
                 default = { 1000, child = 500 } } }]] }
         h:grants("hold 1 ann A1 A2=child", { price = 1500 })
         h:refuses("hold 1 ann A1=child A2=child", { code = "TAKEN", message = "A1" })
         h:refuses("hold 1 ann A1 A2", { code = "TAKEN", message = "A1" })
-        h:grants("hold 1 ann A2=child A1", { already = true, price = 1500 }) -- in any order
+        h:grants("hold 1 ann A2=child A1", { already = true, price = 1500 }) -- The order of seats does not matter.
         h:refuses("hold 1 ann A1 A2=child FLOOR*1", { code = "TAKEN", message = "A1" })
     end)
 
-    it("leaves no order with a price below zero, whatever a policy made of it before", function()
+    it("never makes a price negative after the policy has amended it", function()
         local h = test.house { rows = { "A: ......" }, policy = [[
             return policy { name = "gifts", price = require("usher.rules").price_zones { default = 6500 },
                 commands = { command { name = "charge", kind = "transaction", group = "orders",
@@ -218,7 +218,7 @@ describe("the default behaviour", function()
         h:refuses("charge $x -100", { code = "BADARG", message = "price: 0 or more" })
     end)
 
-    it("moves nobody into an event that is closed", function()
+    it("rejects moving an order into a closed event", function()
         local h = test.house { rows = { "A: ......" }, areas = { FLOOR = 5 }, events = { "1", "2" }, policy = [[
             return policy { name = "desk", commands = { command { name = "seat", kind = "transaction",
                 group = "orders", args = { { "order", "order" }, { "seats", "seat", many = true } },
@@ -227,18 +227,18 @@ describe("the default behaviour", function()
         h:play "x = book 1 ann A1 A2 FLOOR*2\ny = book 1 bob A5\nz = book 2 cid A1"
         h:grants "close-event 1"
         h:refuses("book 1 dan A6", closed)
-        h:grants "move $x A1 A3" -- who is in may sit elsewhere
+        h:grants "move $x A1 A3" -- A move within the event is allowed.
         h:grants "move $x A3 A1"
         h:refuses("move $z A1 1:A3", closed)
-        h:grants "swap $x A1 $y A5" -- nothing new is taken
-        h:grants "move $x A5 2:A3" -- out of it
+        h:grants "swap $x A1 $y A5" -- A swap takes no free seats.
+        h:grants "move $x A5 2:A3" -- So is a move out of the event.
         h:grants "move $x FLOOR*1 FLOOR*1=child"
-        h:grants "seat $x 1:A2 1:A3" -- who passes by the rules knows what he does
+        h:grants "seat $x 1:A2 1:A3" -- `rules = false` also bypasses this check.
         h:grants "open-event 1"
         h:grants "move $x A3 A6"
     end)
 
-    it("confirms nothing late in an event that is closed", function()
+    it("rejects a late confirmation at a closed event", function()
         local h = test.house { rows = { "A: ......" }, events = { "1", "2" },
             policy = 'return policy { name = "late", hold_ttl = "2s", late_confirm = true }' }
         h:play "x = hold 1 ann A1\ny = hold 1 bob A2 2:A2\nz = hold 1 cid A3 --ttl 60"
@@ -246,12 +246,12 @@ describe("the default behaviour", function()
         h:grants "close-event 1"
         h:refuses("confirm $x", { code = "DENIED", message = "event 1 is closed" })
         h:refuses("confirm $y", { code = "DENIED", message = "event 1 is closed" })
-        h:grants("confirm $z", { status = "booked" }) -- a hold may still be
+        h:grants("confirm $z", { status = "booked" }) -- A live hold can still be confirmed.
         h:grants "open-event 1"
         h:grants("confirm $x", { status = "booked" })
     end)
 
-    it("confirms an order of several events late only where all of them allow it", function()
+    it("confirms an expired multi-event hold only if all its events allow it", function()
         local h = test.house { rows = { "A: ......" }, events = { "1", ["2"] = { rules = "strict" } },
             policy = [[
             local full = rule { name = "full", check = function(tx)
@@ -273,7 +273,7 @@ describe("the default behaviour", function()
         h:grants("confirm $y", { status = "booked" })
     end)
 
-    it("holds seats of several events as long as all of them allow by themselves", function()
+    it("uses the shortest hold limits of all events in an order", function()
         local h = test.house { rows = { "A: ......" }, events = { "1", ["2"] = { rules = "m" } },
             policy = [[return policy { name = "long", hold_ttl = "10m",
                 rulesets = { m = { hold_ttl = "1m", hold_max = "2m" } } }]] }
@@ -287,7 +287,7 @@ describe("the default behaviour", function()
         assert.equal(h.now + minute, h:grants("extend $ann").expires_at)
     end)
 
-    it("names no seat nearby that the price function or a rule about metadata would refuse", function()
+    it("does not suggest a seat that the price function or a metadata rule would reject", function()
         local h = test.house { rows = { "A cheap: ..." }, policy = [[
             local zones = require("usher.rules").price_zones { cheap = { 1000, child = 500 } }
             return policy { name = "p", price = function(tx, ask, place)
@@ -306,27 +306,27 @@ describe("the default behaviour", function()
         noted:refuses("book 1 fay A2", { code = "TAKEN", alternative = { "A3" } })
     end)
 
-    it("names seats of the whole house when none nearby would be granted", function()
+    it("suggests seats anywhere in the venue if none nearby are allowed", function()
         local h = test.house { rows = { "A one: ............", "B two: .w.." }, policy = [[
             return policy { name = "p", rules = { rule { name = "eve", check = function(_, ask)
                 return ask.customer ~= "eve" or ask.seats[1].label == "A12" or ask.seats[1].label == "B3"
                     or nil, { message = "SEAT is not for eve", seat = ask.seats[1].seat }
             end } } }]] }
-        h:refuses("book 1 eve A1", { rule = "eve", alternative = { "A12" } }) -- 8 are nearer
+        h:refuses("book 1 eve A1", { rule = "eve", alternative = { "A12" } }) -- 8 free seats are closer.
         h:grants "book 1 ann A1"
-        h:refuses("book 1 eve A1", { code = "TAKEN", alternative = { "A12" } }) -- 6 are nearer
+        h:refuses("book 1 eve A1", { code = "TAKEN", alternative = { "A12" } }) -- 6 free seats are closer.
         h:grants "book 1 ann A12"
-        h:refuses("book 1 eve A1=child", { code = "TAKEN", alternative = { "B3=child" } }) -- of another category
+        h:refuses("book 1 eve A1=child", { code = "TAKEN", alternative = { "B3=child" } }) -- In another category.
         h:grants "book 1 ann B3"
         assert.is_nil(h:refuses("book 1 eve A1", { code = "TAKEN" }).alternative)
         h:play "o = book 1 dan B1"
         h:grants "book 1 fay A2..A11"
         assert.equal("B4", h:refuses("book 1 dan A1", { code = "TAKEN" }).alternative[1])
         h:grants "book 1 fay B4"
-        assert.is_nil(h:refuses("book 1 gil A1", { code = "TAKEN" }).alternative) -- B2 is for a wheelchair
+        assert.is_nil(h:refuses("book 1 gil A1", { code = "TAKEN" }).alternative) -- B2 is an accessible seat.
     end)
 
-    it("looks through a large house at the cost of a few blocks", function()
+    it("searches a large venue for alternatives with little of its budget", function()
         local rows = {}
         for i = 1, 60 do rows[i] = ("R%dx: %s"):format(i, ("."):rep(50)) end
         for _, rule in ipairs { "seat = function() return false end",
@@ -342,7 +342,7 @@ describe("the default behaviour", function()
         end
     end)
 
-    it("names the same seats of several events", function()
+    it("suggests the same seats at every event of the request", function()
         local h = test.house { rows = { "A: ......" }, events = { "1", "2" }, policy = [[
             return policy { name = "p", rules = { require("usher.rules").no_orphans() } }]] }
         h:grants "book 1 ann A4"
@@ -354,7 +354,7 @@ describe("the default behaviour", function()
         other:refuses("hold 2 bob 1:A4", { code = "TAKEN", alternative = { "1:A3" } })
     end)
 
-    it("says that best leaves no single seat, where that is why it finds none", function()
+    it("mentions single seats only if they are the reason why best found nothing", function()
         local h = test.house { rows = { "A: ..." },
             policy = 'return policy { name = "p", best = { orphans = false } }' }
         local none = "there are no 2 free seats next to each other"

@@ -1,4 +1,4 @@
--- The default policy, loaded as a bundle would be.
+-- Loads the default policy in the same way as a deployed one, and checks its settings.
 local P = require "engine.policy"
 
 local function load_policy(path)
@@ -18,7 +18,7 @@ describe("the default policy", function()
         assert.is_nil(policy.late_confirm)
     end)
 
-    it("holds seats for 10 minutes, 30 in all", function()
+    it("holds seats for 10 minutes, extendable to 30", function()
         assert.equal(10 * 60 * 1000, policy.hold_ttl)
         assert.equal(30 * 60 * 1000, policy.hold_max)
     end)

@@ -1,4 +1,4 @@
---- An event's `start` and `zone`, and the rules that count from them.
+--- Tests an event's `start` and `zone`, and the rules that depend on them.
 local test = require "usher.test"
 
 local POLICY = [[
@@ -33,8 +33,8 @@ describe("an event's start", function()
             { "2027-07-01 20:00", "America/New_York", "2027-07-02 00:00", -4 },
             { "2027-01-01T20:00:00", "America/New_York", "2027-01-02 01:00", -5 },
             { "2027-07-01", "Europe/Berlin", "2027-06-30 22:00", 2 },
-            { "2027-10-31 02:30", "Europe/Berlin", "2027-10-31 00:30", 2 }, -- occurs twice
-            { "2027-03-28", "Asia/Beirut", "2027-03-27 22:00", 3 }, -- that day begins at 01:00
+            { "2027-10-31 02:30", "Europe/Berlin", "2027-10-31 00:30", 2 }, -- This time occurs twice.
+            { "2027-03-28", "Asia/Beirut", "2027-03-27 22:00", 3 }, -- That day begins at 01:00.
             { "2027-07-01T20:00Z", "Europe/Berlin", "2027-07-01 20:00", 2 },
             { "2027-07-01 20:00 Etc/GMT+5", "Europe/Berlin", "2027-07-02 01:00", 2 },
             { "2027-07-01 20:00 Etc/UTC", "Etc/UTC", "2027-07-01 20:00", 0 },
@@ -97,8 +97,8 @@ describe("a time relative to the start", function()
             { "-30d", { start = "2027-04-10 10:00 Europe/Berlin" }, "2027-03-11 09:00" },
             { "-30d", { start = "2027-11-10T09:00Z", zone = "Europe/Berlin" }, "2027-10-11 08:00" },
             { "+1d", { start = "2027-03-27 10:00", zone = "Europe/Berlin" }, "2027-03-28 08:00" },
-            { "-1d", { start = "2027-03-29 02:30", zone = "Europe/Berlin" }, "2027-03-28 01:30" }, -- in the gap
-            { "-1d", { start = "2027-11-01 02:30", zone = "Europe/Berlin" }, "2027-10-31 00:30" }, -- occurs twice
+            { "-1d", { start = "2027-03-29 02:30", zone = "Europe/Berlin" }, "2027-03-28 01:30" }, -- Skipped time.
+            { "-1d", { start = "2027-11-01 02:30", zone = "Europe/Berlin" }, "2027-10-31 00:30" }, -- Occurs twice.
             { "-30d", { start = "2027-04-10T10:00+02:00" }, "2027-03-11 08:00" },
         } do
             assert_opens(venue(case[1], case[2]), case[3])

@@ -1,12 +1,12 @@
--- Our Lua files have moved, and stored policies know them by the names they had. These lists are not
--- made from lua/engine/former_names.lua: they are what a bundle could always require.
+-- Tests that stored policies can still require Lua modules by their former names. The lists below are deliberately
+-- independent of lua/engine/former_names.lua: they record what released versions allowed.
 local test = require "usher.test"
 
 local MODULES = { "assist", "complete", "config", "elsewhere", "live", "near", "plan", "policy", "policy_runtime",
     "queue", "render", "rules", "rules.common", "scores", "script_runtime", "seat_map", "shared", "waiting", "width",
     "zone" }
 
--- Those that are made to run in a policy's machine, with a function that each had.
+-- For each module that can run in the policy VM, one function that it had in a release.
 local FUNCTIONS = { elsewhere = "find", near = "hint", plan = "read", policy = "duration", policy_runtime = "judge",
     queue = "new", rules = "party", scores = "tight", shared = "list", waiting = "join", ["rules.common"] = "start_of" }
 
@@ -21,12 +21,12 @@ describe("a module that has moved", function()
         end)
     end
 
-    it("is one module under both names", function()
+    it("is the same module under both names", function()
         test.house { policy = policy_with 'assert(require "usher.shared" == require "engine.order_helpers")',
             rows = { "A: ...." } }
     end)
 
-    it("gives way to a file of the bundle outside of usher.", function()
+    it("is overridden by a policy's file of the same name, except under usher/", function()
         local dir = os.tmpname()
         os.remove(dir)
         assert(os.execute(("mkdir -p '%s/engine' '%s/usher'"):format(dir, dir)))
@@ -51,7 +51,7 @@ describe("the default commands as files to copy", function()
     local house = test.house { rows = { "A: ...." } }
     local answer = house:run "policies 0"
 
-    it("load where only the former names are known: on nodes that are not upgraded yet", function()
+    it("require only the former module names, so that they load on older nodes", function()
         local known, n = {}, 0
         for _, name in ipairs(MODULES) do known["usher." .. name] = true end
         for file, text in pairs(answer.files) do
@@ -80,7 +80,7 @@ describe("the default commands as files to copy", function()
         assert.truthy(count > 40, count)
     end)
 
-    it("are there under the names they had, too", function()
+    it("are also available under their former file names", function()
         for old, new in pairs { take = "book", give = "release", change = "move" } do
             assert.truthy(answer.files[new .. ".lua"])
             assert.equal(answer.files[new .. ".lua"], answer.files[old .. ".lua"])

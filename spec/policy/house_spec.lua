@@ -1,4 +1,4 @@
--- The test house itself: what it finds, and that slips in a test do not pass in silence.
+-- Tests the test fixture itself: its lookups, and that it reports mistakes in a spec.
 local test = require "usher.test"
 
 describe("events", function()
@@ -14,13 +14,13 @@ describe("events", function()
     end
     local EVENTS = { ["1"] = { chart = "1", attributes = { start = "2026-05-01 20:00" } } }
 
-    it("know when they start, or refuse", function()
+    it("provide their start time, or reject the request if they have none", function()
         told("return { value = event.start }", EVENTS):grants("told 1", { value = 1777665600000 })
         told("return { value = event.start }", { ["1"] = { chart = "1" } })
             :refuses("told 1", { code = "CONFLICT", message = "starts" })
     end)
 
-    it("list their tables, small ones first", function()
+    it("list their tables, smallest first", function()
         local source = "local out = json.list {} for i, seats in ipairs(event:tables%s) do "
             .. "out[i] = seats[1].table .. #seats end return { value = table.concat(out, ' ') }"
         told(source:format "()", EVENTS):grants("told 1", { value = "small2 other2 big3" })
@@ -30,24 +30,24 @@ describe("events", function()
 end)
 
 describe("a test house", function()
-    it("finds the newest order of a customer, whoever made it", function()
+    it("finds a customer's newest order, even one that the waiting list created", function()
         local h = test.house { rows = { "A: ...x" } }
         h:grants "book 1 cid A1"
         h:grants "wait 1 cid 3"
-        h:grants "cancel-seat 1 A4" -- A2 to A4 go to who waits
+        h:grants "cancel-seat 1 A4" -- The waiting list now gives A2 to A4 to cid.
         local order = h:order "cid"
         assert.equal("held", order.status)
         assert.equal(3, #order.seats)
         assert.is_nil(h:order "nobody")
     end)
 
-    it("refuses a script with a word that is no command", function()
+    it("fails a script that contains an unknown command", function()
         local h = test.house { rows = { "A: ..." } }
         assert.error_matches(function() h:play "o = bok 1 ann A1" end, "o = bok 1 ann A1: unknown command 'bok'")
         assert.error_matches(function() h:play "nonsense here" end, "nonsense here: unknown command")
     end)
 
-    it("says why the order that a line names is not there", function()
+    it("explains that a named order is missing because its command was rejected", function()
         local h = test.house { rows = { "A: x.." } }
         h:play "o = book 1 ann A1"
         local answer, refusal = h:run "cancel $o"
@@ -55,7 +55,7 @@ describe("a test house", function()
         assert.matches("^o = book 1 ann A1 was refused: TAKEN seat A1", refusal.hint)
     end)
 
-    it("fails a property whose customers do what is no command", function()
+    it("fails a property test with an unknown command or a named action", function()
         local ok, why = pcall(test.property, { policy = "return policy {}", rows = { "A: ...." }, steps = 20,
             actions = { function() return "dance 1" end }, holds = function() return true end })
         assert.is_false(ok)
@@ -66,7 +66,7 @@ describe("a test house", function()
         assert.matches("actions is a list of functions; 'dance' has a name", tostring(why))
     end)
 
-    it("refuses a user with what is no part of one, who would else be somebody else in silence", function()
+    it("rejects a user with an unknown field or an invalid value", function()
         local h = test.house { rows = { "A: ..." } }
         local function fails(text, f)
             local ok, why = pcall(f)
@@ -86,7 +86,7 @@ describe("a test house", function()
         h:as({ access = "client", roles = { "box" }, name = "ann" }):grants "book 1 ann A1"
     end)
 
-    it("refuses a property whose roles, types and codes are no lists", function()
+    it("rejects property options and action results of the wrong type", function()
         for _, key in ipairs { "roles", "types", "codes" } do
             local ok, why = pcall(test.property, { rows = { "A: ...." }, steps = 20, [key] = "box",
                 holds = function() return true end })

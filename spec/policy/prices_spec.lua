@@ -1,4 +1,4 @@
---- What an order costs, whatever becomes of its party, and what stays with it: tickets, codes, prices set by hand.
+--- Tests how an order is repriced when its party changes, and that it keeps its ticket types, codes and amended price.
 local test = require "usher.test"
 
 -- One teacher is free for every 15 students.
@@ -28,7 +28,7 @@ describe("a price that depends on the party", function()
     end
     local CLASS = "1 ann A1=teacher A2..A16=student"
 
-    it("is asked anew when a part of a hold is released", function()
+    it("is recalculated when part of a hold is released", function()
         local h = school()
         h:play("o = hold " .. CLASS)
         assert.equal(15000, h:order("o").price)
@@ -38,7 +38,7 @@ describe("a price that depends on the party", function()
         assert.equal(16000, sum_of_lines(h:order("o")))
     end)
 
-    it("is asked anew when a part of a booking is cancelled, by order or by seat", function()
+    it("is recalculated after a partial cancel or cancel-seat", function()
         local h = school()
         h:play("o = book " .. CLASS .. "\np = book 1 bob LAWN*1=teacher LAWN*16=student")
         h:grants("cancel $o A16", { price = 16000 })
@@ -47,14 +47,14 @@ describe("a price that depends on the party", function()
         h:grants("cancel $p LAWN*1=student", { price = 16000 })
     end)
 
-    it("is asked anew for both orders of a split", function()
+    it("is recalculated for both orders of a split", function()
         local h = school()
         h:play("o = book " .. CLASS)
         local orders = h:grants("split $o A1 A2").orders
         assert.same({ 14000, 3000 }, { orders[1].price, orders[2].price })
     end)
 
-    it("never rises by time alone, nor by what the house has sold since", function()
+    it("does not rise because of elapsed time or other sales", function()
         local h = test.house { rows = { "A: ......", "B: ......" }, policy = [[
             return policy { hold_max = "1d", price = function(tx, ask, place)
                 return (tx.now >= 1750000000000 + 3600000 and 2000 or 1000) + 10 * place.event.counts.booked
@@ -66,18 +66,18 @@ describe("a price that depends on the party", function()
         h:grants "book 1 bob B1"
         h:grants "release $o A4"
         assert.equal(2700, h:order("o").price)
-        h:grants "release $o A3" -- a party of two has no discount
+        h:grants "release $o A3" -- A party of two has no discount.
         h:grants("confirm $o", { price = 2000 })
     end)
 
-    it("stays as it was when the price function refuses what is left", function()
+    it("is unchanged if the price function rejects the remaining party", function()
         local h = test.house { rows = { "A: ......" }, policy = [[
             return policy { price = function(_, ask) return ask.size >= 2 and 1000 or deny "two at least" end }]] }
         h:play "o = book 1 ann A1 A2"
         h:grants("cancel $o A2", { price = 1000 })
     end)
 
-    it("is what `confirm --price` agrees to, and no other sum", function()
+    it("must match `confirm --price`", function()
         local h = school()
         h:play("o = hold " .. CLASS)
         h:grants "release $o A16"
@@ -90,11 +90,11 @@ describe("a price that depends on the party", function()
     end)
 end)
 
-describe("an exchange of seats", function()
+describe("a swap", function()
     local ZONES = [[return policy { price = require("usher.rules").price_zones {
         default = { 1000, child = 400 }, gold = { 5000, child = 3000 } } }]]
 
-    it("leaves each order its ticket", function()
+    it("keeps each order's ticket types", function()
         local h = test.house { rows = { "A: ......" }, policy = ZONES }
         h:play "o = book 1 ann A1=child A2\np = book 1 bob A5"
         local orders = h:grants("swap $o A1 $p A5").orders
@@ -129,7 +129,7 @@ describe("a split", function()
         end },
     } }]]
 
-    it("has a hook, which gets what went and the new order, and may refuse", function()
+    it("runs its hook with the removed places and the new order, and the hook can reject it", function()
         local h = test.house { rows = { "A: ........" }, policy = HOOKED }
         h:play "o = book 1 ann A1 A2 A3\np = book 1 bob A5 A6"
         local orders = h:grants("split $o A3").orders
@@ -138,7 +138,7 @@ describe("a split", function()
         assert.equal(2, #h:order("p").seats)
     end)
 
-    it("is judged by the rules that name it, for both orders", function()
+    it("is evaluated for both orders by the rules on split", function()
         local h = test.house { rows = { "A: ..........." }, policy = HOOKED }
         h:play "o = book 1 ann A1 A2 A3 A4 A5"
         h:refuses("split $o A1 A2", { rule = "pairs", message = "no party of three" })
@@ -146,14 +146,14 @@ describe("a split", function()
         h:grants "split $o A1"
     end)
 
-    it("is no matter of a release of some seats", function()
+    it("is not triggered by a partial release", function()
         local h = test.house { rows = { "A: ......" }, policy = HOOKED }
         h:play "p = hold 1 bob A1 A2 A3 A4"
         h:grants "release $p A4"
     end)
 end)
 
-describe("a price set by hand", function()
+describe("an amended price", function()
     local DESK = [[return policy { price = require("usher.rules").price_zones { default = 1000, gold = 3000 },
         commands = { command { name = "charge", kind = "transaction", group = "orders",
             args = { { "order", "order" }, { "amount", "int" } },
@@ -163,21 +163,21 @@ describe("a price set by hand", function()
             {"row":"B","seats":4,"category":"gold"}]}]] }, events = { ["1"] = {} } }
     end
 
-    it("is never below zero", function()
+    it("cannot be negative", function()
         local h = desk()
         h:play "o = book 1 ann A1"
         h:refuses("charge $o -500", { code = "BADARG", message = "price: 0 or more, not -500" })
         assert.equal(1000, h:order("o").price)
     end)
 
-    it("is kept by a move, and the lines show it", function()
+    it("survives a move and appears as an adjustment line", function()
         local h = desk()
         h:play "o = book 1 ann A1 A2"
         local order = h:grants "charge $o 1500"
         assert.same({ event = "1", text = "adjustment", count = 1, price = -500, total = -500 }, order.lines[2])
         order = h:grants("move $o A1 A3", { price = 1500 })
         assert.equal(1500, sum_of_lines(order))
-        order = h:grants("move $o A2 B1", { price = 3500 }) -- the better seat is paid for
+        order = h:grants("move $o A2 B1", { price = 3500 }) -- The better seat costs extra.
         assert.equal(3500, sum_of_lines(order))
         order = h:grants("cancel $o A3", { price = 2500 })
         assert.equal(2500, sum_of_lines(order))
@@ -202,7 +202,7 @@ describe("a voucher", function()
 end)
 
 describe("hooks", function()
-    it("get what went as their third argument", function()
+    it("receive the removed places as their third argument", function()
         local h = test.house { rows = { "A: ........" }, areas = { LAWN = 9 }, policy = [[
             local hooks = {}
             for _, name in ipairs { "take", "confirm", "reseat", "release", "cancel", "expire" } do
@@ -236,8 +236,8 @@ describe("hooks", function()
     end)
 end)
 
-describe("orders beyond the first thousand", function()
-    it("are seen by an iterator, and a list that was cut says so", function()
+describe("more than 1,000 orders", function()
+    it("are all visited by tx:each_order, while tx:orders reports that it was truncated", function()
         local h = test.house { areas = { LAWN = 3000 }, policy = [[
             return policy { commands = { command { name = "students", kind = "transaction", read = "local",
                 args = { { "event", "event" } }, run = function(tx, req)
@@ -251,7 +251,7 @@ describe("orders beyond the first thousand", function()
 end)
 
 describe("a quota of tickets", function()
-    it("is kept by the store, through every change of an order", function()
+    it("is enforced through holds, moves, swaps and cancellations", function()
         local h = test.house { rows = { "A: ..........", "B: .........." }, areas = { LAWN = 50 },
             events = { "1", "2" }, policy = [[return policy { rules = {
                 require("usher.rules").quota({ student = 5, child = 1 }, { exempt = "office" }) } }]] }
@@ -263,7 +263,7 @@ describe("a quota of tickets", function()
         h:refuses("book 1 dan A5=student", full)
         h:refuses("move $q A4 A4=student", full)
         h:grants "move $q A3 A6"
-        h:refuses("swap $q A4 $p 2:A1", full) -- with his student's ticket bob would come to this event
+        h:refuses("swap $q A4 $p 2:A1", full) -- The swap would bring Bob's student ticket to event 1.
         h:grants "swap $q A6 $o A1"
         h:grants "book 1 dan A5=child A7"
         h:grants("book 1 eve A8=child", { user = { access = "client", roles = { "office" } } })
@@ -274,7 +274,7 @@ describe("a quota of tickets", function()
         assert.truthy(h.store:check())
     end)
 
-    it("costs no more with many orders", function()
+    it("has a cost that does not depend on the number of orders", function()
         local h = test.house { areas = { LAWN = 9000 }, policy = [[
             return policy { rules = { require("usher.rules").quota { student = 8000 } }, commands = {
                 command { name = "cost", kind = "transaction", args = { { "event", "event" } }, run = function(tx, req)
@@ -287,7 +287,7 @@ describe("a quota of tickets", function()
         assert.truthy(cost.used <= 1, cost.used)
     end)
 
-    it("wants types and numbers", function()
+    it("validates its ticket types and limits", function()
         for text, message in pairs { ["{}"] = "a table of ticket types", ["{ student = 0 }"] = "student must be",
             ["{ 20 }"] = "1 is no ticket type" } do
             local ok, why = pcall(test.house, { rows = { "A: .." },
@@ -314,19 +314,19 @@ describe("a party with ticket types", function()
         return table.concat(out, " ")
     end
 
-    it("gets the best seats that are granted to these tickets", function()
+    it("gets the best seats that the rules allow for those types", function()
         local h = test.house { rows = { "A: ....", "B: ...", "C: .." }, areas = { LAWN = 5 }, policy = FAMILY }
         assert.equal("A1= A2=", tickets(h:grants("best 1 ann 2", { price = 2000 })))
         assert.equal("B1= B2= B3=child", tickets(h:grants("best 1 bob 2 1=child", { price = 2400 })))
         assert.equal("C1=child C2=child", tickets(h:grants("best 1 cid 0 2=child", { price = 800 })))
-        h:grants("best 1 dan 3 1=child 1=child", { price = 3800 }) -- no five seats are together: on the lawn
+        h:grants("best 1 dan 3 1=child 1=child", { price = 3800 }) -- No five seats are adjacent, so it gets the lawn.
         for _, words in ipairs { "0", "-1 2=child", "1 child", "1 0=child", "1 1=", "1 99999999999999999999=x" } do
             h:refuses("best 1 eve " .. words, { code = "BADARG" })
         end
         h:refuses("best 1 eve 1 1=dog", { code = "BADARG", message = "there is no ticket 'dog'" })
     end)
 
-    it("waits with them, and is offered them", function()
+    it("keeps its types on the waiting list and in the offer", function()
         local h = test.house { rows = { "B: ..." }, policy = FAMILY }
         h:play "o = book 1 ann B1 B2 B3"
         h:grants("wait 1 bob 1 1=child", { place = 1, count = 2, tickets = { child = 1 } })
@@ -339,7 +339,7 @@ describe("a party with ticket types", function()
 end)
 
 describe("a policy's own key `wait`", function()
-    it("and the waiting list do not touch each other", function()
+    it("does not interfere with the waiting list", function()
         local h = test.house { rows = { "A: .." } }
         h:grants "set wait hello"
         h:play "o = book 1 ann A1 A2"
@@ -356,7 +356,7 @@ describe("a policy's own key `wait`", function()
     end)
 end)
 
--- A model of the price beside the policy's own: what a party would pay if it came now, in one purchase.
+-- Compares each order with an independent model of what its party would pay in a single purchase.
 describe("random customers", function()
     local PARTY = [[
         return policy { late_confirm = true, price = function(_, ask, place)

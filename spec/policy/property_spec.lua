@@ -1,10 +1,10 @@
---- The property runner: what FIELD.md's venues promise holds under random customers, and policies
---- that are broken on purpose are caught and shrunk to a few lines.
+--- Tests the property runner. Correct policies must pass, and deliberately broken ones must be caught, with the failing
+--- sequence shrunk to a few lines.
 local test = require "usher.test"
 
 local ROWS = { "A: ....|......", "B: .........." }
 
--- Never two parties closer than two seats along a row, aisles included.
+-- A property: different customers never have neighboring seats, even across an aisle.
 local function apart(house)
     for _, seat in ipairs(house:seats()) do
         local other = seat.order and seat:next(1, true)
@@ -14,7 +14,7 @@ local function apart(house)
     end
 end
 
--- Never an orphan, in a house where nobody gives anything back.
+-- A property: no free seat is between two occupied ones. It holds only if no seats are released.
 local function no_orphan(house)
     for _, seat in ipairs(house:seats()) do
         local left, right = seat:next(-1), seat:next(1)
@@ -28,7 +28,7 @@ local function policy(rules)
     return ('local rules = require "usher.rules"\nreturn policy { rules = { %s } }'):format(rules)
 end
 
--- The report of a property that does not hold: how many lines it was shrunk to, and the text.
+-- Runs a property test that must fail. Returns the number of steps after shrinking, and the report.
 local function caught(options)
     local ok, message = pcall(test.property, options)
     assert.is_false(ok, "the broken policy was not caught")
@@ -36,17 +36,17 @@ local function caught(options)
     return tonumber(text:match("shrunk to (%d+):")), text
 end
 
--- The script that a report prints.
+-- Extracts the reproduction script from a report.
 local function script_of(text) return assert(text:match("house:play %[%[\n(.-)\n  %]%]"), text) end
 
 describe("random customers", function()
-    it("never sit closer than two seats where the rule says so", function()
+    it("never sit closer than the distance rule allows", function()
         local total = test.property { policy = policy "rules.distance(2, { same_row = true })", rows = ROWS,
             customers = 300, holds = apart }
         assert.truthy(total.granted > 200)
     end)
 
-    it("catch a distance that is only kept by takes: a move gets past it", function()
+    it("catch a distance rule that does not apply to moves", function()
         local lines, text = caught { rows = ROWS, customers = 3000, holds = apart, policy = [[
             local near = require("usher.rules").distance(2, { same_row = true })
             return policy { rules = { rule { on = { "take" }, seat = near.seat } } }]] }
@@ -55,7 +55,7 @@ describe("random customers", function()
         assert.truthy(text:find("are side by side", 1, true), text)
     end)
 
-    it("catch an orphan rule that looks to one side only", function()
+    it("catch a single-seat rule that checks only one side", function()
         local broken = [[
             return policy { rules = { function(tx, ask)
                 for _, place in ipairs(ask.gains) do
@@ -69,15 +69,15 @@ describe("random customers", function()
             end } }]]
         local options = { policy = broken, rows = ROWS, customers = 3000, holds = no_orphan }
         local lines, text = caught(options)
-        assert.equal(2, lines, text) -- two parties, a seat between them
-        -- What is printed shows it again.
+        assert.equal(2, lines, text) -- Two parties with one seat between them.
+        -- The printed script reproduces the violation.
         local house = test.house { policy = broken, rows = ROWS }
         house:play(script_of(text))
         assert.is_false(no_orphan(house))
         assert.equal(text, select(2, caught(options)))
     end)
 
-    it("catch a policy that fails, with its line", function()
+    it("catch an error in the policy and report its line", function()
         local lines, text = caught { rows = ROWS, customers = 3000, holds = function() end, policy = [[
             return policy { rules = { function(_, ask)
                 if #ask.seats == 3 then return ask.seats[4].label end
@@ -87,7 +87,7 @@ describe("random customers", function()
         assert.truthy(text:find("the policy failed: policy.lua:2:", 1, true), text)
     end)
 
-    -- What a granted step was, by what is special about it.
+    -- Returns the labels of all kinds of action that a successful step is an example of.
     local function kinds_of(step)
         local out, text = { step.line[1] }, table.concat(step.line, " ")
         local function add(yes, kind) if yes then out[#out + 1] = kind end end
@@ -102,7 +102,7 @@ describe("random customers", function()
         return out
     end
 
-    it("do all that a client can, with codes and roles", function()
+    it("use every kind of client command, with codes and roles", function()
         local seen = {}
         test.property { policy = "return policy { name = 'p' }", rows = ROWS, areas = { HALL = 20 },
             events = { "1", "2" }, types = { "child" }, codes = { "SECRET" }, roles = { "box" }, steps = 4000,
@@ -118,7 +118,7 @@ describe("random customers", function()
         end
     end)
 
-    it("catch a rule on a party that a split gets past, and one that a role does", function()
+    it("catch a party rule that is bypassed by a split or by an exempt role", function()
         local function alone(house)
             for _, order in ipairs(house:orders { status = "live" }) do
                 if #order.seats == 1 then return false, "somebody sits alone" end
@@ -141,7 +141,7 @@ describe("random customers", function()
         assert.is_false(alone(house))
     end)
 
-    it("move no party apart, from event to event", function()
+    it("never break the party rule by moving seats between events", function()
         local function sizes_of(house)
             local sizes = {}
             for _, order in ipairs(house:orders { status = "live" }) do
@@ -158,13 +158,13 @@ describe("random customers", function()
                 local before = store == house.store and was or {}
                 was, store = sizes_of(house), house.store
                 if step.line[1] ~= "move" and step.line[1] ~= "swap" then return end
-                for key, n in pairs(was) do -- what was given back before may be no party any more
+                for key, n in pairs(was) do -- Skip unchanged orders, which an earlier release may have made invalid.
                     if n ~= before[key] and n ~= 2 and n ~= 4 then return false, key end
                 end
             end }
     end)
 
-    it("go on with an order of which a part was given back", function()
+    it("keep using an order after a partial release", function()
         local cut, confirmed = {}, false
         test.property { policy = "return policy { name = 'p' }", rows = ROWS, customers = 300,
             holds = function(_, step)

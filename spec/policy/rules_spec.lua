@@ -1,11 +1,10 @@
--- Every rule of usher.rules over the real VM and store: what it grants, what it refuses and its
--- edges. (Wrong parameters: spec/unit/rules_spec.lua; the four orphan strengths also in
--- tests/unit/policy/test_rules.c.)
+-- Tests every rule of usher.rules with the real VM and store. Invalid parameters are tested in
+-- spec/unit/rules_spec.lua, and the four modes of no_orphans also in tests/unit/policy/test_rules.c.
 local test = require "usher.test"
 
 local HALL = { "A stalls: ....|......", "B circle: .........." }
 
--- A policy of these rules; the rest of the options go to test.house.
+-- Returns a fixture whose policy has the given rules. `options` are passed to test.house.
 local function house(rules, options)
     local given = { policy = ([[
         local rules = require "usher.rules"
@@ -15,14 +14,14 @@ local function house(rules, options)
     return test.house(given)
 end
 
--- A plan with sections.
+-- A seating plan with three sections.
 local SECTIONS = [[{"sections":[{"name":"stalls","rows":[{"name":"A","seats":10}]},
     {"name":"circle","rows":[{"name":"B","seats":10}]},{"name":"balcony","rows":[{"name":"C","seats":10}]}]}]]
 
 local BOX = { user = { roles = { "box-office" } } }
 
 describe("max_per_customer", function()
-    it("counts holds and bookings of the event, areas by heads, and gives back what ends", function()
+    it("counts live holds and bookings per event, including standing places", function()
         local h = house("rules.max_per_customer(3)", { areas = { FLOOR = 20 }, events = { "1", "2" } })
         h:grants "hold 1 ann A1 A2"
         h:refuses("book 1 ann FLOOR*2", { code = "LIMIT", rule = "max_per_customer", hint = "1 more" })
@@ -33,7 +32,7 @@ describe("max_per_customer", function()
         h:grants "book 1 ann B1 B2"
     end)
 
-    it("counts one category when told so", function()
+    it("counts only the given category", function()
         local h = house('rules.max_per_customer(1, { category = "circle" })')
         h:grants "book 1 ann A1 A2 A3"
         h:grants "book 1 ann B1"
@@ -41,7 +40,7 @@ describe("max_per_customer", function()
         h:grants "book 1 ann A5"
     end)
 
-    it("lets an order at the limit move, and no swap get past it", function()
+    it("allows a move at the limit, and rejects a swap that exceeds it", function()
         local h = house("rules.max_per_customer(2)", { events = { "1", "2" } })
         h:play "o = book 1 ann A1 A2\np = book 1 bob A3\nq = book 2 ann A1\nr = book 2 bob A2"
         h:grants "move $o A1 B5"
@@ -50,7 +49,7 @@ describe("max_per_customer", function()
         h:grants "swap $q 2:A1 $r 2:A2"
     end)
 
-    it("lets who lawfully has more than that sit elsewhere, and not take more", function()
+    it("lets a customer over the limit move seats, but not add any", function()
         local h = house('rules.max_per_customer(2, { exempt = { "box-office" } })', { events = { "1", "2" } })
         h:grants("book 1 club A1 A2 A3 2:A1", BOX)
         h:play "p = book 1 bob B1"
@@ -60,7 +59,7 @@ describe("max_per_customer", function()
         h:grants "move $club 1:A1 2:A2"
     end)
 
-    it("lets more than that move to another category, but not into the one that is counted", function()
+    it("lets a customer over the limit move out of the limited category, but not into it", function()
         local h = house('rules.max_per_customer(1, { category = "circle", exempt = { "box-office" } })')
         h:grants("book 1 club B1 B2 A1", BOX)
         h:grants "move $club B2 B3"
@@ -68,7 +67,7 @@ describe("max_per_customer", function()
         h:refuses("move $club A1 B5", "max_per_customer")
     end)
 
-    it("says in a dry run that a rule does not concern the user, and for which role", function()
+    it("reports the exempting role in a dry run", function()
         local h = house('rules.max_per_customer(1, { exempt = { "box-office", "agent" } }), rules.party { max = 3 }')
         local desk = { user = { roles = { "box-office" } } }
         assert.same({ { rule = "max_per_customer", event = "1", ok = true, exempt = "box-office" },
@@ -88,7 +87,7 @@ describe("max_per_customer", function()
 end)
 
 describe("party", function()
-    it("wants a least, a most and a multiple", function()
+    it("enforces min, max and step", function()
         local h = house "rules.party { min = 2, max = 6, step = 2 }"
         h:refuses("book 1 ann A1", { rule = "party", message = "too small", hint = "at least 2" })
         h:refuses("book 1 ann B1..B8", { message = "too large" })
@@ -96,7 +95,7 @@ describe("party", function()
         h:grants "book 1 ann A1 A2"
     end)
 
-    it("counts at confirm when told so: a hold may have any size", function()
+    it("allows a hold of any size with at = confirm", function()
         local h = house 'rules.party { min = 2, at = "confirm" }'
         h:play "o = hold 1 ann A1"
         h:refuses("confirm $o", { rule = "party" })
@@ -106,7 +105,7 @@ describe("party", function()
         h:grants "confirm $p"
     end)
 
-    it("judges a hold again when it is confirmed: some of it may have been given back", function()
+    it("evaluates a hold again at confirmation, after a release or split", function()
         local h = house "rules.party { min = 2 }"
         h:play "o = hold 1 ann A1 A2 A3\nrelease $o A3"
         h:grants "confirm $o"
@@ -116,7 +115,7 @@ describe("party", function()
         h:refuses("confirm $q", "party")
     end)
 
-    it("is not got around by moving places to another event", function()
+    it("cannot be bypassed by moving places to another event", function()
         local h = house("rules.party { min = 2, max = 4, step = 2 }", { events = { "1", "2" } })
         h:play "o = book 1 ann A1..A4 2:A1 2:A2\np = book 1 bob B1 B2\nq = book 2 cid B1 B2"
         h:refuses("move $p B1 2:B3", { rule = "party", message = "of 1 is too small" })
@@ -125,10 +124,10 @@ describe("party", function()
         h:grants "move $o 1:A1 2:A3 1:A2 2:A4"
         h:refuses("move $o 1:A3 2:B9 1:A4 2:B10", { rule = "party", message = "too large" })
         h:grants "cancel $p B1"
-        h:grants "move $p B2 B5" -- as many as it has
+        h:grants "move $p B2 B5" -- The size does not change.
     end)
 
-    it("may be of any size while it is held, when told so, and moved", function()
+    it("lets a hold move to any size with at = confirm, but not a booking", function()
         local h = house('rules.party { min = 2, at = "confirm" }', { events = { "1", "2" } })
         h:play "o = hold 1 ann A1 A2\np = book 1 bob B1 B2"
         h:grants "move $o 1:A1 2:A1"
@@ -137,7 +136,7 @@ describe("party", function()
 end)
 
 describe("occupancy", function()
-    it("caps the places that are taken, areas included", function()
+    it("limits the occupied places, including standing places", function()
         local h = house("rules.occupancy { seats = 4 }", { areas = { FLOOR = 20 } })
         h:grants "hold 1 ann A1 A2"
         h:grants "book 1 bob FLOOR*1"
@@ -150,32 +149,32 @@ describe("occupancy", function()
     end)
 
     it("rounds a percentage down", function()
-        local h = house "rules.occupancy { percent = 19 }" -- of 20 seats: 3
+        local h = house "rules.occupancy { percent = 19 }" -- 19 percent of 20 seats rounds down to 3.
         h:grants "book 1 ann A1 A2 A3"
         h:refuses("book 1 bob B1", "occupancy")
     end)
 end)
 
 describe("hold_cap", function()
-    it("counts what is held and not what is booked", function()
+    it("counts held places but not booked ones", function()
         local h = house "rules.hold_cap(2)"
         h:grants "book 1 ann A1 A2 A3"
         h:grants "hold 1 ann B1 B2"
         h:refuses("hold 1 ann B3", { rule = "hold_cap", code = "LIMIT" })
         h:grants "book 1 ann B3"
-        h:grants "confirm $ann" -- the newest: a booking already
+        h:grants "confirm $ann" -- $ann is the newest order, which is already booked.
         h:pass "16m"
         h:grants "hold 1 ann B5 B6"
     end)
 
-    it("lets who lawfully holds more sit elsewhere, and not hold more", function()
+    it("lets a customer over the cap move seats, but not add any", function()
         local h = house('rules.hold_cap(2, { exempt = { "box-office" } })', { events = { "1", "2" } })
         h:grants("hold 1 club A1 A2 A3 2:A1", BOX)
         h:grants "move $club 1:A3 1:A4"
         h:refuses("move $club 2:A1 1:B5", "hold_cap")
     end)
 
-    it("does not count what `best` books", function()
+    it("does not apply to `best --book`", function()
         local h = house "rules.hold_cap(2)"
         h:grants "best 1 ann 3 --book"
         h:refuses("best 1 ann 3", { code = "LIMIT" })
@@ -184,7 +183,7 @@ describe("hold_cap", function()
 end)
 
 describe("rehold", function()
-    it("keeps a seat that lapsed from the same customer until the cooldown is over", function()
+    it("stops a customer from holding a released seat again until the cooldown has passed", function()
         local h = house 'rules.rehold { cooldown = "10m" }'
         h:play "o = hold 1 ann A1 A2"
         h:grants "release $o"
@@ -199,7 +198,7 @@ describe("rehold", function()
         h:grants "hold 1 ann A1"
     end)
 
-    it("judges what expired from the time it expired", function()
+    it("counts the cooldown from the time when the hold expired", function()
         local h = house 'rules.rehold { cooldown = "10m" }'
         h:grants "hold 1 ann A1 --ttl 5m"
         h:pass "6m"
@@ -208,33 +207,33 @@ describe("rehold", function()
         h:grants "hold 1 ann A1"
     end)
 
-    it("lets a seat be held again within its lifetime, and no longer", function()
+    it("allows holding a seat again only within its lifetime", function()
         local h = house 'rules.rehold { cooldown = "10m", lifetime = "30m" }'
         h:grants "hold 1 ann A1 --ttl 10m"
         h:pass "11m"
-        h:grants "hold 1 ann A1 --ttl 10m" -- until minute 21
+        h:grants "hold 1 ann A1 --ttl 10m" -- Until minute 21.
         h:pass "11m"
-        h:refuses("hold 1 ann A1 --ttl 10m", { rule = "rehold", hint = "--ttl" }) -- would be 32
-        h:grants "hold 1 ann A1 --ttl 8m" -- exactly 30
+        h:refuses("hold 1 ann A1 --ttl 10m", { rule = "rehold", hint = "--ttl" }) -- It would end at minute 32.
+        h:grants "hold 1 ann A1 --ttl 8m" -- Until exactly minute 30.
         h:pass "8m"
         h:refuses("hold 1 ann A1 --ttl 1m", "rehold")
         h:pass "10m"
         h:grants "hold 1 ann A1 --ttl 10m"
     end)
 
-    it("ends a hold's lifetime, however it is made longer", function()
+    it("applies the lifetime to extensions", function()
         local h = house('rules.rehold { cooldown = "5m", lifetime = "15m" }')
         h:grants "hold 1 ann A1 --ttl 8m"
         h:pass "8m"
-        h:play "o = hold 1 ann A1 --ttl 7m" -- until minute 15
-        h:pass "6m" -- longer ago than the cooldown: the seat has been held all the same
+        h:play "o = hold 1 ann A1 --ttl 7m" -- Until minute 15.
+        h:pass "6m" -- This exceeds the cooldown, but the seat was held throughout.
         h:refuses("extend $o --ttl 9m", { rule = "rehold", seat = "A1", code = "LIMIT", hint = "at most 60 s" })
         h:grants "extend $o --ttl 1m"
         h:play "p = hold 1 ann A3 --ttl 1m"
-        h:grants "extend $p --ttl 29m" -- never given up: hold_max is its limit
+        h:grants "extend $p --ttl 29m" -- This is the first hold of A3, so only hold_max applies.
     end)
 
-    it("counts a seat that was given back alone, out of a hold that goes on", function()
+    it("applies to a seat that was released from a hold that is still live", function()
         local h = house 'rules.rehold { cooldown = "10m" }'
         h:play "o = hold 1 ann A1 A2 A3"
         h:grants("release $o A1", { status = "held", seats = "A2 A3" })
@@ -247,7 +246,7 @@ describe("rehold", function()
         h:grants "hold 1 ann A2"
     end)
 
-    it("looks at all the customer's orders, however many", function()
+    it("checks more than 1,000 orders of one customer", function()
         local h = house('rules.rehold { cooldown = "10m" }', { areas = { FLOOR = 20 } })
         for _ = 1, 1000 do
             h:run "hold 1 ann FLOOR*1"
@@ -259,55 +258,55 @@ describe("rehold", function()
     end)
 end)
 
-describe("best and the time that a hold lasts", function()
-    it("looks past a seat that may not be held for so long", function()
+describe("best with the rehold rule", function()
+    it("skips a seat that cannot be held for the requested time", function()
         local h = house 'rules.rehold { cooldown = "10m", lifetime = "30m" }'
         local first = h:grants "best 1 ann 1 --ttl 10m".seats[1].seat
         h:pass "11m"
-        assert.equal(first, h:grants "best 1 ann 1 --ttl 10m".seats[1].seat) -- until minute 21
+        assert.equal(first, h:grants "best 1 ann 1 --ttl 10m".seats[1].seat) -- Until minute 21.
         h:pass "11m"
-        assert.not_equal(first, h:grants "best 1 ann 1 --ttl 10m".seats[1].seat) -- would be 32
+        assert.not_equal(first, h:grants "best 1 ann 1 --ttl 10m".seats[1].seat) -- It would end at minute 32.
     end)
 end)
 
 describe("no_orphans", function()
-    it("never leaves a single seat, without options", function()
+    it("rejects leaving any single seat by default", function()
         local h = house "rules.no_orphans()"
         h:refuses("book 1 ann A2", { rule = "no_orphans", seat = "A1" })
-        h:refuses("book 1 ann A3", { seat = "A4" }) -- an aisle is no neighbour
+        h:refuses("book 1 ann A3", { seat = "A4" }) -- The seat across the aisle is not a neighbor.
         h:grants "book 1 ann A1 A2"
         h:refuses("book 1 bob B2..B10", { seat = "B1" })
     end)
 
-    it("allows one at an aisle or a row's end with aisles", function()
+    it("allows a single seat at an aisle or a row's end with aisles = true", function()
         local h = house "rules.no_orphans { aisles = true }"
-        h:grants "book 1 ann A2" -- A1 at the end
-        h:grants "book 1 bob A6" -- A5 beside the aisle
+        h:grants "book 1 ann A2" -- Leaves A1, at the end of the row.
+        h:grants "book 1 bob A6" -- Leaves A5, next to the aisle.
         h:refuses("book 1 cid B3 B5", { seat = "B4" })
     end)
 
-    it("allows what nothing of that size avoids", function()
+    it("allows an unavoidable single seat with feasible = event", function()
         local h = house('rules.no_orphans { feasible = "event" }', { rows = { "A: ...", "B: ...." } })
         h:refuses("book 1 ann A1 A2", { seat = "A3", alternative = { "B1", "B2" } })
         h:grants "book 1 ann B1..B4"
         h:grants "book 1 bob A1 A2"
     end)
 
-    it("looks for a choice in the section only, with block", function()
+    it("looks for alternatives only in the same section with feasible = block", function()
         local h = house('rules.no_orphans { feasible = "block" }', { charts = { house = [[{"sections":[
             {"name":"s","rows":[{"name":"A","seats":3}]},{"name":"t","rows":[{"name":"B","seats":4}]}]}]] } })
-        h:grants "book 1 ann A1 A2" -- only A1-A2 and A2-A3 are there, and both leave one
+        h:grants "book 1 ann A1 A2" -- Both A1-A2 and A2-A3 leave a single seat.
         h:refuses("book 1 bob B2 B3", { rule = "no_orphans" })
     end)
 
-    it("counts an order's own seats as one party and does not mind what was alone before", function()
+    it("treats an order's seats as one party, and ignores seats that were already isolated", function()
         local h = house("rules.no_orphans()", { rows = { "A: x.x.......x" } })
         h:grants "book 1 ann A4 A5"
         h:refuses("book 1 bob A7", { seat = "A6" })
         h:grants "book 1 bob A2"
     end)
 
-    it("judges a move by what it gives up, too", function()
+    it("checks the seats that a move vacates", function()
         local h = house("rules.no_orphans()", { rows = { "A: ....", "B: ......" } })
         h:play "o = book 1 ann A1 A2\np = book 1 bob A3 A4"
         h:refuses("move $o A2 B1", { rule = "no_orphans", seat = "A2" })
@@ -315,7 +314,7 @@ describe("no_orphans", function()
         h:grants "swap $o B1 $p A3"
     end)
 
-    it("does not mind what is alone already when seats are exchanged", function()
+    it("ignores already isolated seats in a swap", function()
         local h = house("rules.no_orphans()", { rows = { "A: ...." } })
         h:play "o = book 1 ann A1 A2\np = book 1 bob A3 A4"
         h:grants "cancel $o A2"
@@ -324,7 +323,7 @@ describe("no_orphans", function()
 end)
 
 describe("adjacent", function()
-    it("wants one block of neighbours, or as many as split says", function()
+    it("requires one block of adjacent seats, or at most `split` blocks", function()
         local h = house "rules.adjacent()"
         h:grants "book 1 ann A2 A1 A3"
         h:refuses("book 1 bob A4 A5", { rule = "adjacent", seat = "A5", alternative = { "A5", "A6" } })
@@ -336,7 +335,7 @@ describe("adjacent", function()
 end)
 
 describe("adjacent, at confirm", function()
-    it("looks at what is left of the hold", function()
+    it("evaluates the seats that remain in the hold", function()
         local h = house "rules.adjacent()"
         h:play "o = hold 1 ann A1 A2 A3\nrelease $o A2"
         h:refuses("confirm $o", { rule = "adjacent", seat = "A3" })
@@ -346,13 +345,13 @@ describe("adjacent, at confirm", function()
 end)
 
 describe("distance", function()
-    it("passes at exactly the distance, in seats along the row", function()
+    it("allows exactly the minimum distance along a row", function()
         local h = house "rules.distance(3, { same_row = true })"
         h:grants "book 1 ann B4"
         h:refuses("book 1 bob B6", { rule = "distance", seat = "B6" })
         h:grants "book 1 bob B7"
-        h:grants "book 1 cid A4" -- another row
-        h:refuses("book 1 dan A5", "distance") -- aisles do not make it longer
+        h:grants "book 1 cid A4" -- This is another row.
+        h:refuses("book 1 dan A5", "distance") -- An aisle adds no distance.
     end)
 
     it("ignores the customer's own seats and blocked ones", function()
@@ -363,11 +362,11 @@ describe("distance", function()
         h:refuses("book 1 bob A4", "distance")
     end)
 
-    it("measures across rows, by the chart's coordinates where it has them", function()
+    it("measures across rows, using the chart's coordinates if it has any", function()
         local h = house "rules.distance(2)"
         h:grants "book 1 ann A4"
-        h:refuses("book 1 bob B5", "distance") -- 1.41
-        h:grants "book 1 bob B6" -- 2.24
+        h:refuses("book 1 bob B5", "distance") -- The distance is 1.41.
+        h:grants "book 1 bob B6" -- The distance is 2.24.
         local xy = house("rules.distance(1.5)", { charts = { house = [[{"rows":[{"name":"A","seats":[
             {"label":"A1","x":1,"y":1},{"label":"A2","x":2.5,"y":1},{"label":"A3","x":3.9,"y":1}]}]}]] } })
         xy:grants "book 1 ann A1"
@@ -379,7 +378,7 @@ end)
 describe("accessible", function()
     local ROWS = { "A: wccc..", "B: ......" }
 
-    it("keeps accessible seats for their ticket and companion seats for company", function()
+    it("reserves accessible seats for wheelchair tickets, and companion seats for their companions", function()
         local h = house("rules.accessible { companions = 2 }", { rows = ROWS })
         h:refuses("book 1 ann A1", { rule = "accessible", seat = "A1", hint = "A1=wheelchair" })
         h:refuses("book 1 ann A2", { seat = "A2", message = "companions" })
@@ -388,7 +387,7 @@ describe("accessible", function()
         h:grants "book 1 bob A5 A6"
     end)
 
-    it("lets no company be booked whose wheelchair place was given back", function()
+    it("rejects confirming companions after the wheelchair seat was released", function()
         local h = house("rules.accessible { companions = 3 }", { rows = ROWS })
         h:play "o = hold 1 ann A1=wheelchair A2 A3 A4\nrelease $o A1"
         h:refuses("confirm $o", { rule = "accessible", message = "companions" })
@@ -408,13 +407,13 @@ describe("accessible", function()
         h:grants "book 1 bob A1"
     end)
 
-    it("says that the event lacks its start", function()
+    it("reports an event that has no start time", function()
         local h = house([[rules.accessible { release = { accessible = "-2h" } }]], { rows = ROWS })
         h:refuses("book 1 ann A1", { code = "CONFLICT", hint = "set-event" })
         h:grants "book 1 ann B1"
     end)
 
-    it("keeps best away from them", function()
+    it("makes best skip reserved seats", function()
         local h = house("rules.accessible()", { rows = { "A: wc", "B: .." } })
         h:grants("best 1 ann 2", { seats = "B1 B2" })
         h:refuses("best 1 bob 2", { rule = "accessible", code = "DENIED" })
@@ -440,7 +439,7 @@ describe("channels", function()
         h:grants "book 1 cid A5 A7"
     end)
 
-    it("keep areas, by their name and by their category", function()
+    it("reserves areas by name and by category", function()
         local h = house([[rules.channels {
             { keys = { "FAN" }, categories = { "standing" }, release = "2026-05-02" },
             { roles = { "box-office" }, seats = { "PIT" } } }]], { now = "2026-05-01",
@@ -459,7 +458,7 @@ describe("channels", function()
         h:refuses("move $dan A2 PIT*1", "channels")
     end)
 
-    it("filters best, and move takes a code", function()
+    it("restricts best and move unless they have the code", function()
         local h = house [[rules.channels { { keys = { "K" }, categories = { "stalls" } } }]]
         h:grants("best 1 ann 2", { seats = "B5 B6" })
         h:grants("best 1 bob 2 --code K", { seats = "A5 A6" })
@@ -469,7 +468,7 @@ describe("channels", function()
 end)
 
 describe("window", function()
-    it("sells from its first moment to before its last", function()
+    it("sells from the start time until just before the end time", function()
         local h = house([[rules.window { from = "-2d", to = "-1h" }]], { now = "2026-05-01",
             events = { ["1"] = { attributes = { start = "2026-05-10 20:00" } } } })
         h:refuses("book 1 ann A1", { rule = "window", message = "not begun" })
@@ -479,7 +478,7 @@ describe("window", function()
         h:refuses("book 1 ann A2", { message = "ended" })
     end)
 
-    it("lets each code in at its own time, and everybody in the end", function()
+    it("accepts each code from its own time, and needs none after the presale", function()
         local h = house([[rules.window { to = "2026-05-03", codes = { GOLD = "2026-05-01", FAN = "2026-05-02" } }]],
             { now = "2026-04-30" })
         h:refuses("book 1 ann A1 --code GOLD", "window")
@@ -499,7 +498,7 @@ describe("whole_tables", function()
         {"label":"T1a","table":"T1"},{"label":"T1b","table":"T1"},{"label":"T1c","table":"T1"},
         {"label":"T2a","table":"T2"},{"label":"T2b","table":"T2"},{"label":"bar"}]}]}]] } }
 
-    it("sells a table whole or seat by seat", function()
+    it("sells tables whole, except shared ones", function()
         local h = house('rules.whole_tables { shared = { "T2" } }', TABLES)
         h:refuses("book 1 ann T1a T1b", { rule = "whole_tables", alternative = { "T1a", "T1b", "T1c" } })
         h:grants "book 1 ann T1a T1b T1c"
@@ -507,7 +506,7 @@ describe("whole_tables", function()
         h:grants "book 1 bob bar"
     end)
 
-    it("books no half of a table whose other half was given back", function()
+    it("rejects confirming a table that was partly released", function()
         local h = house("rules.whole_tables()", TABLES)
         h:play "o = hold 1 ann T1a T1b T1c T2a T2b\nrelease $o T1b"
         h:refuses("confirm $o", { rule = "whole_tables", message = "T1", hint = "release" })
@@ -515,7 +514,7 @@ describe("whole_tables", function()
         h:grants "confirm $o"
     end)
 
-    it("does not let a move break a table", function()
+    it("rejects a move that leaves part of a table", function()
         local h = house("rules.whole_tables()", TABLES)
         h:play "o = book 1 ann T2a T2b"
         h:refuses("move $o T2a bar", "whole_tables")
@@ -523,7 +522,7 @@ describe("whole_tables", function()
 end)
 
 describe("section_order", function()
-    it("opens the next section when the one before is sold to so many percent", function()
+    it("opens the next section when the previous one reaches the percentage", function()
         local h = house("rules.section_order { at = 80 }", { charts = { house = SECTIONS } })
         h:grants "book 1 ann A1..A7"
         h:refuses("book 1 bob B1", { rule = "section_order", seat = "B1" })
@@ -532,7 +531,7 @@ describe("section_order", function()
         h:refuses("book 1 bob C1", "section_order")
     end)
 
-    it("opens it for a party that finds no room in the one before", function()
+    it("opens the next section for a party that does not fit into the previous one", function()
         local h = house("rules.section_order { at = 100 }", { charts = { house = SECTIONS } })
         h:grants "book 1 ann A1..A8"
         h:refuses("book 1 bob B1 B2", "section_order")
@@ -541,7 +540,7 @@ describe("section_order", function()
         h:grants("best 1 cid 2", { seats = "A9 A10" })
     end)
 
-    it("goes by its own list and leaves other sections open", function()
+    it("follows the given order and leaves unlisted sections open", function()
         local h = house('rules.section_order { at = 50, sections = { "balcony", "stalls" } }',
             { charts = { house = SECTIONS } })
         h:refuses("book 1 ann A1", "section_order")
@@ -552,7 +551,7 @@ describe("section_order", function()
 end)
 
 describe("overbook", function()
-    it("lets areas exceed their capacity by so many percent and nothing else", function()
+    it("lets only the listed areas exceed their capacity, up to the percentage", function()
         local h = house("rules.overbook { ECONOMY = 110 }", { areas = { ECONOMY = 10, BUSINESS = 2 } })
         h:grants "book 1 ann ECONOMY*10"
         h:refuses("book 1 bob ECONOMY*2", { rule = "overbook", code = "LIMIT", hint = "1 more" })
@@ -564,19 +563,19 @@ describe("overbook", function()
         h:grants "book 1 dan ECONOMY*1"
     end)
 
-    it("counts the numbered seats of an area's category when told so", function()
+    it("counts the numbered seats of an area's category with seats = true", function()
         local h = house("rules.overbook({ E = 110 }, { seats = true })", { rows = { "1 economy: ....", "2: .." },
             areas = { { name = "E", category = "economy", capacity = 10 } } })
         h:play "o = book 1 ann E*8"
         h:grants "book 1 bob 11 12"
         h:refuses("book 1 cid E*2", { rule = "overbook", message = "10 are taken", hint = "1 more" })
-        h:grants "move $o E*1 13" -- the same number of people
+        h:grants "move $o E*1 13" -- The number of passengers does not change.
         h:grants "book 1 cid E*1"
         h:refuses("book 1 dan 14", { rule = "overbook", message = "11 are taken" })
         h:grants "book 1 dan 21"
     end)
 
-    it("lets a move into an overbooked area, too", function()
+    it("applies the same limit to a move into the area", function()
         local h = house("rules.overbook { E = 150 }", { areas = { E = 2, B = 2 } })
         h:grants "book 1 ann E*2"
         h:play "o = book 1 bob B*2"
@@ -589,7 +588,7 @@ describe("a move of an order of several events", function()
     local START = { ["1"] = { attributes = { start = "2026-05-01 20:00" } },
         ["2"] = { attributes = { start = "2026-05-03 20:00" } } }
 
-    it("is judged at the events it touches: one may have begun", function()
+    it("is evaluated only at the events that it changes", function()
         local h = house('rules.window { to = "-0s" }', { events = START, now = "2026-05-01" })
         h:play "o = book 1 ann A1 2:A1\np = book 2 bob B1"
         h:at "2026-05-01 21:00"
@@ -599,7 +598,7 @@ describe("a move of an order of several events", function()
         h:refuses("move $o 2:B1 1:A2", "window")
     end)
 
-    it("is judged where a ticket changes, too, and where a swap only takes away", function()
+    it("is evaluated where only a ticket type changes, and where a swap only removes a seat", function()
         local h = house("rules.accessible()", { rows = { "A: w...", "B: w..." }, events = { "1", "2" } })
         h:play "o = book 1 ann 1:A2 2:A1=wheelchair"
         h:refuses("move $o 2:A1 2:A1=adult", { rule = "accessible", seat = "A1" })
@@ -609,7 +608,7 @@ describe("a move of an order of several events", function()
         h:refuses("swap $o 1:A1 $p 2:B1", "window")
     end)
 
-    it("is judged where the order stays when nothing changes there, and by what a place comes with", function()
+    it("is evaluated at the remaining events if nothing changes there, and where a place has data", function()
         local policy = [[
             local looks = rule { name = "looks", on = { "reseat" }, check = function(_, ask)
                 return nil, "at " .. ask.event.id
@@ -620,31 +619,32 @@ describe("a move of an order of several events", function()
             return policy { rules = { looks }, commands = { drop } }]]
         local h = test.house { policy = policy, rows = HALL, events = { "1", "2" } }
         h:play "o = book 1 ann A1 2:A1"
-        h:refuses("drop $o", { rule = "looks", message = "at 1" }) -- as it was there, and nowhere else
+        -- The order keeps only its unchanged seat at event 1.
+        h:refuses("drop $o", { rule = "looks", message = "at 1" })
         h:play "p = book 1 bob B1"
         h:refuses('move $p B1 {"seat":"B1","data":{"legs":2}}', { rule = "looks", message = "at 1" })
     end)
 end)
 
-describe("rules together", function()
-    it("name an alternative only when every rule grants it", function()
+describe("combined rules", function()
+    it("suggest an alternative only if every rule allows it", function()
         local h = house 'rules.no_orphans(), rules.channels { { keys = { "K" }, seats = { "B1..B8" } } }'
         h:refuses("book 1 ann A2", { rule = "no_orphans", alternative = { "A1" } })
         h:grants "book 1 zoe A1..A4"
         h:grants "book 1 zoe A5..A10"
         local other = house('rules.no_orphans(), rules.channels { { keys = { "K" }, seats = { "B1" } } }',
             { rows = { "A: ..", "B: ...." } })
-        other:refuses("book 1 ann A1", { rule = "no_orphans", alternative = { "B4" } }) -- not B1
+        other:refuses("book 1 ann A1", { rule = "no_orphans", alternative = { "B4" } }) -- B1 is reserved.
         h:refuses("book 1 ann B9", { rule = "no_orphans", alternative = { "B10" } })
     end)
 
-    it("tell who would leave the seat alone that it gives up to keep it", function()
+    it("advise keeping a seat that a move would leave isolated", function()
         local h = house("rules.no_orphans()", { rows = { "A: ...", "B: ." } })
         h:play "o = book 1 ann A1 A2 A3"
         h:refuses("move $o A2 B1", { rule = "no_orphans", seat = "A2", hint = "keep A2, or sit elsewhere" })
     end)
 
-    it("name no alternative that has no price", function()
+    it("do not suggest an alternative that has no price", function()
         local h = test.house { rows = { "A cheap: .....", "B: ....." }, policy = [[
             local rules = require "usher.rules"
             local zones = rules.price_zones { default = 10, cheap = { 10, child = 5 } }
@@ -659,7 +659,7 @@ describe("rules together", function()
         assert.is_nil(h:refuses("book 1 ann A2=student", { rule = "no_orphans" }).alternative)
     end)
 
-    it("do not deadlock best: it finds what they grant", function()
+    it("still let best find the seats that they all allow", function()
         local h = house("rules.no_orphans { aisles = true }, rules.adjacent(), rules.max_per_customer(4)",
             { rows = { "A: x.x.x.x.x.x.", "B: x..x..x..x", "C: .....|....." } })
         h:grants("best 1 ann 3", { seats = "C3 C4 C5" })
@@ -667,12 +667,12 @@ describe("rules together", function()
         h:grants("best 1 cid 1", { seats = "A6" })
     end)
 
-    it("say which of them left best no choice", function()
+    it("report which rule left best without a choice", function()
         local h = house "rules.max_per_customer(2), rules.no_orphans()"
         h:refuses("best 1 ann 3", { rule = "max_per_customer", code = "LIMIT", message = "at most 2" })
     end)
 
-    it("answer best with the denial of the one that refused everything", function()
+    it("make best return a rule's own rejection if it rejected every block", function()
         local h = house("rules.max_per_customer(2)")
         h:grants "book 1 ann A1 A2"
         h:refuses("best 1 ann 1", { rule = "max_per_customer", code = "LIMIT", hint = "give a seat back" })
@@ -681,7 +681,7 @@ describe("rules together", function()
         mixed:refuses("best 1 ann 3", { code = "DENIED", message = "the rules leave no choice for 3" })
     end)
 
-    it("do not blame a rule for seats where another refused the blocks", function()
+    it("do not blame a seat rule when another rule rejected the blocks", function()
         local h = house [[rules.channels { { keys = { "K" }, categories = { "circle" } } },
             rules.max_per_customer(2)]]
         h:refuses("best 1 ann 3", { rule = "max_per_customer", code = "LIMIT" })

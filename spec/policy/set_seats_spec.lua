@@ -1,4 +1,4 @@
---- set-seats: a hold that changes as its buyer makes up their mind.
+--- Tests set-seats, which changes the seats of a hold while the buyer is still choosing.
 local test = require "usher.test"
 
 local function house(policy)
@@ -6,7 +6,7 @@ local function house(policy)
         areas = { { name = "FLOOR", capacity = 10 } } }
 end
 
--- "A1 B2 FLOOR*2": what the order has.
+-- Returns the order's seats as sorted text, such as "A2=child B1".
 local function seats_of(order)
     local out = {}
     for _, place in ipairs(order.seats) do out[#out + 1] = place.seat .. (place.type and "=" .. place.type or "") end
@@ -15,7 +15,7 @@ local function seats_of(order)
 end
 
 describe("set-seats", function()
-    it("adds, drops and retypes seats of one order, whose end stays", function()
+    it("adds and removes seats and changes ticket types, keeping the expiry", function()
         local h = house()
         h:play "o = hold 1 ann A1 --ttl 10m"
         local ends = h:run("order $o").expires_at
@@ -27,7 +27,7 @@ describe("set-seats", function()
         assert.equal(4, h:grants("set-seats $o B1 FLOOR*3").lines[1].count)
     end)
 
-    it("leaves everything as it was when a seat is taken, and names another", function()
+    it("changes nothing if a seat is taken, and suggests another", function()
         local h = house()
         h:play "o = hold 1 ann A1 A2\nhold 1 bob A3"
         local denial = h:refuses("set-seats $o A1 A2 A3", { code = "TAKEN", seat = "A3" })
@@ -35,7 +35,7 @@ describe("set-seats", function()
         assert.equal("A1 A2", seats_of(h:run "order $o"))
     end)
 
-    it("names the nearest seat that is free, of the same category", function()
+    it("suggests the nearest free seat of the same category", function()
         local h = test.house { rows = { "A gold: ..........", "E: ..........", "F: .........." } }
         h:play "o = hold 1 ann E5 E6\nhold 1 bob F10"
         assert.equal("free nearby: F9=child",
@@ -43,7 +43,7 @@ describe("set-seats", function()
         assert.equal("free nearby: F9", h:refuses("set-seats $o F10 --add", { code = "TAKEN", seat = "F10" }).hint)
     end)
 
-    it("is for holds that live", function()
+    it("rejects a booking and an expired hold", function()
         local h = house()
         h:play "o = hold 1 ann A1\np = book 1 bob B1"
         h:refuses("set-seats $p B1 B2", { code = "CONFLICT" })

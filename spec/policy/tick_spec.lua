@@ -1,8 +1,8 @@
---- What time alone brings about: the hook `tick`, and offers to those who wait.
+--- Tests what happens as time passes (the hook `tick` and offers to the waiting list), and the hook `forget`.
 local test = require "usher.test"
 
 describe("the hook tick", function()
-    it("ends what was not renewed in time, and those who wait get it", function()
+    it("can cancel overdue orders, whose seats then go to the waiting list", function()
         local h = test.house { rows = { "A: ...." }, now = "2026-05-01 10:00", policy = [[
             local time = require "usher.time"
             return policy { hooks = { tick = function(tx)
@@ -22,14 +22,14 @@ describe("the hook tick", function()
         assert.equal("booked", h:status "A3")
     end)
 
-    it("is undone when it fails, and said", function()
+    it("is undone and reported if it fails", function()
         local h = test.house { rows = { "A: ...." }, policy = [[
             return policy { hooks = { tick = function(tx) tx:set("k", 1) error "no" end } }]] }
         assert.has_error(function() h:pass "1m" end)
         assert.equal(0, #h:run "keys")
     end)
 
-    it("is the policy's, not a ruleset's", function()
+    it("is not allowed in a ruleset", function()
         local ok, why = pcall(test.house, { rows = { "A: ...." },
             policy = "return policy { rulesets = { x = { hooks = { tick = function() end } } } }" })
         assert.is_false(ok)
@@ -37,8 +37,8 @@ describe("the hook tick", function()
     end)
 end)
 
-describe("who waits", function()
-    it("is served by itself when a window opens, in line", function()
+describe("the waiting list", function()
+    it("is served automatically and in order when a sale window opens", function()
         local h = test.house { rows = { "A: ..", "B: ...." }, events = { "1", "2", "3" }, now = "2026-05-01 10:00",
             policy = [[return policy { rules = {
                 require("usher.rules").window { from = "2026-05-01 12:00" } } }]] }
@@ -58,7 +58,7 @@ describe("who waits", function()
 end)
 
 describe("the hook forget", function()
-    it("reaches what the policy keeps by customer", function()
+    it("anonymizes the policy's own data about a customer", function()
         local h = test.house { rows = { "A: ...." }, kv = { ["points:ann"] = 7 }, policy = [[
             return policy { hooks = { forget = function(tx, customer, replacement)
                 local points = tx:get("points:" .. customer)

@@ -1,4 +1,4 @@
---- Dates and zones in a policy: a venue opens by the clock on its wall.
+--- Tests dates and time zones in a policy.
 local test = require "usher.test"
 
 local POLICY = [[
@@ -14,7 +14,7 @@ local POLICY = [[
     }]]
 
 describe("usher.time", function()
-    it("knows what the clock on the wall shows, through summer and winter", function()
+    it("converts local times across a daylight saving change", function()
         local h = test.house { policy = POLICY, rows = { "A: ...." }, now = "2026-03-29 00:30" }
         local date = h:grants "clock Europe/Helsinki"
         assert.same({ 2026, 3, 29, 2, 30, 7, "02:30:00" },
@@ -26,7 +26,7 @@ describe("usher.time", function()
         assert.equal(h.now, h:run({ "moment", "2026-03-29 04:30 Europe/Helsinki" }).ms)
     end)
 
-    it("says what is no time, at the line that asks", function()
+    it("reports an invalid time at the caller's line", function()
         local h = test.house { policy = POLICY, rows = { "A: ...." } }
         local _, refusal = h:run { "moment", "2026-03-29 03:30", "Europe/Helsinki" }
         assert.matches("policy.lua:8: 2026%-03%-29 03:30 does not exist in Europe/Helsinki", refusal.message)
@@ -36,7 +36,7 @@ describe("usher.time", function()
         assert.matches('policy.lua:8: time.ms takes "2026', refusal.message)
     end)
 
-    it("is understood by rules", function()
+    it("accepts a zone name in a rule's time", function()
         local h = test.house { policy = POLICY, rows = { "A: ...." }, now = "2026-03-29 06:59" }
         h:refuses("book 1 ann A1", "window")
         h:pass "1m"

@@ -1,4 +1,4 @@
--- The waiting list: who gets a seat that comes free, for how long, and in which order.
+-- Tests the waiting list: which customer gets a freed seat, for how long, and in which order.
 local test = require "usher.test"
 
 local function house(options)
@@ -18,8 +18,8 @@ end
 
 local function order_of(h, customer) return h:orders({ customer = customer })[1] end
 
-describe("time in a test", function()
-    it("tells of an expire hook that fails, which no answer does", function()
+describe("house:pass", function()
+    it("reports a failing expire hook, which no response would show", function()
         local h = test.house { rows = { "A: ..." },
             policy = "return policy { hooks = { expire = function(tx, o)\n tx:set('n', tx:get('n') + 1) end } }" }
         h:grants "hold 1 ann A1"
@@ -31,7 +31,7 @@ describe("time in a test", function()
 end)
 
 describe("a waiting list", function()
-    it("gives a seat that comes free to the first in line who fits, as a hold", function()
+    it("offers a freed seat as a hold to the first party that fits", function()
         local h = house()
         h:grants("wait 1 ann 2", { place = 1 })
         h:grants("wait 1 bob 1", { place = 2 })
@@ -42,18 +42,18 @@ describe("a waiting list", function()
         assert.equal("held", order.status)
         assert.equal("A2", order.seats[1].seat)
         assert.equal(h.now + 10 * 60 * 1000, order.expires_at)
-        h:grants "cancel-seat 1 A3" -- one seat: cid fits, ann does not
+        h:grants "cancel-seat 1 A3" -- One seat is enough for cid but not for ann.
         assert.equal("ann2", waiting(h))
     end)
 
-    it("holds no longer than hold_max, and explain says how long", function()
+    it("caps the offer at hold_max, and explain reports that duration", function()
         local h = house { rows = { "A: ." }, policy = "return policy { hold_max = '20m', wait_ttl = '1h' }" }
         local order = h:grants "wait 1 ann 1"
         assert.equal(h.now + 20 * 60 * 1000, order.expires_at)
         assert.equal(20 * 60 * 1000, h:grants("explain " .. order.order).current_rules[1].wait_ttl_ms)
     end)
 
-    it("goes on to the next when the hold runs out", function()
+    it("serves the next customer when an offer expires", function()
         local h = house()
         h:grants "wait 1 ann 1"
         h:grants "wait 1 bob 1"
@@ -66,7 +66,7 @@ describe("a waiting list", function()
         assert.equal("", waiting(h))
     end)
 
-    it("is served by a release, a move, an unblock and an event that opens", function()
+    it("is served after a release, a move and the opening of an event", function()
         local h = house { events = { "1", "2" }, rows = { "A: xx" } }
         h:grants "wait 1 ann 1"
         h:grants "cancel-seat 1 A1"
@@ -85,13 +85,13 @@ describe("a waiting list", function()
         assert.equal("", waiting(h))
     end)
 
-    it("gives seats at once to who fits, but not past the line", function()
+    it("serves a new customer immediately if the party fits", function()
         local h = house { rows = { "A: ..x" } }
         h:grants("wait 1 ann 2", { status = "held", seats = "A1 A2" })
         h:grants("wait 1 bob 1", { place = 1 })
     end)
 
-    it("keeps to the category and to the rules, whoever they refuse stays in line", function()
+    it("respects categories and rules, and keeps rejected customers on the list", function()
         local h = house { rows = { "A gold: xx", "B blue: xx" }, policy = [[
             local rules = require "usher.rules"
             return policy { name = "w", rules = { rules.max_per_customer(1) } }]] }
@@ -104,7 +104,7 @@ describe("a waiting list", function()
         assert.equal("taken1", waiting(h))
     end)
 
-    it("remembers the codes that came with the wait", function()
+    it("remembers the codes that were given with wait", function()
         local h = house { policy = [[
             local rules = require "usher.rules"
             return policy { name = "w", rules = { rules.channels { { keys = { "K" }, seats = { "A1..A4" } } } } }]] }
@@ -114,18 +114,18 @@ describe("a waiting list", function()
         assert.equal("ann1", waiting(h))
     end)
 
-    it("is nobody else's turn: who joins serves the line without lending it a role or codes", function()
+    it("does not apply the joining user's roles to waiting customers", function()
         local h = house { rows = { "A: ....." }, policy = [[
             local rules = require "usher.rules"
             return policy { name = "w", rules = { rules.max_per_customer(2, { exempt = { "box-office" } }) } }]] }
         h:grants("wait 1 bob 5", { place = 1 })
         h:grants("wait 1 zoe 1", { status = "held", user = { roles = { "box-office" } } })
         assert.equal("bob5", waiting(h))
-        -- not even to who joins: what it waits for it will take with nobody at the counter
+        -- The role does not apply to the joining customer either, because offers are made without a user.
         h:grants("wait 1 eve 3", { place = 2, user = { roles = { "box-office" } } })
     end)
 
-    it("asks the rules that judge it who may join, with what the request says", function()
+    it("runs the rules on wait when a customer joins", function()
         local h = house { policy = [[return policy { name = "w", rules = { rule { name = "members",
             on = { "wait" }, exempt = { "box-office" },
             check = function(tx, ask)
@@ -139,13 +139,13 @@ describe("a waiting list", function()
         h:refuses("wait 1 ann 3 --code MEMBER", { rule = "members", message = "no line for 3" })
         h:refuses("wait 1 ann 2", { rule = "members", user = { roles = { "box-office" } } })
         h:grants("wait 1 ann 2 --code MEMBER", { place = 1 })
-        h:grants("wait 1 ann 2", { place = 1, already = true }) -- who waits is not asked again
+        h:grants("wait 1 ann 2", { place = 1, already = true }) -- An existing entry is not evaluated again.
         h:grants "cancel-seat 1 A1"
-        h:grants "cancel-seat 1 A2" -- nor who is served, by a rule about waiting alone
+        h:grants "cancel-seat 1 A2" -- A rule on wait does not apply to the offer.
         assert.equal("held", order_of(h, "ann").status)
     end)
 
-    it("tells in a dry run what each rule says to who joins", function()
+    it("reports each rule's result in a dry run", function()
         local h = house { policy = [[local function say(name, granted)
                 return rule { name = name, on = { "wait" }, check = function() return granted, "no" end }
             end
@@ -155,7 +155,7 @@ describe("a waiting list", function()
         assert.same({ "first ok", "second no" }, said)
     end)
 
-    it("asks the rules for a client, whoever frees a seat", function()
+    it("evaluates offers with client access, regardless of who freed the seat", function()
         local h = house { policy = [[return policy { name = "w", rules = { function(_, ask)
             if ask.customer == "ann" or ask.user.access ~= "client" then return true end
             return nil, "not by a " .. ask.user.access
@@ -166,9 +166,9 @@ describe("a waiting list", function()
         h:grants("wait 1 ann 1", { status = "held" })
     end)
 
-    it("gives who asks anew the order it was served with, until that is confirmed or over", function()
+    it("returns the pending offer for a repeated wait, until it is confirmed or expires", function()
         local h = house { rows = { "A: xxx." } }
-        local own = h:grants "hold 1 ann A4" -- no offer: it came from no line
+        local own = h:grants "hold 1 ann A4" -- This is an ordinary hold, not an offer.
         h:grants("wait 1 ann 1", { place = 1 })
         h:grants "cancel-seat 1 A1"
         local offer = h:grants("wait 1 ann 1", { already = true, status = "held", seats = "A1" })
@@ -182,7 +182,7 @@ describe("a waiting list", function()
         h:grants("wait 1 ann 1", { status = "held" })
     end)
 
-    it("gives the seats that are left of an offer, not those given back", function()
+    it("returns the remaining seats of a partly released offer", function()
         local h = house { rows = { "A: xx" } }
         h:grants("wait 1 ann 2", { place = 1 })
         h:grants "cancel-seat 1 A1"
@@ -191,7 +191,7 @@ describe("a waiting list", function()
         h:grants("wait 1 ann 2", { already = true, status = "held", seats = "A2" })
     end)
 
-    it("drops a round that makes no sense", function()
+    it("discards an invalid round cursor", function()
         local h = house()
         h:grants "set wait::1 false"
         h:pass "1m"
@@ -200,7 +200,7 @@ describe("a waiting list", function()
 
     local function wait_of(customer) return { customer = customer, count = 1, at = 0 } end
 
-    it("finds who waits without reading the line, however long it is", function()
+    it("finds a customer in a long list without scanning it", function()
         local h = house { policy = [[
             local waiting = require "usher.waiting"
             local function given(tx, req, run)
@@ -224,13 +224,13 @@ describe("a waiting list", function()
         assert.truthy(last.used <= 2, last.used)
         local none = h:grants("none 1", { out = true })
         assert.truthy(none.used <= 2, none.used)
-        h:grants("wait 1 c20000 1", { already = true, place = 1001 }) -- that or farther back
+        h:grants("wait 1 c20000 1", { already = true, place = 1001 }) -- 1001 means that position or later.
         h:grants("wait 1 new 1", { place = 1001 })
         h:grants("wait 1 c1001 1", { already = true, place = 1001 })
         h:grants("wait 1 c1000 1", { already = true, place = 1000 })
     end)
 
-    it("finds who joined under an older version, before or meanwhile", function()
+    it("finds entries that an older version added, before or between ours", function()
         local h = house { kv = { wait = 2, ["wait:1:000000000000"] = wait_of "old",
             ["wait:1:000000000001"] = wait_of "older" } }
         h:grants("wait 1 old 1", { already = true, place = 1 })
@@ -249,7 +249,7 @@ describe("a waiting list", function()
         assert.same({}, h:run "keys waitc:")
     end)
 
-    it("knows nobody any more whom an older version has served", function()
+    it("ignores the stale index key of an entry that an older version removed", function()
         local h = house()
         h:grants "wait 1 ann 1"
         h:grants "set wait:1:000000000000"
@@ -262,7 +262,7 @@ describe("a waiting list", function()
         assert.same({}, h:run "keys waitc:")
     end)
 
-    it("forgets where somebody stood with the wait itself: served, or gone with the event", function()
+    it("removes an index key when its entry is served or the event is removed", function()
         local h = house()
         h:grants "wait 1 ann 1"
         h:grants "wait 1 bob 1"
@@ -274,13 +274,13 @@ describe("a waiting list", function()
         assert.same({}, h:run "keys waitc:")
     end)
 
-    it("holds one wait for each customer, can be left, and ends with the event", function()
+    it("allows one entry per customer, which unwait, forget and remove-event delete", function()
         local h = house()
         h:grants "wait 1 ann 1"
         h:grants("wait 1 ann 1", { already = true, place = 1 })
         h:refuses("wait 1 ann 2", { code = "CONFLICT", hint = "unwait 1 ann" })
         h:refuses("wait 1 bob 0", { code = "BADARG" })
-        h:refuses("wait 1 bob 99", { code = "BADARG", message = "has only" }) -- it would wait for ever
+        h:refuses("wait 1 bob 99", { code = "BADARG", message = "has only" }) -- This party could never fit.
         h:refuses("wait 1 bob 1 --category none", { code = "NOTFOUND" })
         h:grants "unwait 1 ann"
         h:refuses("unwait 1 ann", { code = "NOTFOUND" })
@@ -292,7 +292,7 @@ describe("a waiting list", function()
         assert.same({}, h:run "keys wait:")
     end)
 
-    it("ends with the event in parts when it is longer than a transaction can drop", function()
+    it("is deleted in several transactions if it is too long for one", function()
         local h = house { policy = [[return policy { name = "w", commands = { command { name = "fill",
             kind = "transaction", group = "orders", args = { { "key", "string" }, { "from", "int" } },
             run = function(tx, req)
@@ -304,7 +304,7 @@ describe("a waiting list", function()
         end
         local answer = h:grants("remove-event 1", { removed = false, next = "remove-event 1" })
         assert.truthy(h:event("1"))
-        h:refuses("book 1 ann A1", { message = "closed" }) -- nothing begins any more
+        h:refuses("book 1 ann A1", { message = "closed" }) -- The event is closed in the meantime.
         for _ = 1, 9 do
             if not answer.removed then answer = h:grants "remove-event 1" end
         end
@@ -312,7 +312,7 @@ describe("a waiting list", function()
         assert.same({}, h:run "keys")
     end)
 
-    it("serves a larger party that fits where a smaller one would leave a seat alone", function()
+    it("serves a larger party that fits where a smaller one would leave a single seat", function()
         local h = house { rows = { "A: ..." }, policy = "return policy { name = 'w', best = { orphans = false } }" }
         h:play "o = book 1 zoe A1 A2 A3"
         h:grants "wait 1 ann 2"
@@ -322,14 +322,14 @@ describe("a waiting list", function()
         assert.equal(3, #order_of(h, "bob").seats)
     end)
 
-    it("serves seats that have a price where those in front have none", function()
+    it("skips seats that have no price", function()
         local h = house { rows = { "B foyer: ....", "A stalls: ...." }, policy = [[
             return policy { name = "w", price = require("usher.rules").price_zones { stalls = 100 } }]] }
         local order = h:grants("wait 1 ann 2", { status = "held" })
         assert.equal("A1", order.seats[1].seat)
     end)
 
-    it("serves areas by their category", function()
+    it("offers areas of the requested category", function()
         local h = house { rows = { "A: x" }, areas = { { name = "FLOOR", category = "standing", capacity = 2 } } }
         h:grants "book 1 zoe FLOOR*2"
         h:grants "wait 1 ann 2 --category standing"
@@ -337,11 +337,11 @@ describe("a waiting list", function()
         assert.equal(2, order_of(h, "ann").seats[1].count)
     end)
 
-    it("serves areas without a category, and where seats of the category are numbered", function()
+    it("offers an area if no category is given, or if the rules reject numbered seats", function()
         local h = house { rows = {}, policy = "lua/policy/festival/policy.lua", areas = {
             { name = "CAMP", category = "camp", capacity = 10 },
             { name = "FIELD", category = "field", capacity = 40 } } }
-        -- no ticket for the field, so no camping: the next area is what it gets
+        -- Camping needs a field ticket, so the offer is for the next area.
         local order = h:grants("wait 1 eve 2", { status = "held" })
         assert.equal("FIELD", order.seats[1].seat)
         local plane = house { rows = { "2 economy: xx|.." }, policy = [[
@@ -352,7 +352,7 @@ describe("a waiting list", function()
         plane:grants("wait 1 ann 1 --category economy", { status = "held", seats = "ECONOMY" })
         plane:grants("best 1 bob 1 --category economy", { seats = "ECONOMY" })
         plane:grants "book 1 cid ECONOMY*9"
-        plane:grants("wait 1 dan 1", { place = 1 }) -- 11 are sold, as many as the rule allows
+        plane:grants("wait 1 dan 1", { place = 1 }) -- 11 places are sold, which is the rule's limit.
         plane:grants "cancel $bob"
         assert.equal("held", order_of(plane, "dan").status)
         plane:grants("wait 1 eve 1", { place = 1 })
@@ -369,10 +369,10 @@ describe("a waiting list", function()
 
     local NO_ORPHANS = [[return policy { name = "w", rules = { require("usher.rules").no_orphans() } }]]
 
-    it("asks again who is in front when serving those behind has made it possible", function()
+    it("retries an earlier customer after serving a later one", function()
         local h = house { rows = { "A: ...." }, policy = NO_ORPHANS }
         h:play "o = book 1 zoe A1..A4"
-        h:grants "wait 1 ann 3" -- one seat would be left, until somebody has it
+        h:grants "wait 1 ann 3" -- This would leave a single seat, until bob takes it.
         h:grants "wait 1 bob 1"
         h:grants "cancel $o"
         assert.equal("A1", order_of(h, "bob").seats[1].seat)
@@ -381,7 +381,7 @@ describe("a waiting list", function()
         assert.same({}, h:run "keys wait::")
     end)
 
-    it("asks again whom that second time makes possible, and does so in rounds", function()
+    it("keeps retrying, over several transactions, while each offer enables another", function()
         local h = house { rows = { "A: ........" }, policy = [[
             -- who is "n<k>" may come once k seats are taken; the r... never
             return policy { name = "w", rules = { function(_, ask)
@@ -402,7 +402,7 @@ describe("a waiting list", function()
         assert.same({}, h:run "keys wait::")
     end)
 
-    it("lets the command that frees a seat stand when a rule fails while it is served", function()
+    it("does not fail the command that freed a seat if a rule raises an error", function()
         local h = house { policy = [[return policy { name = "w", rules = { rule { name = "bad",
             check = function(_, ask) if ask.customer == "ann" then error("broken") end return true end } } }]] }
         h:grants "wait 1 ann 1"
@@ -411,7 +411,7 @@ describe("a waiting list", function()
         assert.equal("ann1", waiting(h))
     end)
 
-    -- A full house of one row and a line of `n` that a rule always refuses.
+    -- Returns a sold-out fixture with `n` waiting customers, for whom the rule runs the code in `refuses`.
     local function refused_line(n, refuses, options)
         local h = house { rows = { "A: xxxx" }, events = options and options.events, policy = ([[
             return policy { name = "w", rules = { rule { name = "no", check = function(_, ask)
@@ -422,17 +422,17 @@ describe("a waiting list", function()
         return h
     end
 
-    it("comes to everybody, however many in front are refused", function()
+    it("reaches every customer, however many earlier ones are rejected", function()
         local h = refused_line(450, "return nil, 'no'")
         h:grants("wait 1 zoe 1", { place = 451 })
         h:grants "cancel-seat 1 A1"
-        assert.equal("free", h:status "A1") -- 200 were asked, the others' turn is next
-        assert.equal(0, h:pass "1s") -- no hold was over: serving a line is no expiry
+        assert.equal("free", h:status "A1") -- Only the first 200 have been tried so far.
+        assert.equal(0, h:pass "1s") -- Serving the list does not count as an expiry.
         assert.equal("A1", order_of(h, "zoe").seats[1].seat)
-        assert.same({}, h:run "keys wait::") -- the round is over
+        assert.same({}, h:run "keys wait::") -- The round has finished.
     end)
 
-    it("goes on behind who was asked last when another seat comes free", function()
+    it("resumes at the cursor when another seat becomes free", function()
         local h = refused_line(250, "return nil, 'no'")
         h:grants "wait 1 yan 1"
         h:grants "wait 1 zoe 1"
@@ -441,17 +441,17 @@ describe("a waiting list", function()
         assert.equal("held", order_of(h, "yan").status)
         assert.equal("held", order_of(h, "zoe").status)
         h:grants "cancel-seat 1 A3"
-        h:pass "1s" -- once around: from there to the end, then those in front
+        h:pass "1s" -- The round continues to the end and then wraps around.
         assert.equal("free", h:status "A3")
         assert.equal(250, #h:run "waits 1")
         assert.same({}, h:run "keys wait::")
     end)
 
-    it("is listed a thousand at a time", function()
+    it("is listed in pages of 1,000", function()
         local h = refused_line(1000, "return nil, 'no'")
         assert.equal(1000, #h:run "waits 1")
         h:grants("wait 1 yan 1", { place = 1001 })
-        h:grants("wait 1 zoe 1", { place = 1001 }) -- that or farther back
+        h:grants("wait 1 zoe 1", { place = 1001 }) -- 1001 means that position or later.
         local list = h:run "waits 1"
         assert.same({ more = true, next = "waits 1 --after 1000" }, list[1001])
         local rest = h:run(list[1001].next)
@@ -462,7 +462,7 @@ describe("a waiting list", function()
         h:refuses("waits 1 --after -1", { code = "BADARG" })
     end)
 
-    it("ends a round with the event it is for", function()
+    it("ends a round when its event is closed or removed", function()
         local h = refused_line(250, "return nil, 'no'", { events = { "1", "2" } })
         h:grants "cancel-seat 1 A1"
         assert.equal(1, #h:run "keys wait::")
@@ -475,7 +475,7 @@ describe("a waiting list", function()
         assert.same({}, h:run "keys wait:")
     end)
 
-    it("keeps what it has given when asking the rules takes long, and goes on later", function()
+    it("keeps its offers and resumes later when slow rules use up the budget", function()
         local h = refused_line(0, "for _ = 1, 1000000 do end return nil, 'no'")
         h:grants "wait 1 ann 1"
         for i = 1, 20 do h:grants(("wait 1 r%d 1"):format(i)) end
@@ -488,7 +488,7 @@ describe("a waiting list", function()
         assert.equal("held", order_of(h, "zoe").status)
     end)
 
-    it("gets past a wait for which a rule never ends, and one for which it fails", function()
+    it("skips an entry for which a rule loops forever or fails", function()
         for _, rule in ipairs { "while true do end", "error 'broken'" } do
             local h = refused_line(1, rule)
             h:grants "wait 1 zoe 1"
@@ -503,8 +503,8 @@ describe("a waiting list", function()
         end
     end)
 
-    it("is fair: nobody is served while somebody before them would fit", function()
-        local line, store -- as it was before the last step
+    it("never serves a customer while an earlier one would fit", function()
+        local line, store -- The list before the last step.
         local function passed(h)
             local before, now, waits = store == h.store and line or {}, h:run "waits 1", {}
             line, store = now, h.store
@@ -526,7 +526,7 @@ describe("a waiting list", function()
             holds = function(h)
                 local who = passed(h)
                 if who then return false, who end
-                -- Whoever still waits would find no room: the list was served as far as it goes.
+                -- No remaining party may fit: the list must have been served as far as possible.
                 for _, wait in ipairs((h:run "waits 1")) do
                     local ok = h:raw({ "best", "1", "probe", tostring(wait.count), "--dry-run" })
                     if ok then return false, wait.customer .. " waits although there is room" end

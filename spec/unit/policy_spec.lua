@@ -30,7 +30,7 @@ describe("deny", function()
         fails("a table or a text", P.deny, 5)
     end)
 
-    it("finds misspelt keys and codes", function()
+    it("rejects misspelled keys and codes", function()
         fails("deny: unknown key 'msg'; did you mean 'message'?", P.deny, { msg = "no" })
         fails("deny: there is no code 'DENEID'; did you mean 'DENIED'?", P.deny, { code = "DENEID" })
         fails("deny: there is no code 'no'; known are BADARG, BUSY, ", P.deny, { code = "no" })
@@ -38,7 +38,7 @@ describe("deny", function()
         fails("policy_spec.lua", function() P.deny { msg = "no" } end)
     end)
 
-    it("knows the codes that answers have", function()
+    it("accepts every error code in error.h", function()
         for code in io.open("src/base/error.h"):read("a"):gmatch('X%(ERR_%u+, "(%u+)"') do
             local _, e = pcall(P.deny, { code = code })
             assert.same({ code = code }, e)
@@ -47,7 +47,7 @@ describe("deny", function()
 end)
 
 describe("rule", function()
-    it("brings what was written into one form", function()
+    it("normalizes its definition", function()
         local check = function() return true end
         local r = P.rule { name = "x", check = check, exempt = { "vip" }, on = "take" }
         assert.same({ name = "x", code = "DENIED", check = check, exempt = { vip = true }, exempts = true,
@@ -56,7 +56,7 @@ describe("rule", function()
         assert.same({ code = "DENIED", check = check, exempt = {}, on = { take = true, reseat = true } }, r)
     end)
 
-    it("finds misspelt keys and wrong kinds", function()
+    it("rejects misspelled keys and values of the wrong type", function()
         fails("unknown key 'chek'; did you mean 'check'?", P.rule, { chek = print })
         fails("unknown key 'zzz'; known are check, code, exempt, hint, message, name, on, seat", P.rule, { zzz = 1 })
         fails("rule: there is no code 'LIMITED'; did you mean 'LIMIT'?", P.rule, { check = print, code = "LIMITED" })
@@ -71,7 +71,7 @@ describe("rule", function()
         fails("a list of names", P.rule, { check = print, exempt = { 5 } })
     end)
 
-    it("refuses verbs and roles that would be left out in silence", function()
+    it("rejects lists of verbs and roles that would silently lose entries", function()
         fails("rule: on[1] is nil: is its name right?", P.rule, { check = print, on = { nil, "confirm" } })
         fails("rule: on[2] is nil", P.rule, { check = print, on = { "take", nil, "confirm" } })
         fails("rule: on is empty: nothing would be judged", P.rule, { check = print, on = {} })
@@ -83,7 +83,7 @@ describe("rule", function()
         assert.same({}, P.rule({ check = print, exempt = {} }).exempt)
     end)
 
-    it("does not change what it was given", function()
+    it("does not modify its argument", function()
         local spec = { check = print, on = { "take" } }
         P.rule(spec)
         assert.same({ check = print, on = { "take" } }, spec)
@@ -91,7 +91,7 @@ describe("rule", function()
 end)
 
 describe("policy", function()
-    it("has no rules and short holds when nothing is said", function()
+    it("defaults to no rules and short holds", function()
         local p = P.policy {}
         assert.same({}, p.rules)
         assert.equal(600000, p.hold_ttl)
@@ -100,7 +100,7 @@ describe("policy", function()
         assert.is_nil(p.price)
     end)
 
-    it("names rules that have no name by their place", function()
+    it("names unnamed rules by their position", function()
         local p = P.policy { rules = { P.rule { name = "a", check = print }, print } }
         assert.equal("a", p.rules[1].name)
         assert.equal("rule 2", p.rules[2].name)
@@ -120,7 +120,7 @@ describe("policy", function()
         assert.equal(900000, g.hold_ttl)
     end)
 
-    it("lets a long hold last as long as it says", function()
+    it("raises hold_max to hold_ttl, and caps wait_ttl at hold_max", function()
         assert.equal(3600000, P.policy({ hold_ttl = "1h" }).hold_max)
         assert.equal(1200000, P.policy({ hold_max = "20m", wait_ttl = "1h" }).wait_ttl)
         assert.equal(300000, P.policy({ wait_ttl = "20m",
@@ -130,7 +130,7 @@ describe("policy", function()
         fails("hold_max is shorter than hold_ttl", P.policy, { hold_ttl = "1h", hold_max = "30m" })
     end)
 
-    it("says what is wrong, at the author's line", function()
+    it("reports invalid settings at the caller's line", function()
         fails("policy_spec.lua", function() P.policy { hold_ttl = "soon" } end)
         fails("hold_ttl is not a duration", P.policy, { hold_ttl = "soon" })
         fails("rules[1] is a string, not a rule", P.policy, { rules = { "x" } })
@@ -143,7 +143,7 @@ describe("policy", function()
         fails("ruleset x: hold_ttl is not a duration", P.policy, { rulesets = { x = { hold_ttl = "q" } } })
     end)
 
-    it("refuses lists with holes and names, which would lose rules in silence", function()
+    it("rejects lists with nil entries or named keys, which would silently lose rules", function()
         fails("policy: rules[2] is nil: is its name right?", P.policy, { rules = { print, nil, print } })
         fails("policy: rules[1] is nil", P.policy, { rules = { nil, print } })
         fails("policy: rules is a rule, not a list of rules", P.policy, { rules = P.rule(print) })
@@ -160,7 +160,7 @@ describe("policy", function()
         assert.same({ { hello }, hello }, P.policy({ commands = { { hello }, hello } }).commands)
     end)
 
-    it("names a shipped rule that was not called, and what a misspelt one was meant to be", function()
+    it("reports a built-in rule that was not called or is misspelled", function()
         local rules = require "usher.rules"
         fails("policy: rules[1] is the function rules.max_per_customer: call it", P.policy,
             { rules = { rules.max_per_customer } })

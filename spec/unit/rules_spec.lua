@@ -1,5 +1,5 @@
--- The parts of usher.rules that are plain computation. How rules judge real seats is tested
--- over the real store, in tests/unit/policy/test_rules.c.
+-- Tests the parts of usher.rules that need no store, such as parameter validation. spec/policy/rules_spec.lua tests the
+-- rules on real seats.
 local rules = require "usher.rules"
 
 local function fails(text, f, ...)
@@ -9,7 +9,7 @@ local function fails(text, f, ...)
 end
 
 describe("times", function()
-    it("are ms since 1970 or UTC text", function()
+    it("are milliseconds since 1970 or text in UTC", function()
         for text, ms in pairs {
             ["1970-01-01"] = 0, ["2000-02-29 12:30"] = 951827400000,
             ["2026-05-01T10:00:30Z"] = 1777629630000, ["2100-03-01T00:00"] = 4107542400000,
@@ -29,7 +29,7 @@ describe("times", function()
 end)
 
 describe("overbook", function()
-    it("exempts nobody and says so: whom it did not concern would have no limit at all", function()
+    it("rejects exempt and other invalid parameters", function()
         fails("overbook takes no exempt", rules.overbook, { FLOOR = 110, exempt = { "box-office" } })
         fails("overbook takes no exempt", rules.overbook, { FLOOR = 110 }, { exempt = { "box-office" } })
         fails("overbook: seats must be true or false", rules.overbook, { FLOOR = 110 }, { seats = 1 })
@@ -46,7 +46,7 @@ describe("window", function()
         return ok or denial.message
     end
 
-    it("opens at its first moment and closes at its last", function()
+    it("is open from its start time until just before its end time", function()
         local w = rules.window { from = "2026-05-01 10:00", to = "2026-05-02" }
         assert.equal("the sale has not begun", judge(w, "2026-05-01 09:59:59"))
         assert.is_true(judge(w, "2026-05-01 10:00"))
@@ -54,7 +54,7 @@ describe("window", function()
         assert.equal("the sale has ended", judge(w, "2026-05-02"))
     end)
 
-    it("asks for a code until the presale ends", function()
+    it("requires a code until the presale ends", function()
         local w = rules.window { from = "2026-05-01", to = "2026-05-02", codes = { "FAN", "CLUB" } }
         assert.equal("the sale has not begun", judge(w, "2026-04-30", { "FAN" }))
         assert.truthy(judge(w, "2026-05-01"):find("presale"))
@@ -63,7 +63,7 @@ describe("window", function()
         assert.is_true(judge(w, "2026-05-02"))
     end)
 
-    it("is checked when it is written", function()
+    it("validates its parameters", function()
         fails("window: from must be a time that exists, such as", rules.window, { from = "soon" })
         fails("ends before it begins", rules.window, { from = 5, to = 5 })
         fails("codes is a list", rules.window, { codes = {} })
@@ -73,7 +73,7 @@ end)
 describe("price zones", function()
     local price = rules.price_zones { stalls = 6500, circle = { 4500, child = 2000 } }
 
-    it("go by category and ticket type", function()
+    it("select the price by category and ticket type", function()
         assert.equal(6500, price(nil, nil, { category = "stalls" }))
         assert.equal(6500, price(nil, nil, { category = "stalls", type = "child" }))
         assert.equal(4500, price(nil, nil, { category = "circle" }))
@@ -81,7 +81,7 @@ describe("price zones", function()
         assert.equal(7, rules.price_zones { default = 7 }(nil, nil, { category = "x" }))
     end)
 
-    it("refuse what has no price", function()
+    it("reject unlisted categories and types, and invalid prices", function()
         local ok, e = pcall(price, nil, nil, { category = "circle", type = "dog" })
         assert.is_false(ok)
         assert.equal("BADARG", e.code)
@@ -113,7 +113,7 @@ describe("party", function()
         assert.is_true(judge({}, 50))
     end)
 
-    it("is checked when it is written", function()
+    it("validates its parameters", function()
         fails("party: max must be a whole number, 1 or more", rules.party, { max = 0 })
         fails("max_per_customer: the limit must be a whole number", rules.max_per_customer, "6")
         fails("adjacent: split must be a whole number", rules.adjacent, { split = 0 })
@@ -122,7 +122,7 @@ describe("party", function()
 end)
 
 describe("every rule", function()
-    it("says what is wrong with its parameters", function()
+    it("reports invalid parameters", function()
         fails("there is no parameter 'mx'; it takes at, max, min, step, exempt", rules.party, { mx = 3 })
         fails("hold_cap: there is no parameter 'exemt'; it takes exempt", rules.hold_cap, 2, { exemt = { "x" } })
         fails("party: max is less than min", rules.party, { min = 3, max = 2 })
@@ -158,7 +158,7 @@ describe("every rule", function()
 end)
 
 describe("a list in a rule's parameters", function()
-    -- The error is the policy's author's own line.
+    -- Asserts that `make` raises an error that contains `text` and is reported at the caller's line.
     local function refuses(text, make, ...)
         local ok, e = pcall(function(...) local made = make(...) return made end, ...)
         assert.is_false(ok)
@@ -166,7 +166,7 @@ describe("a list in a rule's parameters", function()
         assert.truthy(tostring(e):find(text, 1, true), tostring(e))
     end
 
-    it("has no hole, which is a misspelt name: what comes behind it would be left out", function()
+    it("must not contain nil, which would hide the entries after it", function()
         local channel = { keys = { "K" }, seats = { "A1" } }
         refuses("channels[2] is nil: is its name right?", rules.channels, { channel, nil, channel })
         refuses("channels[1] is nil", rules.channels, { nil, channel })
@@ -182,7 +182,7 @@ describe("a list in a rule's parameters", function()
             { opens = "-1d", rate = 5, exempt = { "a", nil, "b" } })
     end)
 
-    it("has no names, and nothing but texts", function()
+    it("must contain only non-empty strings and no named keys", function()
         refuses("party: exempt has the key 'office': it is a list", rules.party,
             { max = 4, exempt = { "a", office = 1 } })
         refuses("whole_tables: shared has the key 'T2': it is a list", rules.whole_tables,
@@ -195,7 +195,7 @@ describe("a list in a rule's parameters", function()
         refuses("window: codes is a list of texts", rules.window, { codes = { "FAN", 5 } })
     end)
 
-    it("is checked for channels like for every rule", function()
+    it("is validated for channels in the same way", function()
         local channel = { keys = { "K" }, seats = { "A1" } }
         refuses("channels: exempt[2] is nil", rules.channels, { channel, exempt = { "a", nil, "b" } })
         refuses("channels: exempt must be a list of roles", rules.channels, { channel, exempt = 5 })
@@ -207,7 +207,7 @@ end)
 
 describe("scores", function()
     local scores = require "usher.scores"
-    it("are plain data, and checked", function()
+    it("are plain tables with validated parameters", function()
         assert.same({ by = "front" }, scores.front())
         assert.same({ by = "focal", x = 1, y = 2 }, scores.focal { x = 1, y = 2 })
         fails("{ y = } or { x =, y = }", scores.focal, {})

@@ -1,8 +1,8 @@
--- What the specs themselves stand on.
+-- Tests the helpers in spec/support.
 local cluster = require "spec.support.cluster"
 
 describe("spec.support.cluster", function()
-    it("gives no port twice, since the nodes of a cluster differ", function()
+    it("never returns the same free port twice", function()
         local seen = {}
         for _ = 1, 2000 do
             local port = cluster.free_port()

@@ -9,7 +9,7 @@ local function file(name)
     return zone.read(bytes)
 end
 
---- A zone of two offsets with one change, and a rule for what comes after it.
+--- Returns a TZif file with one transition between two offsets, and the POSIX TZ rule `footer` for later times.
 local function made(footer)
     local function header(times, types)
         return "TZif2" .. ("\0"):rep(15) .. (">I4I4I4I4I4I4"):pack(0, 0, 0, times, types, 4)
@@ -20,7 +20,7 @@ local function made(footer)
 end
 
 describe("the calendar", function()
-    it("counts days from dates, and dates from days", function()
+    it("converts between dates and day numbers", function()
         for day = -800000, 800000, 97 do
             local year, month, mday = calendar.date(day)
             assert.equal(day, calendar.days(year, month, mday))
@@ -29,7 +29,7 @@ describe("the calendar", function()
         assert.same({ 2000, 2, 29 }, { calendar.date(11016) })
     end)
 
-    it("goes on behind the end of a month and of a year", function()
+    it("carries out-of-range days and months over", function()
         assert.equal(calendar.days(2026, 6, 1), calendar.days(2026, 5, 32))
         assert.equal(calendar.days(2027, 2, 1), calendar.days(2026, 14, 1))
         assert.equal(calendar.days(2025, 12, 31), calendar.days(2026, 1, 0))
@@ -37,7 +37,7 @@ describe("the calendar", function()
         assert.equal(31, calendar.month_days(2023, 12))
     end)
 
-    it("reads what RFC 3339 has, and what JavaScript writes", function()
+    it("parses RFC 3339 times, including JavaScript's format", function()
         local function ms(text)
             local seconds, utc, rest = calendar.parse(text)
             return seconds and seconds * 1000 + (rest or 0), utc
@@ -54,7 +54,7 @@ describe("the calendar", function()
         end
     end)
 
-    it("tells text in UTC from text without a zone", function()
+    it("reports whether a time has an offset", function()
         assert.same({ 1777629600, true }, { calendar.parse "2026-05-01T10:00Z" })
         assert.same({ 1777629600, false }, { calendar.parse "2026-05-01 10:00" })
         assert.is_nil(calendar.parse "2026-05-01Z")
@@ -62,7 +62,7 @@ describe("the calendar", function()
 end)
 
 describe("time zones", function()
-    it("read dates and times, and nothing else", function()
+    it("parse valid dates and times and reject other text", function()
         assert.equal(0, zone.parse "1970-01-01 00:00")
         assert.equal(1777629600, zone.parse "2026-05-01 10:00")
         assert.equal(1777629630, zone.parse "2026-05-01T10:00:30")
@@ -81,9 +81,9 @@ describe("time zones", function()
         assert.equal(3600, zone.offset(z, 4000000000))
     end)
 
-    it("follow the rule behind the last change, on both halves of the earth", function()
+    it("follow the POSIX rule after the last transition, in both hemispheres", function()
         local z = zone.read(made "CET-1CEST,M3.5.0,M10.5.0/3")
-        assert.equal(3600, zone.offset(z, zone.parse "2050-03-27 00:59")) -- the last Sunday of March 2050
+        assert.equal(3600, zone.offset(z, zone.parse "2050-03-27 00:59")) -- The last Sunday of March 2050.
         assert.equal(7200, zone.offset(z, zone.parse "2050-03-27 01:00"))
         assert.equal(7200, zone.offset(z, zone.parse "2050-10-30 00:59"))
         assert.equal(3600, zone.offset(z, zone.parse "2050-10-30 01:00"))
@@ -92,7 +92,7 @@ describe("time zones", function()
         assert.equal(36000, zone.offset(z, zone.parse "2050-07-10"))
     end)
 
-    it("give no time that the clocks leap over, and the first of two", function()
+    it("reject a skipped time, and use the first occurrence of a repeated one", function()
         local z = zone.read(made "CET-1CEST,M3.5.0,M10.5.0/3")
         assert.is_nil(zone.utc(z, zone.parse "2050-03-27 02:30"))
         assert.equal(zone.parse "2050-10-30 00:30", zone.utc(z, zone.parse "2050-10-30 02:30"))
@@ -120,7 +120,7 @@ describe("time zones", function()
         assert.equal(25, tried)
     end)
 
-    it("are found by any name in tzdata, and by no path", function()
+    it("are found by any name in tzdata, but not by a path", function()
         for _, name in ipairs { "Etc/UTC", "Etc/GMT+5", "Japan", "Asia/Calcutta", "europe/berlin", "+05:30" } do
             assert.is_true(zone.check(name), name)
         end
