@@ -1,11 +1,15 @@
---- Decoders that are implemented in C (src/sandbox/lua_codecs.c). The policy VM has this module built in and
---- never loads this file. Specs, which run in plain Lua, get the same functions from the test helpers.
+--- Decoders and text functions that are implemented in C (src/sandbox/lua_codecs.c). The policy and configuration VMs
+--- have this module built in and never load this file. Specs, which run in plain Lua, get the same functions from the
+--- test helpers.
 
 ---@class Codecs
 --- Returns the text in Unicode Normalization Form C. Invalid text, or text over 1,024 bytes, is returned unchanged.
 ---@field nfc fun(text: string): string
 --- Returns the text in lower case and without accents, for comparisons. It has the same limits as `nfc`.
 ---@field fold fun(text: string): string
+--- Returns the edit distance, ignoring ASCII case. Swapping two adjacent bytes counts as one edit. The result is 64 if
+--- either text is longer than 63 bytes.
+---@field distance fun(a: string, b: string): integer
 --- Decodes base64 with padding. Returns nothing if the text is malformed.
 ---@field base64 fun(text: string): string?
 --- Unpacks a raw DEFLATE stream. Returns nothing unless the stream holds exactly `size` bytes.

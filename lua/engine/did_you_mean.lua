@@ -1,24 +1,6 @@
 --- "Did you mean": the known name that an unknown one is probably meant to be.
 local M = {}
 
--- Edit distance; two letters that changed places are one edit.
-local function distance(a, b)
-    local last, row = nil, {}
-    for j = 0, #b do row[j] = j end
-    for i = 1, #a do
-        local before = last
-        last, row = row, { [0] = i }
-        for j = 1, #b do
-            local same = a:byte(i) == b:byte(j)
-            row[j] = math.min(last[j] + 1, row[j - 1] + 1, last[j - 1] + (same and 0 or 1))
-            if i > 1 and j > 1 and a:byte(i) == b:byte(j - 1) and a:byte(i - 1) == b:byte(j) then
-                row[j] = math.min(row[j], before[j - 2] + 1)
-            end
-        end
-    end
-    return row[#b]
-end
-
 -- Is `word` short for `name`, as "msg" is for "message"?
 local function abbreviates(word, name)
     if #word < 3 or word:byte() ~= name:byte() then return false end
@@ -46,8 +28,10 @@ end
 function M.nearest(word, names)
     local best, least, short = nil, #word // 3 + 2, nil
     if #word > 63 then return nil end -- it costs as much as both are long
+    -- This is required late, so that plain Lua needs the C library only when there is a suggestion to make.
+    local distance = require("engine.codecs").distance
     for _, name in ipairs(sorted(names)) do
-        local d = distance(word:lower(), name:lower())
+        local d = distance(word, name)
         if d < least then best, least = name, d end
         if abbreviates(word, name) then short = short or name end
     end

@@ -1,4 +1,4 @@
-/* Binds the libraries that decode seating plans. See lua_codecs.h.
+/* Binds the libraries that decode seating plans, and the edit distance. See lua_codecs.h.
  *
  * Malformed input is reported through return values and never raises an error. All work is charged
  * to the sandbox's budget. Lua is never called from inside a library, so a Lua error cannot skip a
@@ -14,6 +14,7 @@
 
 #include "base/base64.h"
 #include "base/limits.h"
+#include "base/text.h"
 #include "sandbox/sandbox.h"
 
 /* Normalisation is quadratic in a run of combining marks, and no name is this long. */
@@ -302,16 +303,29 @@ static int codec_xml(lua_State *L)
     return 1;
 }
 
+/* ---- Edit distance ---- */
+
+/* distance(a, b) returns text_distance() of two strings. */
+static int codec_distance(lua_State *L)
+{
+    struct span a, b;
+    a.data = luaL_checklstring(L, 1, &a.len);
+    b.data = luaL_checklstring(L, 2, &b.len);
+    if (a.len <= TEXT_DISTANCE_MAX && b.len <= TEXT_DISTANCE_MAX) {
+        charge(L, a.len * b.len / 16 + 1);
+    }
+    lua_pushinteger(L, text_distance(a, b, TEXT_DISTANCE_MAX));
+    return 1;
+}
+
+/* ---- The module ---- */
+
 void lua_codecs_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        { "nfc", codec_nfc },
-        { "fold", codec_fold },
-        { "base64", codec_base64 },
-        { "inflate", codec_inflate },
-        { "crc32", codec_crc32 },
-        { "xml", codec_xml },
-        { NULL, NULL },
+        { "nfc", codec_nfc },           { "fold", codec_fold },   { "base64", codec_base64 },
+        { "inflate", codec_inflate },   { "crc32", codec_crc32 }, { "xml", codec_xml },
+        { "distance", codec_distance }, { NULL, NULL },
     };
     luaL_newlib(L, functions);
 }

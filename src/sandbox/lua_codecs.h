@@ -1,5 +1,6 @@
-/* The Lua module `engine.codecs`: Unicode normalisation (utf8proc), base64, DEFLATE (zlib) and a
- * streaming XML scanner (expat). lua/engine/codecs.lua documents each function. */
+/* The Lua module `engine.codecs`: Unicode normalisation (utf8proc), base64, DEFLATE (zlib), a
+ * streaming XML scanner (expat) and edit distance. lua/engine/codecs.lua documents each function.
+ */
 #ifndef USHER_SANDBOX_LUA_CODECS_H
 #define USHER_SANDBOX_LUA_CODECS_H
 

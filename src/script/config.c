@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "base/text_decode.h"
 #include "base/time_zone.h"
+#include "sandbox/lua_codecs.h"
 #include "script/config_fields.h"
 
 #define CONFIG_INSTRUCTIONS_MAX 50000000
@@ -122,6 +123,12 @@ static int open_builtin(lua_State *L)
     return 1;
 }
 
+static int open_codecs(lua_State *L)
+{
+    lua_codecs_open(L);
+    return 1;
+}
+
 /* Implements `require` for the validator's modules. The configuration file cannot call it. */
 static int l_require(lua_State *L)
 {
@@ -210,6 +217,7 @@ static int load_protected(lua_State *L)
     luaL_requiref(L, LUA_STRLIBNAME, luaopen_string, 1);
     luaL_requiref(L, LUA_TABLIBNAME, luaopen_table, 1);
     luaL_requiref(L, LUA_MATHLIBNAME, luaopen_math, 1);
+    luaL_requiref(L, "engine.codecs", open_codecs, 0);
     lua_settop(L, 0);
     lua_register(L, "require", l_require);
     luaL_requiref(L, "node.config", open_builtin, 0);

@@ -216,24 +216,9 @@ void modules_push_require(lua_State *L, int files, int loaded)
     lua_pushcclosure(L, require, 2);
 }
 
-/* The module "engine.text_distance": a function (a, b) that returns the edit distance of two
- * strings, for "did you mean" hints. */
-static int distance(lua_State *L)
-{
-    struct span a = vm_check_span(L, 1, "the first text"),
-                b = vm_check_span(L, 2, "the second text");
-    if (a.len <= TEXT_DISTANCE_MAX && b.len <= TEXT_DISTANCE_MAX) {
-        sandbox_charge(L, a.len * b.len / 16 + 1);
-    }
-    lua_pushinteger(L, text_distance(a, b, TEXT_DISTANCE_MAX));
-    return 1;
-}
-
 void modules_open(lua_State *L)
 {
     lua_newtable(L);
-    lua_pushcfunction(L, distance);
-    lua_setfield(L, -2, "engine/text_distance");
     lua_time_zone_open(L, vm_of(L)->venue_zone);
     lua_setfield(L, -2, "engine/tzdata");
     lua_codecs_open(L);
