@@ -89,6 +89,12 @@ describe("a plan", function()
             h:grants { "add-chart", "slips", text }.notes)
     end)
 
+    it("of 10,000 typed rows fits the leader's budget", function()
+        local lines = {}
+        for i = 1, 10000 do lines[i] = i .. " 1-10" end
+        assert.equal(100000, h:grants { "add-chart", "arena", table.concat(lines, "\n") }.seats)
+    end)
+
     it("of 5,000 single seats fits the leader's budget in every file format", function()
         local lines, text = { { "row", "seat" } }, { "row,seat" }
         for i = 0, 4999 do

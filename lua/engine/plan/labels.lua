@@ -23,6 +23,7 @@ local SECTION_BYTES = 24 -- A longer section name is shortened in labels.
 ---@field seats LabelSeat[]|integer an integer is a count of seats, numbered from `first`
 ---@field first? integer
 ---@field joined? boolean true if the plan writes row and seat without a dash, as in 1A
+---@field checked? boolean true if the reader has made sure that every seat has a unique number
 ---@field where? PlanLine|string the row's position in the file
 ---@field prefix? string the text before each seat number; set by M.give()
 
@@ -186,7 +187,7 @@ function M.give(rows, taken, notes)
     if #rows == 0 then return end
     name_rows(rows, notes)
     for _, row in ipairs(rows) do
-        if type(row.seats) == "table" then check_numbers(row, notes) end
+        if type(row.seats) == "table" and not row.checked then check_numbers(row, notes) end
     end
     local form = choose_form(rows, taken)
     for _, row in ipairs(rows) do

@@ -249,6 +249,7 @@ local function build_row(name, section, parts, line, notes)
     end
     local seats, seen = {}, {}
     for _, part in ipairs(parts) do
+        local category, first = part.category or "default", #seats + 1
         for k, each in ipairs(part.runs) do
             local previous = seats[#seats]
             local step = previous
@@ -264,17 +265,25 @@ local function build_row(name, section, parts, line, notes)
                         "name each seat once, as in A 1-2 wheelchair, 3-12; for several rows write Rows 1-5: 1-20",
                         "seat %s of row %s appears twice", quote(number), quote(name))
                 end
-                seen[number], seats[#seats + 1] = true, { number = number, category = part.category or "default",
-                    accessible = part.accessible, companion = part.companion, restricted = part.restricted }
+                seen[number], seats[#seats + 1] = true, { number = number, category = category }
             end
         end
+        for _, flag in ipairs { "accessible", "companion", "restricted" } do
+            for i = first, part[flag] and #seats or 0 do seats[i][flag] = true end
+        end
     end
-    row.seats, row.joined = seats, run.row and run.letters
+    row.seats, row.checked, row.joined = seats, true, run.row and run.letters
     return row
 end
 
 --- Reads a line. Returns its rows, or nil if it has no seats, and whether the line names its own section.
 local function read_line(text, line, section, notes)
+    -- Most lines of a large plan are just a row and its ranges. They must fit the leader's instruction budget.
+    local plain_name, plain_seats = text:match "^(%u?%u?%d*):? (%d+%-%d[%d%-, ]*)$"
+    local plain_runs = plain_name and plain_name ~= "" and seat_numbers.read(plain_seats)
+    if plain_runs and not plain_seats:find "%d +%d+$" then
+        return { build_row(plain_name, words.clean(section), { { runs = plain_runs } }, line, notes) }, false
+    end
     local tokens = seat_numbers.tokenize(text)
     local start, runs, after = find_seats(tokens, line, notes)
     if not start then return nil end
@@ -310,7 +319,8 @@ function M.read(lines, rows, section)
     local function ignore(line, text) notes:note(line, nil, "%s has no seats and was ignored", quote(text)) end
     for _, line in ipairs(lines) do
         local text = words.trim(table.concat(line, "\t"))
-        local kind, name = words.classify(text)
+        local kind, name = "row", text
+        if not text:find "^%u?%u?%d*:? %d+%-%d" then kind, name = words.classify(text) end
         local is_comment = text:find "^#" and not words.is_error(text:match "^%S+") or text:find "^//"
         local may_have_seats = not is_comment and (kind ~= "total" or text:find "%d%-%d" and words.total_of(text) ~= "")
         local new_rows, has_section

@@ -229,7 +229,8 @@ end
 function M.numbers(run)
     if not run.first then return { run.number } end
     local numbers = {}
-    for n = run.first, run.last, run.step do numbers[#numbers + 1] = run.format:format(n) end
+    local format = run.format
+    for n = run.first, run.last, run.step do numbers[#numbers + 1] = format == "%d" and n .. "" or format:format(n) end
     return numbers
 end
 

@@ -32,6 +32,7 @@ local SEAT_HINT = "write a number, a range such as 1-12 or 1-11 odd, or a list s
 ---@field section_columns integer[]
 ---@field default_section string
 ---@field counts? boolean true if the seat column holds the number of seats in each row
+---@field is_drawn? boolean true if the current line draws a row of a grid
 ---@field label_form? "lettered"|"dashed" set if every seat is a label such as 1A, or such as 1-12
 local Reader = {}
 Reader.__index = Reader
@@ -262,7 +263,7 @@ function Reader:add_run(line, column, section, row_name, run, aisle_before, seat
     if run.section and #self.section_columns == 0 then section = self.cleaned[run.section] end
     local row, category = rows:row(section, row_name, line), self:category(line)
     if not row.seats[1] then
-        row.drawn, row.explicit_aisles = self.layout.cells ~= nil, self.at.aisle ~= nil
+        row.drawn, row.explicit_aisles = self.is_drawn, self.at.aisle ~= nil
         row.counted, row.joined = run.first ~= nil, run.row and run.letters
     elseif aisle_before then
         row.seats[#row.seats].aisle_after = true
@@ -320,6 +321,7 @@ function Reader:read_seats(line)
     if self.read_grid then
         entries = self.read_grid(line, row_text, self.parsed)
         for i, entry in ipairs(entries) do runs[i] = entry.run end
+        self.is_drawn = #runs > 1 or runs[1] and runs[1].first ~= nil
         if #runs == 0 then return self.notes:note(line, nil, "row %s has no seats and was ignored", quote(row_text)) end
         local word, name = row_text:match "^(%S+)%s+(%S+)$"
         if word and words.ROW[words.fold(word)] then row_text = name end
