@@ -161,7 +161,7 @@ describe("the programs of a client", function()
         c:must(1, "add-chart", "hall", '[{"row":"A","seats":4}]')
         local again = script('print(usher.call("add-chart", "hall", json.encode { { row = "A", seats = 4 } }))')
         _, out = usher { "run", again }
-        assert.truthy(out:find("^nil\tthere is a chart 'hall' already.*\tCONFLICT\n$"), out) -- a refusal without a hint
+        assert.truthy(out:find("^nil\tchart 'hall' already exists.*\tCONFLICT\n$"), out) -- a refusal without a hint
     end)
 
     it("lets others work while a script loops for ever, and ends it with kill", function()

@@ -209,11 +209,11 @@ describe("policy deploy", function()
             ["\nreturn policy { nmae = 1 }"] = "BADARG policy.lua:2: policy: unknown key 'nmae'",
             ["local t = {}\nt.x.y = 1"] = "BADARG policy.lua:2: attempt to index a nil value",
             ["while true do end"] = "ran over its budget of",
-            ["local s = 'x' while true do s = s .. s end"] = "policy.lua:1: it ran out of memory",
+            ["local s = 'x' while true do s = s .. s end"] = "policy.lua:1: the policy ran out of memory",
             ['return policy { commands = { command { name = "status", run = function() end } } }'] =
-                "command 'status': that name belongs to the node",
+                "command 'status': this name is reserved",
             ['return policy { commands = { command { name = "rollback-policy", run = function() end } } }'] =
-                "command 'rollback-policy': that name belongs to the node",
+                "command 'rollback-policy': this name is reserved",
             ['{"main.lua":"return policy{}"}'] = "there is no policy.lua",
             ['{"policy.lua":"return require [[sub]]", "sub.lua":"\\n\\nerror [[no]]"}'] = "BADARG sub.lua:3: no",
         } do

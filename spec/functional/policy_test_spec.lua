@@ -192,7 +192,7 @@ describe("usher policy check", function()
             return policy { hold_ttl = 600000, hold_max = 700000, wait_ttl = 900,
                 settings = { hold = 600 * 1000, hold_ttl = 600, threshold = 5, take } }]]
         assert.equal(0, status)
-        assert.truthy(out:find('policy.lua:2: hold = 600 is 600 milliseconds: write a unit, such as "10m"', 1, true),
+        assert.truthy(out:find('policy.lua:2: hold = 600 means 600 milliseconds: add a unit, such as "10m"', 1, true),
             out)
         assert.truthy(out:find("policy.lua:3: hold_ttl = 600000 is 600000 seconds", 1, true), out)
         assert.truthy(out:find("policy.lua:3: hold_max = 700000 is 700000 seconds", 1, true), out)

@@ -115,7 +115,7 @@ describe("give", function()
         local h = test.house { policy = PRICED, rows = { "A: ...." }, feature_level = 1 }
         h:grants "book 1 ann A1"
         h:refuses("give $ann bob", { code = "CONFLICT",
-            message = "an order cannot be given away while a node runs an older version" })
+            message = "an order cannot be transferred while a node runs an older version" })
         assert.equal("ann", h:order("ann").customer)
     end)
 

@@ -215,7 +215,7 @@ describe("the default policy", function()
         h:grants("charge $x 10000", { price = 10000 })
         one = h:grants("split $x A3").orders
         assert.same({ 3500, 6500 }, { one[1].price, one[2].price })
-        h:refuses("charge $x -100", { code = "BADARG", message = "price: 0 or more" })
+        h:refuses("charge $x -100", { code = "BADARG", message = "price must be 0 or more" })
     end)
 
     it("rejects moving an order into a closed event", function()

@@ -166,7 +166,7 @@ describe("an amended price", function()
     it("cannot be negative", function()
         local h = desk()
         h:play "o = book 1 ann A1"
-        h:refuses("charge $o -500", { code = "BADARG", message = "price: 0 or more, not -500" })
+        h:refuses("charge $o -500", { code = "BADARG", message = "price must be 0 or more, not -500" })
         assert.equal(1000, h:order("o").price)
     end)
 

@@ -678,7 +678,7 @@ describe("combined rules", function()
         h:refuses("best 1 ann 1", { rule = "max_per_customer", code = "LIMIT", hint = "give a seat back" })
         local mixed = house [[function(_, ask) return ask.seats[1].row.name == "A" or nil, "not there" end,
             rules.max_per_customer(2)]]
-        mixed:refuses("best 1 ann 3", { code = "DENIED", message = "the rules leave no choice for 3" })
+        mixed:refuses("best 1 ann 3", { code = "DENIED", message = "the rules allow no seats for a party of 3" })
     end)
 
     it("do not blame a seat rule when another rule rejected the blocks", function()
@@ -686,6 +686,6 @@ describe("combined rules", function()
             rules.max_per_customer(2)]]
         h:refuses("best 1 ann 3", { rule = "max_per_customer", code = "LIMIT" })
         local closed = house [[rules.channels { { keys = { "K" }, categories = { "circle", "stalls" } } }]]
-        closed:refuses("best 1 ann 3", { rule = "channels", code = "DENIED", message = "channels refuses most" })
+        closed:refuses("best 1 ann 3", { rule = "channels", code = "DENIED", message = "channels rejects most" })
     end)
 end)

@@ -49,7 +49,7 @@ describe("orders in a cluster of two versions", function()
         assert.equal(2000, basket.price)
         local reply, why = c:call(2, "give", bought, "bob")
         assert.is_nil(reply)
-        assert.matches("^CONFLICT an order cannot be given away while a node runs an older version", why)
+        assert.matches("^CONFLICT an order cannot be transferred while a node runs an older version", why)
     end)
 
     it("may be given away once all are upgraded, and all have the same state", function()

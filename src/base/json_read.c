@@ -146,7 +146,7 @@ static bool read_string(struct json_scan *s)
     while (s->p < s->end && *s->p != '"') {
         unsigned char c = (unsigned char)*s->p;
         if (c < 0x20) {
-            scan_fail(s, "control byte in a string");
+            scan_fail(s, "unescaped control character in a string");
             return false;
         }
         ascii = ascii && c < 0x80;
@@ -158,13 +158,13 @@ static bool read_string(struct json_scan *s)
         buf_put(&s->unescaped, run, (size_t)(s->p - run));
         s->p++;
         if (!read_escape(s)) {
-            scan_fail(s, "wrong escape in a string");
+            scan_fail(s, "invalid escape sequence in a string");
             return false;
         }
         run = s->p;
     }
     if (s->p == s->end) {
-        scan_fail(s, "string without an end");
+        scan_fail(s, "unterminated string");
         return false;
     }
     struct span rest = span_make(run, (size_t)(s->p - run));
@@ -177,7 +177,7 @@ static bool read_string(struct json_scan *s)
         rest = buf_span(&s->unescaped);
     }
     if (!ascii && !text_is_utf8(rest)) {
-        scan_fail(s, "bytes that are not UTF-8 in a string");
+        scan_fail(s, "invalid UTF-8 in a string");
         return false;
     }
     s->p++;
@@ -210,7 +210,7 @@ static enum json_token read_number(struct json_scan *s)
     const char *whole = p;
     p = skip_digits(p, s->end);
     if (p == whole || (p - whole > 1 && *whole == '0')) {
-        return scan_fail(s, "wrong number");
+        return scan_fail(s, "invalid number");
     }
     bool integral = true;
     if (p < s->end && *p == '.') {
@@ -218,7 +218,7 @@ static enum json_token read_number(struct json_scan *s)
         integral = false;
         p = skip_digits(p, s->end);
         if (p == fraction) {
-            return scan_fail(s, "wrong number");
+            return scan_fail(s, "invalid number");
         }
     }
     if (p < s->end && (*p == 'e' || *p == 'E')) {
@@ -228,7 +228,7 @@ static enum json_token read_number(struct json_scan *s)
         const char *exponent = p;
         p = skip_digits(p, s->end);
         if (p == exponent) {
-            return scan_fail(s, "wrong number");
+            return scan_fail(s, "invalid number");
         }
     }
     struct span text = span_make(from, (size_t)(p - from));
@@ -298,17 +298,17 @@ static const char *explain_start(const struct json_scan *s, const char *wanted)
 {
     if (begins_with(s, "\xe2\x80\x9c") || begins_with(s, "\xe2\x80\x9d") ||
         begins_with(s, "\xe2\x80\x9e")) {
-        return "a curly quote, as word processors put it, instead of \"";
+        return "a curly quote instead of \"";
     }
     if (*s->p == '\'') {
         return "a single quote instead of \"";
     }
     if (*s->p == '/') {
-        return "a comment, which JSON does not have,";
+        return "a comment, which JSON does not allow,";
     }
     bool at_start = s->p == s->start;
     if (at_start && (begins_with(s, "\xff\xfe") || begins_with(s, "\xfe\xff") || *s->p == 0)) {
-        return "UTF-16 text; JSON is UTF-8:";
+        return "UTF-16 text instead of UTF-8";
     }
     return wanted;
 }
@@ -333,7 +333,7 @@ static enum json_token read_value(struct json_scan *s)
         break;
     }
     if (token == JSON_FAILED) {
-        return scan_fail(s, explain_start(s, "a value is expected"));
+        return scan_fail(s, explain_start(s, "expected a value"));
     }
     s->state = s->depth > 0 ? WANT_MORE : FINISHED;
     return token;
@@ -342,14 +342,14 @@ static enum json_token read_value(struct json_scan *s)
 static enum json_token read_key(struct json_scan *s)
 {
     if (*s->p != '"') {
-        return scan_fail(s, explain_start(s, "a name in quotes is expected"));
+        return scan_fail(s, explain_start(s, "expected a quoted name"));
     }
     if (!read_string(s)) {
         return JSON_FAILED;
     }
     skip_blanks(s);
     if (s->p == s->end || *s->p != ':') {
-        return scan_fail(s, "':' is expected");
+        return scan_fail(s, "expected ':'");
     }
     s->p++;
     s->state = WANT_VALUE;
@@ -363,7 +363,7 @@ enum json_token json_next(struct json_scan *s)
     }
     skip_blanks(s);
     if (s->state == FINISHED) {
-        return s->p == s->end ? JSON_DONE : scan_fail(s, "something follows the value");
+        return s->p == s->end ? JSON_DONE : scan_fail(s, "unexpected text after the value");
     }
     if (s->p == s->end) {
         return scan_fail(s, s->start == s->end ? "empty text" : "the text ends too early");
@@ -373,7 +373,7 @@ enum json_token json_next(struct json_scan *s)
             return close_level(s);
         }
         if (*s->p != ',') {
-            return scan_fail(s, in_object(s) ? "',' or '}' is expected" : "',' or ']' is expected");
+            return scan_fail(s, in_object(s) ? "expected ',' or '}'" : "expected ',' or ']'");
         }
         const char *comma = s->p++;
         skip_blanks(s);
@@ -382,7 +382,7 @@ enum json_token json_next(struct json_scan *s)
         }
         if (*s->p == ']' || *s->p == '}') {
             s->p = comma;
-            return scan_fail(s, "a comma too many, behind the last value,");
+            return scan_fail(s, "trailing comma");
         }
         s->state = in_object(s) ? WANT_KEY : WANT_VALUE;
     }

@@ -78,7 +78,7 @@ char *mem_strndup(const char *s, size_t len)
 static void *require_memory(void *p, size_t bytes)
 {
     if (p == NULL) {
-        (void)fprintf(stderr, "usher: out of memory (%zu bytes wanted): stopping\n", bytes);
+        (void)fprintf(stderr, "usher: out of memory while allocating %zu bytes; aborting\n", bytes);
         abort();
     }
     return p;

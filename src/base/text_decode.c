@@ -134,7 +134,8 @@ static int refuse_code_page(const struct buf *b, const char *name, struct error 
                     "%s is not saved as UTF-8: line %zu, column %zu has the byte %02X, which would "
                     "be '%.*s' in Windows-1252",
                     name, line, column, b->data[valid.len], SPAN_ARG(buf_span(&word)));
-    error_hint(e, "save it as UTF-8; if that word is right: iconv -f WINDOWS-1252 -t UTF-8");
+    error_hint(e, "save it as UTF-8; if that word looks right, convert it with: iconv -f "
+                  "WINDOWS-1252 -t UTF-8");
     buf_free(&word);
     return ERR_BADARG;
 }

@@ -101,7 +101,7 @@ static uint64_t count_range(lua_State *L, lua_Integer first, lua_Integer last, u
 {
     uint64_t n = first > last ? 0 : (uint64_t)last - (uint64_t)first + 1;
     if (first <= last && (n == 0 || n > max)) {
-        luaL_error(L, "too many elements to %s (most: %d)", what, (int)max);
+        luaL_error(L, "too many elements to %s (the limit is %d)", what, (int)max);
     }
     return n;
 }

@@ -125,7 +125,7 @@ static void record_overrun_location(struct sandbox *sb, lua_State *L)
 static void raise_too_deep(lua_State *L)
 {
     luaL_where(L, 0);
-    lua_pushfstring(L, "stack overflow: more than %d calls in each other", SANDBOX_CALLS_MAX);
+    lua_pushfstring(L, "stack overflow: more than %d nested calls", SANDBOX_CALLS_MAX);
     lua_concat(L, 2);
     lua_error(L);
 }
@@ -338,7 +338,7 @@ int sandbox_random(lua_State *L)
     struct sandbox *sb = sandbox_of(L);
     uint64_t r;
     if (sb->random == NULL || sb->random(L, &r) != 0) {
-        return luaL_error(L, "no randomness outside a call");
+        return luaL_error(L, "random numbers are only available while a command is running");
     }
     if (lua_gettop(L) == 0) {
         lua_pushnumber(L, (lua_Number)(r >> 11) * 0x1p-53);
@@ -488,7 +488,7 @@ static const char *nearest_global(lua_State *L, int globals, const char *name)
 static int reject_undefined_global(lua_State *L)
 {
     if (lua_type(L, 2) != LUA_TSTRING) {
-        return luaL_error(L, "globals have names");
+        return luaL_error(L, "the name of a global must be a string");
     }
     const char *name = lua_tostring(L, 2), *near = nearest_global(L, 1, name);
     if (near != NULL) {
@@ -525,7 +525,7 @@ int sandbox_open(struct sandbox *sb, size_t memory_max, struct error *e)
     if (sb->L == NULL) {
         sandbox_pool_free(sb->pool);
         sb->pool = NULL;
-        return error_set(e, ERR_NOMEM, "no memory for a Lua state");
+        return error_set(e, ERR_NOMEM, "out of memory for a Lua state");
     }
     memcpy(lua_getextraspace(sb->L), &sb, sizeof(sb));
     lua_atpanic(sb->L, on_panic);

@@ -26,7 +26,7 @@ static int raise_returned_rejection(lua_State *L)
 {
     struct span code = lua_type(L, -1) == LUA_TSTRING ? vm_to_span(L, -1) : span_of("DENIED");
     if (error_from_wire(code.data, code.len) == 0) {
-        return luaL_error(L, "command '%s' refused with the code '%s', which there is not",
+        return luaL_error(L, "command '%s' returned the unknown error code '%s'",
                           vm_of(L)->call->def->name, code.data);
     }
     lua_createtable(L, 0, 2);
@@ -53,8 +53,10 @@ static int handle_results(lua_State *L, int status, lua_KContext k)
     }
     /* The command meant to reject the request, so its effects must not stay. */
     if (lua_isnil(L, -3) && !lua_isnil(L, -2)) {
-        return luaL_error(L, "command '%s' refused with a %s: return nil, message[, code]",
-                          vm_of(L)->call->def->name, luaL_typename(L, -2));
+        return luaL_error(
+            L,
+            "command '%s' returned nil and a %s; to reject a request, return nil, message[, code]",
+            vm_of(L)->call->def->name, luaL_typename(L, -2));
     }
     lua_pop(L, 2);
     response_put(L, -1);
@@ -66,7 +68,7 @@ static int run_command(lua_State *L)
     struct policy *p = vm_of(L);
     /* The request was forwarded by a node on which the command is not defined by a script. */
     if (p->call->def->kind != COMMAND_TRANSACTION) {
-        return vm_rejectf(L, ERR_CONFLICT, "on the leader '%s' is a script's command",
+        return vm_rejectf(L, ERR_CONFLICT, "on the leader, '%s' is defined by a script",
                           p->call->def->name);
     }
     if (engine_of(p)->repeated_result == NULL && direct_take(L)) {
@@ -75,7 +77,7 @@ static int run_command(lua_State *L)
     command_table_push(L, p->call->def->name);
     if (lua_getfield(L, -1, engine_of(p)->repeated_result != NULL ? "again" : "run") !=
         LUA_TFUNCTION) {
-        return luaL_error(L, "command '%s' has nothing to run", p->call->def->name);
+        return luaL_error(L, "command '%s' has no run function", p->call->def->name);
     }
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);
     request_table_push(L);
@@ -124,7 +126,7 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
         out->code = rc;
         error_prefix(&out->error, "command %s", call->def->name);
     } else if (out->code == 0 && (out->json.failed || out->fields.failed || out->facts.failed)) {
-        out->code = error_set(&out->error, ERR_NOMEM, "no memory for the answer");
+        out->code = error_set(&out->error, ERR_NOMEM, "out of memory for the response");
     }
     if (out->code != 0) {
         buf_clear(&out->json);
@@ -197,7 +199,7 @@ void policy_answer_again(struct policy *p, struct store *s, const struct call *c
     clear_response(out);
     if (r->code != 0) {
         out->code = error_set(&out->error, r->code, "%s", error_text(r->code));
-        error_hint(&out->error, "this request id was answered before, with this refusal");
+        error_hint(&out->error, "an earlier request with this ID was rejected with this error");
         return;
     }
     struct policy_engine *engine = engine_of(p);

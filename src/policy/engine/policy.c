@@ -57,7 +57,7 @@ static int add_source_location(lua_State *L)
     lua_pushfstring(L, "%s%s", where, where[0] != 0 ? ": " : "");
     if (!push_message(L)) {
         lua_settop(L, 2);
-        lua_pushliteral(L, "an error without a text");
+        lua_pushliteral(L, "an error without a message");
     }
     lua_concat(L, 2);
     return 1;
@@ -72,12 +72,12 @@ static int record_load_status(lua_State *L, int status, lua_KContext k)
         return 0;
     }
     if (status == LUA_ERRMEM) {
-        (void)error_set(e, ERR_BADARG, "%s: it ran out of memory while it was loaded",
+        (void)error_set(e, ERR_BADARG, "%s: the policy ran out of memory while loading",
                         vm_out_of_memory_location(L));
         return 0;
     }
     bool text = lua_type(L, -1) == LUA_TSTRING;
-    (void)error_set(e, ERR_BADARG, "%s", text ? lua_tostring(L, -1) : "an error without a text");
+    (void)error_set(e, ERR_BADARG, "%s", text ? lua_tostring(L, -1) : "an error without a message");
     return 0;
 }
 
@@ -268,7 +268,7 @@ static int open_policy(struct policy *p, const struct policy_options *o, struct 
     if (o->lua_dir != NULL) {
         char *copy = mem_strndup(o->lua_dir, strlen(o->lua_dir));
         if (copy == NULL) {
-            return error_set(e, ERR_NOMEM, "no memory for the policy VM");
+            return error_set(e, ERR_NOMEM, "out of memory while creating the policy VM");
         }
         engine_of(p)->lua_dir = copy;
     }
@@ -287,7 +287,7 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
 {
     struct policy_engine *engine = mem_zalloc(sizeof(*engine));
     if (engine == NULL) {
-        return error_set(e, ERR_NOMEM, "no memory for the policy VM");
+        return error_set(e, ERR_NOMEM, "out of memory while creating the policy VM");
     }
     struct policy *p = &engine->vm;
     p->venue_zone = o->venue_zone;

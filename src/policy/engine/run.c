@@ -32,7 +32,7 @@ static int replace_coroutine(struct policy_engine *engine, struct error *e)
     lua_pushcfunction(L, make_coroutine);
     if (lua_pcall(L, 0, 0, 0) != LUA_OK) {
         lua_settop(L, 0);
-        return error_set(e, ERR_NOMEM, "no memory for a coroutine");
+        return error_set(e, ERR_NOMEM, "out of memory for a coroutine");
     }
     return 0;
 }
@@ -50,13 +50,13 @@ static void set_budget_error(const struct sandbox *sb, uint64_t budget, struct e
 {
     const char *where = sb->where[0] != 0 ? sb->where : "its start";
     if (sb->spent <= budget && sb->cpu_ms_max != 0) {
-        (void)error_set(e, ERR_INTERNAL, "ran over its budget of %llu ms of computing at %s",
+        (void)error_set(e, ERR_INTERNAL, "ran over its budget of %llu ms of CPU time at %s",
                         (unsigned long long)sb->cpu_ms_max, where);
     } else {
         (void)error_set(e, ERR_INTERNAL, "ran over its budget of %llu instructions at %s",
                         (unsigned long long)budget, where);
     }
-    error_hint(e, "the policy or command loops, or does too much at once");
+    error_hint(e, "check the policy or command for an infinite loop, or do less work per request");
 }
 
 int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error *e)
@@ -141,7 +141,8 @@ static int handle_status(lua_State *L, int status, lua_KContext k)
     lua_pushcfunction(L, response_put_error);
     lua_insert(L, -2);
     if (lua_pcall(L, 1, 0, 0) != LUA_OK) {
-        out->code = error_set(&out->error, ERR_INTERNAL, "an error that cannot be shown");
+        out->code = error_set(&out->error, ERR_INTERNAL,
+                              "the error value could not be converted to a response");
         buf_clear(&out->fields);
         buf_clear(&out->facts);
     }

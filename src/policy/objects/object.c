@@ -153,7 +153,7 @@ void object_check_alive(lua_State *L, const struct object *o)
 {
     const struct policy *p = vm_of(L);
     if (p->store == NULL || (o->epoch != p->epoch && o->kind != OBJECT_TX)) {
-        luaL_error(L, "this %s is used after the call it belongs to has ended",
+        luaL_error(L, "this %s cannot be used after the call that created it has ended",
                    kind_names[o->kind]);
     }
 }

@@ -53,7 +53,7 @@ int vm_reject_category(lua_State *L, const struct event *ev, struct span name)
     error_clear(&e);
     (void)error_set(&e, ERR_NOTFOUND, "event %.*s has no category '%.*s'", TRUNCATED_ARG(ev->id),
                     TRUNCATED_ARG(name));
-    error_hint(&e, "it has %s", list);
+    error_hint(&e, "its categories are: %s", list);
     return vm_reject(L, &e);
 }
 
@@ -87,7 +87,7 @@ static const struct event *find_in_order(lua_State *L, const struct order *o, st
         }
         if (found != NULL && found != ev) {
             vm_rejectf(L, ERR_BADARG,
-                       "the order has seats '%.*s' of several events: say EVENT:%.*s",
+                       "the order has a seat '%.*s' at several events: specify EVENT:%.*s",
                        TRUNCATED_ARG(label), TRUNCATED_ARG(label));
         }
         found = ev;
@@ -120,12 +120,11 @@ static const struct event *find_place(lua_State *L, struct span label, const str
         ev = only_event(L, o);
     }
     if (ev == NULL && script) {
-        vm_script_error(L,
-                        "seat '%.*s': of which event? Give event = ..., or the seat as an object",
+        vm_script_error(L, "seat '%.*s' has no event: pass event = ..., or use a seat object",
                         TRUNCATED_ARG(label));
     }
     if (ev == NULL) {
-        vm_rejectf(L, ERR_BADARG, "seat '%.*s': of which event? Say EVENT:%.*s",
+        vm_rejectf(L, ERR_BADARG, "seat '%.*s' is ambiguous without an event: specify EVENT:%.*s",
                    TRUNCATED_ARG(label), TRUNCATED_ARG(label));
         return NULL;
     }
@@ -143,7 +142,7 @@ static void append_place(lua_State *L, struct place_list *list, const struct pla
                          struct span type, struct span data)
 {
     if (list->n >= ORDER_SEATS_MAX) {
-        vm_rejectf(L, ERR_TOOBIG, "at most %d places at once", ORDER_SEATS_MAX);
+        vm_rejectf(L, ERR_TOOBIG, "a request can have at most %d places", ORDER_SEATS_MAX);
     }
     uint64_t at = (uint64_t)p->event << 32 | p->number;
     list->ascending = list->n == 0 || (list->ascending && at > list->last);
@@ -161,7 +160,7 @@ static void append_range(lua_State *L, struct place_list *list, const struct eve
     }
     if ((first & PLACE_AREA) ||
         chart_seat_row(ev->chart, first) != chart_seat_row(ev->chart, (uint32_t)last)) {
-        vm_rejectf(L, ERR_BADARG, "%.*s..%.*s: a range stays within one row",
+        vm_rejectf(L, ERR_BADARG, "%.*s..%.*s: a range must be within one row",
                    TRUNCATED_ARG(w->label), TRUNCATED_ARG(w->to));
     }
     uint32_t low = first < (uint32_t)last ? first : (uint32_t)last;
@@ -188,7 +187,7 @@ static void append_seat_argument(lua_State *L, struct place_list *list, const st
         return;
     }
     if (w->count > 1 && !(number & PLACE_AREA)) {
-        vm_rejectf(L, ERR_BADARG, "'%.*s' is a seat: a count is for areas",
+        vm_rejectf(L, ERR_BADARG, "'%.*s' is a seat, and only areas accept a count",
                    TRUNCATED_ARG(w->label));
     }
     struct place p = { ev->number, number, w->count > 0 ? w->count : 1, 0, 0 };
@@ -274,7 +273,7 @@ static void place_of_object(lua_State *L, struct places *out, uint32_t i, int an
     const struct object *o = lua_touserdata(L, -1);
     if (o == NULL ||
         (o->kind != OBJECT_PLACE && o->kind != OBJECT_SEAT && o->kind != OBJECT_AREA)) {
-        luaL_error(L, "a seat is expected, got %s",
+        luaL_error(L, "seat expected, got %s",
                    o != NULL ? object_kind_name(o->kind) : luaL_typename(L, -1));
         return;
     }
@@ -343,7 +342,7 @@ static void place_of_table(lua_State *L, const struct event *ev)
         } else if (i == 4) {
             lua_Integer n = vm_check_integer(L, -1, "count");
             if (n < 1 || n > ORDER_SEATS_MAX) {
-                vm_rejectf(L, ERR_BADARG, "a count is from 1 to %d", ORDER_SEATS_MAX);
+                vm_rejectf(L, ERR_BADARG, "a count must be between 1 and %d", ORDER_SEATS_MAX);
             }
             p.count = (uint32_t)n;
         }
@@ -376,7 +375,7 @@ static void resolve_to_objects(lua_State *L, int index, const struct event *ev)
             place_of_table(L, ev);
         }
         if (++list.n > ORDER_SEATS_MAX) {
-            vm_rejectf(L, ERR_TOOBIG, "at most %d places at once", ORDER_SEATS_MAX);
+            vm_rejectf(L, ERR_TOOBIG, "a request can have at most %d places", ORDER_SEATS_MAX);
         }
         lua_rawseti(L, list.index, list.n);
     }
@@ -417,10 +416,10 @@ struct places *places_read_into(lua_State *L, int index, const struct event *ev,
         n = (lua_Integer)lua_rawlen(L, index);
     }
     if (n == 0) {
-        vm_rejectf(L, ERR_BADARG, "no seats are given");
+        vm_rejectf(L, ERR_BADARG, "no seats were given");
     }
     if (n > ORDER_SEATS_MAX) {
-        vm_rejectf(L, ERR_TOOBIG, "at most %d places at once", ORDER_SEATS_MAX);
+        vm_rejectf(L, ERR_TOOBIG, "a request can have at most %d places", ORDER_SEATS_MAX);
     }
     bool own = storage == NULL || n > PLACES_INLINE_MAX;
     struct places *p =

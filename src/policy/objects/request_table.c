@@ -106,7 +106,7 @@ static void reject_duplicate(lua_State *L, const struct object *o)
     error_clear(&e);
     (void)error_set(&e, ERR_BADARG, "seat %.*s is given twice", (int)label.len, label.data);
     if (o->number & PLACE_AREA) {
-        error_hint(&e, "give one count for all its places of one ticket type");
+        error_hint(&e, "list an area once per ticket type, with the total count");
     }
     vm_reject_seat(L, &e, label);
 }
@@ -155,7 +155,7 @@ static void push_seats(lua_State *L, const struct call *call, size_t i, size_t e
     }
     if (!def->many) {
         if (list.n != 1) {
-            vm_rejectf(L, ERR_BADARG, "%s: one seat is expected, not %u", def->name, list.n);
+            vm_rejectf(L, ERR_BADARG, "%s: expected one seat, got %u", def->name, list.n);
         }
         lua_rawgeti(L, list.index, 1);
         lua_remove(L, list.index);

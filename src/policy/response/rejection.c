@@ -89,7 +89,7 @@ static int push_member(lua_State *L, int table, const char *name)
 
 /* Writes the fields `free_nearby` and `possible`.
  *
- * The engine describes its own offer in the refusal's member `offered`: { free_nearby or possible =
+ * The engine describes its own offer in the rejection's `offered`: { free_nearby or possible =
  * seats, hint = the hint with the offer, own_hint = the policy's part of it }. A policy makes an
  * offer through its hint, and withdraws the engine's by replacing the hint. [-0, +0] */
 static void put_offers(lua_State *L, struct policy_answer *out, struct span hint)
@@ -173,7 +173,8 @@ int response_put_error(lua_State *L)
         size_t len;
         const char *text = sandbox_tostring(L, 1, &len);
         out->code = error_set(&out->error, ERR_INTERNAL, "%.*s", (int)len, text);
-        error_hint(&out->error, "this is a mistake in the policy or command, not in the request");
+        error_hint(&out->error,
+                   "this is a bug in the policy or command, not a problem with the request");
         return 0;
     }
     struct span wire = push_text(L, "code"), message = push_text(L, "message");

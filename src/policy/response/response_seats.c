@@ -129,7 +129,7 @@ int tx_seats_view(lua_State *L)
     struct span own; /* A JSON array of seat labels. */
     struct error e;
     own.data = luaL_optlstring(L, 4, "", &own.len);
-    luaL_argcheck(L, own.len == 0 || json_check(own, &e) == 0, 4, "JSON is wanted");
+    luaL_argcheck(L, own.len == 0 || json_check(own, &e) == 0, 4, "JSON text expected");
     struct buf *out = &p->scratch;
     sandbox_charge(L, chart_seats(ev->chart) / (full ? 4 : 32));
     buf_clear(out);
@@ -148,7 +148,7 @@ int tx_seats_view(lua_State *L)
     json_field_int(out, "index", (int64_t)vm_response_index(p));
     buf_put(out, "}", 1);
     if (out->failed) {
-        vm_rejectf(L, ERR_NOMEM, "no memory for the seats");
+        vm_rejectf(L, ERR_NOMEM, "out of memory for the seat list");
     }
     object_push_json(L, out);
     ((struct object *)lua_touserdata(L, -1))->number = JSON_ENDS_WITH_INDEX;

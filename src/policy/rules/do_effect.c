@@ -76,10 +76,10 @@ void do_effect(lua_State *L, const struct effect *f)
     struct policy *p = vm_of(L);
     struct store *s = vm_store(L);
     if (p->rule_state.depth > 0) {
-        luaL_error(L, "rules, prices and scores only look: they may not change anything");
+        luaL_error(L, "rules, prices and scores are read-only and cannot change anything");
     }
     if (p->read_only) {
-        luaL_error(L, "this command only reads: it may not change anything");
+        luaL_error(L, "this command is read-only and cannot change anything");
     }
     struct error e;
     error_clear(&e);

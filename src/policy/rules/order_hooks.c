@@ -42,7 +42,7 @@ static void run_hook(lua_State *L, const struct ruleset *set, enum hook hook, in
 {
     struct policy *p = vm_of(L);
     if (p->rule_state.hook_depth >= POLICY_HOOK_DEPTH_MAX) {
-        luaL_error(L, "hooks run hooks more than %d deep", POLICY_HOOK_DEPTH_MAX);
+        luaL_error(L, "hooks are nested more than %d deep", POLICY_HOOK_DEPTH_MAX);
     }
     lua_rawgeti(L, LUA_REGISTRYINDEX, set->hooks[hook]);
     lua_rawgeti(L, LUA_REGISTRYINDEX, p->tx);

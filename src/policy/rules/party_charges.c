@@ -19,7 +19,7 @@ void charges_read(lua_State *L, int index, uint32_t event, struct charges *out)
     index = lua_absindex(L, index);
     for (lua_Integer i = 1; lua_rawgeti(L, index, i) == LUA_TTABLE; i++) {
         if (out->count == ORDER_CHARGES_MAX) {
-            vm_rejectf(L, ERR_TOOBIG, "more than %d charges for one order", ORDER_CHARGES_MAX);
+            vm_rejectf(L, ERR_TOOBIG, "an order can have at most %d charges", ORDER_CHARGES_MAX);
         }
         struct charge *one = &out->list[out->count++];
         lua_getfield(L, -1, "text");
@@ -129,7 +129,7 @@ static void add_charges(lua_State *L, const struct ask *ask, const struct rulese
     }
     for (uint32_t i = 0; set->charges != NULL && i < set->charges->count; i++) {
         if (out->count == ORDER_CHARGES_MAX) {
-            vm_rejectf(L, ERR_TOOBIG, "more than %d charges for one order", ORDER_CHARGES_MAX);
+            vm_rejectf(L, ERR_TOOBIG, "an order can have at most %d charges", ORDER_CHARGES_MAX);
         }
         out->list[out->count] = set->charges->list[i];
         out->list[out->count++].event = event;

@@ -45,11 +45,10 @@ void rules_call(lua_State *L, int args, int results)
 {
     struct policy *p = vm_of(L);
     if (p->rule_state.depth >= POLICY_JUDGE_DEPTH_MAX) {
-        luaL_error(
-            L,
-            "rules ask rules more than %d deep: what tx:best and tx:judge find is put before "
-            "this rule, too",
-            POLICY_JUDGE_DEPTH_MAX);
+        luaL_error(L,
+                   "rules are nested more than %d deep: tx:best and tx:judge also run the rule "
+                   "that calls them",
+                   POLICY_JUDGE_DEPTH_MAX);
     }
     rules_call_nested(L, args, results, &p->rule_state.depth);
 }
@@ -139,9 +138,9 @@ static void raise_invalid_price(lua_State *L, const struct ruleset *set)
     lua_rawgeti(L, LUA_REGISTRYINDEX, set->price);
     vm_where_defined(L, -1, where);
     luaL_error(L,
-               "a price function must return a whole number of minor units, 0 or more; that of %s "
-               "returned %s%s%s",
-               where, text ? "the text '" : "", value, text ? "'" : "");
+               "a price function must return a nonnegative integer in minor units, but the one at "
+               "%s returned %s%s%s",
+               where, text ? "the string '" : "", value, text ? "'" : "");
 }
 
 /* Calls the price function for place `i` and returns the price multiplied by the place's count. */

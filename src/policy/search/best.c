@@ -44,10 +44,10 @@ static void add_event(struct search *s, int index)
         vm_rejectf(L, ERR_TOOBIG, "tx:best: at most %d events", BEST_EVENTS_MAX);
     }
     if (s->events > 0 && !span_eq(ev->chart_id, s->event[0]->chart_id)) {
-        vm_rejectf(L, ERR_BADARG,
-                   "events %.*s and %.*s have different charts: only events of one "
-                   "chart have the same seats",
-                   (int)s->event[0]->id.len, s->event[0]->id.data, (int)ev->id.len, ev->id.data);
+        vm_rejectf(
+            L, ERR_BADARG,
+            "events %.*s and %.*s have different charts, so they cannot share the same seats",
+            (int)s->event[0]->id.len, s->event[0]->id.data, (int)ev->id.len, ev->id.data);
     }
     s->event[s->events++] = ev;
 }
@@ -143,7 +143,7 @@ enum best_field {
 static void read_tries(struct search *s, lua_Integer tries)
 {
     if (tries < 1 || tries > BEST_CANDIDATES_MAX) {
-        luaL_error(s->L, "tx:best: tries is from 1 to %d", BEST_CANDIDATES_MAX);
+        luaL_error(s->L, "tx:best: tries must be between 1 and %d", BEST_CANDIDATES_MAX);
     }
     s->tries_max = (unsigned)tries;
     s->seats_checked_max = s->tries_max * BEST_SEATS_PER_TRY;
@@ -158,7 +158,7 @@ static void read_types(struct search *s)
         return;
     }
     if (lua_rawlen(L, 10) != s->count) {
-        vm_script_error(L, "tx:best: types has one text for each of the party, \"\" for no type");
+        vm_script_error(L, "tx:best: types must have one string per seat; use \"\" for no type");
     }
     struct span *types = lua_newuserdatauv(L, s->count * sizeof(*types), 1);
     lua_createtable(L, (int)s->count, 0);
@@ -228,7 +228,7 @@ static int read_arguments(struct search *s)
         vm_script_error(L, "tx:best: count is missing");
     }
     if (count < 1 || count > ORDER_SEATS_MAX) {
-        vm_rejectf(L, ERR_BADARG, "a party has 1 to %d members", ORDER_SEATS_MAX);
+        vm_rejectf(L, ERR_BADARG, "a party must have 1 to %d members", ORDER_SEATS_MAX);
     }
     s->count = (uint32_t)count;
     read_types(s);
@@ -318,10 +318,10 @@ static int push_failure(const struct search *s, int orphans)
     }
     if (s->limit_reached) {
         lua_pushfstring(L,
-                        "none of the first %d choices is allowed; the rule %s refuses most of them",
+                        "none of the first %d choices is allowed; the rule %s rejects most of them",
                         (int)s->tries_max, lua_tostring(L, -1));
     } else {
-        lua_pushfstring(L, "the rules leave no choice for %d: %s refuses most of them",
+        lua_pushfstring(L, "the rules allow no seats for a party of %d: %s rejects most choices",
                         (int)s->count, lua_tostring(L, -1));
     }
     lua_createtable(L, 0, 4);

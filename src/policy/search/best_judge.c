@@ -178,8 +178,9 @@ static void score_block(struct search *s)
     if (lua_type(L, -1) != LUA_TNUMBER) {
         char where[SANDBOX_WHERE_BYTES];
         vm_where_defined(L, s->score, where);
-        lua_pushfstring(L, "tx:best: a score must return a number, that of %s returned %s", where,
-                        luaL_typename(L, -1));
+        lua_pushfstring(L,
+                        "tx:best: a score must return a number, but the function at %s returned %s",
+                        where, luaL_typename(L, -1));
         /* Omit the location of the tx:best call, which is usually in a built-in command. */
         lua_error(L);
     }

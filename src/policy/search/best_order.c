@@ -105,7 +105,7 @@ static enum best_by read_by(lua_State *L)
             return (enum best_by)i;
         }
     }
-    luaL_error(L, "tx:best: score: by is \"front\", \"back\", \"focal\" or \"tight\"");
+    luaL_error(L, "tx:best: score: by must be \"front\", \"back\", \"focal\" or \"tight\"");
     return BEST_FRONT;
 }
 

@@ -124,7 +124,7 @@ static enum single check_singles(lua_State *L)
         return SINGLE_NOT;
     }
     if (!span_is(word, "ends")) {
-        luaL_error(L, "tx:near: singles is \"never\" or \"ends\"");
+        luaL_error(L, "tx:near: singles must be \"never\" or \"ends\"");
     }
     return SINGLE_AT_END;
 }

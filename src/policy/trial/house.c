@@ -86,7 +86,7 @@ static int core_vm(lua_State *L)
     struct policy_options o = { .seed = { 1, 2 }, .lua_dir = getenv("USHER_LUA") };
     b->registry = registry_new();
     if (b->registry == NULL || policy_new(&o, b->registry, &b->policy, &e) != 0) {
-        return luaL_error(L, "the policy VM does not start: %s", e.message);
+        return luaL_error(L, "cannot start the policy VM: %s", e.message);
     }
     return 1;
 }
@@ -111,7 +111,7 @@ static int vm_load(lua_State *L)
         bundle = check_span(L, 2);
     }
     lua_Integer version = luaL_optinteger(L, 3, 0);
-    luaL_argcheck(L, version >= 0 && version <= UINT32_MAX, 3, "a version is expected");
+    luaL_argcheck(L, version >= 0 && version <= UINT32_MAX, 3, "version expected");
     if (policy_load(b->policy, (uint32_t)version, bundle, &e) != 0) {
         return push_failure(L, &e);
     }
@@ -157,7 +157,7 @@ static struct span *check_words(lua_State *L, int index, size_t *count)
     for (lua_Unsigned i = 0; i < n; i++) {
         size_t len;
         if (lua_rawgeti(L, index, (lua_Integer)i + 1) != LUA_TSTRING) {
-            luaL_error(L, "word %d of the command is a %s, not a string", (int)i + 1,
+            luaL_error(L, "argument %d of the command is a %s, not a string", (int)i + 1,
                        luaL_typename(L, -1));
         }
         const char *text = lua_tolstring(L, -1, &len);
@@ -190,8 +190,7 @@ static struct policy_user *check_user(lua_State *L, int index)
     if (lua_getfield(L, index, "access") == LUA_TSTRING) {
         u->user.access = access_parse(span_of(lua_tostring(L, -1)));
         if (u->user.access < 0) {
-            luaL_error(L,
-                       "there is no access level '%s'; there are public, client, operator, admin",
+            luaL_error(L, "unknown access level '%s'; use public, client, operator or admin",
                        lua_tostring(L, -1));
         }
     }
@@ -249,13 +248,13 @@ static void set_feature_level(struct store_box *b, lua_Integer level)
 static int core_store(lua_State *L)
 {
     lua_Integer level = luaL_optinteger(L, 1, UINT8_MAX);
-    luaL_argcheck(L, level >= 1 && level <= UINT8_MAX, 1, "a feature level is expected");
+    luaL_argcheck(L, level >= 1 && level <= UINT8_MAX, 1, "feature level expected");
     struct store_box *b = lua_newuserdatauv(L, sizeof *b, 0);
     memset(b, 0, sizeof *b);
     luaL_setmetatable(L, STORE_NAME);
     b->store = store_new();
     if (b->store == NULL) {
-        return luaL_error(L, "no memory for a store");
+        return luaL_error(L, "out of memory for a store");
     }
     set_feature_level(b, level);
     return 1;
@@ -417,7 +416,7 @@ static int store_check_all(lua_State *L)
 static const struct event *check_event(lua_State *L, const struct store_box *b)
 {
     const struct event *ev = store_event_number(b->store, (uint32_t)luaL_checkinteger(L, 2));
-    luaL_argcheck(L, ev != NULL, 2, "there is no such event (any more)");
+    luaL_argcheck(L, ev != NULL, 2, "no such event");
     return ev;
 }
 
@@ -583,7 +582,7 @@ static int core_bundle_of(lua_State *L)
     policy_bundle_begin(&owner->scratch);
     policy_bundle_add(&owner->scratch, span_of("policy.lua"), text);
     if (owner->scratch.failed) {
-        return luaL_error(L, "no memory for a bundle");
+        return luaL_error(L, "out of memory for a bundle");
     }
     lua_pushlstring(L, (const char *)owner->scratch.data, owner->scratch.len);
     return 1;

@@ -278,7 +278,7 @@ static int rehearse_entry(struct rehearsal *h, uint64_t index, struct span bytes
     }
     replay_rejections_before_entry(h, index);
     if (head.digest_before != store_digest(h->s)) { /* R1 */
-        return error_set(e, ERR_CORRUPT, "entry %llu does not fit the state before it",
+        return error_set(e, ERR_CORRUPT, "entry %llu does not match the preceding state",
                          (unsigned long long)index);
     }
     store_group_begin(h->s, head.time_ms, index);
@@ -345,7 +345,7 @@ static int rehearse_entries(struct rehearsal *h, struct span entries, struct err
         if (h->o->stop != NULL && atomic_load(h->o->stop)) {
             return error_set(e, ERR_CANCELED, "the rehearsal was stopped");
         }
-        rc = r.failed ? error_set(e, ERR_CORRUPT, "the copied log is cut")
+        rc = r.failed ? error_set(e, ERR_CORRUPT, "the copied log is truncated")
                       : rehearse_entry(h, index, bytes, e);
     }
     if (rc == 0) {

@@ -184,7 +184,8 @@ static int tx_new_secret(lua_State *L)
     char text[sizeof "usher_" + (size_t)SECRET_BYTES * 2] = "usher_";
     char sha[SHA256_HEX_BYTES];
     if (getrandom(bytes, sizeof bytes, 0) != sizeof bytes) {
-        return vm_rejectf(L, ERR_INTERNAL, "no secret can be made now");
+        return vm_rejectf(L, ERR_INTERNAL,
+                          "cannot generate a secret: no random bytes are available");
     }
     size_t at = sizeof "usher_" - 1;
     for (size_t i = 0; i < sizeof bytes; i++) {

@@ -39,7 +39,7 @@ static struct chart_box *new_box(lua_State *L)
     lua_setmetatable(L, -2);
     box->builder = chart_builder_new();
     if (box->builder == NULL) {
-        vm_rejectf(L, ERR_NOMEM, "no memory for a chart");
+        vm_rejectf(L, ERR_NOMEM, "out of memory for a chart");
     }
     return box;
 }
@@ -61,7 +61,7 @@ static struct span text_field(lua_State *L, const char *name)
     if (type == LUA_TSTRING) {
         s = vm_to_span(L, -1);
     } else if (type != LUA_TNIL) {
-        luaL_error(L, "chart: %s must be a text", name);
+        luaL_error(L, "chart: %s must be a string", name);
     }
     lua_pop(L, 1);
     return s;
@@ -147,7 +147,7 @@ static void add_numbered(lua_State *L, struct chart_box *box, uint32_t row, stru
     error_clear(&e);
     memset(&seat, 0, sizeof(seat));
     if (count < 1 || count > CHART_SEATS_MAX || name.len > SEAT_LABEL_BYTES_MAX) {
-        vm_rejectf(L, ERR_BADARG, "chart: row %.*s: a number of seats from 1 to %d is needed",
+        vm_rejectf(L, ERR_BADARG, "chart: row %.*s: the number of seats must be between 1 and %d",
                    (int)(name.len < 64 ? name.len : 64), name.data, CHART_SEATS_MAX);
     }
     lua_getfield(L, -1, "first");
@@ -230,7 +230,7 @@ static struct span decode_chart(lua_State *L, struct chart_box *box, struct span
 {
     sandbox_charge(L, text.len / 16);
     if (!base64_read(&box->encoded, text)) {
-        vm_rejectf(L, ERR_BADARG, "chart: \"encoded\" is no base64 text");
+        vm_rejectf(L, ERR_BADARG, "chart: \"encoded\" is not valid base64");
     }
     return buf_span(&box->encoded);
 }
@@ -244,7 +244,7 @@ int tx_chart_put(lua_State *L)
     luaL_checktype(L, 3, LUA_TTABLE);
     lua_settop(L, 3);
     if (store_chart(vm_store(L), f.id) != NULL) {
-        return vm_rejectf(L, ERR_CONFLICT, "there is a chart '%.*s' already: charts do not change",
+        return vm_rejectf(L, ERR_CONFLICT, "chart '%.*s' already exists and cannot be changed",
                           (int)f.id.len, f.id.data);
     }
     struct chart_box *box = new_box(L);

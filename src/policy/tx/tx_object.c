@@ -131,7 +131,7 @@ static int tx_attempt(lua_State *L)
     luaL_checktype(L, 2, LUA_TFUNCTION);
     struct store *s = vm_store(L);
     if (p->read_only) {
-        return luaL_error(L, "this command only reads: it has nothing to attempt");
+        return luaL_error(L, "tx:attempt cannot be used in a read-only command");
     }
     size_t mark = store_tx_mark(s);
     if (sandbox_pcall(L, lua_gettop(L) - 2, POLICY_ATTEMPT_PERCENT) != LUA_OK) {

@@ -176,7 +176,7 @@ static void push_collected(lua_State *L, const struct collect *c,
     /* Return the buffer to the VM before anything can raise an error. */
     vm_of(L)->scratch = c->ids;
     if (c->ids.failed) {
-        vm_rejectf(L, ERR_NOMEM, "no memory for a list");
+        vm_rejectf(L, ERR_NOMEM, "out of memory for a list");
     }
     lua_newtable(L);
     lua_json_mark_list(L);
@@ -192,7 +192,7 @@ static int order_status_arg(lua_State *L)
     struct span name = vm_check_span(L, -1, "status");
     int status = span_is(name, "live") ? -2 : order_status_parse(name);
     if (status == -1) {
-        vm_rejectf(L, ERR_BADARG, "'%.*s' is no status of an order", (int)name.len, name.data);
+        vm_rejectf(L, ERR_BADARG, "'%.*s' is not an order status", (int)name.len, name.data);
     }
     return status;
 }
@@ -353,7 +353,7 @@ static int tx_raw(lua_State *L)
     buf_clear(&p->scratch);
     buf_put(&p->scratch, text.data, text.len);
     if (p->scratch.failed) {
-        return vm_rejectf(L, ERR_NOMEM, "no memory for JSON text");
+        return vm_rejectf(L, ERR_NOMEM, "out of memory for JSON text");
     }
     object_push_json(L, &p->scratch);
     return 1;

@@ -248,9 +248,8 @@ int tx_chart_remove(lua_State *L)
     object_check_tx(L);
     struct effect f = { .kind = EFFECT_CHART_REMOVE, .id = vm_check_span(L, 2, "the chart's id") };
     if (store_feature_level(vm_store(L)) < RECHART_FEATURE_LEVEL) {
-        return vm_rejectf(
-            L, ERR_CONFLICT,
-            "a member of the cluster runs an older program, which cannot remove charts");
+        return vm_rejectf(L, ERR_CONFLICT,
+                          "charts cannot be removed while a node runs an older version");
     }
     do_effect(L, &f);
     return 0;

@@ -9,7 +9,8 @@ struct store *vm_store(lua_State *L)
 {
     struct policy *p = vm_of(L);
     if (p->store == NULL) {
-        luaL_error(L, "there is no transaction here: tx lives during a command only");
+        luaL_error(L,
+                   "there is no transaction here: tx can only be used while a command is running");
     }
     return p->store;
 }
@@ -45,7 +46,8 @@ const struct ruleset *ruleset_of(lua_State *L, const struct event *ev)
             return &a->sets[i];
         }
     }
-    vm_rejectf(L, ERR_CONFLICT, "event %.*s wants the rules '%.*s', which the policy '%s' lacks",
+    vm_rejectf(L, ERR_CONFLICT,
+               "event %.*s uses the ruleset '%.*s', which the policy '%s' does not define",
                (int)ev->id.len, ev->id.data, (int)ev->ruleset.len, ev->ruleset.data, a->name);
     return NULL;
 }

@@ -30,7 +30,7 @@ void vm_where_defined(lua_State *L, int index, char where[SANDBOX_WHERE_BYTES])
     if (at.linedefined > 0) {
         (void)snprintf(where, SANDBOX_WHERE_BYTES, "%s:%d", at.short_src, at.linedefined);
     } else {
-        (void)snprintf(where, SANDBOX_WHERE_BYTES, "a function of Usher");
+        (void)snprintf(where, SANDBOX_WHERE_BYTES, "a built-in function");
     }
 }
 
@@ -67,7 +67,7 @@ lua_Integer vm_check_integer(lua_State *L, int index, const char *what)
     int exact = 0;
     lua_Integer n = lua_tointegerx(L, index, &exact);
     if (!exact || lua_type(L, index) != LUA_TNUMBER) {
-        vm_script_error(L, "%s must be a whole number", what);
+        vm_script_error(L, "%s must be an integer", what);
     }
     return n;
 }
@@ -79,7 +79,7 @@ uint64_t vm_check_duration(lua_State *L, int index, const char *what)
         return (uint64_t)lua_tointeger(L, index);
     }
     if (lua_type(L, index) != LUA_TSTRING || !text_duration_ms(vm_to_span(L, index), &ms)) {
-        vm_script_error(L, "%s must be a duration: milliseconds or a text like \"15m\"", what);
+        vm_script_error(L, "%s must be a duration: milliseconds or a string such as \"15m\"", what);
     }
     return ms;
 }
@@ -90,7 +90,7 @@ struct span vm_check_json(lua_State *L, int index, const char *what)
     struct error e;
     error_clear(&e);
     if (text.len > JSON_TEXT_BYTES_MAX) {
-        vm_rejectf(L, ERR_TOOBIG, "%s: %zu bytes, at most %d are kept", what, text.len,
+        vm_rejectf(L, ERR_TOOBIG, "%s has %zu bytes, but the limit is %d", what, text.len,
                    JSON_TEXT_BYTES_MAX);
     }
     if (text.len > 0 && lua_json_check(text, &e) != 0) {
@@ -118,7 +118,7 @@ int vm_fields_next(lua_State *L, int table, const char *const *names, const char
         }
         vm_script_error(L, "%s: unknown field '%s'", what, key);
     }
-    return vm_script_error(L, "%s: fields have names, not numbers", what);
+    return vm_script_error(L, "%s: field names must be strings", what);
 }
 
 /* ---- Rejections ------------------------------------------------------------------------------ */

@@ -527,7 +527,7 @@ static void test_seat_json(void **state)
     assert_seat("{\"seat\":\"A1\",\"row\":1}", "no field \"row\"");
     assert_seat("{\"seat\":\"A1\",\"count\":0}", "\"count\" must be an integer");
     assert_seat("{\"seat\":\"A:1\"}", "is not a seat");
-    assert_seat("{\"seat\":\"A1\"} x", "something follows");
+    assert_seat("{\"seat\":\"A1\"} x", "unexpected text after");
     assert_seat("{\"seat\":\"A1\"", "ends too early");
     assert_parses("hold 1 ann {\"seat\":\"A1\"} 2:A1",
                   "event=1 customer=ann seats={\"seat\":\"A1\"} seats=2:A1");

@@ -140,7 +140,7 @@ static void test_extend(void **state)
          { "extend $x", "{'order':'$x','expires_at':1801000,'already':true}" },
          { "order $x", "{'expires_at':1801000}" },
          { "extend $x --ttl 26m",
-           "!LIMIT 1800 seconds in all; this one until 1970-01-01T00:30:01Z" },
+           "!LIMIT 1800 seconds in total; this hold can be extended until 1970-01-01T00:30:01Z" },
          { "extend nobody", "!NOTFOUND nobody" }, { "extend", "!BADARG extend needs order" },
          { "y = book 1 ann A2", "{}" }, { "extend $y", "!CONFLICT the order is booked" },
          { "release $x", "{}" }, { "extend $x", "!CONFLICT the order was released" },
@@ -275,8 +275,8 @@ static void test_swap_cannot_prolong_hold(void **state)
     (void)state;
     PLAY({ "add-event 1 [{'row':'A','seats':4},{'row':'B','seats':4}]", "{}" },
          { "o = hold 1 ann A1", "{}" }, { "pass 5m", "" }, { "p = hold 1 bob B1", "{}" },
-         { "swap $o A1 $p B1",
-           "!LIMIT A1 cannot go into a hold that began after its own {'seat':'A1'}" },
+         { "swap $o A1 $p B1", "!LIMIT A1 cannot be swapped into a hold that is newer than its "
+                               "current one {'seat':'A1'}" },
          { "swap $p B1 $o A1", "!LIMIT confirm order $p first {'seat':'A1'}" },
          { "confirm $p", "{}" }, { "swap $o A1 $p B1", "{}" }, { "swap $o B1 $p A1", "{}" },
          { "pass 1m", "" }, { "q = hold 1 cid B2", "{}" }, { "swap $q B2 $p B1", "{}" },

@@ -268,7 +268,8 @@ static void test_remove_chart_needs_feature_level(void **state)
 {
     (void)state;
     PLAY({ "add-chart a [{'row':'A','seats':1}]", "{}" },
-         { "remove-chart a", "!CONFLICT a member of the cluster runs an older program" });
+         { "remove-chart a",
+           "!CONFLICT charts cannot be removed while a node runs an older version" });
 }
 
 /* `remove-event --cancel-orders` cancels the event's live orders but keeps their seats at other

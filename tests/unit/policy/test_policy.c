@@ -170,9 +170,9 @@ static void test_read_only_rules(void **state)
     (void)state;
     PLAY(
         HOUSE, { DO("rules = { function(tx) tx:set('x', 1) return true end },", "return {}"), "" },
-        { "book 1 ann A1", "!INTERNAL rules, prices and scores only look" },
+        { "book 1 ann A1", "!INTERNAL rules, prices and scores are read-only" },
         { DO("price = function(tx) tx:emit('x') return 1 end,", "return {}"), "" },
-        { "book 1 ann A1", "!INTERNAL rules, prices and scores only look" },
+        { "book 1 ann A1", "!INTERNAL rules, prices and scores are read-only" },
         { DO("rules = { function(tx) pcall(tx.set, tx, 'x', 1) return true end }, hooks = { take = "
              "function(tx) tx:set('y', 1) end },",
              "return {}"),
@@ -182,7 +182,7 @@ static void test_read_only_rules(void **state)
           "'local', group = 'g', summary = 's', example = 'r', run = function(tx) tx:set('z', 1) "
           "end } } }",
           "" },
-        { "r", "!INTERNAL only reads" });
+        { "r", "!INTERNAL this command is read-only" });
 }
 
 /* A rule's rejection includes its name, the policy version and the seat. Rules apply only to their
@@ -244,19 +244,20 @@ static void test_reseat_ask(void **state)
 static void test_rules_run_per_event(void **state)
 {
     (void)state;
-    PLAY({ "add-chart hall [{'row':'A','seats':4}]", "{}" },
-         { DO("rules = { function(tx, ask) tx.now = nil end },", "return {}"), "" },
-         { "policy return policy { name = 'p', rules = {}, rulesets = { two = { rules = { rule { "
-           "name = 'one', check = function(tx, ask) return #ask.seats < 2 and ask.event.id == '2', "
-           "'too many at ' .. ask.event.id end } } } } }",
-           "" },
-         { "add-event 1 hall", "{}" }, { "add-event 2 hall --rules two", "{}" },
-         { "add-event 3 hall --rules none", "!NOTFOUND none" },
-         { "book 1 ann A1 A2 2:A1", "{'seats':['*','*','*']}" },
-         { "book 1 bob A3 2:A2 2:A3", "!DENIED too many at 2 {'rule':'one'}" },
-         { "policy return policy { name = 'bare' }", "" },
-         { "book 2 bob A4", "!CONFLICT the rules 'two', which the policy 'bare' lacks" },
-         { "book 1 bob A4", "{}" });
+    PLAY(
+        { "add-chart hall [{'row':'A','seats':4}]", "{}" },
+        { DO("rules = { function(tx, ask) tx.now = nil end },", "return {}"), "" },
+        { "policy return policy { name = 'p', rules = {}, rulesets = { two = { rules = { rule { "
+          "name = 'one', check = function(tx, ask) return #ask.seats < 2 and ask.event.id == '2', "
+          "'too many at ' .. ask.event.id end } } } } }",
+          "" },
+        { "add-event 1 hall", "{}" }, { "add-event 2 hall --rules two", "{}" },
+        { "add-event 3 hall --rules none", "!NOTFOUND none" },
+        { "book 1 ann A1 A2 2:A1", "{'seats':['*','*','*']}" },
+        { "book 1 bob A3 2:A2 2:A3", "!DENIED too many at 2 {'rule':'one'}" },
+        { "policy return policy { name = 'bare' }", "" },
+        { "book 2 bob A4", "!CONFLICT the ruleset 'two', which the policy 'bare' does not define" },
+        { "book 1 bob A4", "{}" });
 }
 
 /* A take with rules = false skips the rules, and the order records that. */
@@ -293,9 +294,9 @@ static void test_prices(void **state)
            "" },
          { "book 1 dan A2 --code HALF", "{'price':52}" }, { "book 1 dan A3", "{'price':102}" },
          { DO("price = function() return 1.5 end,", "return {}"), "" },
-         { "book 1 bob A1", "!INTERNAL whole number" },
+         { "book 1 bob A1", "!INTERNAL nonnegative integer" },
          { DO("price = function() return -1 end,", "return {}"), "" },
-         { "book 1 bob A1", "!INTERNAL whole number" },
+         { "book 1 bob A1", "!INTERNAL nonnegative integer" },
          { DO("price = function() end,", "return {}"), "" }, { "book 1 bob A1", "!INTERNAL nil" });
 }
 
@@ -419,12 +420,12 @@ static void test_judge_wait(void **state)
               "may { event = e, count = 3 }, (may { event = e }):match 'needs.*', "
               "(may { count = 2 }):match 'needs.*', "
               "(may { event = e, count = 1, seats = { 'A1' } }):match 'takes.*', "
-              "(may { event = e, count = 1, seats = { 'A1' }, verb = 'take' }):match 'the seats "
-              "say.*' }"),
+              "(may { event = e, count = 1, seats = { 'A1' }, verb = 'take' }):match 'other "
+              "verbs.*' }"),
            "" },
          { "t 1", "[true,'too many','needs the event and a count of 1 or more',"
                   "'needs the event and a count of 1 or more','takes no seats, leaves or order',"
-                  "'the seats say how many they are']" });
+                  "'other verbs count their seats']" });
 }
 
 /* The policy's key-value data accepts any JSON value, lists keys in order, and limits sizes. */
@@ -441,7 +442,7 @@ static void test_key_value_data(void **state)
            "" },
          { "t 1", "{'x':1,'n':0,'k':'a b c','none':true,'code':'TOOBIG','c':false,'left':'b'}" },
          { DO("", "tx:set('f', function() end)"), "" }, { "t 1", "!INTERNAL function" },
-         { DO("", "tx:set('', 1)"), "" }, { "t 1", "!BADARG a key has" });
+         { DO("", "tx:set('', 1)"), "" }, { "t 1", "!BADARG a key must have" });
 }
 
 /* tx:count counts a customer's places, tx:orders applies its filters, and lists are encoded as JSON

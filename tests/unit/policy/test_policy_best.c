@@ -116,7 +116,7 @@ static void test_rules(void **state)
            "" },
          { "find 1 2", "{'o':'B4 B5'}" },
          { POLICY("function(tx, ask) return nil, 'never' end"), "" },
-         { "find 1 2", "{'why':'~rule 1 refuses most'}" },
+         { "find 1 2", "{'why':'~rule 1 rejects most'}" },
          { POLICY("function(tx, ask) error('broken') end"), "" },
          { "find 1 2", "!INTERNAL broken" });
 }
@@ -160,7 +160,7 @@ static void test_score_function_has_no_side_effects(void **state)
            "t:set('x', 1) return 1 end }, rules = { function(tx) t = tx return true end } }",
            "" },
          { "book 1 ann A1", "{}" },
-         { "best 1 ann 2", "!INTERNAL rules, prices and scores only look" });
+         { "best 1 ann 2", "!INTERNAL rules, prices and scores are read-only" });
 }
 
 /* A score function ranks blocks only within a tier: those that leave no single seat come first, and
@@ -255,7 +255,7 @@ static void test_built_in_rankings(void **state)
         TWO_ROWS, { POLICY(""), "" }, { "find 1 2 --score back", "{'o':'B4 B5'}" },
         { "find 1 2 --score focal --orphans on", "{'o':'B2 B3'}" },
         { "find 1 4 --score focal --orphans on", "{'o':'B1 B2 B3 B4'}" },
-        { "find 1 2 --score wrong", "!INTERNAL by is" }, { "book 1 ann A3", "{}" },
+        { "find 1 2 --score wrong", "!INTERNAL by must be" }, { "book 1 ann A3", "{}" },
         { "find 1 2 --score tight", "{'o':'A1 A2'}" }, { "book 1 ann A1 A2", "{}" },
         { "find 1 2 --score tight", "{'o':'A4 A5'}" },
         { POLICY("rule { name = 'no-b', seat = function(tx, ask, seat) return seat.row.name ~= 'B' "
@@ -296,9 +296,9 @@ static void test_blocks_without_price_are_skipped(void **state)
                "require('usher.rules').price_zones { stalls = 100 }, rulesets = {");
     PLAY(FOYER, { zones, "" }, { "find 1 2", "{'o':'B1 B2'}" },
          { "o = best 1 ann 2", "{'price':200,'seats':[{'seat':'B1'},{'seat':'B2'}]}" },
-         { "find 1 3", "{'why':'~price_zones refuses most'}" }, { "release $o", "{}" },
+         { "find 1 3", "{'why':'~price_zones rejects most'}" }, { "release $o", "{}" },
          { row_b, "" }, { "find 1 2", "{'o':'B1 B2'}" },
-         { "find 1 2 --category foyer", "{'why':'~: price refuses most'}" },
+         { "find 1 2 --category foyer", "{'why':'~: price rejects most'}" },
          { "find 1 2 --score back", "{'o':'B1 B2'}" }, { both, "" },
          { "find 1 2", "{'o':'B3 B4'}" }, { PRICED("function() error('broken') end"), "" },
          { "find 1 2", "!INTERNAL broken" });

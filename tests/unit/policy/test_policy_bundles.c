@@ -52,10 +52,10 @@ static void test_loading_bundles(void **state)
           "module 'usher.rule' not found; did you mean 'usher.rules'?" },
         { { "policy.lua" }, { "require 'usher.nothing_such'" }, "module 'usher.nothing_such'" },
         { { "policy.lua" }, { "\ndeny { msg = 'no' }" }, "policy.lua:2: deny: unknown key 'msg'" },
-        { { "policy.lua" }, { "\nerror { n = 1 }" }, "policy.lua:2: an error without a text" },
+        { { "policy.lua" }, { "\nerror { n = 1 }" }, "policy.lua:2: an error without a message" },
         { { "policy.lua", "m.lua" },
           { "\nrequire 'm'", "\n\nerror()" },
-          "policy.lua:2: an error without a text" },
+          "policy.lua:2: an error without a message" },
         { { "policy.lua" }, { "\nerror { message = 'told' }" }, "policy.lua:2: told" },
 #define COMMAND(more)                                                                              \
     { "return policy { commands = {\n command { name = 'hi', summary = 's', example = 'hi', "      \
@@ -81,7 +81,9 @@ static void test_loading_bundles(void **state)
           COMMAND("options = { n = { 'int', defualt = 1 } }"),
           "option 'n': unknown key 'defualt', did you mean 'default'?" },
 #undef COMMAND
-        { { "policy.lua" }, { "return policy { price = math.random() }" }, "no randomness" },
+        { { "policy.lua" },
+          { "return policy { price = math.random() }" },
+          "random numbers are only available" },
         { { "a.lua", "b.lua" }, { "return policy {}", "return policy {}" }, "no policy.lua" },
         { { NULL }, { NULL }, "the bundle is empty" },
     };
@@ -147,7 +149,7 @@ static void test_policy_put_keeps_rulesets(void **state)
     PLAY({ with, "" }, { "add-event 1 [{'row':'A','seats':2}] --rules mat", "{'ruleset':'mat'}" },
          { "event 1", "{'ruleset':'mat'}" }, { "o = book 1 ann A1", "{}" },
          { "deploy-policy `return policy { rulesets = { eve = {} } }`",
-           "!CONFLICT event 1 has the rules 'mat', which this policy lacks" },
+           "!CONFLICT event 1 uses the ruleset 'mat', which this policy does not define" },
          { "deploy-policy `return policy{}`", "!CONFLICT set-event 1 --rules" },
          { "deploy-policy `return policy { name = 'x', rulesets = { mat = {} } }`",
            "{'version':1}" },
@@ -280,7 +282,7 @@ static void test_policy_group_is_reserved(void **state)
         "policy return policy { commands = { command { name = 'one', run = function(tx) return { v "
         "= tx:policy_put { ['policy.lua'] = \"return policy { commands = { command { name = 'two', "
         "group = 'policy', run = function() return {} end } } }\" } } end } } }";
-    PLAY({ bundle, "" }, { "one", "!BADARG the group `policy` belongs to the node" });
+    PLAY({ bundle, "" }, { "one", "!BADARG the group `policy` is reserved" });
 }
 
 int main(void)

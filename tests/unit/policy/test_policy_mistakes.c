@@ -68,11 +68,10 @@ static void test_recursive_rules(void **state)
     (void)state;
     PLAY(HOUSE,
          CHECK("\n return (tx:best { event = ask.event, customer = 'z', count = 1 }) ~= nil"),
-         { "book 1 ann A1",
-           "!INTERNAL policy.lua:3: rules ask rules more than 8 deep: what tx:best and tx:judge "
-           "find is put before this rule, too" },
+         { "book 1 ann A1", "!INTERNAL policy.lua:3: rules are nested more than 8 deep: tx:best "
+                            "and tx:judge also run the rule that calls them" },
          CHECK("\n return tx:judge { verb = 'take', customer = 'z', seats = { '1:A2' } }"),
-         { "book 1 ann A1", "!INTERNAL policy.lua:3: rules ask rules more than 8 deep" },
+         { "book 1 ann A1", "!INTERNAL policy.lua:3: rules are nested more than 8 deep" },
          CHECK("if ask.customer == 'z' then return true end return tx:judge { verb = 'take', "
                "customer = 'z', seats = { '1:A2' } }"),
          { "book 1 ann A1", "{}" });
@@ -126,11 +125,10 @@ static void test_prices_must_be_integers(void **state)
     (void)state;
 #define PRICE(value) { "policy return policy {\n price = function() return " value " end }", "" }
     PLAY(HOUSE, PRICE("'100'"),
-         { "book 1 ann A1",
-           "!INTERNAL a price function must return a whole number of minor units, 0 "
-           "or more; that of policy.lua:2 returned the text '100'" },
-         PRICE("' 0x10 '"), { "book 1 ann A1", "!INTERNAL returned the text ' 0x10 '" },
-         PRICE("nil"), { "book 1 ann A1", "!INTERNAL that of policy.lua:2 returned nil" },
+         { "book 1 ann A1", "!INTERNAL a price function must return a nonnegative integer in minor "
+                            "units, but the one at policy.lua:2 returned the string '100'" },
+         PRICE("' 0x10 '"), { "book 1 ann A1", "!INTERNAL returned the string ' 0x10 '" },
+         PRICE("nil"), { "book 1 ann A1", "!INTERNAL the one at policy.lua:2 returned nil" },
          PRICE("1.5"), { "book 1 ann A1", "!INTERNAL returned 1.5" }, PRICE("100"),
          { "book 1 ann A1", "{'price':100}" });
 #undef PRICE
@@ -173,7 +171,7 @@ static void test_category_argument(void **state)
         HOUSE, { "o = book 1 ann A1", "{}" },
         COMMAND("{ 'event', 'event' }, { 'category', 'category' }", "return { is = req.category }"),
         { "c 1 gold", "{'is':'gold'}" },
-        { "c 1 golf", "!NOTFOUND event 1 has no category 'golf'; it has" },
+        { "c 1 golf", "!NOTFOUND event 1 has no category 'golf'; its categories are" },
         { "c 2 gold", "!NOTFOUND" },
         COMMAND("{ 'order', 'order' }, { 'category', 'category' }", "return { is = req.category }"),
         { "c $o gold", "{'is':'gold'}" },
@@ -190,10 +188,10 @@ static void test_command_rejects_by_returning_nil(void **state)
          { "c", "!CONFLICT not now" }, { "get k", "!NOTFOUND" },
          COMMAND("", "return nil, 'not now'"), { "c", "!DENIED not now" },
          COMMAND("", "return nil, 'not now', 'NO'"),
-         { "c", "!INTERNAL command 'c' refused with the code 'NO', which there is not" },
+         { "c", "!INTERNAL command 'c' returned the unknown error code 'NO'" },
          COMMAND("", "return nil, { message = 'x', code = 'LIMIT' }"), { "c", "!LIMIT x" },
          COMMAND("", "tx:set('k', 1) return nil, 404"),
-         { "c", "!INTERNAL command 'c' refused with a number: return nil, message[, code]" },
+         { "c", "!INTERNAL command 'c' returned nil and a number; to reject a request" },
          { "get k", "!NOTFOUND" });
 }
 
@@ -203,9 +201,9 @@ static void test_missing_tx_arguments_are_internal_errors(void **state)
 {
     (void)state;
     PLAY(HOUSE, COMMAND("", "return tx:take { customer = 'ann', seats = { 'A3' } }"),
-         { "c", "!INTERNAL policy.lua:2: seat 'A3': of which event?" },
+         { "c", "!INTERNAL policy.lua:2: seat 'A3' has no event" },
          COMMAND("", "return tx:take { customer = 'ann', seats = { { seat = 'A3' } } }"),
-         { "c", "!INTERNAL policy.lua:2: seat 'A3': of which event?" },
+         { "c", "!INTERNAL policy.lua:2: seat 'A3' has no event" },
          COMMAND("", "return tx:take { seats = { '1:A3' } }"),
          { "c", "!INTERNAL policy.lua:2: tx:take: customer is missing" },
          COMMAND("", "return tx:best { event = tx:event '1' }"),
@@ -213,8 +211,9 @@ static void test_missing_tx_arguments_are_internal_errors(void **state)
          COMMAND("", "return tx:best { event = tx:event '1', count = 0 }"),
          { "c", "!BADARG a party" }, { "book 1 ann X9", "!NOTFOUND" },
          { "policy return policy {\n best = { score = function() end } }", "" },
-         { "best 1 ann 2", "!INTERNAL tx:best: a score must return a number, that of policy.lua:2 "
-                           "returned nil" });
+         { "best 1 ann 2",
+           "!INTERNAL tx:best: a score must return a number, but the function at policy.lua:2 "
+           "returned nil" });
 }
 
 /* An out-of-memory error gives the source line, both in a request and while loading. */
@@ -227,7 +226,7 @@ static void test_out_of_memory_reports_line(void **state)
            "" },
          { "book 1 ann A1", "!INTERNAL ran out of memory at policy.lua:3" },
          { "policy local s = 'x'\nwhile true do s = s .. s end",
-           "!policy.lua:2: it ran out of memory while it was loaded" });
+           "!policy.lua:2: the policy ran out of memory while loading" });
 }
 
 /* An argument may have any name, including `command`. */

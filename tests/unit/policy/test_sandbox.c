@@ -568,7 +568,7 @@ static void test_recursion(void **state)
     struct policy_options o = { .seed = { 1, 2 } };
     open_with(&vm, &o);
     assert_rejected(&vm, "local function f() return 1 + f() end return f()", "INTERNAL",
-                    "stack overflow: more than 10000 calls in each other");
+                    "stack overflow: more than 10000 nested calls");
     run(&vm, "local function f(n) return n == 0 and {} or (f(n - 1)) end return f(8000)");
     /* This ends normally, because pcall catches the overflow. */
     run(&vm, "local function f() pcall(f) end f() return {}");

@@ -55,7 +55,7 @@ static int add_file(struct files *f, const char *path, const char *name, struct 
 {
     if (f->count == POLICY_FILES_MAX) {
         error_set(e, ERR_BADARG, "the policy %s has more than %d files", f->path, POLICY_FILES_MAX);
-        error_hint(e, "give a policy a folder of its own");
+        error_hint(e, "put the policy in its own folder");
         return ERR_BADARG;
     }
     f->list = mem_must_realloc(f->list, (f->count + 1) * sizeof *f->list);
@@ -119,7 +119,8 @@ static int read_folder(struct files *f, struct error *e)
     int code = add_folder(f, "", 0, e);
     if (code == 0 && !has_file(f, "policy.lua")) {
         error_set(e, ERR_BADARG, "the policy folder %s has no policy.lua", f->root);
-        error_hint(e, "policy.lua returns policy{ ... }; other files are its modules");
+        error_hint(e,
+                   "add a policy.lua that returns policy{ ... }; the other files are its modules");
         return ERR_BADARG;
     }
     return code;
@@ -216,10 +217,10 @@ static int make_bundle(struct files *f, struct buf *bundle, struct error *e)
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     if (bundle->len > POLICY_BUNDLE_BYTES_MAX) {
-        error_set(e, ERR_BADARG, "the policy %s has %zu bytes, at most %d are deployed", f->path,
+        error_set(e, ERR_BADARG, "the policy %s has %zu bytes, but the limit is %d", f->path,
                   bundle->len, POLICY_BUNDLE_BYTES_MAX);
         if (f->count > 1) {
-            error_hint(e, "give a policy a folder of its own");
+            error_hint(e, "put the policy in its own folder");
         }
         return ERR_BADARG;
     }

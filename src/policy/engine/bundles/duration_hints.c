@@ -68,8 +68,9 @@ static void check_line(struct span file, size_t number, struct span line, const 
         uint64_t ms = value * s->unit_ms;
         if (value > 0 && (ms < s->min_ms || ms > s->max_ms)) {
             char text[160];
-            (void)snprintf(text, sizeof text, "%s = %llu is %llu %s: write a unit, such as \"10m\"",
-                           s->name, (unsigned long long)value, (unsigned long long)value, s->unit);
+            (void)snprintf(text, sizeof text,
+                           "%s = %llu means %llu %s: add a unit, such as \"10m\"", s->name,
+                           (unsigned long long)value, (unsigned long long)value, s->unit);
             cb(arg, file, number, text);
         }
     }

@@ -104,13 +104,16 @@ static void check_commands(lua_State *L, const struct loaded_policy *candidate)
         struct span name = vm_check_span(L, -2, "a command's name");
         const struct command_def *def = registry_owner(registry, name);
         if (def != NULL && (def->kind == COMMAND_NODE || strcmp(def->group, "policy") == 0)) {
-            luaL_error(L, "command '%s': that name belongs to the node; choose another",
+            luaL_error(L,
+                       "command '%s': this name is reserved for a built-in command; choose another",
                        lua_tostring(L, -2));
         }
         lua_pushliteral(L, "group");
         lua_rawget(L, -2);
         if (span_is(lua_isstring(L, -1) ? vm_to_span(L, -1) : span_of(""), "policy")) {
-            luaL_error(L, "command '%s': the group `policy` belongs to the node; choose another",
+            luaL_error(L,
+                       "command '%s': the group `policy` is reserved for built-in commands; choose "
+                       "another",
                        lua_tostring(L, -3));
         }
         lua_pop(L, 2);
@@ -151,7 +154,7 @@ static void validate_bundle(lua_State *L, struct span bundle)
     size_t kept = p->sb.memory_bytes > before ? p->sb.memory_bytes - before : 0;
     load_free(p, candidate);
     if (kept > POLICY_LOADED_BYTES_MAX) {
-        luaL_error(L, "policy.lua: it keeps %d MiB once loaded; at most %d are allowed",
+        luaL_error(L, "policy.lua: the loaded policy uses %d MiB, but the limit is %d MiB",
                    (int)(kept >> 20), (int)(POLICY_LOADED_BYTES_MAX >> 20));
     }
 }
@@ -257,7 +260,7 @@ static struct span push_bundle(lua_State *L, int files)
         lua_replace(L, step + 2);
     }
     if (p->scratch.failed) {
-        vm_rejectf(L, ERR_NOMEM, "no memory for the bundle");
+        vm_rejectf(L, ERR_NOMEM, "out of memory for the bundle");
     }
     lua_settop(L, step - 1);
     lua_pushlstring(L, (const char *)p->scratch.data, p->scratch.len);
@@ -276,9 +279,10 @@ static void reject_missing_ruleset(lua_State *L, struct span event)
     struct span set = store_event(vm_store(L), event)->ruleset;
     struct error e;
     error_clear(&e);
-    (void)error_set(&e, ERR_CONFLICT, "event %.*s has the rules '%.*s', which this policy lacks",
+    (void)error_set(&e, ERR_CONFLICT,
+                    "event %.*s uses the ruleset '%.*s', which this policy does not define",
                     (int)event.len, event.data, (int)set.len, set.data);
-    error_hint(&e, "keep that ruleset, or give the event others: set-event %.*s --rules ...",
+    error_hint(&e, "keep that ruleset, or assign another one: set-event %.*s --rules ...",
                (int)event.len, event.data);
     vm_reject(L, &e);
 }
@@ -288,7 +292,7 @@ static void write_history(lua_State *L, const struct history_entry *h)
     struct policy *p = vm_of(L);
     encode_history_with(vm_store(L), h, &p->scratch);
     if (p->scratch.failed) {
-        vm_rejectf(L, ERR_NOMEM, "no memory for the policy's history");
+        vm_rejectf(L, ERR_NOMEM, "out of memory for the policy history");
     }
     struct effect f = { .kind = EFFECT_RECORD_SET,
                         .id = span_of(HISTORY_RECORD),
@@ -309,14 +313,14 @@ static int tx_policy_put(lua_State *L)
     struct history_entry h = { .restored = luaL_optinteger(L, 4, -1) };
     f.text = push_bundle(L, 2);
     if (f.text.len > POLICY_BUNDLE_BYTES_MAX) {
-        vm_rejectf(L, ERR_TOOBIG, "the bundle has %zu bytes; at most %d are deployed", f.text.len,
+        vm_rejectf(L, ERR_TOOBIG, "the bundle has %zu bytes, but the limit is %d", f.text.len,
                    POLICY_BUNDLE_BYTES_MAX);
     }
     lua_pushcfunction(L, validate_bundle_entry);
     lua_pushvalue(L, -2);
     int status = lua_pcall(L, 1, 2, 0);
     if (status == LUA_ERRMEM) {
-        vm_rejectf(L, ERR_BADARG, "%s: it ran out of memory while it was loaded",
+        vm_rejectf(L, ERR_BADARG, "%s: the policy ran out of memory while loading",
                    vm_out_of_memory_location(L));
     } else if (status != LUA_OK) {
         size_t len;
@@ -337,7 +341,7 @@ static int tx_policy_put(lua_State *L)
     if (store_policy(vm_store(L), 0, &newest)) {
         f.version = newest.version + 1;
     }
-    luaL_argcheck(L, h.restored >= -1 && h.restored < f.version, 4, "no version before this one");
+    luaL_argcheck(L, h.restored >= -1 && h.restored < f.version, 4, "an earlier version expected");
     do_effect(L, &f);
     h.version = f.version;
     write_history(L, &h);

@@ -19,7 +19,7 @@ void command_table_push(lua_State *L, const char *name)
     }
     lua_rawgeti(L, LUA_REGISTRYINDEX, engine_of(p)->builtin_commands);
     if (lua_getfield(L, -1, name) != LUA_TTABLE) {
-        vm_rejectf(L, ERR_NOTFOUND, "the policy has no command '%s' any more", name);
+        vm_rejectf(L, ERR_NOTFOUND, "the policy no longer has the command '%s'", name);
     }
 }
 
@@ -39,7 +39,7 @@ bool command_is_unmodified(lua_State *L, const char *name)
 static void add_command(lua_State *L, int to, const char *from)
 {
     if (lua_type(L, -1) != LUA_TTABLE || lua_getfield(L, -1, "name") != LUA_TSTRING) {
-        luaL_error(L, "%s: command{...} or a list of them is expected", from);
+        luaL_error(L, "%s: expected command{...} or a list of commands", from);
     }
     lua_insert(L, -2);
     lua_rawset(L, to);
@@ -48,7 +48,7 @@ static void add_command(lua_State *L, int to, const char *from)
 void command_table_add(lua_State *L, int to, const char *from, int depth)
 {
     if (depth == 0 || lua_type(L, -1) != LUA_TTABLE) {
-        luaL_error(L, "%s: command{...} or a list of them is expected", from);
+        luaL_error(L, "%s: expected command{...} or a list of commands", from);
     }
     lua_getfield(L, -1, "name");
     bool single = !lua_isnil(L, -1);

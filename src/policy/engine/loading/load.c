@@ -15,7 +15,7 @@ static char *copy_name(lua_State *L, struct span name)
 {
     char *copy = mem_strndup(name.data, name.len);
     if (copy == NULL) {
-        luaL_error(L, "no memory for a policy");
+        luaL_error(L, "out of memory while loading the policy");
     }
     return copy;
 }
@@ -49,7 +49,7 @@ static void read_rules(lua_State *L, int table, struct ruleset *set)
     }
     for (lua_Integer i = 1; lua_rawgeti(L, -1, i) == LUA_TTABLE; i++) {
         if (lua_getfield(L, -1, "on") != LUA_TTABLE) {
-            luaL_error(L, "policy: rule %d was not made by rule{...}", (int)i);
+            luaL_error(L, "policy: rule %d was not created with rule{...}", (int)i);
         }
         for (int v = 0; v < VERBS; v++) {
             lua_getfield(L, -1, rule_verbs[v]);
@@ -76,7 +76,7 @@ static void read_charges(lua_State *L, int table, struct ruleset *set)
     if (lua_istable(L, -1) && lua_rawlen(L, -1) > 0) {
         set->charges = mem_zalloc(sizeof(*set->charges));
         if (set->charges == NULL) {
-            luaL_error(L, "no memory for a policy");
+            luaL_error(L, "out of memory while loading the policy");
         }
         charges_read(L, -1, 0, set->charges);
     }
@@ -131,7 +131,7 @@ static void read_rulesets(lua_State *L, int policy, struct loaded_policy *out)
     size_t n = lua_istable(L, named) ? count_keys(L, named) : 0;
     out->sets = mem_zalloc((n + 1) * sizeof(*out->sets));
     if (out->sets == NULL) {
-        luaL_error(L, "no memory for a policy");
+        luaL_error(L, "out of memory while loading the policy");
         return; /* Unreachable. */
     }
     lua_pushvalue(L, policy);
@@ -140,7 +140,7 @@ static void read_rulesets(lua_State *L, int policy, struct loaded_policy *out)
         lua_pushnil(L);
         while (lua_next(L, named)) {
             if (lua_type(L, -2) != LUA_TSTRING) {
-                luaL_error(L, "policy: rulesets have names");
+                luaL_error(L, "policy: ruleset names must be strings");
             }
             read_ruleset(L, &out->sets[out->sets_count++], vm_to_span(L, -2), &out->hooks);
         }
@@ -275,7 +275,7 @@ void load_defs(lua_State *L, int commands, struct load_defs *out)
         struct error e;
         error_clear(&e);
         if (out->count == LOAD_DEFS_MAX) {
-            luaL_error(L, "more than %d commands", LOAD_DEFS_MAX);
+            luaL_error(L, "the policy has more than %d commands", LOAD_DEFS_MAX);
         }
         if (command_def_from_lua(L, lua_gettop(L), COMMAND_TRANSACTION, &def, &e) != 0) {
             luaL_error(L, "%s", e.message);

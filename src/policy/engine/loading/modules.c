@@ -108,7 +108,7 @@ static void check_module(lua_State *L, const char *name, const char *path)
     if (best != NULL) {
         luaL_error(L, "module '%s' not found; did you mean 'usher.%s'?", name, best);
     }
-    luaL_error(L, "module '%s' not found: Usher has none of that name", name);
+    luaL_error(L, "module '%s' not found: there is no built-in module with this name", name);
 }
 
 /* Returns whether `name` refers to a compiled-in module. `files` is the stack index of the
@@ -161,7 +161,7 @@ static int require(lua_State *L)
     struct span name = vm_check_span(L, 1, "the module's name");
     lua_settop(L, 1);
     if (!make_path(name, path, sizeof(path) - 4)) {
-        return luaL_error(L, "require: bad module name");
+        return luaL_error(L, "require: invalid module name");
     }
     bool compiled_in = is_compiled_in_module(L, lua_upvalueindex(1), name, path);
     if (compiled_in) {

@@ -104,7 +104,7 @@ bool order_field(lua_State *L, const struct object *o, int field)
     }
     const struct order *order = store_order(s, id);
     if (order == NULL) {
-        vm_rejectf(L, ERR_NOTFOUND, "there is no such order any more");
+        vm_rejectf(L, ERR_NOTFOUND, "the order no longer exists");
         return false;
     }
     switch (field) {

@@ -33,7 +33,7 @@ static void write_text(lua_State *L, struct span id, const struct buf *text)
 {
     char key[POLICY_NOTE_KEY_BYTES];
     if (text->failed) {
-        vm_rejectf(L, ERR_NOMEM, "no memory for what an order keeps");
+        vm_rejectf(L, ERR_NOMEM, "out of memory for the order's details");
     }
     struct effect f = { .kind = EFFECT_KV_SET,
                         .id = policy_note_key(id, key),

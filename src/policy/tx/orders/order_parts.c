@@ -68,8 +68,8 @@ static void reject_missing_type(lua_State *L, const struct division *d, uint32_t
     const struct place *want = &d->want->place[k];
     struct span id = order_id(d->o), type = d->want->type[k];
     struct span label = place_label(vm_event(L, want->event), want->number);
-    vm_rejectf(L, ERR_NOTFOUND, "order %.*s does not hold %.*s=%.*s as often as that", (int)id.len,
-               id.data, (int)label.len, label.data, (int)type.len, type.data);
+    vm_rejectf(L, ERR_NOTFOUND, "order %.*s does not have that many places of %.*s=%.*s",
+               (int)id.len, id.data, (int)label.len, label.data, (int)type.len, type.data);
 }
 
 static bool over_capacity(lua_State *L, const struct order *o)

@@ -100,8 +100,10 @@ static int64_t unit_price(const struct places *quote, const struct place *p, str
 
 static int reject_negative_price(lua_State *L, struct span id, int64_t price)
 {
-    return vm_rejectf(L, ERR_CONFLICT, "order %.*s would cost %lld: it was cheaper than its seats",
-                      (int)id.len, id.data, (long long)price);
+    return vm_rejectf(
+        L, ERR_CONFLICT,
+        "order %.*s would cost %lld, because its price was lower than that of its seats",
+        (int)id.len, id.data, (long long)price);
 }
 
 /* Copies the order's places to `*out`, adjusting each price by the difference between the quotes

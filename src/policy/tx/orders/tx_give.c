@@ -47,11 +47,12 @@ static int do_give(lua_State *L)
     }
     if (store_feature_level(vm_store(L)) < GIVE_FEATURE_LEVEL) {
         vm_rejectf(L, ERR_CONFLICT,
-                   "an order cannot be given away while a node runs an older version");
+                   "an order cannot be transferred while a node runs an older version");
     }
     struct span customer = vm_check_span(L, 3, "the new customer");
     if (!text_is_id(customer)) {
-        vm_rejectf(L, ERR_BADARG, "the new customer is no id of at most %d bytes", ID_BYTES_MAX);
+        vm_rejectf(L, ERR_BADARG, "the new customer must be a valid ID of at most %d bytes",
+                   ID_BYTES_MAX);
     }
     const struct order *o = object_order(L, 2);
     /* The argument may have been an ID, but rules need the object. */

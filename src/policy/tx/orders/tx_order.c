@@ -58,11 +58,11 @@ static int reject_hold_too_long(lua_State *L, uint64_t max_ms, uint64_t end_ms)
     struct tm tm;
     char end[32] = "";
     time_t seconds = (time_t)(end_ms / 1000);
-    (void)error_set(&e, ERR_LIMIT, "a hold lasts at most %llu seconds in all",
+    (void)error_set(&e, ERR_LIMIT, "a hold can last at most %llu seconds in total",
                     (unsigned long long)(max_ms / 1000));
     if (gmtime_r(&seconds, &tm) != NULL &&
         strftime(end, sizeof end, "%Y-%m-%dT%H:%M:%SZ", &tm) > 0) {
-        error_hint(&e, "this one until %s", end);
+        error_hint(&e, "this hold can be extended until %s", end);
     }
     return vm_reject(L, &e);
 }
@@ -132,7 +132,7 @@ static int do_finish(lua_State *L)
     lua_settop(L, 4);
     const struct order *o;
     struct span id = check_id(L, 2, &o);
-    int how = order_status_parse(vm_check_span(L, 3, "how the order ends"));
+    int how = order_status_parse(vm_check_span(L, 3, "the final status"));
     if (how < ORDER_RELEASED) {
         return luaL_argerror(L, 3, "\"released\", \"cancelled\" or \"expired\" expected");
     }
@@ -273,7 +273,7 @@ static int tx_amend(lua_State *L)
             f.price = vm_check_integer(L, -1, "price");
             f.set |= SET_PRICE;
             if (f.price < 0) {
-                vm_rejectf(L, ERR_BADARG, "price: 0 or more, not %lld", (long long)f.price);
+                vm_rejectf(L, ERR_BADARG, "price must be 0 or more, not %lld", (long long)f.price);
             }
         }
     }
@@ -310,7 +310,7 @@ static struct span encode_value(lua_State *L, const char *what)
     buf_clear(&p->scratch);
     lua_json_encode(L, -1, &p->scratch, NULL);
     if (p->scratch.failed || p->scratch.len > KV_VALUE_BYTES_MAX) {
-        vm_rejectf(L, ERR_TOOBIG, "%s: %zu bytes as JSON, at most %d are kept", what,
+        vm_rejectf(L, ERR_TOOBIG, "%s has %zu bytes as JSON, but the limit is %d", what,
                    p->scratch.len, KV_VALUE_BYTES_MAX);
     }
     lua_pushlstring(L, (const char *)p->scratch.data, p->scratch.len);
@@ -322,7 +322,7 @@ static struct span check_key(lua_State *L, int index)
 {
     struct span key = vm_check_span(L, index, "the key");
     if (key.len == 0 || key.len > KV_KEY_BYTES_MAX) {
-        vm_rejectf(L, ERR_BADARG, "a key has 1 to %d bytes", KV_KEY_BYTES_MAX);
+        vm_rejectf(L, ERR_BADARG, "a key must have 1 to %d bytes", KV_KEY_BYTES_MAX);
     }
     return key;
 }
@@ -362,7 +362,7 @@ static int tx_emit(lua_State *L)
     if (lua_isnil(L, 3)) {
         f.text = span_of("null");
     } else {
-        f.text = encode_value(L, "what is emitted");
+        f.text = encode_value(L, "the emitted value");
     }
     do_effect(L, &f);
     return 0;

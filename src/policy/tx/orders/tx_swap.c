@@ -57,7 +57,7 @@ static void read_side(lua_State *L, int order, int seats, struct side *side)
     o = object_order(L, order);
     for (uint32_t i = 0; i < side->seats->count; i++) {
         if (side->seats->place[i].number & PLACE_AREA) {
-            vm_rejectf(L, ERR_BADARG, "only numbered seats are swapped");
+            vm_rejectf(L, ERR_BADARG, "only numbered seats can be swapped");
         }
         side->seats->place[i] = *own_place(L, o, &side->seats->place[i]);
         uint32_t type = side->seats->place[i].type;
@@ -89,7 +89,7 @@ static void read_gains(lua_State *L, struct side *side, const struct side *from)
 {
     const struct places *gives = side->seats;
     if (gives->count != from->seats->count) {
-        vm_rejectf(L, ERR_BADARG, "an exchange gives as many seats as it gets");
+        vm_rejectf(L, ERR_BADARG, "both orders must swap the same number of seats");
     }
     side->gains = places_new(L, gives->count);
     side->gains->typed = true;
@@ -132,7 +132,8 @@ static void check_hold_age(lua_State *L, const struct side *to, const struct sid
             place_label(vm_event(L, from->seats->place[0].event), from->seats->place[0].number);
         struct error e;
         error_clear(&e);
-        (void)error_set(&e, ERR_LIMIT, "%.*s cannot go into a hold that began after its own",
+        (void)error_set(&e, ERR_LIMIT,
+                        "%.*s cannot be swapped into a hold that is newer than its current one",
                         (int)seat.len, seat.data);
         error_hint(&e, "confirm order %.*s first", (int)to->id_len, to->id);
         vm_reject_seat(L, &e, seat);

@@ -121,16 +121,16 @@ static uint64_t check_hold(lua_State *L, const struct seat_request *t, bool has_
         return ttl; /* Every ruleset's hold_max is at least its hold_ttl, so no check is needed. */
     }
     if (hold == 0) {
-        vm_rejectf(L, ERR_BADARG, "a hold lasts more than no time");
+        vm_rejectf(L, ERR_BADARG, "a hold's duration must be greater than zero");
     }
     if (t->rules && hold > max) {
-        vm_rejectf(L, ERR_LIMIT, "a hold lasts at most %llu seconds here",
+        vm_rejectf(L, ERR_LIMIT, "a hold can last at most %llu seconds at this event",
                    (unsigned long long)(max / 1000));
     }
     return hold;
 }
 
-/* Confirming an expired hold is a new sale, so its events must be open. The store cannot refuse it:
+/* Confirming an expired hold is a new sale, so its events must be open. The store cannot reject it:
  * older logs contain such sales and must still replay. */
 static void reject_closed_events(lua_State *L, const struct places *seats)
 {
@@ -154,7 +154,8 @@ static void read_late_order(lua_State *L, struct seat_request *t, int order)
         o = object_order(L, order);
     }
     if (o->status != ORDER_EXPIRED) {
-        vm_rejectf(L, ERR_CONFLICT, "the order is %s: only an expired one is confirmed late",
+        vm_rejectf(L, ERR_CONFLICT,
+                   "the order is %s, and only an expired order can be confirmed late",
                    order_status_name(o->status));
     }
     t->f.late = true;
@@ -220,7 +221,7 @@ static void check_customer(lua_State *L, const struct seat_request *t)
         vm_script_error(L, "tx:take: customer is missing");
     }
     if (!text_is_id(t->f.customer)) {
-        vm_rejectf(L, ERR_BADARG, "tx:take needs a customer: an id of at most %d bytes",
+        vm_rejectf(L, ERR_BADARG, "tx:take: customer must be a valid ID of at most %d bytes",
                    ID_BYTES_MAX);
     }
 }
@@ -509,7 +510,8 @@ static enum verb check_verb(lua_State *L)
             return (enum verb)v;
         }
     }
-    luaL_error(L, "tx:judge: verb is \"take\", \"confirm\", \"reseat\", \"extend\" or \"wait\"");
+    luaL_error(L, "tx:judge: verb must be \"take\", \"confirm\", \"reseat\", \"extend\", \"wait\", "
+                  "\"split\" or \"give\"");
     return VERB_TAKE;
 }
 
@@ -570,7 +572,7 @@ static struct places *read_judge_places(lua_State *L, struct ask *ask)
 {
     const struct event *ev = lua_isnil(L, 6) ? NULL : vm_check_event(L, 6);
     if (ask->verb != VERB_WAIT && ask->size != 0) {
-        luaL_error(L, "tx:judge: a count is for \"wait\": the seats say how many they are");
+        luaL_error(L, "tx:judge: count is only valid for \"wait\"; other verbs count their seats");
     }
     ask->order = lua_isnil(L, 5) ? 0 : 5;
     struct places *seats =
