@@ -1,13 +1,14 @@
-/* Files that scripts write: append() into files/ of the node's data directory, and the place
- * of its commit hooks (the file `hooks`). Jobs run off the loop, one at a time and in order.
+/* Writes files for scripts: the files that append() creates under files/ in the data directory, and
+ * the commit cursor in the file `hooks`. Writes run on a background thread, one at a time and in
+ * order.
  *
- * A file that has reached its size is renamed to NAME.1 (and .1 to .2 ...) before the next
- * text; APPEND_FILES_KEPT old ones stay. Texts are written whole or the rest is cut off again,
- * so a full disk leaves no half line. Nothing is synced: what was appended survives the death
- * of the process, not of the machine.
+ * A file that would exceed its size limit is first renamed to NAME.1 (and NAME.1 to NAME.2, and so
+ * on), and APPEND_FILES_KEPT old files are kept. A failed write is truncated away, so a full disk
+ * leaves no partial line. There is no fsync, so appended text survives a process crash but not a
+ * power failure.
  *
- * A name has no folder in it and does not begin with a dot, so nothing leaves files/. append()
- * returns once its text is in the file, so at most one text per task waits. */
+ * A name may not contain a slash or start with a dot, so it cannot escape files/. append() returns
+ * only after its text is written, so each task has at most one write queued. */
 #define LOG_MODULE "script"
 #include "script/output_files.h"
 
@@ -25,7 +26,7 @@ struct file_op {
     bool replace;
     char name[ID_BYTES_MAX + 1];
     struct buf text;
-    struct await *await; /* NULL: nobody waits */
+    struct await *await; /* The waiting append() call, or NULL. */
     int code;
     struct error error;
 };
@@ -33,10 +34,10 @@ struct file_op {
 struct file_queue {
     struct env *env;
     struct env_job job;
-    struct file_op *head, *tail; /* the head is with the worker while `busy` */
+    struct file_op *head, *tail; /* While `busy` is true, the background job owns the head. */
     bool busy;
     uint64_t rotate_bytes;
-    char dir[4096]; /* the node's; files/ is below it */
+    char dir[4096]; /* The node's data directory. */
 };
 
 struct file_queue *file_queue_new(struct scripts *s, const char *dir, uint64_t rotate_bytes)
@@ -64,7 +65,7 @@ void file_queue_free(struct file_queue *q)
 
 bool file_queue_idle(const struct file_queue *q) { return q->head == NULL; }
 
-/* ---- On the worker ------------------------------------------------------------------ */
+/* ---- On the background thread ------------------------------------------------------- */
 
 static int rotate_files(const struct file_queue *q, const char *path)
 {
@@ -145,7 +146,7 @@ static void job_run(struct env_job *job)
     }
 }
 
-/* ---- On the loop ---------------------------------------------------------------------- */
+/* ---- On the event loop ---------------------------------------------------------------- */
 
 static void next_job(struct file_queue *q);
 
@@ -217,14 +218,13 @@ static bool name_allowed(struct span name)
     return true;
 }
 
-/* -> true | nil, message, code */
+/* Continuation that returns true, or nil, message, code. */
 static int append_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
     return await_true(L, await_end(L));
 }
 
-/* append(file, text) */
 int host_append(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;

@@ -1,4 +1,4 @@
-/* Files that scripts write, off the loop. */
+/* Writes files for scripts on a background thread (output_files.c). */
 #ifndef USHER_SCRIPT_OUTPUT_FILES_H
 #define USHER_SCRIPT_OUTPUT_FILES_H
 
@@ -6,12 +6,13 @@
 
 #include "script/script_impl.h"
 
-/* Files below `dir`; a new one begins after rotate_bytes, 0: the default. NULL: out of memory. */
+/* Creates a write queue for files under `dir`. Files are rotated at `rotate_bytes`, or at a default
+ * size if that is 0. Returns NULL if memory runs out. */
 struct file_queue *file_queue_new(struct scripts *s, const char *dir, uint64_t rotate_bytes);
-void file_queue_free(struct file_queue *q); /* idle */
+void file_queue_free(struct file_queue *q); /* The queue must be idle. */
 bool file_queue_idle(const struct file_queue *q);
-/* Replaces a file of the data directory. */
+/* Queues an atomic replacement of a file in the data directory. */
 void file_queue_replace(struct file_queue *q, const char *name, struct span text);
-int host_append(lua_State *L); /* append(file, text) */
+int host_append(lua_State *L); /* Implements append(file, text). */
 
 #endif

@@ -1,5 +1,4 @@
-/* What the files of the script module share; nobody else includes it. `struct scripts` is a node's.
- */
+/* The internal state of a node's scripts. Only files of the script module include this header. */
 #ifndef USHER_SCRIPT_SCRIPT_IMPL_H
 #define USHER_SCRIPT_SCRIPT_IMPL_H
 
@@ -16,42 +15,42 @@ struct vm;
 struct scripts {
     struct env *env;
     struct registry *registry;
-    const struct policy *rules;    /* by which the node judges; may be NULL */
-    struct request_sink sink;      /* the way to the service */
-    struct outgoing_sink outgoing; /* the way to other hosts; zero: none */
-    uint64_t resent, resent_ms;    /* see scripts_resent(): how often, and the last wall time */
-    struct cluster *cluster;       /* NULL until attached */
+    const struct policy *rules;    /* The node's active policy. May be NULL. */
+    struct request_sink sink;      /* The interface to the service. */
+    struct outgoing_sink outgoing; /* The interface for outgoing HTTP, or all zero. */
+    uint64_t resent, resent_ms; /* Number of scripts_resent() calls, and wall time of the last. */
+    struct cluster *cluster;    /* NULL until scripts_attach(). */
     char *profile, *version, *config_json, *dir;
-    struct policy_user user; /* as whom node scripts run */
-    size_t memory_max;       /* of one script */
+    struct policy_user user; /* The user that node scripts run as. */
+    size_t memory_max;       /* Memory limit per script, in bytes. */
     uint64_t instructions_max, started_ms;
 
-    int role;        /* enum cluster_role, as it was told last */
-    uint32_t policy; /* version that was told last */
+    int role;        /* The enum cluster_role last reported. */
+    uint32_t policy; /* The policy version last reported. */
 
-    struct vm *vms, *shipped; /* all Lua states; the one of the shipped commands */
-    bool sweep;               /* some vm may be closed */
-    size_t sessions;          /* that are open */
-    uint64_t errors;          /* of all states, closed ones too */
+    struct vm *vms, *shipped; /* All Lua states, and the one with the built-in commands. */
+    bool sweep;               /* A retired VM may be ready to close. */
+    size_t sessions;          /* Number of open sessions. */
+    uint64_t errors;          /* Number of errors in all VMs, including closed ones. */
 
     struct task *tasks, *running, *queue_head, *queue_tail;
-    uint64_t next_id;          /* of a task */
-    struct env_timer *turn;    /* runs the queue */
-    bool halting;              /* no task begins any more */
-    void (*halted)(void *arg); /* NULL: called, or not halting */
+    uint64_t next_id;          /* The most recently assigned task ID. */
+    struct env_timer *turn;    /* Runs the tasks in the run queue. */
+    bool halting;              /* No new task may start. */
+    void (*halted)(void *arg); /* The pending callback of scripts_halt(), or NULL. */
     void *halted_arg;
 
-    struct env_timer *tick;    /* snapshots seen, place kept, the deadline of scripts_stop() */
-    struct hook_state *hooks;  /* hooks/hook_events.c */
-    struct file_queue *out;    /* output_files.c */
+    struct env_timer *tick;   /* Polls for snapshots, saves the cursor and drives scripts_stop(). */
+    struct hook_state *hooks; /* hooks/hook_events.c */
+    struct file_queue *out;   /* output_files.c */
     struct script_file *files; /* files/node_scripts.c */
     size_t files_count;
     struct reload *reload; /* files/reload.c */
-    struct session *own;   /* runs what the node itself asks for; NULL: nothing yet */
+    struct session *own;   /* The session for reloads on SIGHUP, or NULL until first used. */
 
-    /* Rooms above the Lua states; scripts.c sets them. */
-    lua_CFunction push_host;              /* [-0, +1] the `host` table for a new state */
-    void (*free_handlers)(struct vm *vm); /* a state is closed */
+    /* Callbacks into submodules that tasks/ may not include. scripts.c sets them. */
+    lua_CFunction push_host;              /* [-0, +1] Pushes the `host` table for a new VM. */
+    void (*free_handlers)(struct vm *vm); /* Called when a VM is closed. */
 };
 
 static inline void script_turn_soon(struct scripts *s) { s->env->ops->timer_start(s->turn, 0); }

@@ -1,4 +1,4 @@
-/* A node's scripts: what there is one of (script_impl.h), and the shipped node commands. */
+/* Creates and frees a node's `struct scripts`, and loads the built-in node commands. */
 #define LOG_MODULE "script"
 #include <stdio.h>
 #include <string.h>
@@ -19,7 +19,8 @@ struct source {
     const char *name;
 };
 
-/* Protected: runs one shipped file, which returns a command or a list of them. */
+/* Runs one built-in command file and registers the command or list of commands that it returns.
+ * Runs in protected mode. */
 static int load_shipped(lua_State *L)
 {
     const struct source *source = lua_touserdata(L, 1);

@@ -1,7 +1,9 @@
-/* Functions of scripts that a command asks: doctor checks (check(name, fn)), which run as the
- * user `script`, and the completion of a command's arguments, which runs as whoever asks for it.
- * Each runs as a task in its own script's state; answers come as JSON. One that fails or takes
- * longer than SCRIPT_CHECK_MS has its failure as the answer. */
+/* Calls script functions on behalf of a command: `doctor` checks registered with check(name, fn),
+ * and argument completion functions.
+ *
+ * Checks run as the user `script`, and completions as the requesting user. Each function runs as a
+ * task in its own script's Lua state and returns JSON. If it fails or takes longer than
+ * SCRIPT_CHECK_MS, the error is its result. */
 #define LOG_MODULE "script"
 #include "script/files/checks.h"
 
@@ -21,7 +23,7 @@ struct probe;
 
 struct question {
     struct probe *probe;
-    struct vm *vm; /* valid while task is not NULL */
+    struct vm *vm; /* Valid only while `task` is not NULL. */
     struct task *task;
     int fn;
     char name[128];
@@ -29,7 +31,7 @@ struct question {
     struct error error;
 };
 
-/* All questions of one command. It frees itself when the last has been answered. */
+/* All function calls that one command makes. It is freed when the last call finishes. */
 struct probe {
     struct scripts *s;
     struct await *await;
@@ -37,10 +39,11 @@ struct probe {
     struct question *questions;
     size_t room, count, left;
     bool checks;
-    struct kept_user user; /* as whom they run: who asks may be gone before they end */
+    /* The user they run as. It is a copy, because the caller may end first. */
+    struct kept_user user;
 };
 
-/* check(name, fn) */
+/* Implements check(name, fn), which registers a `doctor` check. */
 int host_check(lua_State *L)
 {
     struct vm *vm = script_vm(L);
@@ -63,12 +66,13 @@ int host_check(lua_State *L)
     return 0;
 }
 
-/* ---- Answers ------------------------------------------------------------------------------- */
+/* ---- Results ------------------------------------------------------------------------------- */
 
 static void put_check(struct buf *b, const struct question *q)
 {
     json_put_comma(b);
-    if (q->error.code == 0 && q->answer.len > 1) { /* {"status":...}: its name goes in front */
+    /* Insert the name as the first member of the check's JSON object. */
+    if (q->error.code == 0 && q->answer.len > 1) {
         buf_put_u8(b, '{');
         json_field_string(b, "name", span_of(q->name));
         buf_put_u8(b, ',');
@@ -147,7 +151,7 @@ static void on_late(void *arg)
     }
 }
 
-/* ---- Asking --------------------------------------------------------------------------------- */
+/* ---- Calling ------------------------------------------------------------------------------- */
 
 static struct probe *probe_new(lua_State *L, size_t count, bool checks)
 {
@@ -161,7 +165,7 @@ static struct probe *probe_new(lua_State *L, size_t count, bool checks)
         mem_free(questions);
         mem_free(a);
         luaL_error(L, "out of memory");
-        return NULL; /* never: the analyser does not know it */
+        return NULL; /* Not reached, but the static analyzer cannot tell. */
     }
     *p = (struct probe){
         .s = s, .await = a, .questions = questions, .room = count, .checks = checks
@@ -172,7 +176,8 @@ static struct probe *probe_new(lua_State *L, size_t count, bool checks)
     return p;
 }
 
-/* A kill of an asking task leaves the probe to end by itself. */
+/* Starts one script function as a task. It runs to completion even if the calling task is
+ * killed. */
 static void ask_function(struct probe *p, struct vm *vm, const char *what, const char *function,
                          int fn, struct span text)
 {
@@ -189,7 +194,7 @@ static void ask_function(struct probe *p, struct vm *vm, const char *what, const
     p->left++;
 }
 
-/* -> decoded answer | nil, message, code */
+/* Continuation that returns the decoded result, or nil, message, code. */
 static int probe_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -205,7 +210,7 @@ static int wait_for(lua_State *L, struct probe *p)
     return await_yield(L, a, probe_done);
 }
 
-/* Protected, in the script's own state: asks each of its checks. */
+/* Starts every check of one script. Runs in protected mode in that script's Lua state. */
 static int ask_checks(lua_State *L)
 {
     struct probe *p = lua_touserdata(L, 1);
@@ -219,7 +224,8 @@ static int ask_checks(lua_State *L)
     return 0;
 }
 
-/* node.checks() -> {{name, status, text, advice}} of all scripts' checks */
+/* Implements node.checks(): runs the checks of all scripts and returns a list of {name, status,
+ * text, advice}. */
 int node_checks(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -232,7 +238,8 @@ int node_checks(lua_State *L)
     for (size_t i = 0; i < s->files_count; i++) {
         struct vm *vm = s->files[i].vm;
         if (vm != NULL && vm->checks_count > 0) {
-            (void)vm_protected(vm, ask_checks, p, &e); /* out of memory: some are not asked */
+            /* If memory runs out, some checks are skipped. */
+            (void)vm_protected(vm, ask_checks, p, &e);
         }
     }
     return wait_for(L, p);
@@ -243,7 +250,8 @@ struct find {
     int fn;
 };
 
-/* Protected, in the command's own state. */
+/* Looks up the completion function of a command's argument. Runs in protected mode in the Lua state
+ * that defines the command. */
 static int find_complete(lua_State *L)
 {
     struct find *f = lua_touserdata(L, 1);
@@ -256,8 +264,8 @@ static int find_complete(lua_State *L)
     return 0;
 }
 
-/* node.complete(command, argument, prefix) -> list of strings, or nil when the argument has
- * no completion of its own; nil, message, code when it failed */
+/* Implements node.complete(command, argument, prefix). Returns a list of strings, nothing if the
+ * argument has no completion function, or nil, message, code on failure. */
 int node_complete(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;

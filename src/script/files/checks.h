@@ -1,4 +1,4 @@
-/* Functions of scripts that a command asks: checks for `doctor`, completion of arguments. */
+/* Runs the `doctor` checks and argument completion functions that scripts define (checks.c). */
 #ifndef USHER_SCRIPT_CHECKS_H
 #define USHER_SCRIPT_CHECKS_H
 

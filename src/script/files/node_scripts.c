@@ -1,9 +1,9 @@
-/* Node scripts: the files that the profile's `scripts` names, and the shipped ones that every
- * node loads. Each runs once at the node's start in a Lua state of its own and says there what
- * it wants: on(), every(), check(), and commands that it returns.
+/* Loads node scripts: the files in the profile's `scripts`, and the built-in ones that every node
+ * loads. Each runs once at startup in its own Lua state, where it calls on(), every() and check()
+ * and returns its commands.
  *
- * How it fails: a script that cannot be read, compiled or run is reported in the log and by
- * `scripts`; the node goes on without it. reload.c swaps in new versions. */
+ * If a script cannot be read, compiled or run, the node continues without it, and the log and the
+ * `scripts` command show the error. reload.c replaces scripts with new versions. */
 #define LOG_MODULE "script"
 #include "script/files/node_scripts.h"
 
@@ -22,14 +22,14 @@
 #include "script/tasks/await.h"
 #include "script/tasks/script_session.h"
 
-/* Loaded by every node: the commands of the older Python console. */
+/* The scripts that every node loads. classic-console has the commands of the older Python
+ * console. */
 static const char *const shipped_scripts[] = { "scripts/classic-console", NULL };
 
 /* ---- Reading ------------------------------------------------------------------------------ */
 
 bool script_is_shipped(const char *path) { return embed_find_path(path) != NULL; }
 
-/* Blocking: at the start, or on a worker. */
 int script_read(struct env *env, const struct script_file *file, struct buf *out, struct error *e)
 {
     const struct env_ops *ops = env->ops;
@@ -67,7 +67,7 @@ int script_read(struct env *env, const struct script_file *file, struct buf *out
 
 /* ---- Running a file once --------------------------------------------------------------------- */
 
-/* Protected: the chunk as a coroutine, which the registry keeps. */
+/* Compiles the script into a coroutine and anchors it in the registry. Runs in protected mode. */
 static int begin_protected(lua_State *L)
 {
     struct script_load *l = lua_touserdata(L, 1);
@@ -83,7 +83,8 @@ static int begin_protected(lua_State *L)
     return 0;
 }
 
-/* Protected: what the file returned, a command or a list of them or nothing. */
+/* Registers what the script returned: a command, a list of commands, or nothing. Runs in protected
+ * mode. */
 static int end_protected(lua_State *L)
 {
     struct script_load *l = lua_touserdata(L, 1);
@@ -127,7 +128,6 @@ static int load_failed(struct script_load *l, struct error *e)
                      text != NULL ? text : "raised an error without text");
 }
 
-/* One slice of it, or all (`whole`). */
 int script_load_step(struct script_load *l, bool whole, struct error *e)
 {
     struct sandbox *sb = &l->vm->sandbox;
@@ -172,7 +172,7 @@ int script_load_begin(struct scripts *s, const struct script_file *file, struct 
     return vm_protected(l->vm, begin_protected, l, e);
 }
 
-/* ---- At the start ---------------------------------------------------------------------------- */
+/* ---- Loading at startup ---------------------------------------------------------------------- */
 
 static bool add_file(struct scripts *s, const char *path, const struct embed_file *embedded)
 {
@@ -207,7 +207,7 @@ static void load_at_start(struct scripts *s, struct script_file *file)
     if (code != 0) {
         file->vm = NULL;
         if (l.vm != NULL) {
-            l.vm->loading = true; /* it gives no command any more */
+            l.vm->loading = true; /* This keeps its commands out of the registry. */
             vm_retire(l.vm);
         }
         (void)commands_publish(s, NULL);
@@ -245,8 +245,7 @@ void files_free(struct scripts *s)
     mem_free(s->files);
 }
 
-/* ---- Listing
- * ---------------------------------------------------------------------------------------- */
+/* ---- Listing --------------------------------------------------------------------------------- */
 
 static void set_string(lua_State *L, const char *key, const char *value)
 {
@@ -291,7 +290,7 @@ static void push_script(lua_State *L, const struct script_file *file)
     lua_setfield(L, -2, "handlers");
 }
 
-/* node.scripts() -> the node's scripts, in the order they were loaded */
+/* Implements node.scripts(): returns the node's scripts in load order. */
 int node_scripts(lua_State *L)
 {
     const struct scripts *s = script_vm(L)->scripts;

@@ -1,4 +1,4 @@
-/* Node scripts: the files that the profile names, and loading one of them. */
+/* Loads the node scripts that the profile lists (node_scripts.c and reload.c). */
 #ifndef USHER_SCRIPT_NODE_SCRIPTS_H
 #define USHER_SCRIPT_NODE_SCRIPTS_H
 
@@ -6,22 +6,22 @@
 
 struct embed_file;
 
-/* A node script as the profile names it; its vm is NULL while it could not be loaded. */
+/* One node script. Its `vm` is NULL if it failed to load. */
 struct script_file {
     char *path;
-    const struct embed_file *embedded; /* compiled in, else NULL: on disk */
+    const struct embed_file *embedded; /* The built-in source, or NULL for a file on disk. */
     struct vm *vm;
     char error[ERROR_MESSAGE_BYTES];
 };
 
 int files_load(struct scripts *s, const char *const *paths, struct error *e);
 void files_free(struct scripts *s);
-void reload_free(struct scripts *s); /* no job of it is out */
-/* The functions of node.scripts and node.reload. */
+void reload_free(struct scripts *s); /* No background job of the reload may be running. */
+/* The Lua functions node.scripts() and node.reload(). */
 int node_scripts(lua_State *L);
 int node_reload(lua_State *L);
 
-/* One file that runs for the first time, in a state of its own. */
+/* A script whose top-level code is running in a new Lua state. */
 struct script_load {
     struct vm *vm;
     struct span text;
@@ -30,12 +30,15 @@ struct script_load {
     bool done;
 };
 
-/* The text of a script. Blocking: at the start, or on a worker. */
+/* Reads a script's source into `out`. It blocks, so call it only at startup or on a background
+ * thread. */
 int script_read(struct env *env, const struct script_file *file, struct buf *out, struct error *e);
-/* l->vm is made and `loading`, also after some errors: then the caller retires it. */
+/* Creates l->vm, marked as `loading`, and compiles the script. If l->vm is set after an error, the
+ * caller must retire it. */
 int script_load_begin(struct scripts *s, const struct script_file *file, struct span text,
                       struct script_load *l, struct error *e);
-/* One slice of it, or all (`whole`); l->done when it has ended. */
+/* Runs the script for one time slice, or to the end if `whole` is true. Sets l->done when it has
+ * finished. */
 int script_load_step(struct script_load *l, bool whole, struct error *e);
 
 #endif

@@ -1,10 +1,12 @@
-/* `scripts reload`: reads all node scripts off the loop, runs them beside the old ones in slices,
- * and takes the new ones only if every one is good. Otherwise the old ones go on, and the error
- * says file and line. With the swap, what an old handler had not taken yet is moved to the new one
- * at its place, and what ran in an old one is ended.
+/* Implements `scripts reload`.
  *
- * One at a time. The command drives it (lua/commands/node/scripts.lua); when that is killed, the
- * next reload begins anew. */
+ * It reads all node scripts on a background thread and loads them in time slices while the old ones
+ * keep running. The new scripts replace the old ones only if all of them load; otherwise the error
+ * gives the file and line. At the swap, the events queued for an old handler move to the
+ * corresponding new one, and the tasks of the old scripts are killed.
+ *
+ * Only one reload runs at a time. The command in lua/commands/node/scripts.lua drives the steps. If
+ * that command is killed, the next reload starts over. */
 #define LOG_MODULE "script"
 #include "base/assert.h"
 #include "base/limits.h"
@@ -16,7 +18,7 @@
 #include "script/tasks/task.h"
 
 struct reload {
-    struct scripts *s; /* NULL: the node has stopped meanwhile */
+    struct scripts *s;
     struct env_job job;
     struct env *env;
     struct await *await;
@@ -25,7 +27,7 @@ struct reload {
     struct buf *texts;
     struct vm **vms;
     struct script_load load;
-    uint64_t owner; /* the task that asked */
+    uint64_t owner; /* ID of the task that started the reload. */
     bool busy, begun;
     int code;
     struct error error;
@@ -71,7 +73,7 @@ static void reload_read(struct env_job *job)
     await_ready(r->await);
 }
 
-/* -> true | nil, message, code */
+/* Pushes true if `code` is 0, and otherwise nil, message, code. Returns the number of values. */
 static int push_outcome(lua_State *L, int code, const struct error *e)
 {
     if (code == 0) {
@@ -138,7 +140,8 @@ static int reload_begin(lua_State *L, struct scripts *s, struct task *t)
     return await_yield(L, a, read_done);
 }
 
-/* -> true: all are loaded, false: call again | nil, message, code */
+/* Loads the new scripts for one time slice. Returns to Lua true when all are loaded, false if it
+ * must be called again, or nil, message, code. */
 static int reload_step(lua_State *L, struct scripts *s)
 {
     struct reload *r = s->reload;
@@ -181,7 +184,8 @@ static void retire_old(struct scripts *s, struct vm *old, struct vm *new_vm)
     }
 }
 
-/* -> true | nil, message, code */
+/* Replaces the old scripts with the new ones, and restores the old ones if the new commands cannot
+ * be registered. Returns to Lua true, or nil, message, code. */
 static int reload_swap(lua_State *L, struct scripts *s)
 {
     struct reload *r = s->reload;
@@ -191,14 +195,14 @@ static int reload_swap(lua_State *L, struct scripts *s)
         struct vm *old = s->files[i].vm;
         s->files[i].vm = r->vms[i];
         s->files[i].vm->loading = false;
-        r->vms[i] = old; /* to be dropped */
+        r->vms[i] = old; /* The old state is retired below. */
         if (old != NULL) {
             old->loading = true;
         }
     }
     int code = commands_publish(s, &e);
     for (size_t i = 0; i < r->count; i++) {
-        if (code != 0) { /* back again */
+        if (code != 0) { /* Roll back to the old state. */
             struct vm *good = r->vms[i];
             r->vms[i] = s->files[i].vm;
             r->vms[i]->loading = true;
@@ -252,7 +256,7 @@ void scripts_reload(struct scripts *s)
     }
 }
 
-/* node.reload("read" | "step" | "swap") */
+/* Implements node.reload(step), where step is "read", "step" or "swap". */
 int node_reload(lua_State *L)
 {
     static const char *const steps[] = { "read", "step", "swap", NULL };

@@ -1,8 +1,9 @@
-/* Node commands: command{...} tables of the shipped files and of node scripts.
+/* Registers and runs node commands, which are command{...} tables in built-in files and node
+ * scripts.
  *
- * A vm keeps its definitions with a reference on each and their functions in a table by name;
- * the registry gets all of them anew whenever the set changes. A script's command may stand
- * in for a shipped one of the same name; two scripts must not define the same. */
+ * Each VM holds a reference to its definitions and keeps their functions in a table by name. The
+ * registry's node commands are rebuilt whenever the set changes. A script may override a built-in
+ * command, but two scripts may not define the same name. */
 #define LOG_MODULE "script"
 #include "script/files/script_commands.h"
 
@@ -29,10 +30,10 @@ void command_keep(lua_State *L, const char *file)
     if (defs == NULL) {
         command_def_free(def);
         luaL_error(L, "%s: out of memory", file);
-        return; /* never: the analyser does not know it */
+        return; /* Not reached, but the static analyzer cannot tell. */
     }
     vm->defs = defs;
-    vm->defs[vm->defs_count++] = def; /* freed with the vm, whatever happens now */
+    vm->defs[vm->defs_count++] = def; /* The VM now owns it, so an error below cannot leak it. */
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm->commands);
     push_runtime(L, "functions");
     lua_pushvalue(L, definition);
@@ -90,7 +91,7 @@ int commands_publish(struct scripts *s, struct error *e)
     return code;
 }
 
-/* ---- Running one ---------------------------------------------------------------------- */
+/* ---- Running a command ---------------------------------------------------------------- */
 
 static void push_value(lua_State *L, const struct call_value *v)
 {
@@ -109,7 +110,7 @@ static void push_value(lua_State *L, const struct call_value *v)
     }
 }
 
-/* [-0, +1] The arguments by name (hyphens become underscores). */
+/* [-0, +1] Pushes a table of the call's arguments by name. Hyphens in names become underscores. */
 static void push_request(lua_State *L, const struct call *call)
 {
     lua_newtable(L);
@@ -135,7 +136,7 @@ static void push_request(lua_State *L, const struct call *call)
     }
 }
 
-/* Protected: the coroutine of a node command. */
+/* Creates the coroutine that runs a node command. Runs in protected mode. */
 static int build_command(lua_State *L)
 {
     struct task *t = lua_touserdata(L, 1);
@@ -148,7 +149,8 @@ static int build_command(lua_State *L)
     lua_getfield(L, -1, "run");
     lua_remove(L, -2);
     push_context(L, &t->user);
-    if (t->node_call->request.len > 0) { /* for the commands that it calls in its turn */
+    /* The command can pass this request ID to the commands that it calls. */
+    if (t->node_call->request.len > 0) {
         lua_pushlstring(L, t->node_call->request.data, t->node_call->request.len);
         lua_setfield(L, -2, "request");
     }

@@ -1,12 +1,14 @@
-/* Node commands that scripts define. */
+/* Registers the node commands that scripts define (script_commands.c). */
 #ifndef USHER_SCRIPT_COMMANDS_H
 #define USHER_SCRIPT_COMMANDS_H
 
 #include "script/tasks/script_vm.h"
 
-/* [(definition on top), -1] Keeps one command{...} of a script that is being loaded. */
+/* [-1, +0] Pops a command{...} table and adds it to the commands of the VM being loaded.
+ * MAY_RAISE */
 void command_keep(lua_State *L, const char *file);
-/* Puts the commands of every live vm into the registry; on error nothing has changed. */
+/* Replaces the registry's node commands with those of all active VMs. After an error, the caller
+ * removes the offending VM and calls it again. */
 int commands_publish(struct scripts *s, struct error *e);
 struct vm *command_vm(const struct scripts *s, const struct command_def *def);
 

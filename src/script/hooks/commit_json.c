@@ -1,9 +1,8 @@
-/* The commit hook's payload (docs/scripts.md), from the entry's transactions and the store's
- * undo records. Runs for every commit while somebody listens, so it only copies: nothing is
- * looked up but events' names and labels.
+/* Builds the payload of the commit hook (docs/guides/scripts.md) from a log entry's transactions
+ * and the store's undo records. It runs for every commit while a handler is registered, so it
+ * avoids lookups other than event names and seat labels.
  *
- * How it fails: out of memory leaves out->failed; an entry that does not decode was refused
- * before it got here. */
+ * If memory runs out, out->failed is set. A malformed entry is rejected before it gets here. */
 #include <string.h>
 
 #include "base/json.h"
@@ -15,7 +14,8 @@ static void put_raw(struct buf *b, struct span json)
     buf_put(b, json.len > 0 ? json.data : "null", json.len > 0 ? json.len : 4);
 }
 
-/* Emits become a list, the last judged take gives the policy's version. */
+/* Writes a transaction's "emits" list and its "policy" version. The version comes from the last
+ * take or reseat effect that has one, and defaults to `active`. */
 static void put_effects(struct buf *b, struct span effects, uint32_t active, struct buf *scratch)
 {
     struct reader r;
@@ -51,7 +51,7 @@ static void put_transaction(struct buf *b, const struct entry_tx *tx, uint32_t a
     if (tx->request.len > 0) {
         json_field_string(b, "request", tx->request);
     }
-    if (tx->code != 0) { /* a refusal that is remembered */
+    if (tx->code != 0) { /* The transaction stores the result of a rejected request. */
         json_field_string(b, "code", span_of(error_wire(tx->code)));
     }
     put_effects(b, tx->effects, active, scratch);
@@ -73,7 +73,7 @@ static void put_transactions(struct buf *b, struct reader *r, const struct entry
     buf_free(&scratch);
 }
 
-/* Why a seat changed, where the two states do not say it. */
+/* Returns why a seat changed, or an empty span if its old and new status already explain it. */
 static struct span reason_of(const struct change *c, const struct store *store)
 {
     if (c->order == NULL) {
@@ -99,7 +99,7 @@ static void put_change(void *arg, const struct change *c)
     bool area = (c->number & PLACE_AREA) != 0;
     uint32_t number = c->number & ~PLACE_AREA;
     if (chart == NULL || number >= (area ? chart_areas(chart) : chart_seats(chart))) {
-        return; /* the event was removed, or has another chart by now */
+        return; /* The event has since been removed or has a different seating chart. */
     }
     json_put_comma(b);
     buf_put_u8(b, '{');

@@ -1,7 +1,8 @@
-/* What happens in the node, on its way to handlers (hooks.c): commits, roles, policies,
- * snapshots, start and stop; and the place up to which commits need not be told again.
+/* Turns node events (commits, leader changes, policies, snapshots, start and stop) into payloads
+ * for hook handlers (hooks.c). It also maintains the commit cursor: the log index up to which
+ * commits need not be delivered again after a restart.
  *
- * While no handler wants an event, it costs a look at a few short lists. */
+ * An event without handlers costs only a scan of a few short lists. */
 #define LOG_MODULE "script"
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,31 +17,34 @@
 #include "script/output_files.h"
 
 #define PLACE_FILE  "hooks"
-/* The place is kept every so many ticks: once a second. */
+/* The cursor is saved every this many ticks, which is once per second. */
 #define PLACE_TICKS 5
 
 struct hook_state {
-    struct script_tap tap; /* of a program that embeds the node; zero: none */
+    struct script_tap tap; /* Callbacks of a program that embeds the node, or all zero. */
     uint64_t told_term;
     bool told_self;
-    bool leader_waits; /* this node leads, and `leader` waits until it has applied the old terms */
+    /* This node is the leader, but delays the `leader` hook until it has applied the entries of
+     * earlier terms. */
+    bool leader_waits;
     char told_leader[ADDRESS_BYTES_MAX + 1];
-    uint64_t snapshot_seen;     /* index of the newest that was told or needs no telling */
-    uint64_t place, place_kept; /* commits up to here are done with, here and on disk */
-    uint64_t seen;              /* newest commit told or let go */
+    uint64_t snapshot_seen;     /* Index of the newest snapshot that needs no `snapshot` hook. */
+    uint64_t place, place_kept; /* The commit cursor at startup, and as last saved. */
+    uint64_t seen;              /* Index of the newest commit that was delivered or skipped. */
     unsigned ticks;
-    void (*stopped)(void *arg); /* of scripts_stop(); NULL: called, or not stopping */
+    void (*stopped)(void *arg); /* The pending callback of scripts_stop(), or NULL. */
     void *stopped_arg;
     uint64_t stop_deadline_ms;
 };
 
 struct hook_state *hook_state_new(void) { return mem_zalloc(sizeof(struct hook_state)); }
 
-/* Which handlers an event is for. */
+/* Selects the handlers that receive an event. */
 enum audience {
     EVERY_HANDLER,
-    ALL_BUT_LEADER_ONLY, /* this node does not lead, or has not proposed the entry */
-    LEADER_ONLY_AGAIN    /* committed before this run: the others had it */
+    ALL_BUT_LEADER_ONLY, /* This node is not the leader, or did not propose the entry. */
+    /* The commit is at or before the cursor, so the other handlers already had it. */
+    LEADER_ONLY_AGAIN
 };
 
 static bool is_for(enum audience to, const struct handler *h, const char *hook)
@@ -134,7 +138,7 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
     bool again = index <= x->place;
     enum audience to = mine ? EVERY_HANDLER : ALL_BUT_LEADER_ONLY;
     x->seen = index > x->seen ? index : x->seen;
-    if (x->leader_waits && term == x->told_term) { /* the barrier that starts its term */
+    if (x->leader_waits && term == x->told_term) { /* The first entry of its term has committed. */
         announce_leader(s);
     }
     if (again) {
@@ -151,7 +155,8 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
     buf_free(&json);
 }
 
-/* The lowest index that some handler of commits everywhere still has before it, minus one. */
+/* Returns the highest index up to which all where="each" commit handlers have finished. Sets *any
+ * to whether such a handler exists. */
 static uint64_t place_now(const struct scripts *s, bool *any)
 {
     uint64_t place = s->hooks->seen;
@@ -184,7 +189,8 @@ static void keep_place(struct scripts *s)
     file_queue_replace(s->out, PLACE_FILE, span_of(text));
 }
 
-/* Blocking: at the start only. */
+/* Reads the saved commit cursor. Returns false if there is no valid one. It blocks, so call it only
+ * at startup. */
 static bool read_place(struct scripts *s, uint64_t *place)
 {
     char path[4400], text[32] = "";
@@ -207,8 +213,7 @@ static bool read_place(struct scripts *s, uint64_t *place)
     return true;
 }
 
-/* ---- The rest -----------------------------------------------------------------------------------
- */
+/* ---- Other events ---------------------------------------------------------------------------- */
 
 void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term)
 {
@@ -233,7 +238,8 @@ void scripts_restored(struct scripts *s, const struct store *store)
 {
     struct buf json = BUF_INIT;
     struct cluster_status st;
-    if (s->cluster != NULL) { /* the snapshot came from outside: no `snapshot` for it */
+    /* This node did not write the snapshot, so skip the `snapshot` hook for it. */
+    if (s->cluster != NULL) {
         cluster_status(s->cluster, &st);
         s->hooks->snapshot_seen = st.snapshot_index;
     }
@@ -295,7 +301,8 @@ void scripts_begin(struct scripts *s)
     cluster_status(s->cluster, &st);
     s->hooks->snapshot_seen = st.snapshot_index;
     if (!read_place(s, &s->hooks->place)) {
-        s->hooks->place = st.last; /* what was before these scripts is not theirs */
+        /* On the first run, skip the commits that predate the scripts. */
+        s->hooks->place = st.last;
     }
     s->hooks->place_kept = s->hooks->place;
     s->hooks->seen = s->hooks->place;
@@ -309,7 +316,8 @@ void scripts_begin(struct scripts *s)
     deliver_json(s, "start", &json);
     const struct store *store = cluster_store(s->cluster);
     if (s->hooks->place < store_index(store) && anybody_wants(s, "commit", ALL_BUT_LEADER_ONLY)) {
-        scripts_restored(s, store); /* the snapshot has commits that the handlers never got */
+        /* The snapshot contains commits that the handlers never received. */
+        scripts_restored(s, store);
     }
 }
 

@@ -1,19 +1,19 @@
-/* Hooks and timers: on(name, fn) and every(duration, fn) of node scripts (docs/scripts.md).
+/* Runs the handlers that node scripts register with on(name, fn) and every(duration, fn). See
+ * docs/guides/scripts.md.
  *
- * What happens: an event becomes one JSON text, shared by a reference in the queue of every
- * handler that wants it. Each handler has one coroutine that takes from its queue, so a handler
- * never overlaps itself and gets things in order; it runs in slices like any script, so a slow
- * one holds up nobody but itself.
+ * An event becomes one JSON payload, shared by reference among the queues of all interested
+ * handlers. Each handler has one coroutine that consumes its queue, so it receives events in order
+ * and never runs concurrently with itself. It runs in time slices like any script, so a slow
+ * handler delays only itself.
  *
- * How it fails: a queue that is full leaves newer things out and tells the handler how many
- * with the next one it gets (`missed`). A handler that raises is counted and logged, the next
- * event comes all the same; one that goes over its budget or is killed loses its coroutine and
- * gets another.
+ * A full queue drops new events, and the handler gets their count (`missed`) with its next event.
+ * An error in a handler is counted and logged, and the next event is still delivered. A handler
+ * that exceeds its budget or is killed gets a new coroutine.
  *
- * Commits, where="each": told on every node, in order, at least once. After a restart the log
- * is applied again; what all handlers had done with (the place, kept in the file `hooks`) is
- * not told again. The place is below every commit that is queued or being worked at.
- * where="leader": told on the node that proposed the entry, at most once. */
+ * With where="each", commits are delivered on every node, in order, at least once. After a restart
+ * the log is applied again, but commits up to the cursor in the file `hooks` are skipped. The
+ * cursor is always below every commit that is queued or being handled. With where="leader", a
+ * commit is delivered at most once, on the node that proposed it. */
 #define LOG_MODULE "script"
 #include "script/hooks/hooks.h"
 
@@ -32,7 +32,7 @@
 static const char *const hook_names[] = { "commit", "leader",  "member",   "start", "stop",
                                           "policy", "restore", "snapshot", NULL };
 
-/* ---- Items ------------------------------------------------------------------------------- */
+/* ---- Event queues ------------------------------------------------------------------------ */
 
 struct hook_payload *hook_payload_new(struct span text, uint64_t index)
 {
@@ -147,7 +147,8 @@ static int next_continue(lua_State *L, int status, lua_KContext context)
     return 2;
 }
 
-/* host.next() -> payload as JSON ("" for a timer), how many were missed before it */
+/* Implements host.next(): waits for the handler's next event. Returns its JSON payload ("" for a
+ * timer) and the number of events dropped before it. */
 int host_next(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -168,7 +169,7 @@ static void note_failure(struct handler *h, const char *message)
     }
 }
 
-/* host.failed(message): the handler raised */
+/* Implements host.failed(message), which records an error that a handler raised. */
 int host_failed(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -183,7 +184,7 @@ int host_failed(lua_State *L)
     return 0;
 }
 
-/* What a handler prints goes to the node's log. */
+/* Writes a handler's output to the node's log. */
 static void handler_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     const struct handler *h = arg;
@@ -213,7 +214,7 @@ static void handler_done(void *arg, int status, const struct error *e, struct sp
 
 static const struct task_events handler_events = { handler_output, handler_done };
 
-/* ---- Defining ------------------------------------------------------------------------------- */
+/* ---- Registration --------------------------------------------------------------------------- */
 
 static bool known_hook(const char *name)
 {
@@ -225,7 +226,8 @@ static bool known_hook(const char *name)
     return false;
 }
 
-/* [(options at `index`)] where = "leader" | "each"; true for leader. */
+/* Returns whether the optional table at `index` has where = "leader". Raises an error unless
+ * `where` is "leader", "each" or absent. */
 static bool leader_option(lua_State *L, int index)
 {
     static const char *const choices[] = { "each", "leader", NULL };
@@ -254,7 +256,7 @@ static void require_loading(lua_State *L, const char *what)
 static struct handler *handler_new(lua_State *L, const char *name, bool leader_only)
 {
     struct vm *vm = script_vm(L);
-    luaL_where(L, 2); /* above the runtime's own function */
+    luaL_where(L, 2); /* Level 2 is the script; level 1 is the runtime's wrapper. */
     struct handler *h = mem_zalloc(sizeof *h);
     if (h == NULL) {
         luaL_error(L, "out of memory");
@@ -280,7 +282,8 @@ static struct handler *handler_new(lua_State *L, const char *name, bool leader_o
     return h;
 }
 
-/* on(name, fn, options), on(name) */
+/* Implements on(name, fn, options), which registers a handler, and on(name), which lists the hook's
+ * handlers. */
 int host_on(lua_State *L)
 {
     const char *name = luaL_checkstring(L, 1);
@@ -306,7 +309,8 @@ int host_on(lua_State *L)
     return 0;
 }
 
-/* every(ms, fn, options, at_ms, zone). The caller has checked the zone. */
+/* Implements every(ms, fn, options, at_ms, zone), which registers a timer. The caller has validated
+ * the zone. */
 int host_every(lua_State *L)
 {
     lua_Integer ms = luaL_checkinteger(L, 1);
@@ -323,7 +327,6 @@ int host_every(lua_State *L)
     return 0;
 }
 
-/* [(list), -] Adds rows about a vm's handlers to the list on top. */
 void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
 {
     for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
@@ -360,8 +363,7 @@ void push_handlers(lua_State *L, const struct vm *vm, const char *hook)
     }
 }
 
-/* ---- Timers and ends --------------------------------------------------------------------------
- */
+/* ---- Timers, cleanup and reload -------------------------------------------------------------- */
 
 /* Returns the first moment after `after_ms` at which the handler's zone shows its time of day. On
  * the day of a clock change, a skipped time moves forward and a repeated time counts once. */
@@ -379,7 +381,8 @@ static int64_t next_daily_ms(const struct handler *h, int64_t after_ms)
     }
 }
 
-/* `ran`: it has just run, perhaps a little early by the wall clock: not again for half a period. */
+/* Starts the timer for the handler's next run. If `ran` is true, a daily handler skips the next
+ * half period, because its timer may have fired slightly early by the wall clock. */
 static void start_period(struct handler *h, bool ran)
 {
     struct env *env = h->vm->scripts->env;
@@ -402,11 +405,12 @@ static void on_every(void *arg)
     if (h->vm->retired || (h->leader_only && !(s->role == ROLE_LEADER))) {
         return;
     }
-    if (h->task == NULL && h->first != NULL) { /* there was no room for a task the last time */
+    /* The task limit was reached on the previous attempt. */
+    if (h->task == NULL && h->first != NULL) {
         start_runner(h);
     }
     if (!handler_idle(h)) {
-        h->skipped++; /* it never overlaps itself */
+        h->skipped++; /* The previous run has not finished. */
         return;
     }
     struct hook_payload *p = hook_payload_new(span_make("", 0), 0);
@@ -445,7 +449,8 @@ void hooks_free_vm(struct vm *vm)
     }
 }
 
-/* The n-th handler of a name in the old script hands over to the n-th in the new one. */
+/* Returns the handler that replaces `of` after a reload, or NULL. The n-th handler of a hook in the
+ * old script corresponds to the n-th in the new one. */
 static struct handler *find_successor(const struct vm *old, const struct handler *of,
                                       struct vm *new_vm)
 {
@@ -471,7 +476,8 @@ void hooks_move(struct vm *old, struct vm *new_vm)
         if (to == NULL) {
             continue;
         }
-        if (h->working != NULL) { /* cut off in the middle: the new one gets it again */
+        /* This event was interrupted, so the new handler receives it again. */
+        if (h->working != NULL) {
             handler_give(to, h->working->payload);
         }
         for (struct hook_item *it = take_item(h); it != NULL; it = take_item(h)) {

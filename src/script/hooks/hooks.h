@@ -1,23 +1,25 @@
-/* Hooks and timers of node scripts: on() and every(). */
+/* The hooks and timers that node scripts register with on() and every(). */
 #ifndef USHER_SCRIPT_HOOKS_H
 #define USHER_SCRIPT_HOOKS_H
 
 #include "script/tasks/script_vm.h"
 
-/* Of hook_events.c. NULL: out of memory. Freed with mem_free(). */
+/* Returns the state of hook_events.c, or NULL if memory runs out. Free it with mem_free(). */
 struct hook_state *hook_state_new(void);
 void hooks_tick(struct scripts *s);
 void hooks_free_vm(struct vm *vm);
-void hooks_activate(struct vm *vm); /* its timers begin */
-/* A reload: what old handlers have not done yet goes to the new ones. */
+void hooks_activate(struct vm *vm); /* Starts the VM's timers. */
+/* Moves the unprocessed events of the old VM's handlers to the new VM's handlers during a
+ * reload. */
 void hooks_move(struct vm *old, struct vm *new_vm);
 
-/* [-0, +n] on, every, and the functions handlers are written over. MAY_RAISE */
+/* [-0, +n] The Lua functions host.on, host.every, host.next and host.failed. MAY_RAISE */
 int host_on(lua_State *L);
 int host_every(lua_State *L);
 int host_next(lua_State *L);
 int host_failed(lua_State *L);
-/* [-0, +1] Rows for `scripts` and on(name); hook NULL: all of this vm. MAY_RAISE */
+/* [-0, +0] Appends a table for each of the VM's handlers of `hook` to the list on top of the stack.
+ * If `hook` is NULL, all handlers are listed. MAY_RAISE */
 void push_handlers(lua_State *L, const struct vm *vm, const char *hook);
 
 #endif

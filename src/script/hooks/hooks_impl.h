@@ -1,5 +1,5 @@
-/* Handlers of hooks and timers: shared by hooks.c (running them) and hook_events.c (what happens
- * in the node). Nobody else includes it. */
+/* The handler structures that hooks.c and hook_events.c share. No other file includes this
+ * header. */
 #ifndef USHER_SCRIPT_HOOKS_IMPL_H
 #define USHER_SCRIPT_HOOKS_IMPL_H
 
@@ -10,7 +10,7 @@
 
 struct hook_payload {
     unsigned refs;
-    uint64_t index; /* commits: of the entry */
+    uint64_t index; /* The log index, for a commit event. */
     size_t len;
     char text[];
 };
@@ -18,21 +18,21 @@ struct hook_payload {
 struct hook_item {
     struct hook_item *next;
     struct hook_payload *payload;
-    uint64_t missed; /* left out before it */
+    uint64_t missed; /* Number of events dropped just before this one. */
 };
 
 struct handler {
     struct handler *next;
     struct vm *vm;
-    char name[16];   /* "commit"; timers: "every" */
-    char where[160]; /* file:line that made it */
-    int fn;          /* registry reference */
+    char name[16];   /* The hook's name, or "every" for a timer. */
+    char where[160]; /* The FILE:LINE that registered the handler. */
+    int fn;          /* Registry reference to the Lua function. */
     bool leader_only;
-    uint64_t period_ms;              /* timers only */
-    int64_t at_ms;                   /* the time of day of a daily timer; -1: after each period */
-    char zone[TIME_ZONE_NAME_BYTES]; /* the time zone of `at_ms` */
+    uint64_t period_ms; /* The timer's period, or 0 for a hook. */
+    int64_t at_ms;      /* Time of day of a daily timer, or -1 for an interval timer. */
+    char zone[TIME_ZONE_NAME_BYTES]; /* The time zone of `at_ms`. */
     struct env_timer *timer;
-    struct task *task; /* NULL until there is something to do */
+    struct task *task; /* The handler's coroutine, or NULL until it has work. */
     struct hook_item *first, *last, *working;
     size_t queued, queued_bytes;
     uint64_t calls, errors, missed, missed_now, skipped;

@@ -1,8 +1,7 @@
-/* What a console needs beside its statements: completion of the line that is being typed, and
- * what the prompt says of this node.
+/* Provides tab completion and the prompt's node information for consoles.
  *
- * Completion runs as a task of the session (lua/node/line_completion.lua): in slices, under its
- * budget, as its user, with its variables in sight. */
+ * Completion (lua/node/line_completion.lua) runs as a task of the session, so it uses the session's
+ * user, budget and variables. */
 #include <string.h>
 
 #include "base/embed.h"
@@ -18,7 +17,7 @@ struct completion {
     struct span line;
 };
 
-/* Protected: the coroutine. */
+/* Creates the coroutine that computes the completions. Runs in protected mode. */
 static int build_completion(lua_State *L)
 {
     struct completion *c = lua_touserdata(L, 1);
@@ -59,12 +58,11 @@ struct task *scripts_complete(struct session *x, struct span line, const struct 
     return t;
 }
 
-/* ---- The prompt -------------------------------------------------------------------------------
- */
+/* ---- The prompt ------------------------------------------------------------------------------ */
 
 struct own_place {
     const char *json, *address;
-    lua_Integer index; /* in the profile's list, from 0; -1: not in it */
+    lua_Integer index; /* Zero-based position in the profile's list of nodes, or -1. */
 };
 
 static int find_place(lua_State *L)

@@ -1,5 +1,5 @@
-/* The `host` functions that lua/node/script_runtime.lua builds on. Each runs inside a task's
- * coroutine; those that wait yield and are continued by task_wake(). */
+/* The `host` table: the C functions on which lua/node/script_runtime.lua is built. Each runs inside
+ * a task's coroutine. A function that must wait yields, and task_wake() resumes it. */
 #define LOG_MODULE "script"
 #include <stdio.h>
 #include <string.h>
@@ -15,9 +15,9 @@
 #include "script/tasks/script_session.h"
 #include "script/tasks/task.h"
 
-/* Between two tries of a command whose outcome is not known. */
+/* Delay before retrying a command whose outcome is unknown. */
 #define CALL_PAUSE_MS 50
-/* Between two looks at a reader that is slow. */
+/* Interval for polling whether a slow client can accept more output. */
 #define EMIT_PAUSE_MS 20
 
 /* ---- host.call -------------------------------------------------------------------------- */
@@ -34,7 +34,7 @@ static void on_answer(struct request *r, const struct answer *answer)
     await_ready(a);
 }
 
-/* What a node command says while it runs goes on to this script's own reader. */
+/* Passes the streamed output of a called node command to this script's own client. */
 static void on_frame(struct request *r, const char *kind, struct span text)
 {
     struct await *a = r->arg;
@@ -67,8 +67,9 @@ static int call_again(lua_State *L, int status, lua_KContext context)
     return await_yield(L, t->await, call_done);
 }
 
-/* A command whose outcome is not known (its leader died) is asked again with the same request
- * id until the outcome is known; what was not done for certain is the script's to decide. */
+/* Returns whether to retry a failed command. After UNKNOWN (for example, because the leader died),
+ * the command is retried with the same request ID until the outcome is known or the deadline
+ * passes. A command that certainly had no effect is left for the script to retry. */
 static bool worth_again(struct task *t, struct await *a)
 {
     bool open = a->code == ERR_UNKNOWN;
@@ -100,11 +101,13 @@ static int call_done(lua_State *L, int status, lua_KContext context)
         return lua_yieldk(L, 0, 0, call_again);
     }
     bool raw = a->raw, failed = a->code != 0;
-    int values = await_json(L, await_end(L), "null"); /* the text stays below the value */
+    /* This leaves the JSON text below the decoded value. */
+    int values = await_json(L, await_end(L), "null");
     return raw && !failed ? 2 : values;
 }
 
-/* Gives a command that writes a request id, unless it has one. */
+/* Adds a random --request ID to a write command that has none. Returns the new number of
+ * arguments. */
 static int add_request_id(struct task *t, struct await *a, int n)
 {
     struct scripts *s = t->vm->scripts;
@@ -122,14 +125,15 @@ static int add_request_id(struct task *t, struct await *a, int n)
     s->env->ops->random(s->env, random, sizeof random);
     (void)snprintf(a->id, sizeof a->id, "%016llx%016llx", (unsigned long long)random[0],
                    (unsigned long long)random[1]);
-    /* In front of any `--`, which would end the options. */
+    /* Insert it right after the command name, because a later `--` would end the options. */
     memmove(a->argv + 3, a->argv + 1, (size_t)(n - 1) * sizeof *a->argv);
     a->argv[1] = span_of("--request");
     a->argv[2] = span_of(a->id);
     return n + 2;
 }
 
-/* Whose writes its reads have to show: the session's, the client's of a node command, its own. */
+/* Returns the session index that the task's reads must reach. It belongs to the console session, to
+ * the client of a node command, or otherwise to the task itself. */
 static uint64_t *seen_by(struct task *t)
 {
     if (t->session != NULL) {
@@ -155,7 +159,8 @@ static int call_command(lua_State *L, bool raw)
         mem_free(a);
         return luaL_error(L, "out of memory");
     }
-    for (int i = 0; i < n; i++) { /* the strings stay on the stack until the answer */
+    /* The strings stay on the Lua stack until the response arrives. */
+    for (int i = 0; i < n; i++) {
         a->argv[i].data = lua_tolstring(L, i + 1, &a->argv[i].len);
     }
     a->raw = raw;
@@ -180,10 +185,11 @@ static int call_command(lua_State *L, bool raw)
 
 static int host_call(lua_State *L) { return call_command(L, false); }
 
-/* As host.call, but -> answer as JSON text, answer decoded (where null is nil) */
+/* Implements host.ask(), which is like host.call() but returns both the JSON text and the decoded
+ * value. In the decoded value, null becomes nil. */
 static int host_ask(lua_State *L) { return call_command(L, true); }
 
-/* ---- The rest -------------------------------------------------------------------------------- */
+/* ---- Other host functions -------------------------------------------------------------------- */
 
 static int emit_done(lua_State *L, int status, lua_KContext context)
 {
@@ -191,7 +197,7 @@ static int emit_done(lua_State *L, int status, lua_KContext context)
     return 0;
 }
 
-/* A node command's output goes to whoever called it; while that reader is slow it waits. */
+/* Suspends a node command until its client can accept more output. */
 static int caller_has_room(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
@@ -217,7 +223,8 @@ static int emit_to_caller(lua_State *L, struct task *t, const char *kind, struct
     return caller_has_room(L, LUA_OK, 0);
 }
 
-/* host.listens() -> whether somebody takes this command's output as it comes */
+/* Implements host.listens(): returns whether the client receives this command's output as a
+ * stream. */
 static int host_listens(lua_State *L)
 {
     struct task *t = task_current(L);
@@ -230,7 +237,7 @@ static int host_listens(lua_State *L)
 static int host_emit(lua_State *L)
 {
     struct span text, columns;
-    if (script_vm(L)->loading) { /* print() at the top level of a node script */
+    if (script_vm(L)->loading) { /* A print() at the top level of a node script goes to the log. */
         log_info("%s: %s", script_vm(L)->name, luaL_checkstring(L, 2));
         return 0;
     }
@@ -260,8 +267,8 @@ static int host_sleep(lua_State *L)
         return luaL_error(L, "cannot sleep inside a sort or gsub callback");
     }
     t->state = TASK_SLEEPING;
-    /* Never 0: timers that are due at once run in the same turn of the loop, so a script that
-     * sleeps for nothing in a loop would never let the node go on. */
+    /* Sleep for at least 1 ms. A timer of 0 ms runs in the same event loop iteration, so sleep(0)
+     * in a loop would block the node. */
     t->vm->scripts->env->ops->timer_start(t->timer, ms > 0 ? (uint64_t)ms : 1);
     return lua_yieldk(L, 0, 0, emit_done);
 }
@@ -276,7 +283,8 @@ static int host_exit(lua_State *L)
     }
     t->exited = true;
     t->exit_status = (int)status;
-    return lua_yield(L, 0); /* never resumed: no pcall can hold it up */
+    /* The coroutine is never resumed, so pcall cannot intercept the exit. */
+    return lua_yield(L, 0);
 }
 
 static int host_now(lua_State *L)
@@ -307,7 +315,8 @@ static int host_define(lua_State *L)
     }
     struct buf *json = &script_vm(L)->scratch;
     buf_clear(json);
-    command_brief_json(def, json); /* Every call of a command from a script comes here. */
+    /* Use the brief form, because this runs for every command that a script calls. */
+    command_brief_json(def, json);
     lua_json_decode(L, buf_span(json));
     return 1;
 }
@@ -320,10 +329,11 @@ void script_push_definition(lua_State *L, const struct command_def *def)
     lua_json_decode(L, span_make((const char *)json->data, json->len));
 }
 
-/* host.guard(f, ...) -> true, ... | false, error value, traceback. A pcall that shows where */
+/* The message handler of host.guard(f, ...), which is a pcall with a traceback. It replaces an
+ * error value that is not a table with {message, traceback}. */
 static int guard_message(lua_State *L)
 {
-    if (!lua_istable(L, 1)) { /* a refusal needs no traceback */
+    if (!lua_istable(L, 1)) { /* A table is a deliberate rejection and needs no traceback. */
         sandbox_tostring(L, 1, NULL);
         luaL_traceback(L, L, NULL, 1);
         lua_createtable(L, 2, 0);
@@ -339,7 +349,7 @@ static int guard_done(lua_State *L, int status, lua_KContext context)
     (void)context;
     if (status == LUA_OK || status == LUA_YIELD) {
         lua_pushboolean(L, 1);
-        lua_replace(L, 1); /* where the message handler was */
+        lua_replace(L, 1); /* Overwrite the message handler. */
         return lua_gettop(L);
     }
     lua_pushboolean(L, 0);

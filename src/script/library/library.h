@@ -1,17 +1,17 @@
-/* What scripts and node commands call in C. All functions MAY_RAISE. */
+/* The C functions that scripts and node commands call. All of them MAY_RAISE. */
 #ifndef USHER_SCRIPT_LIBRARY_H
 #define USHER_SCRIPT_LIBRARY_H
 
 #include "command/command.h"
 #include "script/script_impl.h"
 
-/* [-0, +1] the `host` table, for the runtime (host_lib.c) */
+/* [-0, +1] Pushes the `host` table for the script runtime (host_lib.c). */
 int script_push_host(lua_State *L);
-/* [-0, +1] the `node` table, for shipped command files (node_lib.c) */
+/* [-0, +1] Pushes the `node` table for the built-in command files (node_lib.c). */
 int script_push_node(lua_State *L);
-/* [-0, +1] A command's definition as a table. */
+/* [-0, +1] Pushes a command's definition as a table. */
 void script_push_definition(lua_State *L, const struct command_def *def);
-/* [-0, +0] Their functions into the node table on top. */
+/* [-0, +0] These two add functions to the `node` table on top of the stack. */
 void script_add_node_member(lua_State *L); /* node_member.c */
 void log_open_lib(lua_State *L);           /* log_view.c: `entry` and `log_range` */
 

@@ -1,10 +1,11 @@
-/* node.entry(index): one committed entry of the log, decoded for people.
+/* Implements node.entry(index), which decodes a committed log entry for display:
  *
- *   { index, term, kind = "command" | "change" | "barrier", bytes, time,
- *     transactions = { { command, words = {...}, user, request, code, effects = {"take 7H2K"} } } }
+ * { index, term, kind = "command" | "change" | "barrier", bytes, time,
+ * transactions = { { command, words = {...}, user, request, code, effects = {"take 7H2K"} } } }
  *
- * Values of --code are replaced by ***. Words that are long or many end in `...`. What does not
- * decode is shown as such: an entry of another program version is no reason to fail. */
+ * Secret values such as that of --code are replaced by ***. Long arguments and long lists are
+ * truncated with `...`. An entry that cannot be decoded is marked as unreadable instead of raising
+ * an error, because another version may have written it. */
 #include <string.h>
 
 #include "base/text.h"
@@ -41,7 +42,7 @@ static void set_integer(lua_State *L, const char *key, uint64_t value)
     lua_setfield(L, -2, key);
 }
 
-/* [-0, +1] A word as far as it is shown. MAY_RAISE */
+/* [-0, +1] Pushes an argument, truncated for display. MAY_RAISE */
 static void push_word(lua_State *L, struct span word)
 {
     struct span shown = text_beginning(word, WORD_BYTES_SHOWN);
@@ -52,7 +53,8 @@ static void push_word(lua_State *L, struct span word)
     }
 }
 
-/* Sets `words`: the arguments, without the command itself. */
+/* Sets the `words` field of the table on top of the stack to the arguments, without the command
+ * name. */
 static void set_words(lua_State *L, struct span args)
 {
     struct reader r;
@@ -86,7 +88,8 @@ static void set_words(lua_State *L, struct span args)
     lua_setfield(L, -2, "words");
 }
 
-/* "take 7H2K": the effect's name in small letters and what it is about. */
+/* Pushes a summary of an effect: its lowercase name and the ID that it affects, such as "take
+ * 7H2K". */
 static void push_effect(lua_State *L, const struct effect *f)
 {
     char text[200];
@@ -192,7 +195,7 @@ static int node_entry(lua_State *L)
     return 1;
 }
 
-/* node.log_range() -> first and last index that can be looked at */
+/* Implements node.log_range(): returns the first and last index that node.entry() can read. */
 static int node_log_range(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;

@@ -1,5 +1,4 @@
-/* node.backup() and node.snapshot(): what the commands of lua/commands/node/backup.lua are
- * written over. */
+/* Implements node.backup() and node.snapshot() for the commands in lua/commands/node/backup.lua. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -77,14 +76,15 @@ static void on_snapshot(void *arg, int status)
     await_ready(a);
 }
 
-/* -> the answer | nil, message, code, hint */
+/* Continuation that returns the result, or nil, message, code, hint. */
 static int finish_backup(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
     return await_json(L, await_end(L), "null");
 }
 
-/* node.backup(name, local, keep): into backups/NAME of this node's data directory */
+/* Implements node.backup(name, local, keep): writes a backup to backups/NAME in this node's data
+ * directory. */
 int node_backup(lua_State *L)
 {
     struct cluster *c = cluster_of(L);
@@ -99,7 +99,7 @@ int node_backup(lua_State *L)
     return await_yield(L, a, finish_backup);
 }
 
-/* node.snapshot(): writes one now */
+/* Implements node.snapshot(): writes a snapshot now. */
 int node_snapshot(lua_State *L)
 {
     struct cluster *c = cluster_of(L);
@@ -108,7 +108,7 @@ int node_snapshot(lua_State *L)
     return await_yield(L, a, finish_backup);
 }
 
-/* node.snapshot_bytes() -> of the newest one */
+/* Implements node.snapshot_bytes(): returns the size of the newest snapshot. */
 int node_snapshot_bytes(lua_State *L)
 {
     lua_pushinteger(L, (lua_Integer)cluster_snapshot_bytes(cluster_of(L)));

@@ -1,5 +1,6 @@
-/* The `node` table: what the node commands (lua/commands/node) are written over. Only those
- * files get it; scripts reach the same through the commands, under their access levels. */
+/* The `node` table: the C functions on which the built-in node commands (lua/commands/node) are
+ * built. Only those files receive the table. User scripts call the commands instead, so access
+ * levels apply. */
 #include <string.h>
 
 #include "cluster/core/feature.h"
@@ -60,7 +61,7 @@ static void push_members(lua_State *L, const struct cluster_status *s)
     lua_json_mark_list(L);
 }
 
-/* node.status() -> everything this node knows of itself and its cluster */
+/* Implements node.status(): returns this node's view of itself and its cluster. */
 static int node_status(lua_State *L)
 {
     const struct scripts *own = script_vm(L)->scripts;
@@ -92,13 +93,14 @@ static int node_status(lua_State *L)
     struct error ignored = { 0 };
     lua_pushboolean(L, s.ready || (s.role != ROLE_LEADER && s.leader[0] != 0 &&
                                    cluster_check_current(cluster_of(L), &ignored) == 0));
-    lua_setfield(L, -2, "ready"); /* requests are answered through this node */
+    lua_setfield(L, -2, "ready"); /* Whether this node can serve requests. */
     push_members(L, &s);
     lua_setfield(L, -2, "members");
     return 1;
 }
 
-/* node.current() -> true | nil, message, code: fails while this node is behind or cut off */
+/* Implements node.current(): returns true, or nil, message, code if this node is lagging or
+ * partitioned. */
 static int node_current(lua_State *L)
 {
     struct error e;
@@ -112,14 +114,14 @@ static int node_current(lua_State *L)
     return 3;
 }
 
-/* node.policy() -> { version, name, hash, author, time } of the active policy; version 0 is the
- * one compiled in */
+/* Implements node.policy(): returns { version, name, hash, author, time } for the active policy.
+ * Version 0 is the built-in policy. */
 static int node_policy(lua_State *L)
 {
     struct policy_record p;
     lua_newtable(L);
     const struct policy *rules = script_vm(L)->scripts->rules;
-    uint32_t active = script_vm(L)->scripts->policy; /* by which this node judges */
+    uint32_t active = script_vm(L)->scripts->policy; /* The version loaded on this node. */
     set_string(L, "name", rules != NULL ? policy_name(rules) : "");
     if (active == 0 || !store_policy(cluster_store(cluster_of(L)), active, &p)) {
         set_integer(L, "version", 0);
@@ -135,7 +137,7 @@ static int node_policy(lua_State *L)
     return 1;
 }
 
-/* node.counts() -> how much the store holds */
+/* Implements node.counts(): returns the numbers of objects in the store, and its size. */
 static int node_counts(lua_State *L)
 {
     struct store_stats s;
@@ -159,7 +161,7 @@ static int node_config(lua_State *L)
     return 1;
 }
 
-/* node.commands() -> every definition, sorted by name */
+/* Implements node.commands(): returns all command definitions, sorted by name. */
 static int node_commands(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -173,7 +175,7 @@ static int node_commands(lua_State *L)
     return 1;
 }
 
-/* node.command(name) -> the definition with this name or alias, or nil */
+/* Implements node.command(name): returns the definition with this name or alias, or nil. */
 static int node_command(lua_State *L)
 {
     size_t len;
@@ -188,7 +190,7 @@ static int node_command(lua_State *L)
     return 1;
 }
 
-/* node.may(name) -> whether who asks may run the command */
+/* Implements node.may(name): returns whether the current user may run the command. */
 static int node_may(lua_State *L)
 {
     struct span name;
@@ -198,7 +200,7 @@ static int node_may(lua_State *L)
     return 1;
 }
 
-/* node.tasks() -> scripts and statements at work */
+/* Implements node.tasks(): returns the running scripts and console statements. */
 static int node_tasks(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -207,7 +209,7 @@ static int node_tasks(lua_State *L)
     lua_Integer n = 0;
     for (const struct task *t = s->tasks; t != NULL; t = t->next) {
         if (t == s->running || (t->handler != NULL && t->state == TASK_BLOCKED)) {
-            continue; /* the one that asks; hooks with nothing to do */
+            continue; /* Omit the calling task and idle hook handlers. */
         }
         lua_createtable(L, 0, 7);
         set_integer(L, "id", t->id);
@@ -224,7 +226,7 @@ static int node_tasks(lua_State *L)
     return 1;
 }
 
-/* node.kill(id) -> whether there was such a task */
+/* Implements node.kill(id): kills a task and returns whether it existed. */
 static int node_kill(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -240,7 +242,7 @@ static int node_kill(lua_State *L)
     return 1;
 }
 
-/* ---- What the cluster finishes later --------------------------------------------- */
+/* ---- Asynchronous cluster operations --------------------------------------------- */
 
 static void on_cluster(void *arg, int status)
 {
@@ -249,7 +251,7 @@ static void on_cluster(void *arg, int status)
     await_ready(a);
 }
 
-/* -> true | nil, message, code */
+/* Continuation that returns true, or nil, message, code. */
 static int cluster_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -265,7 +267,8 @@ static struct await *cluster_await(lua_State *L)
     return a;
 }
 
-/* node.transfer(address): hands leadership over, to the most advanced node when "" */
+/* Implements node.transfer(address): transfers leadership. With "", the most up-to-date node is
+ * chosen. */
 static int node_transfer(lua_State *L)
 {
     struct cluster *c = cluster_of(L);
@@ -275,7 +278,7 @@ static int node_transfer(lua_State *L)
     return await_yield(L, a, cluster_done);
 }
 
-/* node.read(): waits until a linearizable read would be answered here */
+/* Implements node.read(): waits until this node could serve a linearizable read. */
 static int node_read(lua_State *L)
 {
     struct cluster *c = cluster_of(L);

@@ -1,5 +1,5 @@
-/* The part of the `node` table for cluster life: changes of the membership, and what every
- * node has told about itself. */
+/* The membership functions of the `node` table: changing the members, and listing the vitals that
+ * each member has reported. */
 #include <string.h>
 
 #include "sandbox/lua_json.h"
@@ -40,7 +40,7 @@ static void set_hex(lua_State *L, const char *key, uint64_t value)
     set_string(L, key, text);
 }
 
-/* node.change_id() -> a new id for node.change */
+/* Implements node.change_id(): returns a new ID for node.change(). */
 static int node_change_id(lua_State *L)
 {
     struct scripts *s = script_vm(L)->scripts;
@@ -52,9 +52,9 @@ static int node_change_id(lua_State *L)
     return 1;
 }
 
-/* node.change(id, kind, address, other, timeout_ms, force) -> {stage, done, code, text, hint,
- * match, last, sent, total}. Asks for the change or how far it is: to be called some ten
- * times a second until done. */
+/* Implements node.change(id, kind, address, other, timeout_ms, force), which starts a membership
+ * change or polls its progress. Returns {stage, done, code, text, hint, match, last, sent, total}.
+ * Call it about ten times per second until `done` is true. */
 static int node_change(lua_State *L)
 {
     static const char *const kinds[] = { "add", "remove", "replace", "transfer", "probe", NULL };
@@ -85,8 +85,8 @@ static int node_change(lua_State *L)
     return 1;
 }
 
-/* Sets a field to text that a peer packed into at most POLICY_PLACE_WORDS words. The text ends at
- * the first byte that is not printable. */
+/* Sets a field to text that a peer packed into at most POLICY_PLACE_WORDS 64-bit words. The text
+ * ends at the first byte that is not printable. */
 static void set_packed_text(lua_State *L, const char *key, const uint64_t *words, size_t count)
 {
     char text[POLICY_PLACE_WORDS * 8 + 1] = "";
@@ -135,8 +135,8 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     set_integer(L, "files_max", v->files_max);
 }
 
-/* node.members() -> the members with all that is known of them here. A node that was removed
- * knows the others only from the configuration that it was in last. */
+/* Implements node.members(): returns everything that this node knows about each member. A removed
+ * node lists the other members of its last configuration. */
 static int node_members(lua_State *L)
 {
     struct cluster_status s;
@@ -177,7 +177,8 @@ static int node_members(lua_State *L)
     return 1;
 }
 
-/* node.drain([on]) -> whether it drains now */
+/* Implements node.drain([on]): optionally turns draining on or off, and returns whether the node is
+ * draining. */
 static int node_drain(lua_State *L)
 {
     struct cluster *c = cluster_of(L);

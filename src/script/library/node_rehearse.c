@@ -1,14 +1,15 @@
-/* node.rehearse{...}: what `policy rehearse` (lua/commands/node/policy.lua) is written over.
+/* Implements node.rehearse{...} for `policy rehearse` (lua/commands/node/policy.lua):
  *
- *   probe the service for a while -> gather refusals from all nodes -> copy the log, a slice at
- *   a time -> load the snapshot's state in a job -> replay and judge in another, with probes
- *   going on -> the report; both are background jobs (env.h)
+ * 1. Measure the service's latency with probes, and collect the recorded rejections from all nodes.
+ * 2. Copy the log in small slices.
+ * 3. Load the snapshot's state in a background job.
+ * 4. Replay the log against the candidate policy in another background job, while probes continue.
  *
- * A probe is an ordinary linearizable read through the service, as a client would send it;
- * how long it takes before and meanwhile goes into the report (`serving`).
+ * A probe is an ordinary linearizable read. The report's `serving` field compares the probes'
+ * latency before and during the rehearsal.
  *
- * How it fails: the log no longer reaches back to the snapshot (a newer one was taken): begin
- * again, three times at most. The caller goes away: the job stops at its next entry. */
+ * If a new snapshot truncates the log during the copy, the copy starts over, for at most three
+ * attempts. If the caller disconnects, the job stops at its next entry. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,10 +21,12 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-#define PROBE_EVERY_MS  20 /* a probe costs the leader a round: they must not be a load */
+#define PROBE_EVERY_MS  20 /* Each probe costs the leader a round of messages, so keep them rare.  \
+                            */
 #define PROBE_BEFORE_MS 1000
 #define PROBES_MAX      8192
-#define SLICE_BYTES     (64 * 1024) /* each millisecond; copying into fresh memory is slow */
+/* Bytes copied per millisecond; copying into fresh memory is slow. */
+#define SLICE_BYTES     (64 * 1024)
 #define BEGINNINGS_MAX  3
 #define USERS_MAX       256
 #define ROLES_MAX       32
@@ -38,12 +41,12 @@ struct run {
     struct cluster *c;
     struct env *env;
     struct await *await;
-    /* Strings of the request: bundle, users. */
+    /* Copies of the bundle and users from the Lua argument. */
     struct buf bundle;
     struct rehearse_user users[USERS_MAX];
     const char *roles[USERS_MAX][ROLES_MAX + 1];
     struct rehearse_options options;
-    /* What is replayed. */
+    /* The state of the replay. */
     struct cluster_replay from;
     uint64_t at;
     unsigned beginnings;
@@ -58,7 +61,7 @@ struct run {
     int status;
     struct error error;
     uint64_t started_ns, worked_ns;
-    /* Probes. */
+    /* The latency probes. */
     struct env_timer *pulse;
     struct request probe;
     struct span probe_argv[3];
@@ -85,7 +88,7 @@ static void run_free(struct run *r)
     mem_free(r);
 }
 
-/* ---- The end ------------------------------------------------------------------------------ */
+/* ---- Finishing ---------------------------------------------------------------------------- */
 
 static int by_value(const void *a, const void *b)
 {
@@ -110,7 +113,8 @@ static void put_result(struct run *r)
 {
     struct buf *out = &r->await->json;
     buf_clear(out);
-    buf_put(out, r->report.data, r->report.len - 1); /* without its last brace */
+    /* Omit the closing brace, so that more fields can follow. */
+    buf_put(out, r->report.data, r->report.len - 1);
     json_field_int(out, "nodes_missing", r->missing);
     json_field_int(out, "elapsed_ms", (int64_t)(r->worked_ns / 1000000));
     json_put_key(out, "serving");
@@ -123,13 +127,14 @@ static void put_result(struct run *r)
     }
 }
 
-/* Everything that might still call back has. */
+/* Delivers the result and frees the rehearsal. No callback other than a probe's may be
+ * outstanding. */
 static void finish_run(struct run *r)
 {
     r->ended = true;
     r->env->ops->timer_stop(r->pulse);
     if (r->probing) {
-        return; /* its answer comes, and then this again */
+        return; /* on_probe() calls this function again. */
     }
     r->await->code = r->status;
     if (r->status != 0) {
@@ -173,7 +178,8 @@ static void on_pulse(void *arg)
     struct run *r = arg;
     if (r->await->task == NULL) {
         atomic_store(&r->stop, true);
-        r->probe_until_ms = 0; /* step() ends it, when the gathering is over */
+        /* Skip the remaining probes. on_slice() aborts once the rejections are collected. */
+        r->probe_until_ms = 0;
     }
     if (!r->probed && r->env->ops->mono_ms(r->env) >= r->probe_until_ms) {
         r->probed = true;
@@ -205,7 +211,7 @@ static void job_run(struct env_job *job)
     r->options.refusals = span_make((const char *)r->refusals.data, r->refusals.len);
     r->status = rehearse(r->store, span_make((const char *)r->entries.data, r->entries.len),
                          &r->options, &r->report, &r->error);
-    store_free(r->store); /* here, as all that is large: to free it takes milliseconds */
+    store_free(r->store); /* Free large objects on this thread, because that takes milliseconds. */
     r->store = NULL;
     buf_free(&r->entries);
     buf_free(&r->refusals);
@@ -244,7 +250,8 @@ static void begin_run(struct run *r)
 static void on_slice(void *arg)
 {
     struct run *r = arg;
-    if (r->await->task == NULL) { /* given up: the cluster may be gone */
+    /* The caller was killed, and the cluster may already be closed. */
+    if (r->await->task == NULL) {
         fail_run(r, ERR_CANCELED, "nobody waits for the rehearsal");
         return;
     }
@@ -264,7 +271,8 @@ static void on_slice(void *arg)
     }
 }
 
-/* The probes before and the gathering have ended: now the work. */
+/* Starts copying the log once the initial probes and the collection of rejections have both
+ * finished. */
 static void next_step(struct run *r)
 {
     if (r->probed && r->gathered && !r->working) {
@@ -284,10 +292,9 @@ static void on_refusals(void *arg, struct span records, unsigned missing)
     next_step(r);
 }
 
-/* ---- From Lua ---------------------------------------------------------------------------------
- */
+/* ---- The Lua interface ----------------------------------------------------------------------- */
 
-/* MAY_RAISE before anything is made: the shape of the argument. */
+/* Validates the argument table before anything is allocated. MAY_RAISE */
 static void check_argument(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -300,7 +307,7 @@ static void check_argument(lua_State *L)
     lua_pop(L, 2);
 }
 
-/* {name, text, name, text, ...}, in the order of the names */
+/* Encodes the argument's `bundle`, which is a list {name, text, name, text, ...} sorted by name. */
 static void read_bundle(lua_State *L, struct buf *out)
 {
     lua_getfield(L, 1, "bundle");
@@ -342,7 +349,7 @@ static void read_roles(lua_State *L, struct run *r, size_t i)
     r->users[i].roles = r->roles[i];
 }
 
-/* users = { {name=, access=, roles=}, ... } */
+/* Copies the argument's `users`, which is a list of {name=, access=, roles=} tables. */
 static void read_users(lua_State *L, struct run *r)
 {
     size_t n = 0;
@@ -379,7 +386,7 @@ static uint64_t read_number(lua_State *L, const char *name)
     return n > 0 ? (uint64_t)n : 0;
 }
 
-/* -> the report | nil, message, code, hint */
+/* Continuation that returns the report, or nil, message, code, hint. */
 static int put_report(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
@@ -397,7 +404,7 @@ static struct run *run_new(lua_State *L)
             await_free(a);
         }
         luaL_error(L, "out of memory");
-        return NULL; /* never reached */
+        return NULL; /* Not reached. */
     }
     r->s = s;
     r->c = s->cluster;

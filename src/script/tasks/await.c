@@ -1,4 +1,5 @@
-/* Waiting: a C function yields its coroutine, and a callback wakes the task. */
+/* Lets a C function wait for an asynchronous operation: the function yields its coroutine, and the
+ * operation's callback wakes the task. */
 #include "script/tasks/await.h"
 
 #include <string.h>
@@ -76,7 +77,7 @@ int await_json(lua_State *L, struct await *a, const char *none)
     if (a->code != 0) {
         return await_error(L, a);
     }
-    /* The text moves to the Lua side first: decoding may raise. */
+    /* Copy the text to Lua and free the await first, because decoding may raise an error. */
     lua_pushlstring(L, a->json.len > 0 ? (const char *)a->json.data : none,
                     a->json.len > 0 ? a->json.len : strlen(none));
     await_free(a);

@@ -1,4 +1,5 @@
-/* Something asynchronous that a task waits for: an answer, the cluster, a file. */
+/* An await is an asynchronous operation that a task waits for, such as a command, a cluster
+ * operation or a file write. */
 #ifndef USHER_SCRIPT_AWAIT_H
 #define USHER_SCRIPT_AWAIT_H
 
@@ -10,27 +11,27 @@
 struct scripts;
 struct task;
 
-/* Owned by its task, and by its callback alone once the task was killed. */
+/* The task owns its await. If the task is killed, the operation's callback frees it. */
 struct await {
-    struct task *task; /* NULL: killed meanwhile */
+    struct task *task; /* NULL if the task was killed. */
     struct request request;
-    struct buf words; /* bytes of argv */
+    struct buf words; /* The bytes that argv points into. */
     struct span *argv;
-    bool pending; /* the callback has not come */
+    bool pending; /* The callback has not run yet. */
     int code;
     struct error error;
     struct buf json;
-    uint64_t deadline_ms; /* a call is tried again until then */
-    bool raw;             /* the answer is wanted as text, too */
-    bool again, maybe;    /* it may be; it may have been done already */
-    struct error first;   /* maybe: why the outcome is not known */
-    char id[40];          /* its request id */
-    /* May be NULL. The task is gone: what it waited for ends without a callback. */
+    uint64_t deadline_ms; /* Monotonic time until which a command is retried. */
+    bool raw;             /* The caller also wants the response as JSON text. */
+    bool again, maybe;    /* It may be retried; an earlier attempt may have taken effect. */
+    struct error first;   /* The UNKNOWN error of that earlier attempt. */
+    char id[40];          /* The generated request ID. */
+    /* Cancels the operation without its callback when the task is freed. May be NULL. */
     void (*cancel)(struct scripts *s, struct await *a);
-    uint64_t number; /* for `cancel` */
+    uint64_t number; /* Identifies the operation for `cancel`. */
 };
 
-struct await *await_new(struct task *t); /* NULL: out of memory */
+struct await *await_new(struct task *t); /* Returns NULL if memory runs out. */
 static inline void await_free(struct await *a)
 {
     buf_free(&a->words);
@@ -38,17 +39,19 @@ static inline void await_free(struct await *a)
     mem_free(a->argv);
     mem_free(a);
 }
-/* Waits until a->pending is false; then `k` continues. MAY_RAISE */
+/* Yields until a->pending is false, and then continues with `k`. MAY_RAISE */
 int await_yield(lua_State *L, struct await *a, lua_KFunction k);
-/* What it waited for has come. */
+/* Marks the operation as complete and wakes the task. If the task was killed, it frees the
+ * await. */
 void await_ready(struct await *a);
-/* For continuations: [-all, +0] takes the wait that has ended from its task. The three below
- * free it and return how many values they left (MAY_RAISE, after they have freed it). */
+/* [-all, +0] Detaches the completed await from the current task and returns it. Use it in a
+ * continuation. The three functions below free the await, push its result and return the number of
+ * values. They MAY_RAISE, but only after freeing it. */
 struct await *await_end(lua_State *L);
-int await_error(lua_State *L, struct await *a); /* nil, message, code[, hint] */
-int await_true(lua_State *L, struct await *a);  /* true, or as await_error */
-/* The text, and on top of it what it decodes to (one value is returned), or as await_error.
- * `none` stands for an answer without text. */
+int await_error(lua_State *L, struct await *a); /* Pushes nil, message, code[, hint]. */
+int await_true(lua_State *L, struct await *a);  /* Pushes true, or the error. */
+/* Pushes the JSON text and then its decoded value, and returns 1. If the text is empty, `none` is
+ * used instead. On failure, it acts like await_error(). */
 int await_json(lua_State *L, struct await *a, const char *none);
 
 #endif

@@ -1,4 +1,4 @@
-/* Command lines of the console, split into words (script_impl.h). */
+/* Splits a console command line into arguments. */
 #include "script/tasks/command_words.h"
 
 #include <string.h>
@@ -7,8 +7,8 @@
 
 static bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
-/* A JSON value at `i`: copies up to the matching bracket. Returns the place after it, or 0
- * when it does not end. */
+/* Copies the JSON value that starts at offset `i`, up to its matching bracket. Returns the offset
+ * after it, or 0 if it is not closed. */
 static size_t json_word(struct span line, size_t i, struct buf *out)
 {
     int depth = 0;
@@ -29,7 +29,8 @@ static size_t json_word(struct span line, size_t i, struct buf *out)
     return 0;
 }
 
-/* One word at `i` (not blank). Returns the place after it, or 0 on an open quote. */
+/* Copies the argument that starts at offset `i`, removing quotes and escapes. Returns the offset
+ * after it, or 0 if a quote is not closed. */
 static size_t plain_word(struct span line, size_t i, struct buf *out)
 {
     char quote = 0;
@@ -55,7 +56,8 @@ int words_split(struct span line, struct buf *out, struct error *e)
 {
     int count = 0;
     size_t i = 0;
-    line = text_without_mark(line); /* the first one of a file that Windows saved */
+    /* The first line of a file saved on Windows may have a byte order mark. */
+    line = text_without_mark(line);
     if (memchr(line.data, 0, line.len) != NULL) {
         (void)error_set(e, ERR_BADARG, "the line holds a zero byte");
         error_hint(e, "leave it out: a word would end there");

@@ -1,14 +1,13 @@
-/* node.feed(kind[, event[, after]]): follows what happens, from a node command.
+/* Implements node.feed(kind[, event[, after]]), with which a node command follows "changes",
+ * "requests" or "commits":
  *
- *   local feed <close> = node.feed("changes", "1")      changes | requests | commits
- *   local feed <close> = node.feed("changes", "", 41)   of all events, behind log index 41
- *   local text, index = feed:next([ms])                 nil: nothing came in that time
+ *   local feed <close> = node.feed("changes", "1")      -- the changes of event 1
+ *   local feed <close> = node.feed("changes", "", 41)   -- all changes after log index 41
+ *   local text, index = feed:next([ms])                 -- nil after a timeout
  *
- * What comes while nobody asks is kept, up to FEED_BYTES_MAX; a reader that falls behind that,
- * or whose state was replaced by a snapshot, gets an error and begins anew. A feed belongs to
- * the task that made it: it ends with it, however it ends.
- *
- * States: OPEN (w != NULL) -> ENDED (closed, lost, or its task is gone). */
+ * Unread items are buffered up to FEED_BYTES_MAX. If the buffer overflows or a snapshot replaces
+ * the state, the reader gets an error and must open a new feed. A feed belongs to the task that
+ * opened it and is closed when that task ends for any reason. */
 #include "script/tasks/feed.h"
 
 #include <string.h>
@@ -20,14 +19,14 @@
 #define FEED_META "usher.feed"
 
 struct script_feed {
-    struct script_feed *next; /* of its task */
-    struct task *task;        /* NULL: gone */
-    struct watch *watch;      /* NULL: ended */
+    struct script_feed *next; /* The next feed of the same task. */
+    struct task *task;        /* NULL once the task has ended. */
+    struct watch *watch;      /* NULL once the feed is closed or has lost items. */
     struct request_sink *sink;
-    bool waiting; /* the task sleeps in next() */
+    bool waiting; /* The task is suspended in feed:next(). */
     bool lost;
     const char *why;
-    struct buf items; /* varint index, varint length, bytes */
+    struct buf items; /* Buffered items, each a varint index, a varint length and the bytes. */
     size_t at;
 };
 
@@ -83,7 +82,8 @@ static void end_feeds(struct task *t)
     }
 }
 
-/* The userdata holds a pointer: the feed itself lives and dies with its task. */
+/* Returns the feed that the first argument refers to, or raises an error if it is closed. The
+ * userdata holds only a pointer, because the task owns the feed. */
 static struct script_feed *check_feed(lua_State *L)
 {
     struct script_feed **slot = luaL_checkudata(L, 1, FEED_META);
@@ -116,7 +116,8 @@ static int feed_end(lua_State *L)
     return 0;
 }
 
-/* [-0, +2] The oldest item, or false. */
+/* [-0, +(0|2)] Removes the oldest item and pushes its text and index. Returns false if there is
+ * none. */
 static bool push_oldest(lua_State *L, struct script_feed *f)
 {
     struct reader r;
@@ -191,7 +192,7 @@ static int feed_new(lua_State *L)
         return luaL_error(L, "out of memory");
     }
     f->watch = watch;
-    if (f->lost) { /* it was told so already */
+    if (f->lost) { /* The feed lost items while catching up, before `watch` was set. */
         close_feed(f);
     }
     f->next = t->feeds;

@@ -1,5 +1,5 @@
-/* Sessions: one client's console. Lines are commands or Lua (docs/console.md); globals live as
- * long as the session and belong to it alone. */
+/* Runs a client's console session. Each line is either a command or Lua (docs/guides/console.md).
+ * Global variables are private to the session and last until it closes. */
 #include "script/tasks/script_session.h"
 
 #include <string.h>
@@ -11,7 +11,7 @@
 
 #define STATUS_INCOMPLETE 2
 
-/* ---- Making and freeing ---------------------------------------------------------------- */
+/* ---- Creating and freeing ------------------------------------------------------------- */
 
 void push_script_globals(lua_State *L)
 {
@@ -93,7 +93,7 @@ void scripts_session_free(struct session *x)
     mem_free(x);
 }
 
-/* ---- What a line is ------------------------------------------------------------------------ */
+/* ---- Classifying a line -------------------------------------------------------------------- */
 
 static bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
@@ -115,7 +115,8 @@ static bool word_byte(char c)
            c == '_';
 }
 
-/* A command, unless what follows its first word makes it Lua. */
+/* Returns whether a line is a command: it starts with a command name, and the next character does
+ * not make it Lua. */
 static bool is_command(const struct scripts *s, struct span line)
 {
     size_t n = 0;
@@ -146,18 +147,19 @@ static bool is_transaction(const struct scripts *s, const char *word)
 struct build {
     struct task *t;
     struct session *x;
-    struct span line;    /* the statement, script or words (NUL-ended each) */
-    const char *name;    /* chunk name */
-    int words;           /* > 0: a command */
-    struct span request; /* its request id, may be empty */
-    bool expression;     /* `=` in front */
+    struct span line;    /* The statement, the script, or a command's NUL-terminated arguments. */
+    const char *name;    /* The Lua chunk name. */
+    int words;           /* Number of arguments if the line is a command, otherwise 0. */
+    struct span request; /* The command's request ID. May be empty. */
+    bool expression;     /* The line started with `=`. */
     const struct span *args;
     size_t args_count;
     bool script;
     bool incomplete;
 };
 
-/* remember(value): keeps `_` of the session. Upvalue 1: its globals. */
+/* Implements remember(value), which stores the value in the session's `_`. Upvalue 1 is the
+ * session's table of globals. */
 static int keep_value(lua_State *L)
 {
     lua_settop(L, 1);
@@ -173,7 +175,8 @@ static void push_remember(lua_State *L, const struct session *x)
     lua_pushcclosure(L, keep_value, 1);
 }
 
-/* True when the compiler stopped at the end of the text: more lines may complete it. */
+/* Returns whether the syntax error on top of the stack occurred at the end of the input, so that
+ * more lines could complete the statement. */
 static bool ends_early(lua_State *L)
 {
     size_t len;
@@ -184,7 +187,8 @@ static bool ends_early(lua_State *L)
 static int compile_text(lua_State *L, const char *prefix, struct span text, const char *name)
 {
     lua_pushstring(L, name);
-    /* Then `return f()` is no tail call, and an error in f can name this line. */
+    /* A to-be-closed variable keeps `return f()` from being a tail call, so that an error in f can
+     * report this line. */
     lua_pushliteral(L, "local _KEEP_FRAME <close> = nil; ");
     lua_pushstring(L, prefix);
     lua_pushlstring(L, text.data, text.len);
@@ -197,7 +201,8 @@ static int compile_text(lua_State *L, const char *prefix, struct span text, cons
     return rc;
 }
 
-/* [-0, +1] The statement as a function: an expression if it can be one. */
+/* [-0, +1] Compiles the line as an expression if possible, and otherwise as a statement. Raises the
+ * syntax error if that fails. */
 static void push_statement(lua_State *L, struct build *b)
 {
     if (compile_text(L, "return ", b->line, b->name) == LUA_OK) {
@@ -217,7 +222,7 @@ static void push_statement(lua_State *L, struct build *b)
 
 static void push_script_env(lua_State *L, const struct build *b)
 {
-    push_script_globals(L); /* a script's globals are its own */
+    push_script_globals(L); /* A script does not share the session's globals. */
     lua_createtable(L, (int)b->args_count, 1);
     for (size_t i = 0; i < b->args_count; i++) {
         lua_pushlstring(L, b->args[i].data, b->args[i].len);
@@ -228,7 +233,8 @@ static void push_script_env(lua_State *L, const struct build *b)
     lua_setfield(L, -2, "arg");
 }
 
-/* A line that is one name must name something. MAY_RAISE */
+/* Raises an error if the line is a single name whose value is nil, because that is probably a
+ * misspelled command. MAY_RAISE */
 static void need_name(lua_State *L, const struct build *b)
 {
     static const char *const values[] = { "nil", "true", "false", "break", "return", NULL };
@@ -250,7 +256,7 @@ static void need_name(lua_State *L, const struct build *b)
     }
 }
 
-/* Protected: makes the coroutine with its function and arguments on it. */
+/* Creates the task's coroutine and pushes its function and arguments. Runs in protected mode. */
 static int build_protected(lua_State *L)
 {
     struct build *b = lua_touserdata(L, 1);
@@ -295,8 +301,8 @@ static int build_protected(lua_State *L)
     return 0;
 }
 
-/* A word where a command could stand, and nothing that makes it Lua: most likely a command
- * that was misspelt. Says so in front of what Lua thinks of it. */
+/* Replaces a Lua error with an unknown-command error if the line looks like a misspelled command,
+ * and suggests the closest command name. */
 static void guess_command(const struct build *b, struct error *e)
 {
     size_t n = 0;
@@ -413,7 +419,7 @@ struct task *scripts_run(struct session *x, struct span name, struct span text,
     char chunk[4096];
     char title[sizeof((struct task *)NULL)->name];
     (void)snprintf(title, sizeof title, "%.*s", (int)name.len, name.data);
-    /* "@" makes errors show the end of a long path. */
+    /* With the "@" prefix, Lua shortens a long path at the front in error messages. */
     (void)snprintf(chunk, sizeof chunk, "@%.*s", (int)(name.len < 4000 ? name.len : 4000),
                    name.data);
     struct task *t = task_new(x->vm, x, title, &x->user.user);
@@ -422,8 +428,7 @@ struct task *scripts_run(struct session *x, struct span name, struct span text,
     }
     t->on = on;
     t->arg = arg;
-    if (text.len > 2 && text.data[0] == '#' &&
-        text.data[1] == '!') { /* a script may be executable */
+    if (text.len > 2 && text.data[0] == '#' && text.data[1] == '!') { /* Skip the shebang line. */
         const char *end = memchr(text.data, '\n', text.len);
         size_t skip = end != NULL ? (size_t)(end - text.data) : text.len;
         text = span_make(text.data + skip, text.len - skip);

@@ -1,4 +1,4 @@
-/* The console of one client. */
+/* The console session of one client (script_session.c). */
 #ifndef USHER_SCRIPT_SESSION_H
 #define USHER_SCRIPT_SESSION_H
 
@@ -8,11 +8,11 @@
 struct session {
     struct vm *vm;
     struct kept_user user;
-    int env;             /* registry reference: globals of this session */
-    uint64_t seen_index; /* request.h: a session reads its own writes on any node */
+    int env;             /* Registry reference to the session's table of globals. */
+    uint64_t seen_index; /* Lets the session read its own writes (see request.h). */
 };
 
-/* [-0, +1] a table of globals that falls back to the shared ones. MAY_RAISE */
+/* [-0, +1] Pushes a new table of globals that inherits from the VM's shared globals. MAY_RAISE */
 void push_script_globals(lua_State *L);
 
 #endif

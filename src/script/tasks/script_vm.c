@@ -1,8 +1,9 @@
-/* One Lua state: a sandbox, the runtime (lua/node/script_runtime.lua) and its globals.
+/* Creates and closes VMs. A VM is a sandboxed Lua state with the script runtime
+ * (lua/node/script_runtime.lua) and its globals.
  *
- * Everything here runs on a state's main thread under a pcall and executes only code that is
- * compiled in; scripts run as coroutines (task.c) or while they are loaded (node_scripts.c).
- * How it fails: out of memory while a state is made; then there is no such state. */
+ * The code here runs on the state's main thread in protected mode and executes only built-in Lua.
+ * User scripts run as coroutines (task.c and node_scripts.c). If memory runs out while a VM is
+ * being created, vm_new() frees it and fails. */
 #define LOG_MODULE "script"
 #include "script/tasks/script_vm.h"
 
@@ -19,7 +20,7 @@
 
 struct vm *script_vm(lua_State *L)
 {
-    return (struct vm *)(void *)sandbox_of(L); /* the sandbox is its first member */
+    return (struct vm *)(void *)sandbox_of(L); /* The sandbox is the first member of struct vm. */
 }
 
 static int random_word(lua_State *L, uint64_t *out)
@@ -35,8 +36,8 @@ static void set_global_from(lua_State *L, int table, const char *name)
     sandbox_set_global(L, name);
 }
 
-/* command{...} of a node file: checks the definition where it is written, which the error says, and
- * gives the table back: command_keep reads it once the file returns it. */
+/* Implements command{...}. It validates the definition immediately, so that an error points to its
+ * line, and returns the table. command_keep() registers the table when the file returns it. */
 static int check_command(lua_State *L)
 {
     struct command_def *def = NULL;
@@ -57,8 +58,8 @@ static int check_command(lua_State *L)
 
 static int require_ours(lua_State *L);
 
-/* The chunk of a compiled-in file, with a `require` for others of them: `loaded` holds what those
- * returned. [-0, +1] or raises. */
+/* [-0, +1] Compiles a built-in file and pushes its chunk, with a `require` that loads other
+ * built-in files. `loaded` is the stack index of the module cache. MAY_RAISE */
 static void push_ours(lua_State *L, const char *name, int loaded)
 {
     struct error e;
@@ -73,7 +74,8 @@ static void push_ours(lua_State *L, const char *name, int loaded)
     sandbox_chunk_global(L, lua_gettop(L) - 1, "require");
 }
 
-/* require "engine.time_zone", for our own files alone. Upvalue 1: what is loaded. */
+/* Implements `require` for built-in files, for example require "engine.time_zone". Upvalue 1 is the
+ * module cache. */
 static int require_ours(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
@@ -86,7 +88,8 @@ static int require_ours(lua_State *L)
     return 1;
 }
 
-/* Protected: json, then the runtime, whose functions become globals. */
+/* Loads the `json` library and the script runtime, and makes the runtime's functions global. Runs
+ * in protected mode. */
 static int open_runtime(lua_State *L)
 {
     static const char *const globals[] = { "usher",  "print", "show",    "sleep", "exit",  "now",

@@ -1,6 +1,6 @@
-/* One sandboxed Lua state with a memory cap of its own. The shipped node commands share one; every
- * node script of the profile and every session has its own. So memory is accounted exactly, the end
- * of a script frees all of it at once, and a reload is a swap of states. */
+/* A VM is a sandboxed Lua state with its own memory limit. The built-in node commands share one VM,
+ * and every node script and session has its own. Memory is therefore accounted per script and freed
+ * all at once, and a reload simply swaps VMs. */
 #ifndef USHER_SCRIPT_VM_H
 #define USHER_SCRIPT_VM_H
 
@@ -12,34 +12,37 @@ enum vm_kind { VM_SHIPPED, VM_SCRIPT, VM_SESSION };
 struct handler;
 
 struct vm {
-    struct sandbox sandbox; /* first: script_vm() */
+    struct sandbox sandbox; /* Must be the first member; script_vm() relies on that. */
     struct scripts *scripts;
     struct vm *next;
     enum vm_kind kind;
-    char *name;                    /* of a script: its path */
-    int runtime, commands, checks; /* registry references */
+    char *name;                    /* For a node script, its path. */
+    int runtime, commands, checks; /* Registry references to these Lua tables. */
     size_t commands_count, checks_count;
-    size_t tasks;              /* at work in it */
-    struct handler *handlers;  /* of on() and every(), in the order they were made */
-    struct command_def **defs; /* its commands; a reference is held on each */
+    size_t tasks;              /* Number of tasks in this VM. */
+    struct handler *handlers;  /* The on() and every() handlers, in registration order. */
+    struct command_def **defs; /* The commands that it defines. It holds a reference to each. */
     size_t defs_count;
-    bool retired; /* closed once it has no task left */
-    bool loading; /* its file runs for the first time, or another version has taken its place */
-    uint64_t errors, loaded_ms; /* wall clock */
+    bool retired; /* It is closed as soon as it has no tasks. */
+    bool loading; /* It is inactive: its file is still loading, or a reload has replaced it. */
+    uint64_t errors, loaded_ms; /* The error count, and the wall time at which it was loaded. */
     char last_error[ERROR_MESSAGE_BYTES];
-    struct buf scratch; /* for C calls that may raise: kept, so it cannot leak */
+    /* A buffer for C functions that may raise. The VM owns it, so it cannot leak. */
+    struct buf scratch;
 };
 
 struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct error *e);
-void vm_retire(struct vm *vm);              /* closed once nothing runs in it */
-void vm_sweep(struct scripts *s, bool all); /* closes retired ones; between slices only */
+void vm_retire(struct vm *vm);              /* Closes the VM once it has no tasks. */
+void vm_sweep(struct scripts *s, bool all); /* Closes retired VMs. No task may be running. */
 struct vm *script_vm(lua_State *L);
-/* Calls f(arg) protected. 0 or ERR_BADARG with the message. */
+/* Calls `f` in protected mode with `arg` as a light userdata. Returns 0, or ERR_BADARG with the Lua
+ * error in `e`. */
 int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e);
-/* Before a slice: what this vm may use of the memory that is left to all. */
+/* Sets the VM's memory limit to the per-script limit, or lower if the total for all scripts is
+ * nearly used up. Call it before each time slice. */
 void vm_memory(struct vm *vm);
 size_t vm_memory_all(const struct scripts *s);
-/* [-0, +1] A function of the runtime. MAY_RAISE */
+/* [-0, +1] Pushes the script runtime's function `name`. MAY_RAISE */
 void push_runtime(lua_State *L, const char *name);
 
 #endif

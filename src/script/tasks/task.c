@@ -1,7 +1,7 @@
-/* Tasks: coroutines that run in slices (script_impl.h has the table of states).
+/* Schedules tasks, which are coroutines that run in time slices. task.h lists their states.
  *
- * The run queue is served by a timer, one slice for each ready task per loop turn, so the
- * node's other work comes between any two slices. */
+ * A timer serves the run queue. Each ready task gets at most one slice per event loop iteration, so
+ * the node's other work runs between a task's slices. */
 #define LOG_MODULE "script"
 #include "script/tasks/task.h"
 
@@ -92,9 +92,9 @@ void task_drop(struct task *t)
         leave_queue(t);
     }
     if (t->await != NULL) {
-        t->await->task = NULL; /* its callback frees it */
+        t->await->task = NULL; /* If the operation stays pending, its callback frees the await. */
         if (t->await->pending && t->await->request.impl != NULL) {
-            /* No callback: a node command ends. */
+            /* Cancelling suppresses the callback and stops a node command. */
             s->sink.cancel(s->sink.service, &t->await->request);
             t->await->pending = false;
         } else if (t->await->pending && t->await->cancel != NULL) {
@@ -115,11 +115,12 @@ void task_drop(struct task *t)
     if (t->timer != NULL) {
         s->env->ops->timer_free(t->timer);
     }
-    /* The coroutine is only let go, never closed: that would run its __close handlers. */
+    /* Only release the coroutine. Closing it would run the script's __close handlers. */
     luaL_unref(vm->sandbox.L, LUA_REGISTRYINDEX, t->ref);
     ASSERT(vm->tasks > 0);
     vm->tasks--;
-    if (vm->retired && vm->tasks == 0) { /* T4: the caller may still be in its state */
+    /* Close the VM later, because the caller may still be using its Lua state. */
+    if (vm->retired && vm->tasks == 0) {
         s->sweep = true;
         script_turn_soon(s);
     }
@@ -137,7 +138,8 @@ void task_wake(struct task *t)
 
 /* ---- How a task ends ------------------------------------------------------------ */
 
-/* What `scripts` shows of a script: refusals its commands give on purpose do not count. */
+/* Records an error for the `scripts` command to show. Deliberate rejections by a script's commands
+ * do not count. */
 static void note_error(struct vm *vm, const struct error *e)
 {
     if (e->code == ERR_BADARG || e->code == ERR_LIMIT || e->code == ERR_INTERNAL) {
@@ -156,7 +158,7 @@ static void finish_task(struct task *t, int status, const struct error *e, struc
     if (t->node_request != NULL) {
         struct span json = span_make("", 0);
         struct error own;
-        if (status != 0 && e == NULL) { /* exit(n) says no more than n */
+        if (status != 0 && e == NULL) { /* exit(n) provides a status but no error. */
             (void)error_set(&own, ERR_BADARG, "the command ended with exit(%d)", status);
             e = &own;
         }
@@ -173,7 +175,8 @@ static void finish_task(struct task *t, int status, const struct error *e, struc
     task_drop(t);
 }
 
-/* A session's client has to tell exit(0) from an end, and exit(2) from a statement that goes on. */
+/* Sends an "exit" output to the session's client, which must distinguish exit(0) from a normal end,
+ * and exit(2) from an incomplete statement. */
 static void tell_exit(struct task *t)
 {
     char status[16];
@@ -188,7 +191,8 @@ static void finish_error(struct task *t, struct error *e)
     finish_task(t, 1, e, span_make("", 0));
 }
 
-/* Copies a string field of the error table on top. */
+/* Copies a string field of the error table on top of the stack. Returns false if there is no such
+ * string. */
 static bool error_field(lua_State *L, const char *key, char *out, size_t cap)
 {
     lua_pushstring(L, key);
@@ -201,15 +205,16 @@ static bool error_field(lua_State *L, const char *key, char *out, size_t cap)
     return found;
 }
 
-/* Runs protected (allocates): [(error value), -, text of it] */
+/* Converts the error value in argument 1 to a string. It allocates, so it runs in protected
+ * mode. */
 static int describe_error(lua_State *L)
 {
     sandbox_tostring(L, 1, NULL);
     return 1;
 }
 
-/* `hold(1)`: a command that was called as if it were a function of that name. `raised` is the Lua
- * interpreter's own error text, which is the only place where it reports the name. */
+/* Adds a hint if the script called a command as a global function, such as `hold(1)`. `raised` is
+ * the Lua interpreter's own error text, which is the only place where it reports the name. */
 static void hint_at_command(const struct scripts *s, const char *raised, struct error *e)
 {
     static const char before[] = "attempt to call a nil value (global '";
@@ -229,8 +234,8 @@ static void hint_at_command(const struct scripts *s, const char *raised, struct 
 
 #define RUNTIME_FILE "node/script_runtime.lua"
 
-/* Lua starts the error text of a C function with the caller's "FILE:LINE: ". If the caller is the
- * runtime, the user's own line is more useful. */
+/* Replaces a location in the script runtime with the user's own line. Lua starts the error of a C
+ * function with the "FILE:LINE: " of its caller, which is often the runtime. */
 static void name_users_line(lua_State *co, const char *raised, struct error *e)
 {
     const char *rest = strstr(raised, ": ");
@@ -279,13 +284,13 @@ static int make_traceback(lua_State *L)
     return 1;
 }
 
-/* A traceback without the frames of the runtime below the user's own. */
+/* Copies a traceback to `out` without the runtime's frames below the user's code. */
 static void tidy_traceback(const char *text, struct buf *out)
 {
     static const char runtime[] = "\t" RUNTIME_FILE ":", tail_calls[] = "\t(...tail calls";
     static const char chunk[] = "in local 'chunk'";
     size_t len = strlen(text);
-    for (size_t at = len; at > 0; at--) { /* the last lines first */
+    for (size_t at = len; at > 0; at--) { /* Remove lines from the end. */
         if (text[at - 1] != '\n') {
             continue;
         }
@@ -330,13 +335,13 @@ void task_kill(struct task *t, const char *why)
     (void)snprintf(t->kill_why, sizeof t->kill_why, "%s", why);
     t->ending = true;
     if (t->state != TASK_RUNNING && t->state != TASK_READY) {
-        make_ready(t); /* T3: done() comes from the queue */
+        make_ready(t); /* done() must run from the run queue, never from inside this call. */
     }
 }
 
 /* ---- Running ---------------------------------------------------------------------- */
 
-/* What a resume ended with: the one place that turns every outcome into a move. */
+/* Moves a task to its next state after lua_resume() has returned `rc`. */
 static void settle_slice(struct task *t, int rc, int results)
 {
     struct sandbox *sb = &t->vm->sandbox;
@@ -409,7 +414,8 @@ void tasks_kill_all(struct scripts *s)
     halted_if_done(s);
 }
 
-/* One slice for each task that was ready when the turn began, within the turn's time. */
+/* Runs one slice of each task that was ready at the start, until the iteration's time budget is
+ * used up. */
 static void on_turn(void *arg)
 {
     struct scripts *s = arg;
@@ -423,7 +429,9 @@ static void on_turn(void *arg)
         leave_queue(t);
         run_slice(t);
         if (s->env->ops->mono_ns(s->env) > until) {
-            break; /* the others in the next turn: many busy scripts are no busier than few */
+            /* The rest wait for the next iteration, so many scripts delay the node no more than a
+             * few. */
+            break;
         }
     }
     if (s->sweep) {
@@ -460,7 +468,7 @@ struct call_build {
     const struct policy_user *user;
 };
 
-/* Protected: the coroutine of a function of the runtime. */
+/* Creates the coroutine for task_call(). Runs in protected mode. */
 static int build_call(lua_State *L)
 {
     const struct call_build *b = lua_touserdata(L, 1);

@@ -1,17 +1,17 @@
-/* A task is one coroutine of a vm. States and allowed moves:
+/* A task is one coroutine in a VM. Its state changes as follows:
  *
- *   READY    -> RUNNING                 its turn has come
- *   RUNNING  -> READY                   the slice is over
- *            -> CALLING                 waits for an answer (a command, the cluster, a file)
- *            -> SLEEPING                waits for its timer
- *            -> BLOCKED                 its reader is slow (scripts_pause), or a handler idles
- *            -> DONE                    ended, failed, exited, over budget
- *   CALLING, SLEEPING, BLOCKED -> READY what it waited for came
- *   any but RUNNING -> DONE             killed
+ * - READY -> RUNNING when it is scheduled.
+ * - RUNNING -> READY when its time slice ends.
+ * - RUNNING -> CALLING to wait for a command, a cluster operation or a file write.
+ * - RUNNING -> SLEEPING to wait for its timer.
+ * - RUNNING -> BLOCKED when its client is slow (scripts_pause()) or its handler is idle.
+ * - RUNNING -> DONE when it returns, fails, exits or exceeds its budget.
+ * - CALLING, SLEEPING or BLOCKED -> READY when the wait is over.
+ * - Any state except RUNNING -> DONE when it is killed.
  *
- * Only a READY task is in the run queue, and each once. `await` is set in CALLING, and in SLEEPING
- * between two tries of a call. done() is called exactly once, never from inside scripts_line(),
- * scripts_run() or scripts_kill(). */
+ * Only READY tasks are in the run queue, each once. `await` is set in CALLING, and in SLEEPING
+ * between two attempts of a command. done() is called exactly once, and never from inside
+ * scripts_line(), scripts_run() or scripts_kill(). */
 #ifndef USHER_SCRIPT_TASK_H
 #define USHER_SCRIPT_TASK_H
 
@@ -24,48 +24,50 @@ struct script_feed;
 
 struct task {
     struct vm *vm;
-    struct session *session;  /* NULL: not a client's */
-    struct task *next, *prev; /* of scripts->tasks */
-    struct task *queue_next;  /* of the run queue */
+    struct session *session;  /* NULL unless a client's session started the task. */
+    struct task *next, *prev; /* Links in scripts->tasks. */
+    struct task *queue_next;  /* Link in the run queue. */
     uint64_t id, started_ms;
     char name[64];
     enum task_state state;
     lua_State *co;
-    int ref, args;           /* registry reference; values on co for the next resume */
-    uint64_t budget;         /* instructions left */
-    uint64_t used;           /* instructions so far, for `ps` */
-    struct env_timer *timer; /* sleep */
+    int ref, args;           /* Registry reference to `co`; argument count for the next resume. */
+    uint64_t budget;         /* Instructions remaining. */
+    uint64_t used;           /* Instructions used, which `ps` shows. */
+    struct env_timer *timer; /* Wakes the task from SLEEPING. */
     struct await *await;
-    struct script_feed *feeds;         /* what it follows */
-    void (*end_feeds)(struct task *t); /* set with the first of them */
-    struct handler *handler;           /* what it runs for: a hook, a timer */
+    struct script_feed *feeds;         /* The feeds that it has open. */
+    void (*end_feeds)(struct task *t); /* Closes the feeds. Set when the first is opened. */
+    struct handler *handler;           /* The hook or timer handler that it runs, or NULL. */
     bool paused, exited, ending, failed_early;
     int exit_status;
-    struct error early; /* failed_early: why it never ran */
+    struct error early; /* If `failed_early` is set, the error that kept it from starting. */
     char kill_why[80];
     const struct task_events *on;
     void *arg;
     struct policy_user user;
-    uint64_t seen_index;          /* request.h; without a session a task is one */
-    struct request *node_request; /* node commands: what to answer */
+    uint64_t seen_index; /* The session index of a task that has no session (see request.h). */
+    struct request *node_request; /* For a node command, the request to respond to. */
     const struct call *node_call;
 };
 
-/* NULL: too many are at work, or the node is stopping. */
+/* Creates a task. Returns NULL if there are too many tasks, the node is stopping or memory runs
+ * out. */
 struct task *task_new(struct vm *vm, struct session *session, const char *name,
                       const struct policy_user *user);
-void task_start(struct task *t); /* the function and its t->args values are on t->co */
-void task_wake(struct task *t);  /* CALLING, SLEEPING or BLOCKED -> READY */
-void task_fail(struct task *t, int status, const struct error *e); /* ends it before it ran */
+void task_start(struct task *t); /* t->co must hold the function and its t->args arguments. */
+void task_wake(struct task *t);  /* Makes a CALLING, SLEEPING or BLOCKED task READY. */
+/* Use instead of task_start(). */
+void task_fail(struct task *t, int status, const struct error *e);
 void task_kill(struct task *t, const char *why);
-void task_drop(struct task *t);          /* frees without done() */
-struct task *task_current(lua_State *L); /* of a running C function */
+void task_drop(struct task *t);          /* Frees the task without calling done(). */
+struct task *task_current(lua_State *L); /* Returns the task of a running C function. MAY_RAISE */
 const char *task_state_name(int state);
 struct env_timer *script_turn_timer(struct scripts *s);
-void tasks_kill_all(struct scripts *s); /* then s->halted, once there is none */
-/* Starts runtime function `name` as a task of vm, with the rights of `user` (valid until done):
- * its arguments are the function at registry reference `fn`, `text` and the context of the user.
- * NULL: out of memory. */
+void tasks_kill_all(struct scripts *s); /* Calls s->halted once all tasks have ended. */
+/* Starts a task in `vm` that calls the runtime function `name` as `user`, which must stay valid
+ * until done(). The arguments are the function at registry reference `fn`, `text`, and the user's
+ * context table. Returns NULL if task_new() fails. */
 struct task *task_call(struct vm *vm, const char *task_name, const char *name, int fn,
                        struct span text, const struct policy_user *user,
                        const struct task_events *on, void *arg);

@@ -1,4 +1,5 @@
-/* Who asks, kept by what outlives the request or the connection that brought it. */
+/* Copies a user for objects that outlive the user's request or connection, and exposes the user to
+ * Lua. */
 #include "script/tasks/user.h"
 
 #include <string.h>

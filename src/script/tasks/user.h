@@ -1,4 +1,4 @@
-/* Who asks, kept by what outlives the request or the connection that brought it. */
+/* A copy of a user, for objects that outlive the user's request or connection (user.c). */
 #ifndef USHER_SCRIPT_USER_H
 #define USHER_SCRIPT_USER_H
 
@@ -6,15 +6,15 @@
 
 #include "command/request.h"
 
-/* A user whose name and roles are our own. */
+/* A user that owns its name and roles. */
 struct kept_user {
-    struct policy_user user; /* points into what follows */
+    struct policy_user user; /* Points into `name` and `roles`. */
     char *name, **roles;
 };
 
 void user_keep(struct kept_user *kept, const struct policy_user *user);
 void user_drop(struct kept_user *kept);
-/* [-0, +1] ctx: who asks. MAY_RAISE */
+/* [-0, +1] Pushes a command's `ctx` table: { user = { name, access, roles } }. MAY_RAISE */
 void push_context(lua_State *L, const struct policy_user *user);
 
 #endif
