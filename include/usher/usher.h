@@ -1,5 +1,5 @@
-/* Usher inside another program: a node of a cluster, its hooks as C callbacks, its commands as
- * function calls.
+/* The API for embedding an Usher node in another program. The node is a full member of its cluster.
+ * Hooks become C callbacks, and commands become function calls.
  *
  *     char why[USHER_ERROR_BYTES];
  *     struct usher_options o = { .profile = "default", .id = 0 };
@@ -7,19 +7,21 @@
  *     usher_on(node, "commit", on_commit, NULL);
  *     if (node == NULL || usher_start(node, why, sizeof why) != 0) { puts(why); ... }
  *     const char *book[] = { "book", "1", "ann", "A1" };
- *     usher_call(node, 4, book, on_answer, NULL);
+ *     usher_call(node, 4, book, on_response, NULL);
  *     ...
  *     usher_stop(node);
  *
- * A program has any number of nodes. Texts are UTF-8; JSON is what docs/scripts.md (hooks) and
- * docs/reference/responses.md describe. Nothing here needs an initialisation.
+ * A program may run any number of nodes. The library needs no global initialization. All strings
+ * are UTF-8. docs/guides/scripts.md describes the JSON of hooks, and docs/reference/responses.md
+ * the JSON of responses.
  *
- * Threads. With USHER_THREAD (the default) the node runs on a thread of its own, and all
- * callbacks run on that thread: keep them short, and hand long work on. usher_call and
- * usher_stop may be used from every thread, from callbacks usher_call only. With USHER_CALLER the
- * node has no thread: the program calls usher_turn() whenever usher_fd() is readable or
- * usher_timeout_ms() has passed, and callbacks run inside of it; such a program ignores
- * SIGPIPE. */
+ * With USHER_THREAD (the default), the node runs on its own thread and calls all callbacks there.
+ * Keep callbacks short, and pass long work to another thread. usher_call() and usher_stop() may be
+ * called from any thread, but a callback may call only usher_call().
+ *
+ * With USHER_CALLER, the node has no thread. The program calls usher_turn() whenever usher_fd() is
+ * readable or usher_timeout_ms() has elapsed, and callbacks run inside that call. Such a program
+ * must ignore SIGPIPE. */
 #ifndef USHER_USHER_H
 #define USHER_USHER_H
 
@@ -29,69 +31,87 @@
 extern "C" {
 #endif
 
-/* Room for any "CODE message; hint". */
+/* A buffer of this size holds any error in the form "CODE message; hint". */
 #define USHER_ERROR_BYTES 768
 
 struct usher_node;
 
 enum usher_mode { USHER_THREAD = 0, USHER_CALLER = 1 };
 
-/* Zero what is not needed. Texts are copied. */
+/* Options for usher_new(). Set unused fields to zero. Strings are copied. */
 struct usher_options {
-    const char *file;    /* config.lua; NULL: ./config.lua, then the installed one */
-    const char *profile; /* NULL: "default" */
-    const char *data;    /* data directory; NULL: as `usher node` chooses it */
-    int id;              /* place of this node's address in the profile's list, from 0 */
-    int found;           /* 1: a majority of the list is enough to found, as --found */
+    /* Path of config.lua. If NULL, ./config.lua is tried, then the installed one. */
+    const char *file;
+    const char *profile; /* Profile name, or NULL for "default". */
+    const char *data;    /* Data directory, or NULL for the one that `usher node` would use. */
+    int id;              /* Zero-based position of this node in the profile's list of nodes. */
+    int found; /* 1 to bootstrap with only a majority of the listed nodes, like --found. */
     enum usher_mode mode;
 };
 
-/* Of this header; usher_version() is that of the library. */
+/* The version of this header. usher_version() returns the version of the library. */
 #define USHER_VERSION "0.3.0"
 const char *usher_version(void);
 
-/* Reads the configuration; nothing is opened yet. NULL: `error` says why. */
+/* Creates a node and reads its configuration, without opening its port or data directory. On
+ * failure, returns NULL and writes the reason to `error`. */
 struct usher_node *usher_new(const struct usher_options *options, char *error, size_t error_size);
 
-/* A hook: commit, leader, member, start, stop, snapshot, restore or policy. `json` is its
- * payload, `size` bytes and a NUL; valid during the call. A commit is told once; what was
- * committed before the node started is not told again, so a program that must see everything
- * keeps the last index it has seen and reads the state at its start. */
+/* The callback for a hook: commit, leader, member, start, stop, snapshot, restore or policy. `json`
+ * is the payload: `size` bytes and a NUL, valid only during the call.
+ *
+ * Each commit is delivered once. Commits from before the node started are not delivered again, so a
+ * program that must see every change should store the last index it has seen and read the state at
+ * startup. */
 typedef void (*usher_hook)(void *arg, const char *hook, const char *json, size_t size);
-/* Before usher_start. 0, or -1: no such hook. Any number per hook, called in order. */
+/* Registers a callback for a hook. Call it before usher_start(). A hook may have any number of
+ * callbacks, which run in the order of registration. Returns 0, or -1 if the hook does not
+ * exist. */
 int usher_on(struct usher_node *node, const char *hook, usher_hook callback, void *arg);
 
-/* Binds the address, opens the data directory, restores the state (blocking), and runs. 0, or
- * -1 with `error` filled; the node is then freed. It serves clients and peers like any other. */
+/* Binds the address, opens the data directory, restores the state and starts serving clients and
+ * peers. It blocks while the state is restored. Returns 0 on success. On failure, it writes the
+ * reason to `error`, frees the node and returns -1. */
 int usher_start(struct usher_node *node, char *error, size_t error_size);
 
-/* Waits until the cluster answers through this node: a new one waits for its other nodes. 0, or -1
- * when timeout_ms have passed or the node has ended. Not from a callback. */
+/* Waits until the cluster serves requests through this node. A new cluster first needs its other
+ * nodes. Returns 0, or -1 if timeout_ms elapses or the node stops. Do not call it from a
+ * callback. */
 int usher_ready(struct usher_node *node, int timeout_ms);
 
-/* One answer. ok 1: `text` is JSON; ok 0: `text` is "CODE message; hint". NUL-terminated, valid
- * during the call. */
+/* The callback for a command's response. If `ok` is 1, `text` is JSON. If `ok` is 0, `text` is
+ * "CODE message; hint". The text is NUL-terminated and valid only during the call. */
 typedef void (*usher_answer)(void *arg, int ok, const char *text, size_t size);
-/* Any command (`usher help`), word by word, with the rights of an admin, on whatever node leads;
- * the callback comes exactly once, never from inside, at the latest when the node stops. A word
- * pair "--request", ID makes it safe to call again after UNKNOWN. A read called after an answer
- * shows what that answer told. 0, or -1: the node is not running; then no callback comes. */
+/* Runs any command (see `usher help`) with admin access. `words` contains the command name and its
+ * arguments. The request is forwarded to the leader if necessary.
+ *
+ * Returns 0 if the call was accepted. The callback then runs exactly once, never from inside
+ * usher_call(), and at the latest when the node stops. Returns -1, without a callback, if the node
+ * is not running.
+ *
+ * Add the two arguments "--request" and an ID to make a retry after UNKNOWN safe. A read always
+ * reflects the responses received before it was called. */
 int usher_call(struct usher_node *node, size_t count, const char *const *words,
                usher_answer callback, void *arg);
 
-/* USHER_CALLER only: readable when there is work; milliseconds until there is (-1: only then). */
+/* For USHER_CALLER only. usher_fd() returns a descriptor that becomes readable when there is work.
+ * usher_timeout_ms() returns the longest time to wait for it, or -1 for no limit. */
 int usher_fd(struct usher_node *node);
 int usher_timeout_ms(struct usher_node *node);
-/* Does what can be done without waiting. 1: go on; 0: the node has ended (usher_stop frees it). */
+/* Does all work that is ready, without blocking. Returns 1 while the node runs, and 0 once it has
+ * stopped. usher_stop() must still be called to free it. */
 int usher_turn(struct usher_node *node);
 
-/* Whether it runs: 0 also when it ended by itself (disk error, ...), see usher_error(). */
+/* Returns whether the node is running. A node can also stop on its own, for example after a disk
+ * error; usher_error() then gives the reason. */
 int usher_running(struct usher_node *node);
-/* Why it ended by itself, once it does not run; "" if it did not. Valid until usher_stop. */
+/* Returns the error that stopped the node, or "" if there was none. Call it once the node is no
+ * longer running. The string is valid until usher_stop(). */
 const char *usher_error(struct usher_node *node);
 
-/* Hands leadership over, answers what was begun, closes, frees: within about 5 s. Blocks. Not
- * from a callback. NULL and a node never started are allowed. */
+/* Transfers leadership, finishes the requests in progress, and closes and frees the node. It blocks
+ * for up to about 5 seconds. Do not call it from a callback. `node` may be NULL or a node that was
+ * never started. */
 void usher_stop(struct usher_node *node);
 
 #ifdef __cplusplus

@@ -1,4 +1,4 @@
-/* The one table of error codes, and the helpers that fill `struct error`. */
+/* The table of error codes, and the functions that fill in and format a `struct error`. */
 #include "base/error.h"
 
 #include <stdio.h>
@@ -51,7 +51,8 @@ int error_from_wire(const char *wire, size_t len)
     return 0;
 }
 
-/* An error is shown on one line of a terminal and of RESP: no control bytes. */
+/* Replaces control characters with '?', because an error must be a single line in a terminal and in
+ * RESP. */
 static void replace_control_bytes(char *text)
 {
     for (unsigned char *p = (unsigned char *)text; *p != 0; p++) {

@@ -1,9 +1,9 @@
-/* Error codes, their texts, and how every surface shows them.
+/* Error codes and the `struct error` that carries their details.
  *
- * One X-macro is the only list: code, wire name, HTTP status, default text. The
- * wire form is `CODE message; hint` everywhere (RESP error, HTTP body, Lua
- * `nil, message, code`). Functions return 0 or one of these codes; the detail
- * goes into the caller's `struct error`, which each layer may prefix. */
+ * ERROR_MAP is the only list of codes. It gives each code's public name, HTTP status and default
+ * message. Every interface presents an error as `CODE message; hint` (a RESP error, an HTTP body,
+ * or `nil, message, code` in Lua). Functions return 0 or one of these codes and put the details in
+ * the caller's `struct error`. Each layer may add a prefix to the message. */
 #ifndef USHER_BASE_ERROR_H
 #define USHER_BASE_ERROR_H
 
@@ -29,7 +29,7 @@
     X(ERR_TOOBIG, "TOOBIG", 413, "too big")                                                        \
     X(ERR_NOSPACE, "NOSPACE", 503, "the disk is full")                                             \
     X(ERR_INTERNAL, "INTERNAL", 500, "internal error")                                             \
-    /* Below: inside the program only; error_wire() shows them as one of the                       \
+    /* The remaining codes are internal. error_wire() maps each to one of the                      \
      * codes above (NOMEM, CORRUPT, IO -> INTERNAL, NOTLEADER, UNREACHABLE ->                      \
      * NOTREADY, CANCELED -> UNKNOWN). */                                                          \
     X(ERR_NOMEM, "INTERNAL", 500, "out of memory")                                                 \
@@ -47,8 +47,8 @@ enum error_code {
         ERR_COUNT_
 };
 
-/* Distinguishes errors that share a code, so that no caller has to read a message. Nodes exchange
- * these numbers, so they never change. */
+/* Distinguishes errors that share a code, so that no caller has to parse a message. Nodes exchange
+ * these numbers, so they must never change. */
 enum error_reason {
     REASON_NONE = 0,
     REASON_REQUEST_ID_REUSED = 1, /* CONFLICT: the ID was used before with other arguments */
@@ -59,32 +59,32 @@ enum error_reason {
 #define ERROR_HINT_BYTES    240
 
 struct error {
-    int code;   /* enum error_code; 0 while nothing failed */
-    int reason; /* enum error_reason; error_set() resets it, so assign it afterwards */
+    int code;   /* An enum error_code, or 0 if there is no error. */
+    int reason; /* An enum error_reason. error_set() resets it, so assign it afterwards. */
     char message[ERROR_MESSAGE_BYTES];
-    char hint[ERROR_HINT_BYTES]; /* "" when there is none */
+    char hint[ERROR_HINT_BYTES]; /* What the user can do about it, or "". */
 };
 
-/* Fills `e` (which may be NULL) and returns `code`, so that callers can write
- * `return error_set(e, ERR_X, ...)`. Longer texts are cut. Control bytes in the
- * formatted text become '?', so an error is always one line. */
+/* Fills in `e` (which may be NULL) and returns `code`, so that callers can write `return
+ * error_set(e, ERR_X, ...)`. A message that is too long is truncated. Control characters become
+ * '?', so an error is always one line. */
 int error_set(struct error *e, int code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4), cold));
 int error_vset(struct error *e, int code, const char *fmt, va_list args) __attribute__((cold));
-/* Adds or replaces the hint ("what to do next") of a set error. */
+/* Sets the error's hint, which tells the user what to do next. Call it after error_set(). */
 void error_hint(struct error *e, const char *fmt, ...) __attribute__((format(printf, 2, 3), cold));
-/* Puts "prefix: " before the message: one call per layer that adds context. */
+/* Prepends "prefix: " to the message, to add context. */
 void error_prefix(struct error *e, const char *fmt, ...)
     __attribute__((format(printf, 2, 3), cold));
 void error_clear(struct error *e);
 
-const char *error_wire(int code);                  /* "TAKEN"; "INTERNAL" for unknown codes */
-int error_http(int code);                          /* 409 */
-const char *error_text(int code);                  /* default text */
-int error_from_wire(const char *wire, size_t len); /* 0 when unknown */
+const char *error_wire(int code);                  /* For example "TAKEN"; "INTERNAL" if unknown. */
+int error_http(int code);                          /* The HTTP status, for example 409. */
+const char *error_text(int code);                  /* The default message. */
+int error_from_wire(const char *wire, size_t len); /* The code for a public name, or 0. */
 
-/* Writes "CODE message; hint" (hint omitted when empty) into out, always
- * NUL-terminated; returns its length. */
+/* Writes "CODE message; hint" to `out`, omitting an empty hint, and returns the length. The result
+ * is always NUL-terminated. */
 size_t error_format(const struct error *e, char *out, size_t cap);
 
 #endif

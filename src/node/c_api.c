@@ -1,16 +1,17 @@
-/* The public C API (include/usher/usher.h) over a whole node (node/node.h).
+/* Implements the public C API (include/usher/usher.h) on top of node/node.h.
  *
- *   usher_new -> usher_on ... -> usher_start: node_start(), then a thread in node_run(), or the
- *   caller's turns -> usher_call: into a queue, a wake-up, service_submit() on the loop -> answer
- *   -> usher_stop: the same orderly stop as SIGTERM, then everything is freed
+ * usher_start() calls node_start() and then runs the event loop on a new thread, or leaves that to
+ * the caller's usher_turn(). usher_call() queues a call and wakes the loop, which passes it to
+ * service_submit(). usher_stop() shuts the node down as SIGTERM does and frees it.
  *
- *   states: NEW -> RUNNING -> ENDING (takes no calls) -> ENDED; usher_stop frees in each
+ * A node goes through the states NEW, RUNNING, ENDING (it accepts no calls) and ENDED. usher_stop()
+ * works in each of them.
  *
- * How it fails: calls that the queue holds when the node ends get NOTREADY; requests under way
- * get what the service says to everybody at a stop (UNKNOWN or NOTREADY).
+ * Calls that are still queued when the node stops get NOTREADY. Calls in progress get UNKNOWN or
+ * NOTREADY from the service.
  *
- * Always true: any thread may touch what is behind the lock, and only the loop's thread the rest. A
- * call that was accepted is answered exactly once. */
+ * Invariants: any thread may access the fields protected by the lock, but only the loop's thread
+ * may access the others. Every accepted call gets exactly one response. */
 #include "usher/usher.h"
 
 #include <poll.h>
@@ -32,7 +33,7 @@ static const char *const hooks[] = { "commit",   "leader",  "member", "start", "
 
 struct listener_of {
     struct listener_of *next;
-    const char *hook; /* of hooks[] */
+    const char *hook; /* Points into hooks[]. */
     usher_hook callback;
     void *arg;
 };
@@ -57,11 +58,11 @@ struct usher_node {
     enum usher_mode mode;
     struct listener_of *listeners;
     struct node *node;
-    uint64_t seen_index; /* request.h: a handle is a session */
+    uint64_t seen_index; /* All calls on this handle form one session (see request.h). */
     uv_async_t wake;
     pthread_t thread;
     pthread_mutex_t lock;
-    /* Behind the lock. */
+    /* The following fields are protected by `lock`. */
     enum life life;
     bool stop;
     struct waiting_call *first, *last;
@@ -96,7 +97,7 @@ static bool tap_wants(void *arg, const char *hook)
 static void tap_event(void *arg, const char *hook, struct span json)
 {
     struct usher_node *u = arg;
-    char *text = mem_strndup(json.data, json.len); /* with its NUL */
+    char *text = mem_strndup(json.data, json.len); /* The copy adds a terminating NUL. */
     for (const struct listener_of *l = u->listeners; l != NULL && text != NULL; l = l->next) {
         if (strcmp(l->hook, hook) == 0) {
             l->callback(l->arg, hook, text, json.len);
@@ -212,7 +213,8 @@ static int submit_call(struct usher_node *u, struct waiting_call *w, usher_answe
     if (runs) {
         *(u->last != NULL ? &u->last->next : &u->first) = w;
         u->last = w;
-        (void)uv_async_send(&u->wake); /* under the lock: its handle is there while the node runs */
+        /* The lock keeps the node from closing this handle during the call. */
+        (void)uv_async_send(&u->wake);
     }
     unlock_calls(u);
     if (!runs) {
@@ -228,10 +230,10 @@ int usher_call(struct usher_node *u, size_t count, const char *const *words, ush
     return w != NULL ? submit_call(u, w, callback, arg) : -1;
 }
 
-/* ---- Ready ----------------------------------------------------------------------------------- */
+/* ---- Readiness ------------------------------------------------------------------------------- */
 
 struct ready_wait {
-    _Atomic int state; /* 0: no answer yet; 1: it answers; 2: not yet */
+    _Atomic int state; /* 0: no response yet; 1: ready; 2: not ready. */
 };
 
 static void on_ready_answer(void *arg, int ok, const char *text, size_t size)
@@ -241,7 +243,7 @@ static void on_ready_answer(void *arg, int ok, const char *text, size_t size)
     atomic_store(&w->state, ok ? 1 : 2);
 }
 
-/* A pause, in which a node without a thread works. */
+/* Waits a few milliseconds. In USHER_CALLER mode, it also runs the event loop. */
 static void wait_little(struct usher_node *u)
 {
     struct pollfd fd = { .fd = usher_fd(u), .events = POLLIN };
@@ -264,14 +266,15 @@ int usher_ready(struct usher_node *u, int timeout_ms)
         if (submit_call(u, call, on_ready_answer, &w) != 0) {
             return -1;
         }
-        while (atomic_load(&w.state) == 0) { /* it comes for certain, and needs `w` */
+        /* The callback always runs and uses `w`, so wait for it even after the deadline. */
+        while (atomic_load(&w.state) == 0) {
             wait_little(u);
         }
     } while (atomic_load(&w.state) != 1 && uv_hrtime() / 1000000 < deadline);
     return atomic_load(&w.state) == 1 ? 0 : -1;
 }
 
-/* ---- Life ------------------------------------------------------------------------------------ */
+/* ---- Lifecycle ------------------------------------------------------------------------------- */
 
 static void usher_free(struct usher_node *u)
 {
@@ -336,7 +339,7 @@ struct usher_node *usher_new(const struct usher_options *o, char *error, size_t 
     return u;
 }
 
-/* The node is about to be freed: nothing more is accepted, what waits is answered. */
+/* Stops accepting calls and fails the queued ones, before the node is freed. */
 static void close_calls(struct usher_node *u)
 {
     lock_calls(u);
@@ -375,7 +378,7 @@ static void *run_thread(void *arg)
     return NULL;
 }
 
-/* The node's thread takes no signals: they are the program's. */
+/* Starts the node's thread with all signals blocked, because signals belong to the host program. */
 static int start_thread(struct usher_node *u)
 {
     sigset_t all, old;

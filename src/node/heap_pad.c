@@ -1,9 +1,12 @@
-/* A growing store touches new pages all the time, and their faults take 6 % of a busy leader's
- * time. So the heap grows by a large step, and another thread touches
- * the new pages before the loop needs them.
+/* Prefaults heap pages on a background thread.
  *
- * The same pad stays when memory is freed. A turn that tells a crowd of a large house takes
- * megabytes and frees them, and would else get them from the kernel anew each time. */
+ * A growing store constantly touches new pages, and the page faults take 6% of a busy leader's
+ * time. The heap therefore grows in large steps, and a background thread faults the new pages in
+ * before the event loop needs them.
+ *
+ * The same padding is kept when memory is freed. Sending a large venue's seats to many clients
+ * allocates and frees megabytes in one iteration, which would otherwise come from the kernel each
+ * time. */
 #include "node/heap_pad.h"
 
 #include <malloc.h>
@@ -14,17 +17,20 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* The loop cannot map memory while a step is under way. A multiple of any page's size. */
+/* Bytes prefaulted per madvise() call. It is small because the event loop cannot map memory during
+ * the call, and it is a multiple of every page size. */
 #define STEP_BYTES  ((ptrdiff_t)128 * 1024)
-/* Between two steps: still ahead of the loop, and no core is taken for long. */
+/* Pause between two steps: short enough to stay ahead of the event loop, and long enough not to
+ * occupy a core. */
 #define STEP_US     700
-/* Between two looks at the heap: for so many after it has grown, and at other times. */
+/* The heap size is polled every QUICK_US for QUICK_LOOKS polls after it has grown, and every
+ * SLOW_US otherwise. */
 #define QUICK_US    10000
 #define QUICK_LOOKS 200
 #define SLOW_US     250000
 
-/* The bytes stay as they are, also where the loop has come first. It fails where the heap has
- * shrunk meanwhile, and before Linux 5.14. */
+/* Faults in the pages of a range without changing their contents, so it is safe if the event loop
+ * already uses them. It stops early if the heap has shrunk, or on Linux before 5.14. */
 static void touch_pages(char *from, const char *to)
 {
     char *at = from + (-(uintptr_t)from & (STEP_BYTES - 1));
@@ -54,7 +60,7 @@ void heap_pad_start(void)
     (void)mallopt(M_TOP_PAD, HEAP_PAD_BYTES);
     (void)mallopt(M_MMAP_THRESHOLD, HEAP_PAD_BYTES / 2);
     pthread_t thread;
-    sigset_t all, before; /* signals are the loop thread's */
+    sigset_t all, before; /* Only the event loop's thread may receive signals. */
     (void)sigfillset(&all);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     if (pthread_create(&thread, NULL, watch_heap, sbrk(0)) == 0) {

@@ -1,11 +1,12 @@
-/* Free memory at the heap's end, ready for the loop. For a process that is a node and nothing else:
- * it changes how malloc() behaves. */
+/* Keeps prefaulted free memory at the end of the heap. It changes how malloc() behaves, so use it
+ * only in a process that runs nothing but a node. */
 #ifndef USHER_NODE_HEAP_PAD_H
 #define USHER_NODE_HEAP_PAD_H
 
 #define HEAP_PAD_BYTES (8 * 1024 * 1024)
 
-/* Once. Starts a thread that ends with the process. Where that fails the node is only slower. */
+/* Starts the prefaulting thread, which runs until the process exits. Call it once. If it fails, the
+ * node is only slower. */
 void heap_pad_start(void);
 
 #endif

@@ -1,5 +1,7 @@
-/* See machine.h. The descriptors in use are estimated from the lowest free one: exact as long
- * as none was closed in between, and it costs two system calls. */
+/* Collects facts about this process for the vitals that nodes exchange.
+ *
+ * The number of open file descriptors is estimated from the lowest free one. That costs two system
+ * calls, and is exact unless a lower descriptor has been closed. */
 #include "node/machine.h"
 
 #include <fcntl.h>
@@ -44,7 +46,7 @@ void machine_vitals(const struct machine *m, struct cluster_vitals *v)
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
         v->files_max = limit.rlim_cur;
     }
-    v->files = fd >= 0 ? (uint64_t)fd : v->files_max; /* none is free */
+    v->files = fd >= 0 ? (uint64_t)fd : v->files_max; /* If open() failed, no descriptor is free. */
     if (fd >= 0) {
         (void)close(fd);
     }

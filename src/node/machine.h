@@ -1,4 +1,5 @@
-/* What a node tells the others about its program, profile and machine (cluster_vitals). */
+/* The facts that a node reports to its peers about its binary, profile and machine (see struct
+ * cluster_vitals). */
 #ifndef USHER_NODE_MACHINE_H
 #define USHER_NODE_MACHINE_H
 
@@ -9,7 +10,8 @@ struct machine {
     uint64_t profile_hash, build_hash;
 };
 
-/* Reads the program's own file once (blocking, at the start). */
+/* Stores the profile's hash and hashes the running executable. It blocks, so call it only at
+ * startup. */
 void machine_init(struct machine *m, uint64_t profile_hash);
 void machine_vitals(const struct machine *m, struct cluster_vitals *v);
 

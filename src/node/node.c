@@ -1,18 +1,18 @@
-/* A whole node, wired together (node.h).
+/* Starts, connects and stops the components of a node.
  *
- * Start: env, registry, policy, scripts, service, listener (the port is taken before the
- * data directory is touched), cluster; then the parts learn of each other.
+ * The startup order is env, registry, policy, scripts, service, listener and cluster, so the port
+ * is bound before the data directory is touched. The components are then connected to each other.
  *
- * Stop, within STOP_MS, serving as long as possible:
+ * Shutdown takes at most STOP_MS and keeps serving for as long as possible:
+ * 1. Stop accepting connections.
+ * 2. Transfer leadership while the scripts' `stop` hooks run.
+ * 3. Respond to the requests already read (through the new leader), and close the connections.
+ * 4. Stop the scripts, then the cluster, which closes the journal.
+ * 5. Wait for the remaining background jobs, and free everything.
  *
- *   nobody new is accepted -> leadership is handed over while the scripts' `stop` hooks run ->
- *   clients' connections: what was read is answered (by the new leader), then they end ->
- *   what is left of them is cut -> scripts end -> the journal is closed by the cluster ->
- *   the last jobs on workers end -> freed
- *
- * A node that cannot go on (disk error) goes the same way with the error in hand, without the
- * handover. A second signal, or STOP_MS, ends the process at once: nothing acknowledged
- * is lost by that. */
+ * A fatal error, such as a disk failure, causes the same shutdown without the leadership transfer.
+ * A second signal or the STOP_MS deadline ends the process immediately, which loses no acknowledged
+ * write. */
 #define LOG_MODULE "node"
 #include "node/node.h"
 
@@ -35,7 +35,8 @@
 #include "policy/engine/bundles/bundle_files.h"
 #include "raftio/env_uv/env_uv.h"
 
-/* In all, and for answers that are still to come after the handover. */
+/* Time limits for the whole shutdown, and for outstanding responses after the leadership
+ * transfer. */
 #define STOP_MS  4500
 #define DRAIN_MS 1500
 
@@ -50,7 +51,7 @@ struct node {
     struct profile_web web;
     struct metrics *metrics;
     struct service *service;
-    struct tls *tls; /* NULL: the profile has none */
+    struct tls *tls; /* NULL if the profile does not enable TLS. */
     struct listener *listener;
     struct outgoing *outgoing;
     struct cluster *cluster;
@@ -58,10 +59,12 @@ struct node {
     struct buf first_policy;
     uv_signal_t signals[3];
     uv_timer_t deadline, drain;
-    struct error failed; /* why the node cannot go on; code 0: it was asked to stop */
-    unsigned stop_waits; /* for hooks and handover */
+    /* The fatal error that stops the node. The code is 0 for a requested stop. */
+    struct error failed;
+    /* Outstanding shutdown steps: the stop hooks and the leadership transfer. */
+    unsigned stop_waits;
     bool stopping, closing, settled, ended, loop_ready;
-    bool had_terminal; /* at its start */
+    bool had_terminal; /* Standard input was a terminal at startup. */
 };
 
 /* ---- Stopping ------------------------------------------------------------------------- */
@@ -79,7 +82,8 @@ static void jobs_ended(void *arg)
     end_loop(n);
 }
 
-/* Files that scripts or the service were writing are finished: a job has its owner's memory. */
+/* Waits for file writes of the scripts and the service to finish, because those jobs use memory
+ * that is freed next. */
 static void cluster_stopped(void *arg)
 {
     struct node *n = arg;
@@ -169,7 +173,8 @@ static void begin_stop(struct node *n)
     scripts_stop(n->scripts, scripts_stopped, n);
 }
 
-/* SIGHUP says that the terminal is gone, or asks a service to read its files anew. */
+/* Returns whether the signal requests a reload. SIGHUP does, unless it means that the node's
+ * terminal was closed. */
 static bool is_asked_to_reload(const struct node *n, int number)
 {
     return number == SIGHUP && !(n->had_terminal && isatty(STDIN_FILENO) != 1);
@@ -197,14 +202,14 @@ static void on_signal(uv_signal_t *handle, int number)
         return;
     }
     if (n->stopping) {
-        end_loop(n); /* a second signal does not wait */
+        end_loop(n); /* A second signal stops the node immediately. */
         return;
     }
     log_info("%s: stopping", signal_text(number));
     begin_stop(n);
 }
 
-/* The cluster has logged it already. */
+/* Starts the shutdown after a fatal error, which the cluster has already logged. */
 static void on_fatal(void *arg, const struct error *e, bool stop_process)
 {
     struct node *n = arg;
@@ -225,7 +230,8 @@ static const struct service_events node_events = { .role = on_role, .fatal = on_
 
 /* ---- Starting --------------------------------------------------------------------------- */
 
-/* The limit of open files is raised to what is allowed: connections are files. */
+/* Raises the limit on open files to the hard limit, at most 65536, because each connection needs a
+ * descriptor. */
 static void raise_file_limit(void)
 {
     struct rlimit limit;
@@ -305,7 +311,7 @@ static int start_service(struct node *n, struct error *e)
     if (code == 0) {
         service_listen(n->service, &node_events, n);
         n->metrics = metrics_new();
-        if (n->metrics != NULL) { /* without memory for them nothing is counted */
+        if (n->metrics != NULL) { /* If the allocation failed, the node runs without metrics. */
             metrics_listen(n->metrics, n->service);
         }
         script_events_listen(n->service, n->scripts);
@@ -367,8 +373,8 @@ static void tell_vitals(void *arg, struct cluster_vitals *v)
     service_vitals(n->service, v);
 }
 
-/* A policy that computes for long keeps the loop: the followers hear from this node all the same.
- */
+/* Called while a slow policy blocks the event loop, so that the followers still hear from this
+ * node. */
 static void tell_busy(void *arg)
 {
     const struct node *n = arg;
@@ -408,12 +414,12 @@ static int start_cluster(struct node *n, struct error *e)
     listener_set_cluster(n->listener, n->cluster);
     if (outgoing_attach(n->outgoing, n->cluster, &n->failed) != 0) {
         log_error("%s", n->failed.message);
-        begin_stop(n); /* the cluster runs already */
+        begin_stop(n); /* The cluster is already running, so it needs an orderly shutdown. */
     }
     return 0;
 }
 
-/* ---- The end ------------------------------------------------------------------------------ */
+/* ---- Cleanup ------------------------------------------------------------------------------ */
 
 static void close_handle(uv_handle_t *handle, void *arg)
 {
@@ -438,8 +444,9 @@ static void close_own(uv_handle_t *handle, void *arg)
     }
 }
 
-/* After a start that failed: what was begun ends first (a journal that is being closed has
- * jobs on workers that still need the env). No link exists yet, so the loop runs dry. */
+/* Runs the event loop after a failed start until all started work is done. A journal that is
+ * closing, for example, has background jobs that still need the env. There are no peer connections
+ * yet, so the loop does end. */
 static void finish_jobs(struct node *n)
 {
     if (n->listener != NULL) {
@@ -453,11 +460,12 @@ static void finish_jobs(struct node *n)
     }
 }
 
-/* Frees what there is, in any state of the start; `clean` when nothing is in flight. */
+/* Frees the node, even if it only partly started. `clean` is true if no background work is
+ * outstanding. */
 static void node_free(struct node *n, bool clean)
 {
     if (!clean) {
-        /* The process ends now; parts that still work in the background are left to it. */
+        /* Background work may still use the memory, and the process is about to exit anyway. */
         return;
     }
     outgoing_free(n->outgoing);
@@ -491,7 +499,7 @@ static void node_free(struct node *n, bool clean)
     mem_free(n);
 }
 
-/* Without a secret or users a node listens to its own machine only. */
+/* Logs that the node accepts only local clients because the profile lacks a secret or users. */
 static void tell_missing(const struct config *config)
 {
     bool users = config->users_count > 0;

@@ -1,5 +1,5 @@
-/* A whole node: loop, env, store, policy, scripts, service, cluster, listener, wired
- * together. Used by `usher node` and by the C API (node/c_api.c). */
+/* A complete node: the event loop, env, store, policy, scripts, service, cluster and listener.
+ * `usher node` and the C API (node/c_api.c) use it. */
 #ifndef USHER_NODE_H
 #define USHER_NODE_H
 
@@ -11,27 +11,30 @@
 struct node;
 
 struct node_options {
-    const struct config *config; /* stays valid until node_run returns */
-    const char *address;         /* one of config->nodes */
-    const char *dir;             /* data directory */
+    const struct config *config; /* Must stay valid until node_run() returns. */
+    const char *address;         /* One of config->nodes. */
+    const char *dir;             /* The data directory. */
     const char *version;
     bool found;
-    bool embedded;                /* in another program: takes no signals, raises no limits */
-    const struct script_tap *tap; /* hears the hooks; NULL: nobody */
+    bool embedded;                /* If true, signals and resource limits are left alone. */
+    const struct script_tap *tap; /* Receives the hook events. May be NULL. */
 };
 
-/* Binds the address, opens the data directory, restores the state. Errors say what to do;
- * nothing has been changed then. */
+/* Binds the address, opens the data directory and restores the state. On failure, nothing has been
+ * changed and the error says what to do. */
 int node_start(const struct node_options *o, struct node **out, struct error *e);
-/* Serves until SIGINT or SIGTERM (0) or until the node cannot go on (the error); frees the
- * node. On SIGTERM leadership is handed over and what is in flight is finished first. */
+/* Serves until SIGINT or SIGTERM and returns 0, or until a fatal error and returns that. Frees the
+ * node in both cases. After a signal, it first transfers leadership and finishes the requests in
+ * progress. */
 int node_run(struct node *n, struct error *e);
 
-/* The same in pieces, for a program with its own loop or thread. All on the loop's thread. */
+/* The parts of node_run(), for a program with its own event loop or thread. Call them on the loop's
+ * thread. */
 struct uv_loop_s *node_loop(struct node *n);
 struct service *node_service(struct node *n);
-void node_stop(struct node *n);        /* as SIGTERM; once it has happened nothing more */
-bool node_ended(const struct node *n); /* run the loop until then */
-int node_finish(struct node *n, struct error *e); /* after it: frees; why it ended by itself */
+void node_stop(struct node *n);        /* Starts the shutdown, like SIGTERM. Idempotent. */
+bool node_ended(const struct node *n); /* Run the loop until this returns true. */
+/* Then frees the node and returns its fatal error or 0. */
+int node_finish(struct node *n, struct error *e);
 
 #endif

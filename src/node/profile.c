@@ -1,4 +1,5 @@
-/* See profile.h. */
+/* Builds the users, HTTP addresses and TLS settings from a profile, and checks the files that the
+ * profile refers to. */
 #include "node/profile.h"
 
 #include <errno.h>
@@ -34,7 +35,8 @@ int profile_access(const struct config *config, struct access **out, struct erro
     return 0;
 }
 
-/* The host of an address, to be freed; NULL: out of memory. */
+/* Returns a copy of the address's host, which the caller frees, and sets *port. Returns NULL if
+ * memory runs out. */
 static char *host_of(const char *address, unsigned *port)
 {
     char host[ADDRESS_BYTES_MAX + 1], digits[ADDRESS_PORT_BYTES];
@@ -42,7 +44,8 @@ static char *host_of(const char *address, unsigned *port)
     return mem_strndup(host, *port != 0 ? strlen(host) : 0);
 }
 
-/* How many nodes stand before this one in the profile and are on its machine. */
+/* Returns the number of nodes that have the same host as `address` and are listed before it in the
+ * profile. */
 static unsigned neighbours_before(const struct config *config, const char *address)
 {
     unsigned port, count = 0;
@@ -65,7 +68,8 @@ static void put_address(char out[ADDRESS_BYTES_MAX + 8], const char *host, unsig
     (void)snprintf(out, ADDRESS_BYTES_MAX + 8, v6 ? "[%s]:%u" : "%s:%u", host, port);
 }
 
-/* The profile is the same on all nodes, so they serve HTTP as this one does. */
+/* Returns the HTTP addresses of the other nodes as a NULL-terminated array. They can be computed
+ * because all nodes use the same profile. */
 static char **web_of_others(const struct config *config, const char *address, unsigned first_port)
 {
     unsigned ignored;
@@ -131,7 +135,8 @@ void profile_web_free(struct profile_web *web)
     web->names = web->others = NULL;
 }
 
-/* The hosts that a certificate made here is for; NULL: out of memory. */
+/* Returns the host names for a generated certificate as a NULL-terminated array, or NULL if memory
+ * runs out. */
 static char **tls_names(const struct config *config)
 {
     unsigned ignored;
@@ -155,7 +160,7 @@ static char **tls_names(const struct config *config)
     return names;
 }
 
-/* env NULL: only tries it. */
+/* Creates the TLS context for the profile. If `env` is NULL, it only validates the settings. */
 static int use_tls(const struct config *config, struct env *env, struct tls **out, struct error *e)
 {
     char **names = tls_names(config);

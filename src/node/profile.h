@@ -1,6 +1,6 @@
-/* What a profile of config.lua names outside of the file (users' hashes, the first policy,
- * scripts, the folder of Lua files), read and tried: by a node that starts, and by
- * `usher config check`, so that the one refuses what the other would. */
+/* Loads and validates what a profile in config.lua refers to: password hashes, the first policy,
+ * scripts and the Lua directory. Node startup and `usher config check` share this code, so they
+ * reject the same profiles. */
 #ifndef USHER_NODE_PROFILE_H
 #define USHER_NODE_PROFILE_H
 
@@ -9,26 +9,29 @@
 #include "net/tls/tls.h"
 #include "script/config.h"
 
-/* The users. On 0 the caller frees *out; on error there is none. Errors name the user. */
+/* Builds the user table. On success, the caller frees *out. An error names the invalid user. */
 int profile_access(const struct config *config, struct access **out, struct error *e);
-/* The profile's first policy compiled in a VM of its own, its scripts there, its folder of
- * Lua files there. Blocking, for programs. Errors name the key. */
+/* Validates the profile's users, TLS and outgoing settings, checks that its scripts and Lua
+ * directory exist, and compiles its first policy in a separate VM. It blocks, so do not call it on
+ * the event loop. An error names the configuration key. */
 int profile_check(const struct config *config, struct error *e);
 
-/* Where a node serves HTTP. */
+/* The addresses at which a node and its peers serve HTTP. */
 struct profile_web {
-    char address[ADDRESS_BYTES_MAX + 8]; /* "": nowhere */
-    char **names;                        /* hosts that requests may name; NULL-ended */
-    char **others;                       /* where the other nodes do, "host:port"; NULL-ended */
+    char address[ADDRESS_BYTES_MAX + 8]; /* This node's address, or "" if HTTP is off. */
+    char **names;                        /* Accepted Host names; NULL-terminated. */
+    char **others;                       /* The peers' "host:port"; NULL-terminated. */
 };
-/* Of the node at `address`. Nodes that share a machine share `web.listen` of their profile too: the
- * second of them gets the next port, and so on. Free it also after an error. */
+/* Computes the HTTP addresses for the node at `address`. Nodes on the same machine share the
+ * profile's `web.listen`, so the second one uses the next port, and so on. Call profile_web_free()
+ * even after an error. */
 int profile_web(const struct config *config, const char *address, struct profile_web *out,
                 struct error *e);
 void profile_web_free(struct profile_web *web);
 
-/* TLS for clients; *out is NULL where the profile has none. Its certificate, when the cluster makes
- * it, is for the hosts of all nodes and the names of `web`. Errors name the key. */
+/* Creates the TLS context for clients, or sets *out to NULL if the profile does not enable TLS. A
+ * generated certificate covers the hosts of all nodes and the names in `web`. An error names the
+ * configuration key. */
 int profile_tls(const struct config *config, struct env *env, struct tls **out, struct error *e);
 
 #endif

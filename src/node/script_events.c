@@ -1,5 +1,5 @@
-/* See script_events.h. The script module stands above the service and does not know it, so its
- * hooks are tied to the service's events here. */
+/* Connects the service's events to the script hooks. The script module may not depend on the
+ * service, so the connection is made here. */
 #include "node/script_events.h"
 
 #include "base/json.h"
