@@ -1,35 +1,28 @@
--- The guide to policies in docs/lua.md: its blocks are files, and each works at its place.
-local cluster = require "spec.support.cluster"
-local process = require "spec.support.process"
-local read = require("spec.support.files").read
+--- Runs the examples of the guides to policies, scripts and the command line. See spec/support/manual.lua.
+local manual = require "spec.support.manual"
 
-local LOADS = [[
-it("loads", function()
-    local house = require("usher.test").house { rows = { "A stalls: ...." } }
-    house:grants "book 1 ann A3 A4 --code MEMBER"
-end)]]
+--- Each page, the least number of examples that it has, and the setup that it assumes.
+local PAGES = {
+    { "concepts/consistency", 3, manual.CINEMA },
+    { "guides/best-seats", 3, manual.CINEMA },
+    { "guides/command-line", 6, manual.CINEMA },
+    { "guides/console", 4, manual.CINEMA },
+    { "guides/custom-commands", 6, manual.CINEMA },
+    { "guides/deploy-policy", 6, manual.CINEMA },
+    { "guides/policy-hooks", 5, manual.CINEMA },
+    { "guides/prices", 8 },
+    { "guides/scripts", 2, manual.CINEMA },
+    { "guides/test-policy", 7 },
+    { "guides/waiting-list", 12 },
+    { "guides/write-policy", 10, manual.CINEMA },
+}
 
-describe("the guide to policies", function()
-    local dir = cluster.directory()
-    teardown(function() os.execute("rm -rf '" .. dir .. "'") end)
-
-    local function passes(spec)
-        local status, out, err = process.run({ cluster.usher, "policy", "test", dir .. "/" .. spec }, { seconds = 120 })
-        assert.equal(0, status, out .. err)
-    end
-
-    local n = 0
-    for name, text in read("docs/lua.md"):gmatch "```lua\n%-%- ([%w_]+%.lua)\n(.-)```" do
-        n = n + 1
-        it(("has a working %s (%d)"):format(name, n), function()
-            cluster.write(dir .. "/" .. name, text)
-            if name:find "_spec" then return passes(name) end
-            if name == "policy.lua" then
-                cluster.write(dir .. "/loads_spec.lua", LOADS)
-                passes "loads_spec.lua"
-            end
+describe("the examples", function()
+    for _, entry in ipairs(PAGES) do
+        local page, least, setup = table.unpack(entry)
+        it("of " .. page .. " behave as shown", function()
+            local count = manual.follow("docs/" .. page .. ".md", setup)
+            assert.is_true(count >= least, count)
         end)
     end
-
-    it("has all of its steps", function() assert.truthy(n >= 7, n) end)
 end)

@@ -1,9 +1,9 @@
---- The policy that docs/policy.md shows, given to a new cluster by its profile.
+--- The policy that docs/guides/deploy-policy.md shows, deployed to a new cluster through its profile.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
 local function documented_policy()
-    local file = assert(io.open("docs/policy.md"))
+    local file = assert(io.open("docs/guides/deploy-policy.md"))
     local text = file:read("a")
     file:close()
     for block in text:gmatch("\n```lua\n(.-)\n```") do
@@ -39,12 +39,12 @@ describe("a policy from the profile", function()
         assert.equal(2500, order.price)
     end)
 
-    it("refuses a single seat left over, naming the rule and the seat", function()
+    it("rejects a request that leaves a single seat, and names the rule and the seat", function()
         for i = 1, 3 do
             local reply, why = c:call(i, "hold", "1", "bob", "A4")
             assert.is_nil(reply)
             assert.truthy(why:find("^DENIED") and why:find("A3", 1, true), why)
-            assert.truthy(why:find("possible: A", 1, true), why) -- the nearest that is granted
+            assert.truthy(why:find("possible: A", 1, true), why) -- the nearest seat that is allowed
             assert.truthy(why:find("; rule no_orphans of policy %d+$"), why)
             reply, why = c:call(i, "hold", "1", "bob", "A4", "--dry-run")
             assert.is_nil(reply)
@@ -52,21 +52,21 @@ describe("a policy from the profile", function()
         end
     end)
 
-    it("limits a customer over holds and bookings", function()
+    it("counts both holds and bookings toward a customer's limit", function()
         c:must(1, "hold", "1", "carl", "B1", "B2", "B3", "B4")
         local reply, why = c:call(2, "book", "1", "carl", "B5", "B6", "B7")
         assert.is_nil(reply)
         assert.truthy(why:find("^LIMIT") and why:find("6", 1, true), why)
     end)
 
-    it("asks the rule written in the file itself", function()
+    it("applies its custom rule", function()
         local reply, why = c:call(3, "hold", "1", "dan", "B9=child", "B10=child")
         assert.is_nil(reply)
         assert.truthy(why:find("a child needs an adult", 1, true), why)
         assert.equal("held", c:must(3, "hold", "1", "dan", "B9=child", "B10").status)
     end)
 
-    it("holds for `best` too, and says with --dry-run what each rule said", function()
+    it("applies to `best`, and reports each rule's result in a dry run", function()
         local best = c:must(1, "best", "1", "eve", "2", "--dry-run")
         assert.is_true(best.dry_run)
         assert.is_true(#best.rules >= 3)
@@ -74,7 +74,7 @@ describe("a policy from the profile", function()
         assert.is_nil(seats.taken[best.seats[1].seat])
     end)
 
-    it("is pointed out in each node's log, with the command to run, when another one is active", function()
+    it("makes each node log the deploy command when a different policy is active", function()
         local told = ("the profile's policy %s differs from the active version 2; to deploy it: "
             .. "usher policy deploy %s"):format(c.dir .. "/cinema.lua", c.dir .. "/cinema.lua")
         local function logged(i)
@@ -89,11 +89,11 @@ describe("a policy from the profile", function()
         c:kill(2)
         c:start(2)
         c:ready()
-        logged(2) -- it says so again at a start
+        logged(2) -- the node logs it again when it starts
         c:must(1, "policy", "rollback")
     end)
 
-    it("that fails is told in the log of the node that runs it, without what it may say of a customer", function()
+    it("has its errors reported in the log and by doctor, without customer data", function()
         c:must(1, "policy", "deploy", "return policy { name = 'wrong', rules = {\n"
             .. "function(_, ask) error('no ' .. ask.customer) end } }")
         local reply, why = c:call(1, "book", "1", "zoe", "B9")
@@ -112,7 +112,7 @@ describe("a policy from the profile", function()
                 end
             end)
         end
-        for i = 1, 3 do -- whoever is asked knows of it, and shows no customer either
+        for i = 1, 3 do -- every node reports the error, also without the customer
             local row = doctor(i, "error")
             assert.matches("^localhost:%d+: policy %d+ failed at policy.lua:2 in the last 5 minutes$", row.text)
             assert.matches("`policy show %d+ %-%-only policy.lua`.*`policy rollback`", row.advice)
@@ -121,7 +121,7 @@ describe("a policy from the profile", function()
         for i = 1, 3 do assert.matches(", version %d+, loaded on all 3$", doctor(i, "ok").text) end
     end)
 
-    it("is still in force after all nodes were killed", function()
+    it("is still active after all nodes were killed", function()
         for i = 1, 3 do c:kill(i) end
         for i = 1, 3 do c:start(i) end
         c:ready()

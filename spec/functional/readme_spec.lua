@@ -1,89 +1,22 @@
---- Runs every command that the README and the first hour show, each page in its order on a cluster of its
---- own, and compares what they print. What differs from run to run (order ids, times, node ids) must differ
---- consistently.
+--- Runs the examples of the README and the tutorial. See spec/support/manual.lua.
 local cluster = require "spec.support.cluster"
-local process = require "spec.support.process"
+local manual = require "spec.support.manual"
+local read = require("spec.support.files").read
 local uv = require "luv"
 
-local read = require("spec.support.files").read
-
---- { command, expected } pairs of the blocks marked `console`.
-local function examples(text)
-    local list = {}
-    for block in text:gmatch("\n```console\n(.-)\n```") do
-        local current
-        for line in (block .. "\n"):gmatch("(.-)\n") do
-            local command = line:match("^%$ (.*)")
-            if command then
-                current = { command = command, lines = {} }
-                list[#list + 1] = current
-            elseif line ~= "" then
-                table.insert(current.lines, line)
-            end
-        end
-    end
-    return list
-end
-
-local ORDER = "%f[%w]" .. ("[0-9A-HJKMNP-TV-Z]"):rep(13) .. "%f[^%w]"
-
---- Makes one line comparable: what may differ becomes a mark; order ids are collected.
-local function normal(line, orders)
-    line = line:gsub(ORDER, function(id)
-        if not id:find("%u") then return nil end
-        orders[#orders + 1] = id
-        return "<order>"
-    end)
-    line = line:gsub("%d%d%d%d%-%d%d%-%d%dT%d%d:%d%d:%d%dZ", "<time>")
-    line = line:gsub('"(%l+_at)":%d+', '"%1":<time>')
-    line = line:gsub(("%x"):rep(16), "<id>")
-    line = line:gsub('"index":%d+', '"index":<n>'):gsub("^index%s+%d+", "index <n>")
-    line = line:gsub("^commit_ms%s+[%d.]+", "commit_ms <n>"):gsub("localhost:%d+=[%d.]+", "localhost=<n>")
-    line = line:gsub("localhost:%d+%s+voter%s+%a+%s+%d+", "localhost voter <bool> <n>")
-    line = line:gsub(": [%d.]+ seconds$", ": <n> seconds"):gsub("^author(%s+)%S+", "author <name>")
-    line = line:gsub("^requests%s+%d+", "requests <n>"):gsub("^same%s+%d+", "same <n>")
-    line = line:gsub("^leader%s+localhost:%d+", "leader <address>")
-    return (line:gsub("%s+$", ""):gsub("%s+", " ")) -- columns are as wide as their addresses
-end
-
---- Runs the examples of a page; their files are those of its Lua blocks that name one.
-local function follow(page)
-    local text, c = read(page), cluster.new()
-    finally(function() c:close() end)
-    os.execute(("mkdir '%s/mine'"):format(c.dir))
-    for block, path in text:gmatch("\n```lua\n(%-%- (mine/[%w_]+%.lua)\n.-\n)```") do
-        cluster.write(c.dir .. "/" .. path, block)
-    end
-    local known, found = {}, examples(text) -- order ids of the page -> ids of this run
-    assert.is_true(#found > 4)
-    for _, example in ipairs(found) do
-        local command = example.command:gsub(ORDER, function(id) return known[id] end)
-        command = command:gsub("%./usher", cluster.usher):gsub("%-p 600(%d)", function(digit)
-            return "-p " .. c.nodes[tonumber(digit) + 1].port
-        end):gsub(" mine%f[^%w]", " " .. c.dir .. "/mine")
-        local _, out, err = process.run({ "/bin/bash", "-c", "exec 2>&1; " .. command },
-            { env = { USHER_ADDR = c:addresses(), TZ = "UTC" }, seconds = 60 })
-        local lines = {}
-        for line in (out .. err):gmatch("[^\n]+") do lines[#lines + 1] = line end
-        for k, expected in ipairs(example.lines) do
-            local theirs, ours = {}, {}
-            expected = expected:gsub("^%(error%) ", "")
-            assert.equal(normal(expected, theirs), normal((lines[k] or "(nothing)"):gsub("^%(error%) ", ""), ours),
-                ("line %d of `%s`:\n%s%s"):format(k, example.command, out, err))
-            for i, id in ipairs(theirs) do known[id] = ours[i] end
-        end
-        assert.equal(#example.lines, #lines, example.command .. " prints more:\n" .. out .. err)
-    end
-end
-
 describe("the manual", function()
-    for _, page in ipairs { "README.md", "docs/start.md" } do
-        it("shows in " .. page .. " what its commands print", function() follow(page) end)
-    end
+    it("shows in the README what its policy and its commands do", function()
+        assert.is_true(manual.follow("README.md", manual.CINEMA) >= 7)
+    end)
 
-    it("leads a new user from an empty machine to a map that stays right and a command of one's own", function()
+    it("shows in the tutorial what its commands print", function()
+        assert.is_true(manual.follow("docs/tutorial.md") >= 20)
+    end)
+
+    it("has a node command that works after a failover and a reload", function()
         local dir = uv.cwd() .. "/" .. cluster.directory()
-        local source = read("docs/start.md"):match("\n```lua\n(return command {\n    name = \"sold\".-)```")
+        local guide = read("docs/guides/custom-commands.md")
+        local source = guide:match("\n```lua\n(return command {\n    name = \"sold\".-)```")
         cluster.write(dir .. "/sold.lua", source)
         local mine = cluster.new { profile = ("scripts = { %q },"):format(dir .. "/sold.lua") }
         local function usher(...)
@@ -96,7 +29,7 @@ describe("the manual", function()
         local order = usher("hold", "1", "ann", "C1", "C2"):match("order +(%w+)")
         usher("confirm", order)
         assert.equal("4 of 80 sold\n", usher("sold", "1"))
-        assert.truthy(usher("help", "sold"):find("^sold EVENT\nHow many seats"))
+        assert.truthy(usher("help", "sold"):find("^sold EVENT\nShow how many seats"))
         local leader = mine:leader()
         assert.truthy(usher("leader"):find(mine.nodes[leader].address, 1, true))
         mine:kill(leader)
@@ -113,15 +46,19 @@ describe("the manual", function()
         os.execute("rm -rf '" .. dir .. "'")
     end)
 
-    it("names files that exist", function()
-        for _, page in ipairs { "README.md", "docs/start.md", "docs/hacking.md" } do
-            local text = read(page)
-            for path in text:gmatch("`([%w_%-/%.]+/[%w_%-%.]*)`") do
-                if path:match("^[sldtp%.]") and not path:match("^data/") and not path:match("^%./") then
-                    assert(io.open(path), path .. " is named in " .. page .. " and does not exist")
+    it("names only source files that exist", function()
+        local find = assert(io.popen("find README.md docs -name '*.md'"))
+        for page in find:lines() do
+            for path in read(page):gmatch("`([%w_%-%.]+/[%w_%-/%.]*)`") do
+                local top = path:match("^[^/]+")
+                local in_source = top == "lua" or top == "src" or top == "spec" or top == "tests" or top == ".ci"
+                local is_pattern = path:find("%u%u") or path:find("...", 1, true)
+                if in_source and not is_pattern then
+                    local exists = uv.fs_stat(path) or uv.fs_stat(path .. "_spec.lua") -- as `./dev t` names specs
+                    assert(exists, page .. " names " .. path .. ", which does not exist")
                 end
             end
-            for path in text:gmatch("%]%((docs/[%w_]+%.md)%)") do assert(io.open(path), path .. " does not exist") end
         end
+        find:close()
     end)
 end)

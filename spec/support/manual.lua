@@ -1,0 +1,159 @@
+--- Runs the examples of a page of the manual, from top to bottom, against a new cluster.
+---
+--- A `lua` block whose first line is a comment with a file name, such as `-- mine/policy.lua`, is saved as that file.
+--- In a `console` block, each line after `$ ` is run in a shell, and its output must equal the lines below it. A
+--- last line of `...` stands for any further output. Values that differ between runs, such as times, are ignored.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local process = require "spec.support.process"
+local uv = require "luv"
+
+local M = {}
+
+local ORDER_ID = "%f[%w]" .. ("[0-9A-HJKMNP-TV-Z]"):rep(13) .. "%f[^%w]"
+
+--- Patterns of the values that differ between runs, and their replacements.
+local VARIABLE = {
+    { "%d%d%d%d%-%d%d%-%d%dT%d%d:%d%d:%d%dZ", "<time>" },
+    { '"(%l+_at)":%d+', '"%1":<time>' },
+    { "^until_ms%s.*", "until_ms <time>" },
+    { ("%x"):rep(12) .. "%x*", "<hash>" },
+    { '"index":%d+', '"index":<n>' },
+    { "^index%s+%d+", "index <n>" },
+    { "^requests%s+%d+", "requests <n>" },
+    { "^same%s+%d+", "same <n>" },
+    { "of the last %d+ requests, %d+", "of the last <n> requests, <n>" },
+    { "^term%s+%d+", "term <n>" },
+    { "^commit_ms%s.*", "commit_ms <n>" },
+    { "^latency_ms%s.*", "latency_ms <n>" },
+    { "localhost:%d+", "<address>" },
+    { "voter%s+%a+%s+%d+", "voter <leader> <n>" },
+    { ": [%d.]+ seconds$", ": <n> seconds" },
+    { "^author%s.*", "author <name>" },
+    { "^%(error%) ", "" }, -- redis-cli prints this only on a terminal
+    { "%s+$", "" },
+    { "%s+", " " }, -- the width of a column depends on its values
+}
+
+--- Returns a line without its variable values, and appends the order IDs in it to `orders`.
+local function normalize(line, orders)
+    line = line:gsub(ORDER_ID, function(id)
+        orders[#orders + 1] = id
+        return "<order>"
+    end)
+    for _, pair in ipairs(VARIABLE) do line = line:gsub(pair[1], pair[2]) end
+    return line
+end
+
+--- Returns a page's steps in order. Each is `{ path, text }` or `{ command, lines, truncated }`.
+local function steps_of(text)
+    local steps = {}
+    for language, block in text:gmatch("\n```(%l+)\n(.-\n)```") do
+        local path = language == "lua" and block:match("^%-%- ([%w_/]+%.lua)\n")
+        if path then steps[#steps + 1] = { path = path, text = block } end
+        for line in (language == "console" and block or ""):gmatch("[^\n]+") do
+            if line:find("^%$ ") then
+                steps[#steps + 1] = { command = line:sub(3), lines = {} }
+            elseif line == "..." then
+                steps[#steps].truncated = true
+            else
+                table.insert(steps[#steps].lines, line)
+            end
+        end
+    end
+    return steps
+end
+
+--- Returns true if `output` is what the page shows, or else nil and the difference. Records in `ids` which
+--- order ID of this run corresponds to each order ID on the page.
+function M.compare(step, output, ids)
+    local lines = {}
+    for line in output:gmatch("[^\n]+") do lines[#lines + 1] = line end
+    for i = 1, step.truncated and #step.lines or math.max(#lines, #step.lines) do
+        local shown, actual = {}, {}
+        if normalize(step.lines[i] or "", shown) ~= normalize(lines[i] or "", actual) then
+            return nil, ("line %d of `%s` should be\n%s\nbut the output is\n%s"):format(
+                i, step.command, step.lines[i] or "(absent)", output)
+        end
+        for k, id in ipairs(shown) do
+            if (ids[id] or actual[k]) ~= actual[k] then
+                return nil, ("`%s` should print the order %s again:\n%s"):format(step.command, ids[id], output)
+            end
+            ids[id] = actual[k]
+        end
+    end
+    return true
+end
+
+local Reader = {}
+Reader.__index = Reader
+
+--- Runs a shell command in the cluster's directory. Returns its exit status and all of its output.
+function Reader:shell(command)
+    local nodes = self.cluster.nodes
+    command = command:gsub(ORDER_ID, self.ids):gsub("%f[%d]([68])00([0-2])%f[%D]", function(kind, node)
+        return kind == "6" and nodes[tonumber(node) + 1].port or self.web_port + tonumber(node)
+    end)
+    local env = { USHER_ADDR = self.addresses, TZ = "UTC", PATH = self.dir .. ":" .. os.getenv("PATH") }
+    return process.run({ "/bin/bash", "-c", "exec 2>&1; " .. command }, { cwd = self.dir, env = env, seconds = 120 })
+end
+
+--- Saves a file. A policy must load, even if the page does not go on to use it.
+function Reader:save(step)
+    os.execute(("mkdir -p '%s'"):format((self.dir .. "/" .. step.path):match("(.*)/")))
+    files.write(self.dir .. "/" .. step.path, step.text)
+    local folder = step.path:match("(.*)/policy%.lua$")
+    if folder then
+        local status, output = self:shell("usher policy check " .. folder)
+        assert(status == 0, output)
+    end
+end
+
+function Reader:run(step)
+    local function matches() return M.compare(step, select(2, self:shell(step.command)), self.ids) end
+    -- The tutorial runs its nodes as jobs of the reader's shell. Here they belong to the cluster.
+    if step.command:find("^kill %-9 %%") then
+        self.killed = self.cluster:leader()
+        self.cluster:kill(self.killed)
+    elseif step.command:find("usher node .*&$") then
+        self.cluster:start(self.killed)
+        self.cluster:ready()
+    elseif step.command:find("usher health$") or step.command:find("usher nodes$") then
+        process.wait_for(step.command .. " shows the expected members", 20, matches)
+    else
+        assert(matches())
+    end
+end
+
+--- Follows a page, and raises an error at the first example that does not behave as shown.
+---@param page string
+---@param setup string? A shell command that creates the state that the page assumes.
+---@return integer count The number of files and commands on the page.
+function M.follow(page, setup)
+    local web_port = cluster.free_port(3)
+    local c = cluster.new { profile = ('web = { listen = "localhost:%d" },'):format(web_port) }
+    local reader = setmetatable({ cluster = c, dir = uv.fs_realpath(c.dir), web_port = web_port, ids = {} }, Reader)
+    local steps = steps_of(files.read(page))
+    local ok, err = pcall(function()
+        assert(uv.fs_symlink(assert(uv.fs_realpath(cluster.usher)), reader.dir .. "/usher"))
+        -- The leader comes first, so that no example depends on how quickly a follower applies a change.
+        local leader, addresses = c:leader(), {}
+        for i = 1, c.n do addresses[i] = c.nodes[(leader + i - 2) % c.n + 1].address end
+        reader.addresses = table.concat(addresses, ",")
+        if setup then
+            local status, output = reader:shell(setup)
+            assert(status == 0, output)
+        end
+        for _, step in ipairs(steps) do
+            if step.path then reader:save(step) else reader:run(step) end
+        end
+    end)
+    c:close()
+    if not ok then error(page .. ": " .. err, 0) end
+    return #steps
+end
+
+--- The setup for pages that assume the sample cinema, as `usher demo` loads it.
+M.CINEMA = "usher run lua/scripts/import-cinema.lua @lua/scripts/cinema.json"
+
+return M
