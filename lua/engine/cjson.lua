@@ -1,5 +1,5 @@
 --- `require "cjson"`: the interface of lua-cjson 2.1.0 on top of the sandbox's JSON library, which counts time and
---- memory and gives the same text on every node. docs/scripts.md lists the differences from lua-cjson.
+--- memory and gives the same text on every node. docs/guides/scripts.md lists the differences from lua-cjson.
 local NULL = json.decode("null", true)
 local INT_MAX = (1 << 31) - 1
 

@@ -1,4 +1,4 @@
---- Implements http{...} for scripts (docs/scripts.md) on top of host.http.
+--- Implements http{...} for scripts (docs/guides/scripts.md) on top of host.http.
 
 local function headers_of(request, json_body)
     local list, typed = {}, false

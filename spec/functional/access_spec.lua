@@ -4,7 +4,7 @@ local process = require "spec.support.process"
 local terminal = require "spec.support.terminal"
 local json = require "cjson"
 
---- The lowest level that may use each command (docs/lua.md). A command that is not here fails the
+--- The lowest level that may use each command (docs/reference/commands.md). A command that is not here fails the
 --- spec: whoever adds one says here who may use it.
 local LEVEL = {
     public = [[events event seats prices help commands whoami exit history complete complete-argument watch
