@@ -1,19 +1,20 @@
-/* The cluster: the only user of <raft.h>.
+/* The cluster module replicates the store with Raft. It is the only module that includes <raft.h>.
  *
- * Drives libraft's raft_step() with the journal, the transport and the clock of an
- * env; owns founding, proposals, speculation, reads, readiness, time, snapshots and
- * quarantine (docs/design.md, docs/engine.md). It applies committed entries to the store
- * itself. Everything runs on the loop.
+ * It drives libraft's raft_step() with the journal, the transport and the clock of an env. It
+ * handles bootstrapping, proposals, speculation, reads, clock comparison, snapshots and quarantine,
+ * and it applies committed entries to the store. Everything runs on the event loop. See
+ * docs/internals/architecture.md and docs/internals/raft.md.
  *
- * Life: founding -> follower <-> candidate <-> leader(not ready) -> leader(ready);
- * from any: quarantined (digest minority), removed, stopped.
+ * A node starts in the role "founding" (bootstrapping), and then moves between follower, candidate
+ * and leader. A new leader accepts proposals only once it is ready. In any role, a node can be
+ * quarantined (its digest differs from the majority's), removed or stopped.
  *
- * Invariants
- *   C1 nothing is answered before its entry has committed in the term it was proposed in
- *   C2 no message leaves before the term and vote of its step are durable
- *   C3 a CHANGE is always the first entry of an AppendEntries given to the library
- *   C4 speculation exists only while leader in the term it was opened in
- *   C5 an entry is applied only if its digest matches the store's */
+ * Invariants:
+ * C1: No response is sent before its entry has committed in the term in which it was proposed.
+ * C2: No message is sent before the term and vote of its step are durable.
+ * C3: A CHANGE entry is always the first entry of an AppendEntries that libraft receives.
+ * C4: Speculative changes exist only while the node leads in the term in which it made them.
+ * C5: An entry is applied only if its digest matches the store's. */
 #ifndef USHER_CLUSTER_H
 #define USHER_CLUSTER_H
 
@@ -33,186 +34,212 @@ enum cluster_role {
     ROLE_QUARANTINED,
     ROLE_REMOVED
 };
-const char *cluster_role_name(int role); /* "leader"; founding shows as "founding" */
+/* Returns the name of an enum cluster_role value, such as "leader". */
+const char *cluster_role_name(int role);
 
 struct cluster_member_change {
     const char *address;
     const char *change; /* "learner", "voter" or "removed" */
     uint64_t node_id, index;
-    unsigned voters; /* from now on */
+    unsigned voters; /* Number of voters after this change. */
 };
 
-#define DISK_FULL  1u /* what grows the state is refused (NOSPACE) */
-#define DISK_HANGS 2u /* an append has been out for some election timeouts */
+#define DISK_FULL  1u /* Writes that grow the state are rejected with NOSPACE. */
+#define DISK_HANGS 2u /* An append has been pending for several election timeouts. */
 
-/* How a node fares with the active policy; none of them from a node of an older program. */
-#define POLICY_KNOWN       1u /* it does tell */
-#define POLICY_REFUSED     2u /* it does not load there */
-#define POLICY_UNRULED     4u /* nor is another one active there: it sells nothing */
-#define POLICY_FAILED      8u /* a request or an expiry ended in an error of the policy, of late */
+/* Flags for the status of the active policy on a node. Older versions set none of them. */
+#define POLICY_KNOWN       1u /* The node reports its policy status. */
+#define POLICY_REFUSED     2u /* The active policy fails to load on the node. */
+#define POLICY_UNRULED     4u /* The node has no other active policy either, so it cannot sell. */
+#define POLICY_FAILED      8u /* A request or an expiry recently failed with a policy error. */
 #define POLICY_PLACE_WORDS 8
 
-/* What each node tells all others about itself once a second (vitals.c). */
+/* The status report that each node sends to all other nodes once a second (see health/vitals.c). */
 struct cluster_vitals {
-    uint64_t role, term, commit, applied, last; /* role: enum cluster_role */
-    uint64_t digest_index, digest;              /* the digest it had before that entry */
+    uint64_t role, term, commit, applied, last; /* `role` is an enum cluster_role. */
+    uint64_t digest_index, digest;              /* The node's digest before entry digest_index. */
     uint64_t snapshot_index, log_bytes;
-    uint64_t write_us, free_bytes; /* a batch until it is durable, of late, or the age of the
-                                      append that is out; room on the disk */
+    /* write_us is the recent time until a write was durable, or the age of the pending append if
+     * that is longer. free_bytes is the free disk space. */
+    uint64_t write_us, free_bytes;
     uint64_t uptime_ms, version, policy_version, policy_hash;
-    uint64_t profile_hash, build_hash, files, files_max; /* 0: not known */
-    uint64_t draining;                                   /* wants not to lead */
-    uint64_t disk;                                       /* DISK_ bits; 0: it is well */
-    uint64_t policy_state;                               /* POLICY_ bits */
-    uint64_t policy_place[POLICY_PLACE_WORDS]; /* FILE:LINE of its error, 8 bytes a word, the
-                                                  first one lowest; 0 behind its end */
-    uint64_t tzdata; /* the version of tzdata as text, packed like policy_place; 0: not known */
+    uint64_t profile_hash, build_hash, files, files_max; /* Each is 0 if unknown. */
+    uint64_t draining;     /* Nonzero if the node avoids becoming the leader. */
+    uint64_t disk;         /* DISK_* flags, or 0 if the disk is healthy. */
+    uint64_t policy_state; /* POLICY_* flags. */
+    /* Location of the policy error as the text FILE:LINE, padded with zeros. Each word holds 8
+     * bytes, with the first in its lowest bits. */
+    uint64_t policy_place[POLICY_PLACE_WORDS];
+    uint64_t tzdata; /* The tzdata version as text, packed like policy_place, or 0 if unknown. */
 };
 
 struct cluster_options {
-    const char *dir;          /* data directory of this node */
-    const char *address;      /* own advertised address, one of `nodes` or a joiner's */
-    const char *const *nodes; /* the profile's list, NULL-ended */
+    const char *dir; /* This node's data directory. */
+    /* This node's advertised address. It is in `nodes` unless the node joins later. */
+    const char *address;
+    const char *const *nodes; /* The profile's node addresses, terminated by NULL. */
     struct span secret;
-    unsigned election_timeout_ms;          /* 0: 500; heartbeat is a tenth */
-    bool found;                            /* --found: a majority of the list is enough */
-    uint32_t version;                      /* program version number */
-    uint32_t feature_level;                /* 0: this program's (feature.h) */
-    uint64_t snapshot_bytes;               /* log bytes that trigger a snapshot; 0: 64 MiB or the
-                                              size of the last snapshot, whichever is more */
-    uint64_t segment_bytes, reserve_bytes; /* journal_options; 0: theirs */
-    /* Once a second: profile_hash, build_hash, files, files_max, policy_state, policy_place. May
-     * be NULL. */
+    unsigned election_timeout_ms; /* 0 selects 500 ms. The heartbeat interval is a tenth of this. */
+    bool found;                   /* --found: bootstrap once a majority of `nodes` is present. */
+    uint32_t version;             /* Usher's version number. */
+    uint32_t feature_level;       /* 0 selects this binary's level (see core/feature.h). */
+    /* A snapshot is taken after this many log bytes. 0 selects 64 MiB or the size of the last
+     * snapshot, whichever is larger. */
+    uint64_t snapshot_bytes;
+    /* Passed to struct journal_options. 0 selects the default. */
+    uint64_t segment_bytes, reserve_bytes;
+    /* Called once a second to fill in profile_hash, build_hash, files, files_max, policy_state and
+     * policy_place of the status report. May be NULL. */
     void (*machine)(void *arg, struct cluster_vitals *v);
     void *machine_arg;
-    /* All on the loop, never from inside a call into the cluster. */
+    /* Callbacks to the cluster's owner. They run on the event loop, never from inside a call into
+     * the cluster. */
     struct cluster_events {
-        /* Role, leader or term changed. leader may be "". */
+        /* The role, the leader or the term has changed. `leader` is "" if there is no known
+         * leader. */
         void (*role)(void *arg, int role, const char *leader, uint64_t term);
-        /* A batch may be opened now (leader, ready, a place in the pipeline free). */
+        /* A batch can be opened now: this node is a ready leader and its pipeline has a free
+         * slot. */
         void (*ready)(void *arg);
-        /* A group committed and is in the store: the leader's own (mine: its answers may
-         * leave) or applied here. Before the undo records are dropped, so that
-         * store_changes() works inside. entry may be NULL for barriers. */
+        /* An entry has committed and its changes are in the store. If `mine` is true, this node
+         * proposed it and may now send its responses. The undo records still exist during the call,
+         * so store_changes() works. entry.data is NULL for a barrier. */
         void (*committed)(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine);
-        /* Speculation was undone: groups with index >= first are gone; their outcome is
-         * unknown (they may still commit elsewhere). */
+        /* The speculative batches from index `first` onward were undone. Their outcome is unknown,
+         * because another leader may still commit them. */
         void (*undone)(void *arg, uint64_t first);
-        /* The store was replaced by a received snapshot: re-read everything. */
+        /* A received snapshot has replaced the store, so anything read from the old store is
+         * invalid. */
         void (*restored)(void *arg, struct store *store);
-        /* A committed configuration was applied that differs from the one before, on every
-         * node; not what was in its log when it started. One call per difference. */
+        /* Called on every node, once for each member that an applied configuration changes. It is
+         * not called for entries that were already in the log at startup. */
         void (*member)(void *arg, const struct cluster_member_change *m);
-        /* A frame of CHANNEL_SERVICE. */
+        /* A frame has arrived on CHANNEL_SERVICE. */
         void (*frame)(void *arg, const struct transport_peer *peer, const uint8_t *data,
                       size_t len);
-        /* The node can no longer go on (disk error, removed, quarantine, ...). */
+        /* The node cannot continue, for example after a disk error, its removal or a quarantine. */
         void (*fatal)(void *arg, const struct error *e, bool stop_process);
     } on;
     void *arg;
 };
 
-/* Opens the journal, restores the store from snapshot and log (blocking), and starts
- * founding or raft. Errors name what to do (locked directory, other cluster's or
- * other address's data, damaged files). */
+/* Opens the journal, loads the snapshot and the log, and then starts Raft or bootstrapping. The
+ * call blocks while it loads. An error tells the operator what to do about a locked directory,
+ * damaged files, or data that belongs to another cluster or address. */
 int cluster_start(struct env *env, const struct cluster_options *o, struct cluster **out,
                   struct error *e);
-/* Hands over leadership if leader (bounded time), stops, frees, then cb. */
+/* Stops and frees the cluster, then calls `cb`. A leader first tries to transfer leadership, for a
+ * limited time. */
 void cluster_stop(struct cluster *c, void (*cb)(void *arg), void *arg);
-void cluster_accept(struct cluster *c, struct env_stream *stream); /* a sniffed peer connection */
+/* Takes ownership of a connection that the listener has recognized as coming from a peer. */
+void cluster_accept(struct cluster *c, struct env_stream *stream);
 
 struct store *cluster_store(struct cluster *c);
 
 /* ---- Proposing (leader) ------------------------------------------------- */
 
-/* Opens the next group in the store: 0 with its index and fixed time, or
- * ERR_NOTLEADER, ERR_NOTREADY (barrier not applied, clock disagreement), ERR_BUSY
- * (pipeline full, or UNSTORED_BYTES_MAX wait for the disk), ERR_NOSPACE. After 0 the
- * caller evaluates transactions and ends with exactly one of propose or abandon, before
- * returning to the loop. */
+/* Opens the next batch as a group in the store, and returns 0 with its log index and timestamp. The
+ * caller then evaluates transactions, and must call either cluster_batch_propose() or
+ * cluster_batch_abandon() before it returns to the event loop.
+ *
+ * Fails with ERR_NOTLEADER, ERR_NOSPACE, ERR_NOTREADY (the barrier is not applied yet, or the
+ * clocks disagree) or ERR_BUSY (the pipeline is full, or UNSTORED_BYTES_MAX bytes are waiting for
+ * the disk). */
 int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e);
-/* The digest_before for entry_begin() of the open batch: the store's, before the group
- * began (beginning sets the time, which is part of the digest). */
+/* Returns the store's digest from before the open batch began, to be passed to entry_begin(). The
+ * current digest already differs, because opening a batch sets the store's time. */
 uint64_t cluster_batch_digest(const struct cluster *c);
-/* Seals the group and submits the entry; takes entry's bytes. On error (leadership
- * just lost) the group is undone and the requests may be retried elsewhere. */
+/* Closes the open batch and submits `entry` to the log, taking ownership of its bytes. On an error,
+ * such as lost leadership, the batch is undone and its requests can be retried on another node. */
 int cluster_batch_propose(struct cluster *c, struct buf *entry, struct error *e);
 void cluster_batch_abandon(struct cluster *c);
 
 /* ---- Reading ------------------------------------------------------------ */
 
-/* Linearizable: calls cb on the loop once leadership is proved by a round (or an entry
- * of this term) that began after this call, and everything committed at arrival is in
- * the store; or with ERR_NOTLEADER (forward it), ERR_NOQUORUM, ERR_CANCELED. */
+/* Starts a linearizable read. Calls `cb` with 0 once this node has confirmed its leadership after
+ * this call, and has applied everything that was committed at the time of the call. The other
+ * statuses are ERR_NOTLEADER (the caller should forward the read), ERR_NOQUORUM and ERR_CANCELED.
+ * The callback runs on the event loop. */
 typedef void (*cluster_read_cb)(void *arg, int status);
 void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg);
-/* The index up to which everything was acknowledged when this was called, through the
- * leader wherever it is, applied on this node: cb(0, index), or ERR_NOQUORUM,
- * ERR_CANCELED. On the loop, exactly once, never before this returns. */
+/* Gets an index from the leader that covers all writes acknowledged before this call, and waits
+ * until this node has applied it. Calls `cb` exactly once, on the event loop and after this
+ * function has returned, with 0 and the index, ERR_NOQUORUM or ERR_CANCELED. */
 typedef void (*cluster_index_cb)(void *arg, int status, uint64_t index);
 void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg);
-/* The leader is heard here, but has not answered this node for some seconds. */
+/* Returns true if the known leader has not responded to this node's pings for several seconds. */
 bool cluster_leader_deaf(struct cluster *c);
-/* 0 when local reads may be answered here (a commit index learned from a leader in this
- * run has been applied), else ERR_NOTREADY / quarantined text. */
+/* Returns 0 if this node may serve local reads, which requires that it has applied a commit index
+ * that it learned from a leader since startup. Otherwise returns ERR_NOTREADY and gives the reason
+ * in `e`. */
 int cluster_local_ready(const struct cluster *c, struct error *e);
-/* Checks that the local state follows the cluster's. Returns ERR_NOTREADY if local reads are not
- * served, or if the node is cut off: for longer than an election takes, it has had no leader, has
- * not been heard by the leader, or has not kept up with it. */
+/* Checks that the local state keeps up with the cluster. Returns ERR_NOTREADY if the node may not
+ * serve local reads, or if it is cut off. A node is cut off if, for longer than an election takes,
+ * it has had no leader, has not reached the leader, or has lagged behind it. */
 int cluster_check_current(struct cluster *c, struct error *e);
-/* cb once the store holds index (for --min-index); ERR_UNKNOWN after timeout_ms. */
+/* Calls `cb` with 0 once entry `index` is applied, or with ERR_UNKNOWN after timeout_ms. This
+ * implements --min-index. */
 void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, cluster_read_cb cb,
                         void *arg);
 
 /* ---- Everything else ----------------------------------------------------- */
 
-/* Sends on CHANNEL_SERVICE to a member; false when the link is down. */
+/* Sends a frame to a member on CHANNEL_SERVICE and frees `b`. Returns false if the member is not
+ * connected. */
 bool cluster_send(struct cluster *c, const char *address, struct buf *b);
 
 struct cluster_member {
     const char *address;
     uint64_t node_id;
     bool voter, leader, reachable, self;
-    bool deaf;         /* reachable, but some pings in a row were not answered */
-    uint64_t match;    /* leader only, else 0 */
-    uint64_t rtt_us;   /* round trip from here, of the last second; 0 unknown */
-    uint64_t heard_ms; /* since its last frame; UINT64_MAX never, 0 self */
-    int64_t clock_ms;  /* its wall clock minus ours */
+    bool deaf;       /* The member is connected but has missed several pings in a row. */
+    uint64_t match;  /* Last index replicated to the member, or 0 if this node is not the leader. */
+    uint64_t rtt_us; /* Latest round-trip time to the member, or 0 if unknown. */
+    /* Time since the member's last frame: 0 for this node, UINT64_MAX if none has arrived. */
+    uint64_t heard_ms;
+    int64_t clock_ms; /* The member's wall clock minus this node's. */
     bool clock_known;
-    char why[160];      /* not reachable: why, as far as it is known */
-    uint64_t vitals_ms; /* age of the vitals; UINT64_MAX: none */
+    char why[160];      /* Why the member is unreachable, if that is known. */
+    uint64_t vitals_ms; /* Age of the status report in `vitals`, or UINT64_MAX if there is none. */
     struct cluster_vitals vitals;
-    int digest_agrees; /* 1 its digest equals ours at that index, -1 it differs, 0 unknown */
+    /* 1 if the member's reported digest equals this node's, -1 if it differs, 0 if unknown. */
+    int digest_agrees;
 };
 struct cluster_status {
-    const char *address, *leader; /* leader "" when unknown */
+    const char *address, *leader; /* `leader` is "" if there is no known leader. */
     uint64_t node_id, cluster_id, term, commit, applied, last, digest, snapshot_index;
     int role;
     bool ready;
-    const char *waiting;      /* founding: whom it waits for, else "" */
-    size_t waiting_cause_len; /* `waiting` starts with the cause, which has this length, */
-    const char *waiting_hint; /* and ends with this advice for the operator, which may be "" */
-    const struct cluster_member *members; /* valid until the next call */
+    /* What a bootstrapping node is waiting for, or why the node is quarantined. Otherwise "". */
+    const char *waiting;
+    size_t waiting_cause_len; /* Length of the first part of `waiting`, which gives the cause. */
+    /* The last part of `waiting`, which advises the operator. May be "". */
+    const char *waiting_hint;
+    const struct cluster_member *members; /* Valid until the next call of cluster_status(). */
     size_t members_count;
     uint64_t log_bytes, entries_in_flight;
 };
 void cluster_status(struct cluster *c, struct cluster_status *out);
-/* To be called now and then by work that keeps the loop for long: a leader's followers hear from it
- * as often as they expect. Cheap, and nothing is called back from inside. */
+/* Sends a "still leading" frame to the followers if a heartbeat is overdue. Code that blocks the
+ * event loop for a long time must call this periodically to prevent an election. The call is cheap
+ * and runs no callbacks. */
 void cluster_still_busy(struct cluster *c);
-/* A committed entry that is still in memory; false when there is none at that index. `data` is
- * valid until the next turn of the loop. */
+/* A committed log entry, as returned by cluster_entry(). That function returns false if the entry
+ * is not in memory. `data` is valid until the next event loop iteration. */
 struct cluster_entry {
     uint64_t term;
-    bool command, change; /* neither: a barrier */
+    bool command, change; /* If both are false, the entry is a barrier. */
     struct span data;
 };
 bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry *out);
-uint64_t cluster_first(const struct cluster *c); /* the oldest index that may be asked for */
-/* Starts a snapshot now; cb with 0 or an error. */
+/* Returns the oldest index that cluster_entry() can return. */
+uint64_t cluster_first(const struct cluster *c);
+/* Takes a snapshot now, then calls `cb` with 0 or an error code. */
 void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg);
-uint64_t cluster_snapshot_bytes(const struct cluster *c); /* of the newest snapshot */
-/* Wall time at which a backup was last taken whole from this node; 0: not since its start. */
+/* Returns the size of the newest snapshot. */
+uint64_t cluster_snapshot_bytes(const struct cluster *c);
+/* Returns the wall clock time of the last complete backup from this node, or 0 if there has been
+ * none since startup. */
 uint64_t cluster_backup_ms(const struct cluster *c);
 
 /* ---- Membership (member_*.c) ---------------------------------------------- */
@@ -226,44 +253,50 @@ enum change_kind {
     CHANGE_PROBE
 };
 struct cluster_change {
-    uint64_t id; /* drawn by the asker; the same id is the same change, on every node */
+    uint64_t id; /* Chosen at random by the requester. It identifies the change on every node. */
     int kind;
-    const char *address; /* REPLACE: the old one; TRANSFER: "" for the most caught-up voter;
-                            PROBE (commits an empty entry): "" */
-    const char *other;   /* REPLACE: the new one, else "" */
+    /* The target node, which is the old node for REPLACE. For TRANSFER, "" selects the most
+     * up-to-date voter. For PROBE, which commits an empty entry, it is "". */
+    const char *address;
+    const char *other; /* The new node for REPLACE, otherwise "". */
     uint64_t timeout_ms;
-    bool force; /* REMOVE, REPLACE: even if too few reachable voters remain */
+    bool force; /* Lets REMOVE and REPLACE proceed even if too few reachable voters would remain. */
 };
 enum change_stage {
-    STAGE_ASKING,   /* the leader has not answered yet */
-    STAGE_REACHING, /* the address is tried */
-    STAGE_WAITING,  /* for another change to end */
-    STAGE_LOGGING,  /* the operation is on its way into the log */
-    STAGE_LEARNING, /* the new node catches up: match of last, snapshot sent of total */
+    STAGE_ASKING,   /* The leader has not responded yet. */
+    STAGE_REACHING, /* The leader is connecting to the new node. */
+    STAGE_WAITING,  /* Another change must finish first. */
+    STAGE_LOGGING,  /* The change is being written to the log. */
+    /* The new node is catching up. It has `match` of `last` entries, and `sent` of `total` snapshot
+     * bytes. */
+    STAGE_LEARNING,
     STAGE_PROMOTING,
-    STAGE_HANDING, /* leadership is handed over */
+    STAGE_HANDING, /* Leadership is being transferred. */
     STAGE_REMOVING,
     STAGE_UNDOING,
     STAGE_DONE
 };
 const char *change_stage_name(int stage);
 struct cluster_change_state {
-    int stage, code; /* DONE: 0 or what went wrong, with text and hint */
+    /* At STAGE_DONE, `code` is 0 or an error code that `text` and `hint` explain. */
+    int stage, code;
     char text[ERROR_MESSAGE_BYTES], hint[ERROR_HINT_BYTES];
     uint64_t match, last, sent, total;
 };
-/* Asks for a change, or how far it is; to be called some ten times a second on any node
- * until DONE. The leader carries it out; a new leader goes on with it. Whoever stops asking
- * for some seconds has canceled it: then a node that is not a voter yet is dropped again. */
+/* Starts a change or reports its progress. Call this on any node about ten times a second until the
+ * stage is STAGE_DONE. The leader performs the change, and a new leader continues it. If the caller
+ * stops polling for a few seconds, the change is cancelled, and a new node that is not yet a voter
+ * is removed again. */
 void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
                          struct cluster_change_state *out);
 
-/* Before a restart: leadership is handed over and not taken again while another voter can
- * lead. Forgotten by a restart. */
+/* Turns draining on or off. A draining node transfers leadership and avoids leading while another
+ * voter can, which prepares it for a restart. The setting does not survive the restart. */
 void cluster_drain(struct cluster *c, bool on);
 bool cluster_draining(const struct cluster *c);
 
-/* Moves leadership to a voter ("" : the most caught-up one). */
+/* Transfers leadership to the voter at `address`, or to the most up-to-date voter if `address` is
+ * "". */
 void cluster_transfer(struct cluster *c, const char *address, cluster_read_cb cb, void *arg);
 
 #endif

@@ -1,15 +1,15 @@
-/* Wall clocks, compared.
+/* Compares the wall clocks of the nodes.
  *
- * Entries carry the leader's wall clock, and holds expire by it. A leader whose clock is wrong
- * would let them expire early or late, so nobody trusts a single clock:
+ * Each entry carries the leader's wall clock time, which determines when holds expire. A leader
+ * with a wrong clock would expire them early or late, so no single clock is trusted:
  *
- *   - every node tells every other its wall clock once a second (tell_ms). The way takes
- *     milliseconds, which do not matter here
- *   - what a peer has told is kept as a distance from our monotonic clock, which never jumps, and
- *     compared with our wall clock as it is now. So a clock that was set a moment ago is noticed at
- *     once
- *   - a leader stamps entries only while it has heard a majority of voters lately, itself included,
- *     and its own clock is within CLOCK_APART_MS of their median */
+ * - Every node sends its wall clock time to the others once a second. The network delay of a few
+ *   milliseconds is negligible here.
+ * - A sample is stored as an offset from the local monotonic clock, which never jumps, and is
+ *   compared with the current wall clock. A change to the local clock is therefore noticed
+ *   immediately.
+ * - A leader creates entries only while it has recent samples from a majority of the voters,
+ *   including itself, and its clock is within CLOCK_APART_MS of their median. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/core/clock.h"
@@ -20,7 +20,7 @@
 
 #define CLOCK_FRESH_MS 10000
 #define CLOCK_APART_MS 10000
-/* Beyond it no clock is right, and differences would not fit. */
+/* Larger clock samples are ignored. They cannot be correct, and subtracting them could overflow. */
 #define SAMPLE_MS_MAX  ((uint64_t)INT64_MAX / 4)
 
 void clock_send(struct cluster *c, struct cluster_peer *p)
@@ -69,8 +69,8 @@ static bool has_fresh_clock(const struct cluster *c, const struct cluster_peer *
     return p->clock_ms != 0 && now_ms(c) - p->clock_ms <= CLOCK_FRESH_MS && is_voter(c, p->node_id);
 }
 
-/* Of an even number the middle value nearer to us counts: two nodes that differ cannot
- * outvote one another. */
+/* Sorts the clock offsets and returns their median. For an even count it picks the middle value
+ * that is closer to the local clock, so that neither of two nodes can outvote the other. */
 static int64_t median_offset(int64_t *offsets, unsigned n)
 {
     qsort(offsets, n, sizeof *offsets, by_value);
@@ -83,7 +83,7 @@ int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms)
     int64_t offsets[CLUSTER_MEMBERS_MAX + 1];
     unsigned n = 0;
     *apart = false;
-    offsets[n++] = 0; /* our own */
+    offsets[n++] = 0; /* This node's own clock has offset 0. */
     for (const struct cluster_peer *p = c->peers; p != NULL && n <= CLUSTER_MEMBERS_MAX;
          p = p->next) {
         if (has_fresh_clock(c, p)) {

@@ -1,11 +1,11 @@
-/* What the files of this room share with nobody else. */
+/* Private state of the core submodule. */
 #ifndef USHER_CLUSTER_CORE_ROOM_H
 #define USHER_CLUSTER_CORE_ROOM_H
 
 #include "base/queue.h"
 #include "cluster/core/state.h"
 
-/* An answer that must not be given from inside a call. */
+/* A callback that is deferred so that it does not run inside the API call that requested it. */
 struct later_answer {
     struct later_answer *next;
     cluster_read_cb cb;
@@ -18,12 +18,12 @@ struct core_room {
     bool pumping;
     struct env_defer kick;
     struct env_timer *next_turn_timer;
-    bool next_turn_waits; /* for that timer */
+    bool next_turn_waits; /* The work loop is waiting for the timer above. */
     QUEUE(struct later_answer) later;
-    struct error failure; /* the last one, */
-    bool failed;          /* when there was one, */
-    bool failure_pending; /* that the user does not know yet, */
-    bool failure_stops;   /* and that ends the process */
+    struct error failure; /* The most recent fatal error. */
+    bool failed;          /* `failure` holds an error. */
+    bool failure_pending; /* The cluster's owner has not been notified of `failure` yet. */
+    bool failure_stops;   /* The process must exit because of `failure`. */
 
     /* clock.c */
     uint64_t clock_sent_ms;

@@ -1,17 +1,17 @@
-/* The cluster's feature level: switched on by an entry once every member can read it.
+/* Reads the cluster's feature level, and rejects data and peers that are incompatible with it.
  *
- *   handshake: each shows the level of its program -> the leader, ready, sees that every
- *   member is linked and knows more than the cluster's level -> an entry sets the record
- *   "feature-level" -> later entries carry the new level in their head
+ * Each node announces its binary's level in the handshake. Once all members are connected and
+ * support a higher level, the leader logs it in the cluster record "feature-level" (see
+ * log/feature_raise.c). Later entries carry the new level in their header.
  *
- * The level only rises. What cannot read it is kept out: a program of a lower level is
- * refused at the handshake, does not start on data of a higher level, and ends when it meets
- * an entry of one, always saying that a newer version is needed and that nothing is damaged.
+ * The level never decreases. A binary with a lower level is rejected in the handshake, does not
+ * start on data of a higher level, and exits if it receives such an entry. Each error says that a
+ * newer version is needed and that the data is intact.
  *
- * Invariants
- *   FL1 an entry of level L stands behind an entry that raised the level to L or higher
- *   FL2 when the level was raised, every member of the newest configuration was linked to the
- *       leader and had shown that level or a higher one */
+ * Invariants:
+ * FL1: An entry of level L comes after an entry that raised the level to L or higher.
+ * FL2: When the level was raised, every member of the newest configuration was connected to the
+ *      leader and had announced at least that level. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/core/feature.h"
@@ -50,7 +50,7 @@ int feature_check_entry(const struct cluster *c, uint64_t index, const void *dat
     struct reader r;
     char what[48];
     reader_init(&r, data, len);
-    (void)reader_u32(&r); /* format version: entry_open() judges it */
+    (void)reader_u32(&r); /* Skip the format version, which entry_open() validates. */
     uint32_t level = reader_u32(&r);
     if (r.failed || level <= feature_own(c)) {
         return 0;

@@ -1,12 +1,12 @@
-/* Feature levels: what a program can read in entries, snapshots and the digest.
+/* A feature level identifies the formats of entries, snapshots and the digest that a binary can
+ * read.
  *
- *   level  since
- *   1      0.1.0: the first format
- *   2      0.2.0: effects chart remove, event rechart, give
+ * Level 1 (version 0.1.0) is the original format.
+ * Level 2 (version 0.2.0) adds the effects "chart remove", "event rechart" and "give".
  *
- * A release that changes one of them adds a row, raises FEATURE_LEVEL, and writes the new
- * form only where cluster_feature_level() has reached it. So during a rolling upgrade the
- * cluster goes on writing what its oldest member understands. */
+ * A release that changes one of these formats must add a level here and raise FEATURE_LEVEL. It may
+ * write the new format only once cluster_feature_level() has reached that level. During a rolling
+ * upgrade, the cluster therefore keeps writing what its oldest member can read. */
 #ifndef USHER_CLUSTER_FEATURE_H
 #define USHER_CLUSTER_FEATURE_H
 
@@ -16,7 +16,8 @@
 
 struct cluster;
 
-/* The level that entries are written with now: logged, so the same on every node. */
+/* Returns the feature level with which entries are currently written. It is stored in the log, so
+ * all nodes agree on it. */
 uint32_t cluster_feature_level(const struct cluster *c);
 
 #endif

@@ -1,4 +1,5 @@
-/* See life.h. */
+/* Implements the node's membership and lifecycle state machines, and derives its role from them and
+ * from libraft's state. */
 #include "cluster/core/life.h"
 
 #include "base/assert.h"

@@ -1,20 +1,19 @@
-/* Questions about a node's life, and its moves.
+/* ---- Membership status and lifecycle (lifecycle.c) ----
  *
- * Two things are told apart: what the node is to its cluster (enum standing), and whether it goes
- * on at all (enum life). Both are needed: a node that stops is still a member to those that ask.
- *
- *   NONE -> MEMBER <-> REMOVED             RUNNING -> HANDING_OVER -> STOPPING
- *           MEMBER  -> QUARANTINED         RUNNING, HANDING_OVER -> FAILED -> STOPPING */
+ * A node has two independent state machines: its status in the cluster (enum membership), and
+ * whether it is still running (enum lifecycle). For example, a node that is stopping is still a
+ * member. lifecycle.c lists the allowed transitions. */
 #ifndef USHER_CLUSTER_LIFE_H
 #define USHER_CLUSTER_LIFE_H
 
 #include "cluster/core/state.h"
 
-/* Assert that the move is allowed. */
+/* These two functions change the state, and assert that the transition is allowed. */
 void standing_move(struct cluster *c, enum standing to);
 void life_move(struct cluster *c, enum life to);
 
-/* It has a cluster, so libraft was started. */
+/* Returns true if the node has bootstrapped or joined a cluster, which means that libraft is
+ * started. */
 static inline bool has_cluster(const struct cluster *c) { return c->standing != STANDING_NONE; }
 
 static inline bool is_quarantined(const struct cluster *c)
@@ -27,22 +26,24 @@ static inline bool is_removed(const struct cluster *c)
     return c->standing == STANDING_REMOVED || c->standing == STANDING_EXPELLED;
 }
 
-/* Nothing goes in or out any more. */
+/* Returns true if the node has failed or is stopping. It then neither sends nor accepts
+ * messages. */
 static inline bool is_dead(const struct cluster *c) { return c->life >= LIFE_FAILED; }
 
 static inline bool is_stopping(const struct cluster *c) { return c->life == LIFE_STOPPING; }
 
-/* Before it stops; nothing new is begun. */
+/* Returns true if the node is transferring leadership before it stops. It starts no new work in
+ * that state. */
 static inline bool is_handing_over(const struct cluster *c) { return c->life == LIFE_HANDING_OVER; }
 
-/* Events reach libraft: it follows, votes, leads. A removed node still listens, as it may be added
- * again. */
+/* Returns true if events are passed to libraft. That includes a removed node, because it may be
+ * added again. */
 static inline bool raft_runs(const struct cluster *c)
 {
     return has_cluster(c) && !is_dead(c) && !is_quarantined(c);
 }
 
-/* It does all that a member does. */
+/* Returns true if the node is a running member that is neither quarantined nor removed. */
 static inline bool is_serving(const struct cluster *c) { return raft_runs(c) && !is_removed(c); }
 
 #endif

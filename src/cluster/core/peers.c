@@ -1,4 +1,5 @@
-/* See peers.h. Strangers are forgotten when they have been silent for STRANGER_GONE_MS. */
+/* Maintains the list of peers and looks up members in the Raft configuration. A peer that is not a
+ * member is freed after STRANGER_GONE_MS of silence. */
 #include "cluster/core/peers.h"
 
 #include <stdio.h>
@@ -32,7 +33,7 @@ struct cluster_peer *peer_get(struct cluster *c, const char *address)
     snprintf(p->address, sizeof p->address, "%s", address);
     struct cluster_peer **at = &c->peers;
     while (*at != NULL) {
-        at = &(*at)->next; /* in order of appearance: the simulator replays exactly */
+        at = &(*at)->next; /* Append at the end, which keeps simulator runs deterministic. */
     }
     *at = p;
     return p;

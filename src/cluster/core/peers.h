@@ -1,5 +1,6 @@
-/* The other nodes: members, addresses of the profile's list while a cluster is founded, and
- * strangers, who have the secret and ask. */
+/* Tracks the other nodes that this node knows. A peer is a member, an address from the profile's
+ * list during bootstrapping, or a stranger: any other node that knows the secret and has contacted
+ * this node. */
 #ifndef USHER_CLUSTER_PEERS_H
 #define USHER_CLUSTER_PEERS_H
 
@@ -8,73 +9,86 @@
 struct cluster_peer {
     struct cluster_peer *next;
     char address[ADDRESS_BYTES_MAX + 1];
-    uint64_t node_id; /* 0 until known */
-    bool up;          /* our link to it */
+    uint64_t node_id; /* The peer's node ID, or 0 until it is known. */
+    bool up;          /* The outgoing connection to the peer is established. */
     bool listed, member;
-    uint64_t heard_ms;                 /* mono: last frame of it; 0 never */
-    uint32_t feature_level;            /* shown by our link to it */
-    char refusal[ERROR_MESSAGE_BYTES]; /* why its link is down, "" when not refused */
+    uint64_t heard_ms;      /* Monotonic time of the last frame received, or 0 if none. */
+    uint32_t feature_level; /* The feature level that the peer announced in the handshake. */
+    char refusal[ERROR_MESSAGE_BYTES]; /* Why the connection was rejected, or "" if it was not. */
 
     /* pacing.c */
     struct {
-        struct raft_append_entries held; /* a range of the log; without entries: nothing */
+        /* The range of entries that is held back, if n_entries is not 0. */
+        struct raft_append_entries held;
         size_t held_bytes;
-        uint64_t sent_ms, clients_until_ms; /* mono */
-        uint64_t stored_turn;               /* `stored_turns` when it last made progress */
+        uint64_t sent_ms, clients_until_ms; /* Monotonic times. */
+        /* Value of the driver's progress_count when this peer last made progress. */
+        uint64_t stored_turn;
     } pace;
     /* commit_notice.c */
-    uint64_t commit_told; /* the commit index that the last message to it has carried */
+    uint64_t commit_told; /* The commit index in the last message sent to the peer. */
     /* clock.c */
-    int64_t clock_base_ms; /* its wall clock minus our monotonic one */
-    uint64_t clock_ms;     /* mono time of the sample; 0 none */
+    int64_t clock_base_ms; /* The peer's wall clock minus this node's monotonic clock. */
+    uint64_t clock_ms;     /* Monotonic time of the peer's last clock sample, or 0 if none. */
     /* linearizable_reads.c */
-    uint64_t echoed; /* highest round echoed in the current term */
+    uint64_t echoed; /* The highest read round that the peer has echoed in the current term. */
     /* quarantine.c */
-    uint64_t claim_index, claim_digest; /* what it says its digest was before claim_index */
-    /* founding.c */
+    /* The digest that the peer reported for its state before entry claim_index. */
+    uint64_t claim_index, claim_digest;
+    /* bootstrap.c */
     bool hello, hello_same, promised;
     uint8_t hello_state;
     uint64_t hello_cluster, hello_founder;
     /* snapshot_send.c */
     struct snapshot_sending *send;
-    uint64_t install_index; /* of the snapshot libraft waits for it to have; 0 none (R7) */
-    uint64_t send_again_ms, send_pause_ms; /* after a failure; 0 none (SS3) */
+    /* Index of the snapshot that libraft expects the peer to install, or 0 if none (invariant R7 in
+     * raft_receive.c). */
+    uint64_t install_index;
+    /* Time of the next attempt and current backoff after a failed transfer, or 0 (invariant SS3 in
+     * snapshot_send.c). */
+    uint64_t send_again_ms, send_pause_ms;
     struct log_limit refused_log;
     /* member_candidate.c */
-    uint64_t wanted_ms; /* somebody wants to add it: mono time of the last asking */
-    uint64_t hello_ms;  /* mono time of its last hello */
-    uint64_t asked_ms;  /* of our last hello to it as a candidate */
-    int down_code;      /* why its link is down, with the text; 0 while it is not known */
+    uint64_t wanted_ms; /* Monotonic time of the last request to add this peer to the cluster. */
+    uint64_t hello_ms;  /* Monotonic time of the last hello received from the peer. */
+    uint64_t asked_ms;  /* Monotonic time of the last hello sent to the peer while adding it. */
+    /* The error code for why the connection is down, or 0 if unknown. `down` holds the message. */
+    int down_code;
     char down[ERROR_MESSAGE_BYTES];
-    uint64_t other_id, other_cluster; /* the node there that was refused; id 0: none */
+    /* Identity of the node that was rejected at this address. other_id is 0 if there is none. */
+    uint64_t other_id, other_cluster;
     char other_address[ADDRESS_BYTES_MAX + 1];
     uint32_t version;
-    uint64_t link_id; /* the node that our link has reached */
+    uint64_t link_id; /* ID of the node that the outgoing connection reached. */
     /* member_removed.c */
     uint64_t told_ms;
     /* vitals.c */
     uint64_t rtt_us;
-    unsigned unheard;   /* pings since the last answer, the link is up, the term began */
-    uint64_t vitals_ms; /* mono time; 0 none */
+    /* Pings sent since the last pong. A new connection or a new term also resets it. */
+    unsigned unheard;
+    uint64_t vitals_ms; /* Monotonic time of the peer's last status report, or 0 if none. */
     struct cluster_vitals vitals;
 };
 
-struct cluster_peer *peer_find(const struct cluster *c, const char *address); /* NULL: not known */
-/* Finds it or makes a new one. NULL for this node's own address, for one that is too long, and
- * when memory is short. */
+/* Returns the peer with this address, or NULL if there is none. */
+struct cluster_peer *peer_find(const struct cluster *c, const char *address);
+/* Returns the peer with this address, and creates it if necessary. Returns NULL for this node's own
+ * address, for an address that is too long, or if memory runs out. */
 struct cluster_peer *peer_get(struct cluster *c, const char *address);
-/* Sends a frame of CHANNEL_CLUSTER and takes its bytes. False: the link is down. */
+/* Sends a frame on CHANNEL_CLUSTER and frees `b`. Returns false if the peer is not connected. */
 bool peer_send(struct cluster *c, const struct cluster_peer *p, struct buf *b);
-/* A voter other than this node, with a link to it. */
+/* Returns true if the peer is a connected voter other than this node. */
 bool peer_is_live_voter(const struct cluster *c, const struct cluster_peer *p);
 
-/* Marks and connects the members; after every change of the configuration. */
+/* Marks the peers that are members and connects to them. Call this after every configuration
+ * change. */
 void peers_sync(struct cluster *c);
-/* Drops those that only asked and are silent now. */
+/* Frees the peers that are not members and have been silent for a while. */
 void peers_forget_strangers(struct cluster *c);
 void peers_free(struct cluster *c);
 
-/* In the newest configuration, committed or not. NULL: no member. Valid until it changes. */
+/* These two functions look up a server in the newest configuration, even if that is uncommitted.
+ * They return NULL if there is none. The pointer is valid until the configuration changes. */
 const struct raft_server *member_by_id(const struct cluster *c, uint64_t node_id);
 const struct raft_server *member_by_address(const struct cluster *c, const char *address);
 unsigned voters_count(const struct cluster *c);

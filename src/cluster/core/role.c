@@ -1,4 +1,3 @@
-/* See role.h. */
 #include "cluster/core/role.h"
 
 #include "cluster/core/life.h"

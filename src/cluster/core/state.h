@@ -1,8 +1,8 @@
-/* What all rooms share.
+/* The state and the basic functions that all submodules of the cluster share.
  *
- * What only one room needs lies in its own struct, which its files alone include
- * (ROOM/ROOM_room.h). The way of an entry, in reading order: raft/raft_step.c (the loop around
- * libraft), raft/raft_receive.c, log/propose.c, log/apply.c; the rest in any order. */
+ * State that only one submodule needs is in that submodule's private *_state.h header. To follow an
+ * entry through the code, read raft/raft_step.c, raft/raft_receive.c, log/propose.c and log/apply.c
+ * in that order. */
 #ifndef USHER_CLUSTER_STATE_H
 #define USHER_CLUSTER_STATE_H
 
@@ -17,54 +17,61 @@
 #include "raftio/journal/journal.h"
 #include "raftio/transport/transport.h"
 
-/* What this node is to its cluster. */
+/* This node's status in its cluster. */
 enum standing {
-    STANDING_NONE, /* none yet: it founds one, or looks for one */
+    STANDING_NONE, /* The node is still bootstrapping or looking for a cluster. */
     STANDING_MEMBER,
-    STANDING_REMOVED,     /* in no configuration; it may be added again */
-    STANDING_QUARANTINED, /* its state is wrong: it serves nothing until it is rebuilt */
-    STANDING_EXPELLED,    /* quarantined, and removed too */
+    STANDING_REMOVED, /* The node is not in the configuration, but it may be added again. */
+    /* The node's state has diverged. It serves nothing until it is rebuilt. */
+    STANDING_QUARANTINED,
+    STANDING_EXPELLED, /* The node is both quarantined and removed. */
 };
 
 enum life {
     LIFE_RUNNING,
-    LIFE_HANDING_OVER, /* it is to stop, and still leads */
-    LIFE_FAILED,       /* nothing goes in or out any more; the process must end */
-    LIFE_STOPPING,     /* nothing goes in or out any more */
+    LIFE_HANDING_OVER, /* The node is transferring leadership before it stops. */
+    LIFE_FAILED,       /* The node has had a fatal error, and the process must exit. */
+    LIFE_STOPPING,     /* The node is shutting down and exchanges no more messages. */
 };
 
 struct cluster {
-    struct env *env;                      /* clocks, timers, jobs, disk, network */
-    const struct announcements *announce; /* what lower rooms tell the upper ones */
-    struct cluster_options o;             /* as given at the start; its strings are ours */
-    size_t nodes_count;                   /* of o.nodes */
-    unsigned election_ms, heartbeat_ms;   /* timeouts of libraft; most others follow them */
-    unsigned tell_ms;                     /* between the clocks and vitals that go to every peer */
+    struct env *env;                      /* Clocks, timers, background jobs, disk and network. */
+    const struct announcements *announce; /* Callbacks from lower submodules to higher ones. */
+    struct cluster_options o;             /* A copy of the options. The cluster owns its strings. */
+    size_t nodes_count;                   /* Number of addresses in o.nodes. */
+    /* libraft's timeouts, from which most other timeouts are derived. */
+    unsigned election_ms, heartbeat_ms;
+    unsigned tell_ms; /* Interval between clock samples and between status reports. */
 
-    struct journal *journal;          /* log, term, vote and snapshots on disk; NULL: closed */
-    struct journal_identity identity; /* node id, address, cluster id (0: none yet) */
-    struct transport *transport;      /* links to the peers; NULL: closed */
-    struct cluster_peer *peers;       /* in order of appearance: the simulator replays exactly */
+    struct journal *journal; /* Stores the log, term, vote and snapshots. NULL once closed. */
+    /* Node ID, address and cluster ID. The cluster ID is 0 until there is one. */
+    struct journal_identity identity;
+    struct transport *transport; /* Connections to the peers. NULL once closed. */
+    /* All peers, in order of creation so that simulator runs are deterministic. */
+    struct cluster_peer *peers;
 
-    struct raft raft;         /* libraft's core; its newest configuration says who is a member */
-    struct log_cache log;     /* the log in memory */
-    uint64_t commit, applied; /* indices; applied: in the store */
-    struct store *store;      /* own groups that are not committed yet included */
-    struct buf conf;          /* encoded configuration as of `applied`, */
-    uint64_t conf_index;      /* and its entry */
+    struct raft raft;     /* libraft's state. Its newest configuration defines the members. */
+    struct log_cache log; /* The in-memory copy of the log. */
+    /* The last committed index, and the last index applied to the store. */
+    uint64_t commit, applied;
+    struct store *store; /* The state machine. On the leader, it includes uncommitted batches. */
+    struct buf conf;     /* The encoded configuration as of index `applied`. */
+    uint64_t conf_index; /* Log index of the configuration in `conf`. */
 
-    uint64_t backup_ms; /* wall time of the last whole backup from here */
+    uint64_t backup_ms; /* Wall clock time of the last complete backup from this node. */
 
-    enum standing standing; /* see core/life.h */
+    enum standing standing;
     enum life life;
-    bool ready;      /* leader: it has applied its whole log and an entry of its term */
-    bool installing; /* a received snapshot takes the place of log and store */
-    bool again;      /* something has changed: the pump does another round */
-    /* What still points at us: env jobs, and a snapshot writer's callbacks. Appends, votes and
-     * restarts are not counted: what waits for space only a closing journal answers. */
+    /* This node is the leader and has applied its whole log, including an entry of its own term. */
+    bool ready;
+    bool installing; /* A received snapshot is replacing the log and the store. */
+    bool again;      /* Something has changed, so the work loop must run another pass. */
+    /* Number of pending background jobs and snapshot writer callbacks that point to this cluster.
+     * Appends, votes and journal restarts are not counted, because on a full disk they complete
+     * only when the journal closes. */
     unsigned jobs;
 
-    /* What is one room's own business. */
+    /* The private state of each submodule. */
     struct core_room *core_room;
     struct raft_room *raft_room;
     struct log_room *log_room;

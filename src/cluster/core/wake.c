@@ -1,4 +1,5 @@
-/* See wake.h. */
+/* Schedules and runs the cluster's work loop, and queues the callbacks and fatal errors that it
+ * delivers. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/core/wake.h"
@@ -34,7 +35,8 @@ static void answer_later(struct cluster *c)
     }
 }
 
-/* To a standstill: what a callback causes is seen in the same run. */
+/* The loop repeats until nothing changes, so work that a callback creates is handled in the same
+ * run. */
 void cluster_wake(struct cluster *c)
 {
     struct core_room *room = c->core_room;

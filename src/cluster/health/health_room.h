@@ -1,4 +1,4 @@
-/* What the files of this room share with nobody else. */
+/* Private state of the health submodule. */
 #ifndef USHER_CLUSTER_HEALTH_ROOM_H
 #define USHER_CLUSTER_HEALTH_ROOM_H
 
@@ -7,13 +7,15 @@
 struct health_room {
     /* vitals.c */
     uint64_t started_ms, vitals_sent_ms;
-    struct cluster_vitals vitals; /* this node's, as the others have them */
+    struct cluster_vitals vitals; /* The status report that this node last sent. */
 
     /* leader_disk.c */
-    uint64_t full_since_ms; /* leader: since when without space; 0: it has some */
-    uint64_t disk_tried_ms; /* the last handing over for the disk's sake; 0 none */
+    /* Time since which this leader's disk has been full, or 0 if it has space. */
+    uint64_t full_since_ms;
+    /* Time of the last leadership transfer caused by the disk, or 0 if none. */
+    uint64_t disk_tried_ms;
 
-    /* status.c: what the last cluster_status() points to */
+    /* status.c: the memory that the last result of cluster_status() points to. */
     struct cluster_member *members;
     struct buf waiting;
 };

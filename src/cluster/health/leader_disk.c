@@ -1,20 +1,18 @@
-/* A leader whose disk fails it hands over.
+/* Transfers leadership away from a leader whose disk is stalled or full.
  *
- * Entries commit without the leader's own disk as long as a majority of the others stores them. So
- * a leader whose disk hangs would go on leading, and refuse every write once UNSTORED_BYTES_MAX
- * wait (propose.c). One whose disk is full refuses them at once, though others have room. As a
- * follower such a node only lags.
+ * Entries commit without the leader's disk as long as a majority of the other nodes stores them. A
+ * leader with a stalled disk would therefore keep leading, but reject all writes once
+ * UNSTORED_BYTES_MAX bytes are pending. A leader with a full disk rejects them immediately, even if
+ * the others have space. As a follower, the same node merely lags.
  *
- *   well -> the oldest append is out for HANG_ELECTIONS timeouts, or no space for FULL_MS
- *        -> the others can go on without this disk -> leadership is handed over, or that is tried
- *           again after TRY_ELECTIONS election timeouts
+ * The transfer starts when an append has been pending for HANG_ELECTIONS election timeouts, or the
+ * disk has been full for FULL_MS. It is retried after TRY_ELECTIONS election timeouts.
  *
- * Invariants
- *   1 it hands over only where a majority without it is connected, reports no trouble with its own
- *     disks and has stored all that is committed, and the append that hangs here, too. So nodes
- *     that share a disk, or that are all full, do not pass leadership around: the next leader
- *     judges itself by the same rule
- *   2 a node that says nothing of its disk (an older program) counts as one that is well */
+ * Invariants:
+ * 1: Leadership is transferred only if a majority without this node is connected, reports healthy
+ *    disks, and has stored all committed entries and the stalled append. Nodes that share one disk,
+ *    or that are all full, therefore do not pass leadership around in circles.
+ * 2: A node of an older version that does not report its disk state counts as healthy. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/health/leader_disk.h"
@@ -28,10 +26,11 @@
 #include "cluster/raft/raft_append.h"
 
 #define HANG_ELECTIONS 3u
-/* Good disks stand still for some hundred milliseconds now and then, however short the timeout. */
+/* Even healthy disks sometimes pause for a few hundred milliseconds, so a shorter delay never
+ * counts as a stall. */
 #define HANG_MS_MIN    1000
 #define TRY_ELECTIONS  10u
-/* The others have told of their own disks by then: they look, and tell, once a second. */
+/* This delay gives the other nodes time to report their own disks, which they do once a second. */
 #define FULL_MS        3000
 
 static bool disk_hangs(const struct cluster *c)
@@ -45,7 +44,8 @@ uint64_t disk_state(const struct cluster *c)
     return (journal_has_space(c->journal) ? 0 : DISK_FULL) | (disk_hangs(c) ? DISK_HANGS : 0);
 }
 
-/* Entries that a leader without this disk must have stored. */
+/* Returns true if the peer is a connected voter with a healthy disk that has stored the log up to
+ * `up_to`. */
 static bool peer_stores(const struct cluster *c, const struct cluster_peer *p, uint64_t up_to)
 {
     raft_index match = 0;

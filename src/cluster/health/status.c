@@ -1,4 +1,4 @@
-/* What the node says about itself. Reads state, changes nothing. */
+/* Implements cluster_status(), which describes this node and its view of the members. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,7 +12,7 @@
 #include "cluster/log/quarantine.h"
 #include "cluster/members/founding_status.h"
 
-/* What its frames have told. */
+/* Fills in the fields of a member that come from its connection and its status reports. */
 static void fill_seen(struct cluster *c, const struct cluster_peer *p, struct cluster_member *m)
 {
     uint64_t mine = 0;
@@ -105,7 +105,7 @@ void cluster_status(struct cluster *c, struct cluster_status *out)
     fill_members(c, out);
 }
 
-/* ---- The room ------------------------------------------------------------------------ */
+/* ---- Setup and teardown ---------------------------------------------------------------------- */
 
 int health_room_open(struct cluster *c)
 {

@@ -1,15 +1,15 @@
-/* How a node is, told to all others once a second (tell_ms): `nodes`, `status --cluster`, `doctor`
- * answer from it on any node, with the age of what they say.
+/* Exchanges status reports and pings with all members once a second. `nodes`, `status --cluster`
+ * and `doctor` use the reports, so they work on any node.
  *
- * A frame is a count and so many words, in the order of struct cluster_vitals. A newer program
- * may append words; what this one does not know it ignores, what is missing is 0.
+ * A report is a count followed by that many 64-bit words, in the order of struct cluster_vitals.
+ * Newer versions may append words. The receiver ignores extra words and treats missing ones as 0.
  *
- * Digests can only be compared before the same entry: the newest one known here goes along
- * with its index, and the receiver looks its own up (quarantine.c keeps the last few thousand).
- * This only shows; quarantine decides by itself.
+ * Digests are comparable only at the same log index. A report therefore includes the sender's
+ * newest digest with its index, and the receiver looks up its own digest for that index. The result
+ * is only displayed. log/quarantine.c makes its decisions independently.
  *
- * With them goes a ping. A node that leaves some in a row unanswered does not hear this one,
- * however well it is heard here: the network is cut one way. */
+ * A ping accompanies each report. If a peer misses several in a row although its own frames arrive,
+ * the network works in only one direction. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/health/vitals.h"
@@ -27,8 +27,8 @@
 
 #define WORDS (sizeof(struct cluster_vitals) / sizeof(uint64_t))
 
-/* A node counts as cut off after this time plus this many election timeouts. An election takes up
- * to two timeouts, and a split vote adds one more. */
+/* A node counts as cut off after CUT_OFF_MS plus CUT_OFF_ELECTIONS election timeouts. An election
+ * takes up to two timeouts, and a split vote adds one more. */
 #define CUT_OFF_MS        2000
 #define CUT_OFF_ELECTIONS 3
 
@@ -48,7 +48,8 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
     v->log_bytes = journal_log_bytes(c->journal);
     v->write_us = journal_write_us(c->journal);
     if (v->write_us < appends_age_ms(c) * 1000) {
-        v->write_us = appends_age_ms(c) * 1000; /* it may never end */
+        /* Report the age of a pending append, because it may never complete. */
+        v->write_us = appends_age_ms(c) * 1000;
     }
     v->free_bytes = journal_free_bytes(c->journal);
     v->uptime_ms = now_ms(c) - c->health_room->started_ms;
@@ -69,7 +70,8 @@ void vitals_tick(struct cluster *c)
     struct health_room *room = c->health_room;
     uint64_t words[WORDS];
     bool due = room->vitals_sent_ms == 0 || now_ms(c) - room->vitals_sent_ms >= c->tell_ms ||
-               room->vitals.draining != cluster_draining(c); /* the others should know at once */
+               /* A change of the draining flag is reported immediately. */
+               room->vitals.draining != cluster_draining(c);
     if (cluster_leads(c) && c->ready) {
         caught_up_by_leading(c);
     }
@@ -96,8 +98,8 @@ void vitals_tick(struct cluster *c)
     }
 }
 
-/* A node whose disk stood still while the cluster was founded, or a leader elected, has answered
- * nothing for seconds and hears well from then on. */
+/* A node whose disk stalled during bootstrapping or an election may have missed pings even though
+ * its network is fine. */
 void vitals_new_term(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
@@ -131,7 +133,8 @@ bool cluster_leader_deaf(struct cluster *c)
 int cluster_check_current(struct cluster *c, struct error *e)
 {
     int rc = cluster_local_ready(c, e);
-    if (rc != 0 || (cluster_leads(c) && c->ready)) { /* a leader that is cut off steps down */
+    /* A ready leader needs no check, because it steps down if it is cut off. */
+    if (rc != 0 || (cluster_leads(c) && c->ready)) {
         return rc;
     }
     if (caught_up_age_ms(c) > CUT_OFF_MS + (uint64_t)CUT_OFF_ELECTIONS * c->election_ms) {

@@ -1,26 +1,25 @@
-/* Committed entries into the store.
+/* Applies committed entries to the store. The work depends on the kind of entry:
  *
- *   own group       it is in the store as speculation already: the user is told while its
- *                   undo records still show the changes, then they are dropped
- *   foreign group   entry_apply() compares the digest, then applies it
- *   CHANGE          libraft is told that the configuration is committed
- *   BARRIER         nothing
+ * - This leader's own batch is already in the store. The cluster's owner is notified while the undo
+ *   records still describe the changes, and then those records are dropped.
+ * - Any other batch is applied by entry_apply(), which first compares the digest.
+ * - A CHANGE entry is reported to libraft as a committed configuration.
+ * - A barrier changes nothing.
  *
- * Bounded work per turn of the loop; the rest goes on in the next turn, so that a node
- * that has 60 MB of log to replay still answers heartbeats.
+ * The work per event loop iteration is limited, so a node that replays a long log still responds to
+ * heartbeats.
  *
- * How it fails: a digest that differs stops here until quarantine.c knows who is wrong; an
- * effect that is refused although the digest was equal is treated the same way. When the
- * majority has our state, the entry's proposer computed it on a wrong one. The entry is
- * committed and its answers may have left, so what fits is applied (salvage): every
- * transaction whose effects the store accepts, on every correct node the same ones. A seat
- * is never sold twice that way, and no booking is forgotten that does not contradict another.
+ * If the digest differs or the store rejects an effect, applying pauses until quarantine.c has
+ * determined which side is wrong. If the majority shares this node's state, the proposer computed
+ * the entry on a diverged state. Clients may already have its responses, so the entry is salvaged:
+ * each of its transactions is applied if the store accepts the effects. All correct nodes keep the
+ * same transactions. No seat is sold twice, and only conflicting bookings are lost.
  *
- * Invariants
- *   A1 applied <= commit, and the store holds exactly the entries <= applied plus own[]
- *   A2 (C5) a foreign entry is applied only if its digest is the store's, or the store's is
- *      the majority's
- *   A3 a foreign entry is applied only while no speculation exists (P2, readiness) */
+ * Invariants:
+ * A1: applied <= commit, and the store holds exactly the applied entries plus the batches in own[].
+ * A2: Another leader's entry is applied only if the store's digest equals the entry's or the
+ *     majority's (C5).
+ * A3: Another leader's entry is applied only while the store has no speculative changes (P2). */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/apply.h"
@@ -41,7 +40,8 @@
 #include "cluster/raft/raft_step.h"
 #include "raftio/stages.h"
 
-/* One slice: about 2 ms at 150,000 bookings/s. */
+/* Limits on the entries applied in one event loop iteration. They amount to about 2 ms at 150,000
+ * bookings per second. */
 #define SLICE_ENTRIES 64
 #define SLICE_BYTES   (1024 * 1024)
 #define SLICE_NS      2000000
@@ -81,7 +81,7 @@ static void apply_change(struct cluster *c, uint64_t index, const struct log_ent
         member = member || event.configuration.conf.servers[i].id == c->raft.id;
     }
     if (rv == 0) {
-        rv = driver_step(c, &event); /* libraft takes the configuration */
+        rv = driver_step(c, &event); /* libraft takes ownership of the configuration. */
     }
     driver_check(c, rv, "configuration");
     peers_sync(c);
@@ -91,7 +91,8 @@ static void apply_change(struct cluster *c, uint64_t index, const struct log_ent
     }
     buf_free(&before);
     if (rv == 0 && !member && log_cache_last(&c->log) == index) {
-        /* The newest configuration is without us: not an old one that is being replayed. */
+        /* The node is removed only if this is the newest entry, not an old configuration that is
+         * being replayed. */
         c->announce->removed(c);
     }
 }
@@ -144,14 +145,15 @@ static void salvage_entry(struct cluster *c, uint64_t index, const struct log_en
     store_group_commit(c->store);
 }
 
-/* False: apply stands still before this entry. */
+/* Applies a batch that is not in the store yet. Returns false if applying must pause before this
+ * entry. */
 static bool apply_foreign(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
     struct log_room *room = c->log_room;
     if (room->suspect_index == index && !room->suspect_right) {
         return false;
     }
-    ASSERT(room->own_count == 0); /* A3 */
+    ASSERT(room->own_count == 0); /* Invariant A3. */
     if (room->suspect_index == index) {
         room->suspect_index = 0;
         room->suspect_right = false;
@@ -180,20 +182,21 @@ static bool apply_foreign(struct cluster *c, uint64_t index, const struct log_en
     return true;
 }
 
-/* Applies entry applied + 1. False when it cannot be applied now. */
+/* Applies the next committed entry. Returns false if it cannot be applied now. */
 static bool apply_one(struct cluster *c)
 {
     struct log_room *room = c->log_room;
     uint64_t index = c->applied + 1;
     const struct log_entry *found = log_cache_get(&c->log, index);
     if (found == NULL) {
-        return false; /* a snapshot is being installed */
+        return false; /* A snapshot is being installed. */
     }
     struct log_entry e = *found;
-    payload_ref(e.payload); /* a callback may change the cache */
+    /* Keep the payload alive, because a callback may change the log cache. */
+    payload_ref(e.payload);
     bool done = true;
     if (e.type == RAFT_COMMAND && propose_own(c, index)) {
-        ASSERT(room->own[0].term == e.term); /* C1 */
+        ASSERT(room->own[0].term == e.term); /* Invariant C1 in cluster.h. */
         bool internal = room->own[0].internal;
         c->applied = index;
         propose_own_done(c);
@@ -266,7 +269,7 @@ void apply_run(struct cluster *c)
 void apply_own_committed(struct cluster *c)
 {
     struct log_room *room = c->log_room;
-    /* Called from inside apply only when a committed configuration removed this leader. */
+    /* This call is nested in an apply if a committed configuration has just removed this leader. */
     bool inside = room->in_apply;
     room->in_apply = true;
     while (room->own_count > 0 && room->own[0].index <= c->commit && c->applied < c->commit &&

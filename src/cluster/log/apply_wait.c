@@ -1,10 +1,13 @@
-/* The message that brings an entry also tells that the one before has committed. Applying that one
- * takes as long as writing the new one, and the next commit waits for the write alone. So a
- * follower writes, answers, and applies while its leader decides the next batch.
+/* Delays applying on a follower until it has acknowledged its current write.
  *
- *   NONE -> WRITE (if one is under way) -> TURN (its answer leaves) -> DUE -> NONE
+ * The message that brings a new entry also announces that the previous one has committed. Applying
+ * that one takes about as long as writing the new one, but the next commit depends only on the
+ * write. The follower therefore writes and responds first, and applies while the leader evaluates
+ * the next batch.
  *
- * It waits for one write only, and not at all while it catches up. */
+ * The states are NONE, WRITE (waiting for a pending append, if there is one), SEND (waiting for the
+ * end of the event loop iteration, when the response is sent) and DUE. A follower waits for one
+ * write only, and does not wait again until it has applied all committed entries. */
 #include "cluster/log/apply_wait.h"
 
 #include "cluster/core/role.h"

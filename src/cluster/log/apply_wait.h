@@ -1,17 +1,19 @@
-/* When a follower applies what has committed: after it has answered its leader. */
+/* ---- Delaying a follower's apply until it has acknowledged its write (apply_wait.c) ---------- */
 #ifndef USHER_CLUSTER_APPLY_WAIT_H
 #define USHER_CLUSTER_APPLY_WAIT_H
 
 #include "cluster/core/state.h"
 
-/* The longest wait for a write: reads and watchers do not depend on a slow disk. */
+/* The longest time that applying waits for a write, so that a slow disk does not delay reads and
+ * watchers. */
 #define APPLY_WAIT_MS 2
 
-int apply_wait_open(struct cluster *c); /* 0 or ERR_NOMEM */
+int apply_wait_open(struct cluster *c); /* Returns 0 or ERR_NOMEM. */
 void apply_wait_close(struct cluster *c);
-/* Entries could be applied. False: not yet, and the cluster is woken when it is time. */
+/* Returns true if committed entries should be applied now. Otherwise it arranges for the work loop
+ * to run when they should. */
 bool apply_is_due(struct cluster *c);
-/* All are applied: the next ones wait again. */
+/* Resets the delay once all committed entries are applied, so that the next entries wait again. */
 void apply_wait_reset(struct cluster *c);
 
 #endif

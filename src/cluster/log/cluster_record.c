@@ -1,5 +1,6 @@
-/* Cluster records: small named blobs in the store that the leader sets by an entry of its own,
- * one transaction whose command is the record's name (docs/formats.md). */
+/* Writes cluster records, which are small named values in the store. The leader sets a record with
+ * a dedicated entry that has one transaction, whose command is the record's name (see
+ * docs/internals/storage-formats.md). */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/cluster_record.h"
@@ -8,7 +9,7 @@
 #include "cluster/core/feature.h"
 #include "cluster/log/propose.h"
 
-/* The open batch becomes one transaction that sets the record. */
+/* Adds a transaction that sets the record to the open batch, and encodes the batch into `entry`. */
 static int fill_batch(struct cluster *c, const char *name, struct span bytes, uint64_t time_ms,
                       struct buf *entry, struct error *e)
 {
@@ -22,7 +23,7 @@ static int fill_batch(struct cluster *c, const char *name, struct span bytes, ui
     }
     struct entry_tx tx = { .user = span_of(""),
                            .command = span_of(name),
-                           .args = span_make("\0", 1), /* a list of none */
+                           .args = span_make("\0", 1), /* An empty argument list. */
                            .request = span_of(""),
                            .effects = store_tx_effects(c->store) };
     entry_add(entry, &tx);

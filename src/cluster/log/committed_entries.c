@@ -1,4 +1,4 @@
-/* Committed entries that are still in memory (cluster_entry in cluster.h). */
+/* ---- Reading applied entries that are still in memory ---------------------------------------- */
 #include "cluster/core/state.h"
 
 bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry *out)

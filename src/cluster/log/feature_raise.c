@@ -1,7 +1,8 @@
-/* See feature_raise.h, and core/feature.c for what levels are.
+/* Raises the cluster's feature level once every member supports a higher one. core/feature.c
+ * explains the levels.
  *
- * Invariant FL2: when the level is raised, every member of the newest configuration is linked to
- * the leader and has shown that level or a higher one. */
+ * Invariant FL2: When the level is raised, every member of the newest configuration is connected to
+ * the leader and has announced at least that level. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/feature_raise.h"
@@ -15,8 +16,8 @@
 
 #define SAY_EVERY_MS 60000
 
-/* The highest level that every member knows (FL2); 0 while one of them is not linked.
- * `oldest` becomes the member that keeps it low. */
+/* Returns the highest feature level that all members support, or 0 if a member is not connected. If
+ * another member limits the level, *oldest is set to its address. */
 static uint32_t common_level(const struct cluster *c, const char **oldest)
 {
     uint32_t level = feature_own(c);
@@ -61,5 +62,5 @@ void feature_raise_run(struct cluster *c)
     if (rv == 0) {
         log_info("every member knows feature level %u: the cluster goes on with it (it was %u)",
                  common, level);
-    } /* else: full pipeline or the like; the next pump tries again */
+    } /* After an error, such as a full pipeline, the next pass of the work loop tries again. */
 }

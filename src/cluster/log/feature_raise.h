@@ -1,4 +1,4 @@
-/* The leader raises the cluster's feature level once every member knows a higher one. */
+/* ---- Raising the feature level (feature_raise.c) --------------------------------------------- */
 #ifndef USHER_CLUSTER_FEATURE_RAISE_H
 #define USHER_CLUSTER_FEATURE_RAISE_H
 

@@ -1,7 +1,7 @@
-/* Handing leadership over, for whatever reason: asked for, a wrong clock, a bad disk, a drain.
+/* Transfers leadership, on request or because of a wrong clock, a failing disk or a drain.
  *
- * libraft tells the chosen voter to campaign at once, as soon as that has the whole log. It ends
- * with another leader, or with this one after two election timeouts. */
+ * libraft tells the chosen voter to start an election as soon as that voter has the whole log. The
+ * transfer succeeds when another node leads, and fails after at most two election timeouts. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/handover.h"
@@ -16,7 +16,8 @@
 #include "cluster/log/log_room.h"
 #include "cluster/raft/raft_step.h"
 
-/* libraft would take any voter, one that is down too, when nobody has everything. */
+/* Usher chooses the target because libraft would pick any voter, even a disconnected one, if none
+ * has the whole log. */
 uint64_t handover_choose(const struct cluster *c)
 {
     uint64_t best = 0, best_match = 0;
@@ -29,7 +30,8 @@ uint64_t handover_choose(const struct cluster *c)
             raft_match_index(&c->raft, s->id, &match) != 0) {
             continue;
         }
-        /* One that drains can lead, one whose disk fails it cannot for long. */
+        /* Prefer a healthy voter, then a draining one. A voter with a failing disk comes last,
+         * because it cannot lead for long. */
         unsigned rank = (p->vitals.disk != 0 ? 2u : 0u) + (p->vitals.draining != 0 ? 1u : 0u);
         if (best == 0 || rank < best_rank || (rank == best_rank && match > best_match)) {
             best = s->id;
@@ -51,7 +53,8 @@ void handover_for_clock(struct cluster *c, int64_t median_ms)
     if (id != 0 && raft_transferee(&c->raft) == 0) {
         struct raft_event event = { .type = RAFT_TRANSFER };
         event.transfer.server_id = id;
-        (void)driver_step(c, &event); /* refused: tried again */
+        /* If libraft rejects the transfer, the next call tries again. */
+        (void)driver_step(c, &event);
     }
 }
 

@@ -1,15 +1,17 @@
-/* Handing leadership over (cluster_transfer in cluster.h). */
+/* ---- Leadership transfer (leader_transfer.c) ------------------------------------------------- */
 #ifndef USHER_CLUSTER_HANDOVER_H
 #define USHER_CLUSTER_HANDOVER_H
 
 #include "cluster/core/state.h"
 
 void handover_run(struct cluster *c);
-/* The best voter to lead next; 0: none can. */
+/* Returns the ID of the voter that is best suited to lead next, or 0 if no other voter is
+ * connected. */
 uint64_t handover_choose(const struct cluster *c);
-/* No other one is under way. */
+/* Returns true if no leadership transfer is in progress. */
 bool handover_possible(const struct cluster *c);
-/* This leader's clock is median_ms from the majority's: one with a better clock takes over. */
+/* Transfers leadership to a voter with a better clock. median_ms is the offset of the majority's
+ * clock from this leader's. */
 void handover_for_clock(struct cluster *c, int64_t median_ms);
 
 #endif

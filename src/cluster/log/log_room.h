@@ -1,17 +1,18 @@
-/* What the files of this room share with nobody else. */
+/* Private state and functions of the log submodule. */
 #ifndef USHER_CLUSTER_LOG_ROOM_H
 #define USHER_CLUSTER_LOG_ROOM_H
 
 #include "cluster/core/state.h"
 
 #define DIGEST_RING 4096
-/* Askers of all nodes that a leader remembers; ASKS_MAX of one node. */
+/* Number of write probes that a leader tracks for all nodes together. One node has at most
+ * CHANGE_REQUESTS_MAX. */
 #define PROBES_KEPT 256
 
-/* A group of this leader that is in the log and in the store, and not committed yet. */
+/* A batch that this leader has added to its log and store, but that is not committed yet. */
 struct own_group {
     uint64_t index, term;
-    bool internal; /* the cluster's own, not the user's */
+    bool internal; /* The cluster module proposed the batch, not its owner. */
 };
 
 struct digest_mark {
@@ -19,14 +20,15 @@ struct digest_mark {
 };
 
 struct write_probe {
-    uint64_t id, index, began_ns, took_us; /* id 0: free; took_us 0: not committed yet */
+    /* `id` is 0 in a free slot. took_us is 0 until the entry commits. */
+    uint64_t id, index, began_ns, took_us;
     uint64_t polled_ms;
-    bool told; /* the asker has its answer */
+    bool told; /* The result has been returned to the requester. */
 };
 
 struct apply_wait {
     enum { APPLY_WAIT_NONE, APPLY_WAIT_WRITE, APPLY_WAIT_TURN, APPLY_WAIT_DUE } state;
-    uint64_t write; /* WRITE: appends_oldest() then */
+    uint64_t write; /* In APPLY_WAIT_WRITE, the first index of the awaited append. */
     struct env_timer *timer;
     struct env_defer turn_end;
 };
@@ -35,30 +37,32 @@ struct log_room {
     /* propose.c */
     struct own_group own[PIPELINE_ENTRIES_MAX + 1];
     unsigned own_count;
-    bool batch; /* between open and propose */
+    bool batch; /* A batch is open and has not been proposed or abandoned yet. */
     uint64_t batch_index, batch_digest;
-    bool ready_wanted;   /* the user waits for the ready event */
-    bool barrier_sent;   /* in this term */
-    bool undone_pending; /* the user does not know yet that groups from undone_first on are gone */
+    bool ready_wanted;   /* The cluster's owner is waiting for the `ready` callback. */
+    bool barrier_sent;   /* A barrier was submitted in the current term. */
+    bool undone_pending; /* The `undone` callback must still be called with undone_first. */
     uint64_t undone_first;
 
     /* apply.c */
     bool in_apply;
-    uint64_t applied_bytes; /* of all entries applied in this run */
+    uint64_t applied_bytes; /* Total size of the entries applied since startup. */
 
     /* apply_wait.c */
     struct apply_wait wait;
 
     /* quarantine.c */
     struct digest_mark ring[DIGEST_RING];
-    uint64_t newest_digest; /* index of the newest digest in it */
-    uint64_t suspect_index; /* apply stands before this entry; 0: none */
+    uint64_t newest_digest; /* Log index of the newest digest in `ring`. */
+    /* Index of the entry whose digest mismatch has paused applying, or 0 if none. */
+    uint64_t suspect_index;
     uint64_t suspect_digest, suspect_asked_ms;
-    bool suspect_right; /* the majority agrees with us: salvage it */
+    /* The majority has this node's digest, so the mismatched entry is salvaged. */
+    bool suspect_right;
     char quarantine_text[ERROR_MESSAGE_BYTES];
 
-    /* handover.c */
-    bool handing; /* cluster_transfer() has begun one */
+    /* leader_transfer.c */
+    bool handing; /* cluster_transfer() has started a leadership transfer. */
     cluster_read_cb handover_cb;
     void *handover_arg;
     uint64_t handover_deadline_ms;

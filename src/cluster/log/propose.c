@@ -1,21 +1,20 @@
-/* Proposals and the readiness to make them.
+/* Proposes entries on the leader, and decides when the leader is ready to do so.
  *
- * A new leader first proves what it has: it commits an entry of its own term (libraft's
- * barrier, or ours where libraft sees no need), applies everything up to the end of its
- * log, and only then evaluates. From there on every entry of the log is either a barrier,
- * a configuration or one of our own groups, which are already in the store as speculation
- * and only need to be committed there.
+ * A new leader first commits a barrier entry in its own term and applies its whole log. Only then
+ * does it evaluate requests, provided that its clock agrees with the majority's. From that point,
+ * each new entry is a barrier, a configuration or one of its own batches. Those batches are already
+ * in the store as speculative changes, and only need to be finalized there when they commit.
  *
- *   not leader -> leader -> (entry of this term committed, applied == last, clock agreed)
- *   ready -> open -> propose | abandon
- *   any change of state or term -> own groups that have committed are committed in the
- *   store, all others are undone (C4), and the user is told
+ * Each batch is opened and then either proposed or abandoned. When the Raft state or term changes,
+ * committed batches are finalized, all others are undone (C4), and the cluster's owner is notified.
  *
- * Invariants
- *   P1 own[] are the groups in flight, oldest first; they are exactly the store's
- *   P2 own[] is empty unless leader in own[].term == the current term (C4)
- *   P3 between open and propose nothing is appended to the log, so a group's index is known
- *      when it is opened */
+ * Invariants:
+ * P1: own[] lists the batches in flight, oldest first. They are exactly the store's uncommitted
+ *     groups.
+ * P2: own[] is empty unless this node is the leader and the batches belong to the current term
+ *     (C4).
+ * P3: Nothing is appended to the log while a batch is open, so a batch's index is known when it is
+ *     opened. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/propose.h"
@@ -56,7 +55,8 @@ void propose_own_done(struct cluster *c)
     memmove(room->own, room->own + 1, room->own_count * sizeof room->own[0]);
 }
 
-/* Takes all speculation back; what the ring says about it was never true. */
+/* The digests that were remembered for the undone batches are discarded too, because those states
+ * never committed. */
 void propose_undo(struct cluster *c)
 {
     struct log_room *room = c->log_room;
@@ -87,8 +87,8 @@ void propose_tell_undone(struct cluster *c)
     c->again = true;
 }
 
-/* libraft has already changed. What it committed while we led is committed; the rest of
- * the speculation goes. */
+/* libraft's state has already changed when this runs. Batches that committed while this node led
+ * are kept, and the others are undone. */
 void propose_state_changed(struct cluster *c, bool led)
 {
     struct log_room *room = c->log_room;
@@ -106,8 +106,9 @@ void propose_state_changed(struct cluster *c, bool led)
 
 /* ---- Readiness ----------------------------------------------------------------- */
 
-/* libraft appends a barrier only if something was not known to be committed. We want an entry of
- * every term, so that reads and readiness rest on one. */
+/* Appends a barrier unless the log already ends with an entry of the current term. Reads and
+ * readiness need such an entry, but libraft appends one only in some cases (workaround 8 in
+ * docs/internals/raft.md). */
 static void submit_barrier(struct cluster *c)
 {
     if (c->log_room->barrier_sent ||
@@ -122,7 +123,7 @@ static bool place_free(const struct cluster *c)
     return c->log_room->own_count < PIPELINE_ENTRIES_MAX;
 }
 
-/* Term, log and clock: everything but a place in the pipeline. */
+/* Returns 0 if this node is a ready leader whose clock agrees with the majority's. */
 static int check_ready(struct cluster *c, struct error *e)
 {
     if (!cluster_leads(c)) {
@@ -141,7 +142,8 @@ static int check_ready(struct cluster *c, struct error *e)
     return 0;
 }
 
-/* As far as the others have told. With a majority away this is not what is wrong. */
+/* Returns false if the status reports show that fewer than a majority of the voters have disk
+ * space. Returns true if no majority is connected, because disk space is not the problem then. */
 static bool majority_has_space(const struct cluster *c)
 {
     unsigned up = 1, room = journal_has_space(c->journal) ? 1 : 0;
@@ -155,7 +157,8 @@ static bool majority_has_space(const struct cluster *c)
     return up < majority || room >= majority;
 }
 
-/* And a place in the pipeline, a disk that keeps up and has room, no hand-over under way. */
+/* Returns 0 if a batch can be opened. That requires a ready leader, no leadership transfer, a free
+ * slot in the pipeline, and disks that keep up and have space. */
 static int open_allowed(struct cluster *c, struct error *e)
 {
     int rv = check_ready(c, e);
@@ -163,7 +166,7 @@ static int open_allowed(struct cluster *c, struct error *e)
         return rv;
     }
     if (raft_transferee(&c->raft) != 0 || is_handing_over(c)) {
-        /* libraft would refuse it as "not leader". */
+        /* libraft would reject the entry as "not leader", so report BUSY instead. */
         return error_set(e, ERR_BUSY, "leadership is being handed over");
     }
     if (!place_free(c)) {
@@ -174,13 +177,14 @@ static int open_allowed(struct cluster *c, struct error *e)
                          UNSTORED_BYTES_MAX / (1024 * 1024));
     }
     if (!journal_has_space(c->journal)) {
-        /* Asked before the disk is full: barriers and changes still need room. */
+        /* This triggers before the disk is completely full, which leaves space for barriers and
+         * membership changes. */
         error_set(e, ERR_NOSPACE, "the disk of the leader is full");
         error_hint(e, "reads go on; make room on it and writes go on by themselves");
         return ERR_NOSPACE;
     }
     if (!majority_has_space(c)) {
-        /* It could append, but what the others cannot store would never commit. */
+        /* The leader could append the entry, but it would never commit. */
         error_set(e, ERR_NOSPACE, "the disks of too many nodes are full");
         error_hint(e, "reads go on; make room on them and writes go on by themselves");
         return ERR_NOSPACE;
@@ -219,7 +223,7 @@ void propose_run(struct cluster *c)
     }
 }
 
-/* ---- The public part -------------------------------------------------------------- */
+/* ---- Public API ------------------------------------------------------------------------------ */
 
 int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e)
 {
@@ -232,7 +236,7 @@ int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, st
     }
     uint64_t wall = c->env->ops->wall_ms(c->env), newest = store_time_ms(c->store);
     *index = log_cache_last(&c->log) + 1;
-    *time_ms = newest > wall ? newest : wall; /* never back */
+    *time_ms = newest > wall ? newest : wall; /* The store's time never goes backward. */
     room->batch = true;
     room->batch_index = *index;
     room->batch_digest = store_digest(c->store);
@@ -246,7 +250,8 @@ uint64_t cluster_batch_digest(const struct cluster *c)
     return c->log_room->batch_digest;
 }
 
-/* An entry with a wrong digest would stop every other node: it never gets into the log. */
+/* Validates an entry before it is proposed. An entry with a wrong digest would stall every other
+ * node, so it must never reach the log. */
 static int check_entry(const struct cluster *c, const struct buf *entry, struct error *e)
 {
     struct reader r;
@@ -278,7 +283,7 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
         store_group_cancel(c->store);
         return rv;
     }
-    ASSERT(log_cache_last(&c->log) + 1 == room->batch_index); /* P3 */
+    ASSERT(log_cache_last(&c->log) + 1 == room->batch_index); /* Invariant P3. */
     size_t len = entry->len;
     const void *data = entry->data;
     struct log_payload *payload = payload_of_buf(entry);
@@ -320,7 +325,7 @@ void cluster_batch_abandon(struct cluster *c)
     cluster_kick(c);
 }
 
-/* ---- The room ------------------------------------------------------------------------ */
+/* ---- Setup and teardown ---------------------------------------------------------------------- */
 
 int log_room_open(struct cluster *c)
 {

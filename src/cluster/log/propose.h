@@ -1,25 +1,30 @@
-/* Entries into the log, by the leader. */
+/* ---- Proposing entries as the leader (propose.c) --------------------------------------------- */
 #ifndef USHER_CLUSTER_PROPOSE_H
 #define USHER_CLUSTER_PROPOSE_H
 
 #include "cluster/core/state.h"
 
-/* Readiness, and the ready event. */
+/* Checks whether a new leader has become ready, and calls the `ready` callback when a batch can be
+ * opened. */
 void propose_run(struct cluster *c);
-/* Role or term changed: nobody may propose before the next leader is ready. */
+/* Handles a change of the Raft state or term. It clears the leader's readiness and undoes
+ * uncommitted batches. */
 void propose_state_changed(struct cluster *c, bool led);
 
-/* The oldest of this leader's own groups in flight is the one of this index. */
+/* Returns true if this leader's oldest batch in flight has this index. */
 bool propose_own(const struct cluster *c, uint64_t index);
-void propose_own_done(struct cluster *c); /* it is applied */
-/* Takes all speculation out of the store; the user is told. */
+/* Removes the oldest batch in flight after it has been applied. */
+void propose_own_done(struct cluster *c);
+/* Undoes all speculative batches in the store, and schedules the `undone` callback. */
 void propose_undo(struct cluster *c);
 
-bool batch_is_open(const struct cluster *c); /* then nothing else may be appended (P3) */
+/* Returns true while a batch is open. No other entry may be appended during that time. */
+bool batch_is_open(const struct cluster *c);
 unsigned groups_in_flight(const struct cluster *c);
-/* Tells the user which speculation was undone. */
+/* Calls the `undone` callback if speculative batches have been undone since the last call. */
 void propose_tell_undone(struct cluster *c);
-/* cluster_batch_propose() for a group of the cluster's own, which the user has no answers for. */
+/* Like cluster_batch_propose(), but for a batch of the cluster module itself, which has no client
+ * responses. */
 int propose_internal(struct cluster *c, struct buf *entry, struct error *e);
 
 int log_room_open(struct cluster *c);

@@ -1,26 +1,22 @@
-/* Replicas that differ: who is wrong?
+/* Determines which node is wrong when replicas diverge, and quarantines it.
  *
- * Every entry carries the digest of the state it was computed on. A node whose own digest
- * differs stops before that entry and asks all others for theirs, taken before the same
- * index:
+ * Each entry carries the digest of the state on which it was computed. A node whose digest differs
+ * pauses before that entry, and asks the others for their digests at the same index:
  *
- *   majority has another digest than we  -> we are wrong: quarantine
- *   majority has ours                    -> the proposer was wrong. Its group is committed
- *                                           and may have been acknowledged, so it is not
- *                                           thrown away: apply.c salvages it, transaction by
- *                                           transaction, the same on every correct node
- *   neither                              -> stand still and ask again
+ * - If a majority has another digest, this node is wrong and quarantines itself.
+ * - If a majority has this node's digest, the proposer was wrong. The entry is committed and may
+ *   have been acknowledged, so apply.c salvages it transaction by transaction.
+ * - Otherwise the node stays paused and asks again.
  *
- * A question shows the asker's own digest, so a leader that computed on a wrong state
- * learns it from the questions: contradicted by a majority it quarantines itself, and the
- * others elect another.
+ * A request includes the requester's digest. A leader with a diverged state therefore learns from
+ * the requests that a majority disagrees. It quarantines itself, and the others elect a new leader.
  *
- * Quarantined: libraft gets no events and sends nothing, so no votes are given or asked;
- * reads and proposals are refused. The log on disk is good, only the state is not.
+ * A quarantined node passes no events to libraft, so it neither votes nor campaigns. It rejects
+ * reads and proposals. Its log on disk is intact, and only its state is wrong.
  *
- * Invariants
- *   Q1 ring[] holds the digest before the last DIGEST_RING commands, as this node had it
- *   Q2 a node leaves suspicion only by a majority of the voters, itself counted */
+ * Invariants:
+ * Q1: ring[] holds this node's digests from before the last DIGEST_RING entries that are commands.
+ * Q2: Only a majority of the voters, which may include this node, resolves a mismatch. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/quarantine.h"
@@ -70,7 +66,8 @@ static void ask_all(struct cluster *c)
     }
 }
 
-/* How many voters, this node included, had `digest` before `index`. */
+/* Returns the number of voters, including this node, that had `digest` before the entry at
+ * `index`. */
 static unsigned count_claims(const struct cluster *c, uint64_t index, uint64_t digest)
 {
     uint64_t mine;
@@ -98,7 +95,8 @@ static void quarantine_enter(struct cluster *c, const char *why)
     cluster_fail(c, false, ERR_NOTREADY, "%s", room->quarantine_text);
 }
 
-/* Looks whether a majority agrees on what stood before `index`. */
+/* Checks whether a majority agrees on the digest before `index`. If so, this node either
+ * quarantines itself or resumes applying. */
 static void compare_claims(struct cluster *c, uint64_t index)
 {
     struct log_room *room = c->log_room;
@@ -160,7 +158,9 @@ void digest_on_ask(struct cluster *c, struct cluster_peer *p, uint64_t index, ui
         struct buf b = BUF_INIT;
         wire_put_words(&b, WIRE_DIGEST, 2, index, mine, 0);
         peer_send(c, p, &b);
-    } /* else not there yet, or long past: the asker asks again, or others know */
+        /* If the digest is too new or too old to be known here, the requester retries or relies on
+         * other nodes. */
+    }
     note_claim(c, p, index, digest);
 }
 

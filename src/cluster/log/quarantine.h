@@ -1,22 +1,27 @@
-/* Digests of the state, kept and compared: who is wrong when replicas differ? */
+/* ---- Comparing digests and quarantining a diverged node (quarantine.c) ----------------------- */
 #ifndef USHER_CLUSTER_QUARANTINE_H
 #define USHER_CLUSTER_QUARANTINE_H
 
 #include "cluster/core/peers.h"
 
-/* The digest that the state had before the entry `index`. */
+/* Remembers the digest that the state had before the entry at `index`. */
 void digest_keep(struct cluster *c, uint64_t index, uint64_t digest);
 void digest_forget(struct cluster *c, uint64_t index);
 bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest);
-uint64_t digest_newest(const struct cluster *c); /* the index of the newest one that is kept */
+/* Returns the log index of the newest remembered digest. */
+uint64_t digest_newest(const struct cluster *c);
 
-/* The entry does not fit this node's state: apply waits until a majority has said who is right. */
+/* Pauses applying at an entry that does not match this node's state, and asks the other nodes for
+ * their digests to find out which side is wrong. */
 void suspect_begin(struct cluster *c, uint64_t index);
 void suspect_tick(struct cluster *c);
-uint64_t suspect_index(const struct cluster *c); /* 0: none */
+/* Returns the index at which a digest mismatch has paused applying, or 0 if none. */
+uint64_t suspect_index(const struct cluster *c);
 void suspect_end(struct cluster *c);
 
-const char *quarantine_text(const struct cluster *c); /* for the operator; "" when it is well */
+/* Returns the explanation of the quarantine for the operator, or "" if the node is not
+ * quarantined. */
+const char *quarantine_text(const struct cluster *c);
 
 void digest_on_ask(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest);
 void digest_on_answer(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest);

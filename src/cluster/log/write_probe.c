@@ -1,11 +1,11 @@
-/* Proving that the cluster takes writes (`health`): an empty entry is committed.
+/* Proves that the cluster accepts writes, for the `health` command, by committing a barrier entry.
  *
- * It is a barrier, as a new leader commits one: it changes nothing, not even the digest. Any node
- * may ask, like for a change (member_request.c), with an id and again and again until it is done.
- * Questions that come while an entry is on its way wait for that one, so there is one entry at a
- * time however many ask. When the leader dies the next one makes a new entry.
+ * A barrier changes neither the state nor its digest. Any node can request a probe, and polls it by
+ * ID like a membership change (see members/member_request.c). Requests that arrive while a probe
+ * entry is in flight share that entry, so there is at most one at a time. If the leader fails, the
+ * next leader appends a new entry.
  *
- * Invariant: an asker that goes on polling keeps its place until it has its answer. */
+ * Invariant: A requester that keeps polling keeps its slot until it has received the result. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/write_probe.h"
@@ -36,7 +36,7 @@ static struct write_probe *find_probe(struct cluster *c, uint64_t id)
     return NULL;
 }
 
-/* A place that nobody waits for any more; NULL: there is none. */
+/* Returns a probe slot that no requester is waiting on, or NULL if all are in use. */
 static struct write_probe *find_place(struct cluster *c)
 {
     struct log_room *room = c->log_room;
@@ -50,7 +50,8 @@ static struct write_probe *find_place(struct cluster *c)
     return NULL;
 }
 
-/* The one that is on its way: its commit comes after the question. */
+/* Returns a probe whose entry has not committed yet, or NULL. A new request can share that entry,
+ * because it commits after the request arrived. */
 static const struct write_probe *find_pending(const struct cluster *c)
 {
     const struct log_room *room = c->log_room;
@@ -86,7 +87,7 @@ void write_probe_answer(struct cluster *c, uint64_t id, struct cluster_change_st
     p = p != NULL ? p : begin_probe(c, id);
     st->stage = STAGE_LOGGING;
     if (p == NULL) {
-        return; /* it asks again */
+        return; /* The probe cannot start yet. The requester will poll again. */
     }
     p->polled_ms = now_ms(c);
     if (p->took_us > 0) {

@@ -1,12 +1,14 @@
-/* Proves that the cluster takes writes: an empty entry is committed. */
+/* ---- Write probes for the `health` command (write_probe.c) ----------------------------------- */
 #ifndef USHER_CLUSTER_WRITE_PROBE_H
 #define USHER_CLUSTER_WRITE_PROBE_H
 
 #include "cluster/core/state.h"
 
-/* The leader's answer to CHANGE_PROBE; asked again until it is done. */
+/* Starts the write probe `id` on the leader or reports its progress. The requester polls until the
+ * stage is STAGE_DONE. */
 void write_probe_answer(struct cluster *c, uint64_t id, struct cluster_change_state *st);
 void write_probe_applied(struct cluster *c, uint64_t index);
-void write_probe_forget(struct cluster *c); /* the entries on their way may be gone */
+/* Discards all write probes, because their entries may be lost after a change of leader. */
+void write_probe_forget(struct cluster *c);
 
 #endif

@@ -1,10 +1,12 @@
-/* Start: from a data directory to a running member or a founder.
+/* Starts a cluster node from its data directory.
  *
- *   options copied -> journal opened -> identity checked -> newest snapshot into the store ->
- *   log into memory -> transport -> libraft, or founding
+ * It copies the options, opens the journal, checks the identity, loads the newest snapshot and the
+ * log, and creates the transport. It then starts libraft, or bootstrapping if the node has no
+ * cluster yet.
  *
- * All blocking, before anything is served. How it fails: with the error of the first step
- * that failed, in words for the operator; what was opened closes on the loop. */
+ * All steps block, and they finish before anything is served. The first failing step returns an
+ * error for the operator, and anything already opened is closed asynchronously on the event
+ * loop. */
 #define LOG_MODULE "cluster"
 
 #include <stdio.h>
@@ -28,7 +30,8 @@
 
 #define ELECTION_MS     500
 #define ELECTION_MS_MIN 50
-/* Housekeeping keeps pace with the heartbeat: a cluster with slow timers idles for less. */
+/* The intervals of periodic work follow the heartbeat within these bounds, so a cluster with slow
+ * timers uses less CPU when idle. */
 #define TICK_MS_MIN     50
 #define TICK_MS_MAX     1000
 #define TELL_MS_MIN     1000
@@ -78,8 +81,9 @@ static int copy_options(struct cluster *c, const struct cluster_options *o)
     return 0;
 }
 
-/* The log into memory. A snapshot beyond the log, or one whose last entry the log has in
- * another term, replaces the log: the node died between installing and cutting. */
+/* Loads the recovered entries into the in-memory log. They are ignored if the snapshot is ahead of
+ * them or has a different term at its index. That happens if the node crashed after it installed a
+ * snapshot but before it discarded its old log. */
 static int load_log(struct cluster *c, const struct journal_recovery *rec, struct error *e)
 {
     uint64_t last = rec->first_index + rec->entries_count - 1, at = rec->snapshot_index;
@@ -174,13 +178,13 @@ static int recover_state(struct cluster *c, uint64_t *term, uint64_t *vote, stru
     }
     bool drop = rv == 0 && rec.snapshot_index != 0 && rec.entries_count > 0 && c->log.count == 0;
     journal_release_recovery(c->journal, &rec);
-    if (drop) { /* a failure is the journal's fatal error */
+    if (drop) { /* The journal reports a failure here through its fatal error callback. */
         journal_restart(c->journal, c->log.snapshot_index, NULL, NULL);
     }
     return rv;
 }
 
-/* A member starts libraft; anybody else looks for a cluster. */
+/* Starts libraft if this node already belongs to a cluster, and starts bootstrapping otherwise. */
 static int start_member_or_founding(struct cluster *c, uint64_t term, uint64_t vote,
                                     struct error *e)
 {
@@ -195,7 +199,8 @@ static int start_member_or_founding(struct cluster *c, uint64_t term, uint64_t v
     int rv = 0;
     if (has_log || joined) {
         founding_skip(c);
-        if (has_log && term == 0) { /* died between writing entry 1 and its term */
+        /* The node crashed after writing entry 1 but before writing its term. */
+        if (has_log && term == 0) {
             term = 1;
             vote = 0;
             rv = journal_set_vote_now(c->journal, 1, 0, e);
@@ -246,7 +251,8 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
     rv = rv != 0 ? rv : start_member_or_founding(c, term, vote, e);
     if (rv != 0) {
         life_move(c, LIFE_STOPPING);
-        memset(&c->o.on, 0, sizeof c->o.on); /* the caller has its error; it hears no more */
+        /* The caller gets the error as the return value, so no callback may run. */
+        memset(&c->o.on, 0, sizeof c->o.on);
         if (c->transport != NULL) {
             transport_close(c->transport, closed_after_error, c);
         } else {

@@ -1,8 +1,10 @@
-/* Stopping, and the end of the cluster object.
+/* Stops and frees a cluster node, in these steps:
  *
- *   leadership is handed over (one election timeout, HANDOVER_MS_MAX at most) -> dead: nothing in
- *   or out -> transport closed, all jobs back -> journal closed, which answers all that is still
- *   in its queue (an append that waits for space has no other end) -> freed -> cb */
+ * 1. A leader transfers leadership, waiting one election timeout but at most TRANSFER_MS_MAX.
+ * 2. The node stops exchanging messages and closes the transport.
+ * 3. Once all background jobs have finished, the node closes the journal. That completes everything
+ *    in the journal's queue, including appends that are waiting for disk space.
+ * 4. The cluster is freed and the caller's callback runs. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/loop/cluster_stop.h"
@@ -23,7 +25,8 @@
 #include "cluster/snapshot/snapshot_send.h"
 #include "cluster/snapshot/snapshot_take.h"
 
-/* A process has some seconds to stop (node/node.c), whatever its election timeout. */
+/* The process must stop within a few seconds (see node/node.c), even if its election timeout is
+ * long. */
 #define HANDOVER_MS_MAX 2000
 
 static void free_all(struct cluster *c)
@@ -78,7 +81,8 @@ static void on_transport_closed(void *arg)
 {
     struct cluster *c = arg;
     c->transport = NULL;
-    cluster_kick(c); /* never finish inside cluster_stop() */
+    /* Defer the rest, so that the shutdown never completes inside cluster_stop(). */
+    cluster_kick(c);
 }
 
 static void stop_now(struct cluster *c)

@@ -1,12 +1,13 @@
-/* The end of a cluster object (cluster_stop in cluster.h). */
+/* ---- Stopping (cluster_stop.c) --------------------------------------------------------------- */
 #ifndef USHER_CLUSTER_CLUSTER_STOP_H
 #define USHER_CLUSTER_CLUSTER_STOP_H
 
 #include "cluster/core/state.h"
 
-/* Stops when the hand-over that was waited for is over. */
+/* Continues a shutdown once its leadership transfer has finished or timed out. */
 void stop_run(struct cluster *c);
-/* The next step of stopping, if its time has come. The cluster may be gone afterwards. */
+/* Performs the next step of a shutdown if the previous one has finished. This may free the
+ * cluster. */
 void stop_finish(struct cluster *c);
 
 #endif

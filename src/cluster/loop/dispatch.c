@@ -1,11 +1,12 @@
-/* What the transport asks and tells: who may connect, which links are up, what has come.
+/* Handles the transport's callbacks: it admits peers, tracks connections and routes incoming
+ * frames.
  *
- * A peer is a member, an address of the profile's list, or a stranger: a node that has the secret
- * and looks for its cluster. libraft's frames and the service's are heard only from nodes that
- * show our cluster id; founding frames from any peer.
+ * A peer is a member, an address from the profile's list, or a stranger: a node that knows the
+ * secret and is looking for its cluster. Raft and service frames are accepted only from nodes with
+ * this cluster's ID. Bootstrap frames are accepted from any peer.
  *
- * How it fails: a known address with another node id gets no link and is told why; strangers
- * are limited in number and forgotten when they are silent; malformed frames are dropped. */
+ * A known address with a different node ID is rejected with an explanation. The number of strangers
+ * is limited, and silent ones are forgotten. Malformed frames are dropped. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/loop/dispatch.h"
@@ -27,9 +28,9 @@
 #include "cluster/raft/raft_receive.h"
 #include "cluster/snapshot/snapshot_send.h"
 
-#define STRANGERS_MAX 16 /* nodes that ask without being listed or members */
+#define STRANGERS_MAX 16 /* Limit on peers that are neither members nor listed in the profile. */
 
-/* ---- The transport's questions and news --------------------------------------------------- */
+/* ---- Transport callbacks --------------------------------------------------------------------- */
 
 static uint64_t on_cluster_id(void *arg)
 {
@@ -47,7 +48,7 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
                          peer->address);
     }
     if (!has_cluster(c)) {
-        return 0; /* founding talks to everybody who has the secret */
+        return 0; /* A bootstrapping node admits every peer that knows the secret. */
     }
     if (peer->cluster_id != 0 && peer->cluster_id != c->identity.cluster_id) {
         return error_set(e, ERR_CONFLICT, "%s belongs to another cluster than %s", peer->address,
@@ -55,8 +56,8 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     }
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
-        /* One that shows our cluster id was taken in after our newest configuration: its
-         * entries bring the one that we lack. */
+        /* A peer with a different node ID is admitted if it has this cluster's ID. It joined
+         * through a configuration that this node has not received yet. */
         if (strcmp(s->address, peer->address) == 0 && s->id != peer->node_id &&
             peer->cluster_id == 0) {
             return error_set(e, ERR_CONFLICT,
@@ -88,7 +89,8 @@ static void link_up(struct cluster *c, struct cluster_peer *p, const struct tran
     clock_send(c, p);
 }
 
-/* peer: the node that proved itself there, if one did, and was refused all the same. */
+/* Records why the connection to a peer is down. `peer` identifies a node that authenticated at that
+ * address but was rejected, and is NULL otherwise. */
 static void link_down(struct cluster *c, struct cluster_peer *p, const struct transport_peer *peer,
                       const struct error *why)
 {
@@ -134,8 +136,8 @@ static unsigned count_strangers(const struct cluster *c)
     return n;
 }
 
-/* The peer a frame comes from; NULL when it is not to be heard. *other: a member of our
- * cluster, but not the one that our configuration knows at its address. */
+/* Returns the peer that sent a frame, or NULL if the frame must be dropped. Sets *other to true if
+ * the sender's node ID differs from the one that the local configuration has for its address. */
 static struct cluster_peer *find_sender(struct cluster *c, const struct transport_peer *from,
                                         bool *other)
 {
@@ -150,13 +152,14 @@ static struct cluster_peer *find_sender(struct cluster *c, const struct transpor
         }
     }
     if (!p->member) {
-        /* Answers go over our own link. Somebody of the profile's list may be a member by now that
-         * our configuration, which is old, does not know: it needs our vote. */
+        /* Responses need an outgoing connection. The sender may be a member that is missing from
+         * this node's outdated configuration, and it may need this node's vote. */
         transport_connect(c->transport, p->address);
     }
     *other = p->member && p->node_id != from->node_id;
     if (*other) {
-        /* Without our cluster id: an emptied disk under an old address (admit says so). */
+        /* A sender without this cluster's ID has an erased disk at a member's address, which
+         * on_admit() reports. */
         return has_cluster(c) && from->cluster_id == c->identity.cluster_id ? p : NULL;
     }
     p->node_id = from->node_id;
@@ -211,7 +214,7 @@ int dispatch_open(struct cluster *c, struct error *e)
     return transport_new(c->env, &t, &c->transport, e);
 }
 
-/* ---- The public part -------------------------------------------------------------- */
+/* ---- Public API ------------------------------------------------------------------------------ */
 
 void cluster_accept(struct cluster *c, struct env_stream *stream)
 {

@@ -1,4 +1,4 @@
-/* What the transport asks and tells. */
+/* ---- Transport callbacks (dispatch.c) -------------------------------------------------------- */
 #ifndef USHER_CLUSTER_DISPATCH_H
 #define USHER_CLUSTER_DISPATCH_H
 

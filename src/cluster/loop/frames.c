@@ -1,4 +1,5 @@
-/* See frames.h. Most frames carry one to three numbers and nothing else. */
+/* Decodes CHANNEL_CLUSTER frames and passes them to their handlers. Most kinds consist of one to
+ * three 64-bit numbers and are routed by a table. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/loop/frames.h"
@@ -21,7 +22,7 @@
 struct number_frame {
     uint8_t kind;
     bool members_only;
-    /* One of them: how many numbers the frame carries. */
+    /* Exactly one handler is set, depending on how many numbers the frame carries. */
     void (*one)(struct cluster *c, struct cluster_peer *p, uint64_t a);
     void (*two)(struct cluster *c, struct cluster_peer *p, uint64_t a, uint64_t b);
     void (*three)(struct cluster *c, struct cluster_peer *p, uint64_t a, uint64_t b, uint64_t d);
@@ -64,7 +65,8 @@ static bool deliver_numbers(struct cluster *c, struct cluster_peer *p, const str
     return true;
 }
 
-/* Frames with texts or bytes in them. */
+/* Decodes and handles a frame that contains more than just numbers. Returns false if the frame is
+ * unknown or cannot be decoded. */
 static bool deliver_record(struct cluster *c, struct cluster_peer *p, uint8_t kind,
                            struct reader *r)
 {
@@ -115,13 +117,15 @@ void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *dat
     }
     bool done =
         numbers != NULL ? deliver_numbers(c, p, numbers, &r) : deliver_record(c, p, kind, &r);
-    /* A node whose configuration is old gets many rounds from a leader that it does not know. */
+    /* Dropped read rounds are not logged, because a node with an outdated configuration gets many
+     * from a leader that it does not know. */
     if (!done && !is_dead(c) && kind != WIRE_ROUND && kind != WIRE_ECHO) {
         log_debug("a frame of kind %u from %s was dropped", kind, p->address);
     }
 }
 
-/* What a leader sends to a node that has been away. Nothing of it counts as a voter's word. */
+/* These are the frames that a leader sends to a node that was disconnected for a long time. None of
+ * them counts toward a majority. */
 bool frame_is_for_laggards(uint8_t kind)
 {
     return kind == WIRE_HELLO || kind == WIRE_ROUND || kind == WIRE_SNAP_BEGIN ||

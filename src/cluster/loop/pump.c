@@ -1,6 +1,8 @@
-/* What the pump does in each round (core/wake.c runs it), and what is looked at now and then.
+/* Defines one pass of the cluster's work loop, which core/wake.c runs, and the periodic tick that
+ * checks deadlines.
  *
- * This is the only place that tells the user of the cluster anything but answers. */
+ * The work loop also reports role changes, undone batches and fatal errors to the cluster's
+ * owner. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/loop/pump.h"
@@ -74,7 +76,9 @@ void pump_run(struct cluster *c)
         reads_cancel(c);
     } else {
         apply_run(c);
-        member_run(c); /* before propose_run: it takes the free place in the pipeline */
+        /* This runs before propose_run(), so that a membership change gets the free pipeline
+         * slot. */
+        member_run(c);
         propose_run(c);
         feature_raise_run(c);
         reads_run(c);

@@ -1,5 +1,5 @@
-/* Opening and closing the rooms, and who listens to what the lower ones announce
- * (core/announcements.h). */
+/* Opens and closes the cluster's submodules, and connects the callbacks through which lower
+ * submodules notify higher ones. */
 #include "cluster/loop/rooms.h"
 
 #include "base/mem.h"

@@ -1,10 +1,11 @@
-/* The rooms of the cluster, all at once. */
+/* ---- Opening and closing all submodules (submodules.c) --------------------------------------- */
 #ifndef USHER_CLUSTER_ROOMS_H
 #define USHER_CLUSTER_ROOMS_H
 
 #include "cluster/core/state.h"
 
-/* Gives each room its own struct; c->env is there. On ERR_NOMEM call rooms_close() too. */
+/* Allocates the private state of every submodule. c->env must be set. The caller must call
+ * submodules_close() even if this returns ERR_NOMEM. */
 int rooms_open(struct cluster *c);
 void rooms_close(struct cluster *c);
 

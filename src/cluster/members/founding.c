@@ -1,31 +1,35 @@
-/* First start: from empty directories to one cluster.
+/* Bootstraps a cluster from empty data directories, or joins an existing one.
  *
- * The first address of the list founds. Nobody else ever draws a cluster id, and nobody is
- * in a configuration without having promised itself durably, so two clusters cannot come
- * out of one list.
+ * The first address in the profile's list is the founder. Only the founder generates a cluster ID,
+ * and each node stores a durable promise before it is included in the configuration. One list can
+ * therefore never produce two clusters.
  *
- *   founder:  GATHER  all listed (--found: a majority) say "empty, same list, my id"
- *             ASK     draws the cluster id, durably; asks them to promise themselves to it
- *             WRITING one configuration of exactly those ids, entry 1 of term 1, on its own
- *                     disk first: from now on it can only ever be that one
- *             DONE    raft starts; the others are given the same bytes
- *   others:   WAIT -> PROMISED (durable) -> WRITING -> DONE
- *   anybody:  a member answers that its cluster knows us -> DONE (join with an empty log)
- *             a member answers that it does not -> STRANGER: wait for add-node
+ * The founder passes through these states:
  *
- * The promise is a vote in term 0 (journal: term 0, vote = founder's id) plus the cluster id
- * in the identity file, written in this order; it is given once and never changed. A restart
- * finds: term 0 and a vote -> still promised; an entry 1 -> a member; a cluster id without
- * vote -> joined a cluster that knew us.
+ * - GATHER: It waits until all listed nodes (a majority with --found) report that they are empty
+ *   and have the same list.
+ * - ASK: It generates and stores the cluster ID, and asks those nodes for their promises.
+ * - WRITING: It writes a configuration of exactly those nodes to its own disk, as entry 1 of term
+ *   1. After that, the configuration can never differ.
+ * - DONE: It starts Raft and sends the same bytes to the others.
  *
- * Each member gives entry 1 to a promised node that is in it, so a founder that dies right after
- * writing strands nobody.
+ * The other nodes pass through WAIT, PROMISED, WRITING and DONE. Any node may instead hear from a
+ * member of an existing cluster. If that cluster lists the node, it joins with an empty log.
+ * Otherwise it enters STRANGER and waits for add-node.
  *
- * Invariants
- *   F1 a cluster id is drawn at most once per directory and only by the first address
- *   F2 a promise names one founder id and one cluster id for ever
- *   F3 the founder sends the configuration only after it is durable on its own disk
- *   F4 lists that differ found nothing; both are shown */
+ * A promise is stored in two steps: a vote for the founder in term 0, and then the cluster ID in
+ * the identity file. After a restart, a vote in term 0 means that the node has promised, and entry
+ * 1 means that it is a member. A cluster ID without a vote means that it joined an existing
+ * cluster.
+ *
+ * Every member sends entry 1 to a promised node that the entry lists, so bootstrapping completes
+ * even if the founder crashes right after writing it.
+ *
+ * Invariants:
+ * F1: A cluster ID is generated at most once per data directory, and only by the founder.
+ * F2: A promise names one founder and one cluster ID, and never changes.
+ * F3: The founder sends the configuration only after it is durable on its own disk.
+ * F4: Nodes with different lists do not form a cluster, and they print both lists. */
 #define LOG_MODULE "founding"
 
 #include "cluster/members/founding.h"
@@ -44,7 +48,7 @@
 #include "cluster/wire/raft_message.h"
 
 #define HELLO_EVERY_MS 500
-#define FOUND_GRACE_MS 3000 /* --found: how long the missing ones may still turn up */
+#define FOUND_GRACE_MS 3000 /* With --found, the founder waits this long for missing nodes. */
 #define SAY_EVERY_MS   10000
 
 #define TO(s) (1u << FOUNDING_##s)
@@ -90,8 +94,9 @@ static bool in_conf(const struct raft_configuration *conf, const struct cluster_
     return false;
 }
 
-/* The configuration in entry 1, if we still have it and it names this peer; else empty. A
- * snapshot may have taken entry 1 away, but not the configuration while it is the newest. */
+/* Returns the encoded initial configuration if this node still has it and it lists the peer, or an
+ * empty span otherwise. Even after entry 1 is compacted, its configuration is available as long as
+ * it is the newest. */
 static struct span first_conf_for(const struct cluster *c, const struct cluster_peer *p)
 {
     const struct log_entry *e = log_cache_get(&c->log, 1);
@@ -127,8 +132,8 @@ static void send_hello(struct cluster *c, struct cluster_peer *p, bool answer)
     if (has_cluster(c)) {
         h.state = HELLO_MEMBER;
         if (!is_removed(c) && in_conf(&c->raft.configuration, p)) {
-            /* A node of entry 1 has promised itself and must start with it: while no leader exists
-             * an empty log could neither vote nor be filled. */
+            /* An original member must start with entry 1. Until a leader exists, it has no other
+             * way to get that entry. */
             first = first_conf_for(c, p);
             h.known = first.len > 0 ? HELLO_CONFIG : HELLO_KNOWN;
         }
@@ -162,7 +167,7 @@ void founding_link(struct cluster *c, struct cluster_peer *p)
     }
 }
 
-/* ---- Raft starts --------------------------------------------------------------------- */
+/* ---- Starting Raft --------------------------------------------------------------------------- */
 
 static void start_raft(struct cluster *c, uint64_t term)
 {
@@ -176,7 +181,7 @@ static void start_raft(struct cluster *c, uint64_t term)
         cluster_fail(c, true, rv, "%s", e.message);
         return;
     }
-    /* Our links have shown cluster id 0 so far: dial again as a member. */
+    /* The existing connections announced cluster ID 0, so reconnect as a member. */
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         transport_disconnect(c->transport, p->address);
         p->up = false;
@@ -234,7 +239,8 @@ static void config_durable(void *arg, int status)
     cluster_wake(c);
 }
 
-/* Entry 1 of term 1, the same bytes on every node, on disk before raft starts. */
+/* Writes the initial configuration to the journal as entry 1 of term 1, and starts Raft once it is
+ * durable. Takes ownership of `bytes`, which are identical on every node. */
 static void write_config(struct cluster *c, struct buf *bytes)
 {
     struct writing *w = mem_must_alloc(sizeof *w);
@@ -252,7 +258,6 @@ bool founding_is_founder(const struct cluster *c)
     return c->nodes_count > 0 && strcmp(c->o.nodes[0], c->o.address) == 0;
 }
 
-/* "Empty, same list, my id", heard over a link that is still up. */
 bool founding_usable(const struct cluster *c, const struct cluster_peer *p)
 {
     return p->listed && p->up && p->hello && p->hello_same &&
@@ -336,7 +341,7 @@ static void found_cluster(struct cluster *c)
     } else {
         log_info("founding the cluster of %zu nodes", members);
     }
-    write_config(c, &bytes); /* F3 */
+    write_config(c, &bytes); /* The others get it only after it is durable here (invariant F3). */
 }
 
 static void ask_promises(struct cluster *c)
@@ -380,7 +385,7 @@ static void met_member(struct cluster *c, struct cluster_peer *p, const struct w
     } else if (h->known == HELLO_STRANGER && room->founding != FOUNDING_PROMISED &&
                room->founding != FOUNDING_STRANGER) {
         founding_move(c, FOUNDING_STRANGER);
-    } /* HELLO_CONFIG: the configuration is on its way */
+    } /* For HELLO_CONFIG, wait for the configuration frame that follows. */
 }
 
 void founding_on_hello(struct cluster *c, struct cluster_peer *p, const struct wire_hello *h)
@@ -399,7 +404,7 @@ void founding_on_hello(struct cluster *c, struct cluster_peer *p, const struct w
     }
     p->refusal[0] = '\0';
     if (h->state != HELLO_MEMBER && p->listed && !p->hello_same) {
-        founding_lists_differ(c, p, h); /* F4 */
+        founding_lists_differ(c, p, h); /* Invariant F4. */
     }
     if (h->answer) {
         send_hello(c, p, false);
@@ -423,7 +428,7 @@ void founding_on_ask(struct cluster *c, struct cluster_peer *p, uint64_t cluster
     bool again = room->founding == FOUNDING_PROMISED && room->founder_id == p->node_id &&
                  c->identity.cluster_id == cluster_id;
     bool first = room->founding == FOUNDING_WAIT &&
-                 (room->founder_id == 0 || room->founder_id == p->node_id) && /* F2 */
+                 (room->founder_id == 0 || room->founder_id == p->node_id) && /* Invariant F2. */
                  (c->identity.cluster_id == 0 || c->identity.cluster_id == cluster_id);
     if (!again && !first) {
         if (log_allowed(&room->founding_log, now_ms(c), SAY_EVERY_MS)) {
@@ -489,7 +494,7 @@ void founding_on_config(struct cluster *c, struct cluster_peer *p, struct reader
     write_config(c, &copy);
 }
 
-/* ---- Time ------------------------------------------------------------------ */
+/* ---- Startup and periodic work --------------------------------------------------------------- */
 
 void founding_tick(struct cluster *c)
 {
@@ -524,5 +529,6 @@ void founding_begin(struct cluster *c, uint64_t term, uint64_t vote)
                              ? FOUNDING_GATHER
                              : FOUNDING_WAIT;
     }
-    founder_advance(c, true); /* a list of one has nobody to wait for */
+    /* A list with one node has no peers to wait for, so it can bootstrap immediately. */
+    founder_advance(c, true);
 }

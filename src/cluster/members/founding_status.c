@@ -1,5 +1,5 @@
-/* What a founding node says: whom it waits for and why, in one line for the operator. The
- * same text is its status. */
+/* Describes in one line what a bootstrapping node is waiting for. The text appears in the node's
+ * log and in its status. */
 #define LOG_MODULE "founding"
 
 #include "cluster/members/founding_status.h"
@@ -11,8 +11,9 @@
 #include "cluster/members/founding.h"
 #include "cluster/members/members_room.h"
 
-#define QUIET_MS  1000  /* most foundings are over by then */
-#define REPEAT_MS 30000 /* the same line again */
+/* Nothing is logged at first, because bootstrapping usually finishes within this time. */
+#define QUIET_MS  1000
+#define REPEAT_MS 30000 /* An unchanged message is logged again at this interval. */
 
 void founding_lists_differ(struct cluster *c, struct cluster_peer *p, const struct wire_hello *h)
 {

@@ -1,15 +1,15 @@
-/* The leader's answer to "carry out this change, or how far is it?".
+/* Computes the leader's response to a request that starts or polls a membership change.
  *
- * Asked some ten times a second, this is a function of what is there: the record, the
- * configuration, who is reachable. It remembers nothing, so whoever leads next answers the
- * same question the same way.
+ * The response depends only on the membership record, the configuration and which nodes are
+ * reachable. Nothing else is remembered between polls, so a new leader gives the same response.
  *
- *   known operation      its progress, or how it has ended
- *   another one runs     wait for it
- *   a new one            checked; the address is reached; then it is logged and so begins
+ * - For a known change, the response is its progress or its result.
+ * - If another change is running, the requester must wait.
+ * - A new change is validated, and any new node is contacted. The change starts when it is logged.
  *
- * Nothing is logged for a change that cannot work: a wrong address, a member already, the
- * last voter, a change that would lose the quorum, or while no majority is reachable. */
+ * A change that cannot succeed is never logged. Examples are a wrong address, adding an existing
+ * member, removing the last voter, losing the quorum, and any change while no majority is
+ * reachable. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/member_answer.h"
@@ -94,7 +94,8 @@ static bool is_known(struct cluster *c, const struct member_op *op, uint64_t id,
 
 /* ---- Checks -------------------------------------------------------------------------- */
 
-/* Without that voter: is there a majority of reachable ones? */
+/* Returns 0 if the server `gone` can be removed. It must not be the last voter and, unless `force`
+ * is true, a majority of the remaining voters must be reachable. */
 static int check_quorum(struct cluster *c, const struct raft_server *gone, bool force,
                         struct cluster_change_state *st)
 {
@@ -142,7 +143,8 @@ static int check_room(struct cluster *c, struct cluster_change_state *st)
     return st->code;
 }
 
-/* A member's address: a member, unless another node with an empty disk lives there now. */
+/* Rejects adding an address that already belongs to a member. If a different node now runs at that
+ * address, the hint suggests replace-node. */
 static int refuse_member(struct cluster *c, const struct raft_server *s,
                          struct cluster_change_state *st)
 {
@@ -163,7 +165,7 @@ static int refuse_member(struct cluster *c, const struct raft_server *s,
     return st->code;
 }
 
-/* ---- The changes ------------------------------------------------------------------------ */
+/* ---- Validating each kind of change ---------------------------------------------------------- */
 
 static int check_add(struct cluster *c, const char *address, struct member_op *op,
                      struct cluster_change_state *st)
@@ -205,12 +207,13 @@ static int check_replace(struct cluster *c, const char *old, const char *new, bo
     if (strcmp(old, new) != 0) {
         return check_add(c, new, op, st);
     }
-    int rv = check_quorum(c, s, force, st); /* the old one goes first: one address, one member */
+    /* An address can belong to only one member, so the old identity is removed first. */
+    int rv = check_quorum(c, s, force, st);
     (void)snprintf(op->address, sizeof op->address, "%s", new);
     return rv != 0 ? rv : candidate_check_replaced(c, s, &op->node_id, st);
 }
 
-/* ---- Handing leadership over: nothing is logged ------------------------------------------- */
+/* ---- Leadership transfers, which are not logged ---------------------------------------------- */
 
 static void answer_transfer(struct cluster *c, const char *address, struct cluster_change_state *st)
 {
@@ -249,9 +252,9 @@ static void answer_transfer(struct cluster *c, const char *address, struct clust
     }
 }
 
-/* ---- The answer ------------------------------------------------------------------------- */
+/* ---- Building the response ------------------------------------------------------------------- */
 
-/* The operation as its command line. */
+/* Formats a membership change as the command that requests it, such as "add-node ADDR". */
 static void op_words(const struct member_op *op, char *out, size_t cap)
 {
     if (op->kind == CHANGE_ADD) {
@@ -275,7 +278,7 @@ static void begin_operation(struct cluster *c, struct member_op *op, const struc
     op->deadline_ms = member_time(c) + a->timeout_ms;
     memset(&op->now, 0, sizeof op->now);
     if (member_save(c, op) != 0) {
-        st->stage = STAGE_REACHING; /* the pipeline is full: asked again soon */
+        st->stage = STAGE_REACHING; /* The pipeline is full. The next poll will try again. */
         return;
     }
     op_words(op, words, sizeof words);
@@ -297,12 +300,13 @@ static void cancel_operation(struct cluster *c, struct member_op *op, uint64_t i
         op->step = MEMBER_UNDOING;
         op->now = (struct member_result){ .id = id, .failed = MEMBER_CANCELED };
         (void)snprintf(op->now.text, sizeof op->now.text, "canceled");
-        (void)member_save(c, op); /* refused now: the asker cancels again */
+        (void)member_save(c, op); /* If this fails, the requester repeats its cancellation. */
         c->members_room->due = true;
     }
 }
 
-/* Fills op with the nodes that the change is about. Not 0: it cannot begin, or not yet. */
+/* Validates a new change and stores the nodes that it affects in `op`. Returns nonzero if the
+ * change cannot start, either now or at all. */
 static int check_change(struct cluster *c, const struct wire_change *a, const char *address,
                         const char *other, struct member_op *op, struct cluster_change_state *st)
 {

@@ -1,16 +1,15 @@
-/* Who answers at an address? Asked before anything is logged.
+/* Checks the node at an address before a change that adds it is logged.
  *
- * The leader keeps a link to the address while somebody wants it added and says hello over
- * it. The answers come from two places: the handshake (other secret, other cluster, another
- * spelling of a member's address, this very node) and the node's own hello (empty, promised,
- * member). Only "no answer yet" is waited for: the documented order is add first, start
- * second. Everything else is final and says what to do.
+ * While add-node is polling, the leader keeps a connection to the address and sends it hello
+ * frames. The handshake reveals a different secret, a different cluster, or an alias of a member's
+ * address. The node's hello reveals whether it is empty, promised or a member.
  *
- *   no host, no answer, no hello yet     ERR_NOTREADY, the caller asks again
- *   empty, or an old member of ours      0 and its id: its log goes on where it ended
- *   anything else                        final
+ * - If the node has not responded yet, the result is ERR_NOTREADY and the caller tries again. This
+ *   lets an operator run add-node before starting the node.
+ * - An empty node or a former member of this cluster is accepted. A former member keeps its log.
+ * - Anything else is a final error that tells the operator what to do.
  *
- * A candidate is forgotten when nobody has wanted it for some seconds. */
+ * The peer is forgotten some time after the last poll. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/member_candidate.h"
@@ -23,7 +22,7 @@
 #include "cluster/members/founding.h"
 #include "cluster/members/member_answer.h"
 
-#define FRESH_MS 3000 /* an answer counts this long */
+#define FRESH_MS 3000 /* A hello from the candidate stays valid for this long. */
 #define GREET_MS 300
 
 static void wait_for(struct cluster_change_state *st, const char *text)
@@ -44,7 +43,8 @@ static bool is_fresh(const struct cluster *c, uint64_t at_ms)
     return at_ms != 0 && now_ms(c) - at_ms < FRESH_MS;
 }
 
-/* A node there knows the secret, but the link to it was refused: which node is it? */
+/* Explains in `st` why a node that knows the secret was rejected in the handshake. Returns
+ * ERR_CONFLICT. */
 static int judge_refused(struct cluster *c, const struct cluster_peer *p,
                          struct cluster_change_state *st)
 {
@@ -133,8 +133,8 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
     return judge_hello(c, p, node_id, st);
 }
 
-/* A member's address where another node lives now: its disk was emptied or replaced. The
- * link is refused while the old identity is a member, so the handshake is all there is. */
+/* The connection to the new node is rejected as long as the old identity is a member, so this check
+ * can use only what the handshake revealed. */
 int candidate_check_replaced(struct cluster *c, const struct raft_server *old, uint64_t *node_id,
                              struct cluster_change_state *st)
 {
@@ -147,7 +147,7 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
                     old->address);
         return ERR_CONFLICT;
     }
-    if (p != NULL && p->up) { /* it has been in our cluster before: its log goes on */
+    if (p != NULL && p->up) { /* The node was a member of this cluster before, and keeps its log. */
         *node_id = p->link_id;
         return 0;
     }

@@ -1,12 +1,13 @@
-/* Configurations: looking things up, making the next one, telling what has changed.
+/* Builds and submits Raft configurations, and reports how they differ.
  *
- * A change goes through libraft as a RAFT_CHANGE entry and counts from the moment it is in
- * the log. At most one is under way: libraft refuses a second (RAFT_CANTCHANGE), and nothing
- * is submitted while leadership is being handed over: libraft would refuse it.
+ * A configuration is submitted as a RAFT_CHANGE entry and takes effect as soon as it is in the log.
+ * libraft rejects one while another is uncommitted or while leadership is being transferred, so
+ * none is submitted then.
  *
- * Invariants
- *   MC1 every configuration submitted has a voter (libraft would accept none, and the cluster never
- * write again) MC2 it differs from the one before in one server */
+ * Invariants:
+ * MC1: Every submitted configuration has a voter. libraft would accept one without, and the cluster
+ *      could then never write again.
+ * MC2: Each configuration differs from the previous one in one server. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/member_configuration.h"
@@ -37,7 +38,8 @@ unsigned conf_reachable(const struct cluster *c, uint64_t without_id)
     return n;
 }
 
-/* The newest configuration with one server put in, changed or left out. */
+/* Encodes a copy of the newest configuration in which node_id has the role `role`, or is omitted if
+ * `role` is negative. Returns 0 or a libraft error code. */
 static int build_conf(const struct cluster *c, uint64_t node_id, const char *address, int role,
                       struct raft_buffer *out)
 {
@@ -62,7 +64,7 @@ static int build_conf(const struct cluster *c, uint64_t node_id, const char *add
         voters += role == RAFT_VOTER;
     }
     if (rv == 0 && voters == 0) {
-        rv = RAFT_INVALID; /* MC1 */
+        rv = RAFT_INVALID; /* Invariant MC1. */
     }
     if (rv == 0) {
         rv = raft_configuration_encode(&next, out);
@@ -94,7 +96,7 @@ bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int r
     return rv == 0;
 }
 
-/* ---- What has changed -------------------------------------------------------------------- */
+/* ---- Reporting changes ----------------------------------------------------------------------- */
 
 static bool open_conf(struct span bytes, struct raft_configuration *conf)
 {
@@ -118,7 +120,8 @@ static void tell_change(struct cluster *c, uint64_t index, const struct raft_ser
 {
     struct cluster_member_change m = { s->address, change, s->id, index, voters };
     if (driver_had_entry(c, index)) {
-        return; /* read again after a restart: it was told when it happened */
+        /* The entry is being replayed after a restart, and was reported when it first committed. */
+        return;
     }
     if (strcmp(change, "removed") == 0) {
         log_info("%s is no member any more; voters: %u", s->address, voters);

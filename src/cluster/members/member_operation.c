@@ -1,23 +1,25 @@
-/* The leader carries the logged operation out, one step at a time.
+/* Performs the logged membership change on the leader, one step at a time.
  *
- *   add      learner -> catches up -> voter -> IDLE
- *   remove   (the leader itself: hand over first, the next leader goes on) -> out -> IDLE
- *   replace  add the new one, then remove the old one; at one address (an emptied disk) the
- *            old identity, which nobody can use any more, goes first
+ * - add: The node is added as a learner, catches up and is promoted to voter.
+ * - remove: The node is removed. A leader that is the target first transfers leadership, and its
+ *   successor continues.
+ * - replace: The new node is added, and then the old one is removed. If both have the same address,
+ *   the old identity is removed first, because its disk is gone.
  *
- * The next step is read off the record and the committed configuration alone, so a new
- * leader goes on where the last one died, and doing a step twice is doing it once. Past the
- * deadline, or canceled, a node that is not a voter yet is dropped again (UNDOING); what has
- * been removed stays removed. Learners without an operation are dropped.
+ * The next step is derived only from the record and the committed configuration. A new leader can
+ * therefore continue a change, and repeating a step is harmless. After a timeout or a cancellation,
+ * a new node that is not yet a voter is removed again, but a completed removal is not undone.
+ * Learners that belong to no change are removed too.
  *
- * Catching up. A round lasts until the learner has what the log held when the round began.
- * It is promoted after a round shorter than an election timeout (what it still lacks is
- * replicated faster than anybody would notice), or when it lacks nothing. The library's own
- * rounds give up after 5 s each (docs/engine.md, "Membership"); only the deadline ends ours.
+ * A learner catches up in rounds. A round ends when the learner has all entries that existed at its
+ * start. The learner is promoted if it has the whole log, or after a round that took less than an
+ * election timeout. libraft's own rounds are not used, because they give up after 5 seconds
+ * (workaround 5 in docs/internals/raft.md).
  *
- * Invariants
- *   MR1 nothing is submitted before the record that asks for it is committed and applied
- *   MR2 nothing is submitted while a configuration is uncommitted or leadership moves */
+ * Invariants:
+ * MR1: No configuration is submitted before the record that requests it is committed and applied.
+ * MR2: Nothing is submitted while a configuration is uncommitted or leadership is being
+ *      transferred. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/member_operation.h"
@@ -43,9 +45,9 @@ uint64_t member_time(const struct cluster *c)
     return newest > wall ? newest : wall;
 }
 
-/* Cluster time stands still while the clocks of a majority have been set back behind it, and no
- * operation may hang for that: what was left when this node first saw the record also runs by
- * the monotonic clock. */
+/* Returns true if the membership change has passed its deadline. Cluster time stops advancing if
+ * the wall clocks are set back, so the remaining time is also measured with the monotonic clock,
+ * from when this node first saw the record. */
 static bool member_is_late(struct cluster *c, const struct member_op *op)
 {
     struct members_room *room = c->members_room;
@@ -66,12 +68,12 @@ static bool match_of(const struct cluster *c, uint64_t node_id, uint64_t *match)
     return rv == 0;
 }
 
-/* ---- Ends ------------------------------------------------------------------------------ */
+/* ---- Recording results ----------------------------------------------------------------------- */
 
 static void save_record(struct cluster *c, const struct member_op *op)
 {
     if (member_save(c, op) != 0) {
-        c->members_room->due = true; /* the pipeline is full: with the next free place */
+        c->members_room->due = true; /* The pipeline is full. Try again when it has a free slot. */
     }
 }
 
@@ -94,7 +96,7 @@ static void end_well(struct cluster *c, struct member_op *op)
     end_operation(c, op, &how);
 }
 
-/* failed: an enum member_failure. */
+/* Fills `how` with an enum member_failure value and a formatted message. */
 static void set_result(struct member_result *how, uint8_t failed, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 static void set_result(struct member_result *how, uint8_t failed, const char *fmt, ...)
@@ -107,7 +109,7 @@ static void set_result(struct member_result *how, uint8_t failed, const char *fm
     va_end(args);
 }
 
-/* The new node of an ADD or REPLACE is no voter in time. */
+/* Fills `how` with the result for a new node that did not become a voter before the deadline. */
 static void fail_to_join(const struct cluster *c, const struct member_op *op,
                          struct member_result *how)
 {
@@ -123,7 +125,7 @@ static void fail_to_join(const struct cluster *c, const struct member_op *op,
     }
 }
 
-/* The old node of a REMOVE or REPLACE is not out in time. */
+/* Fills `how` with the result for a node that could not be removed before the deadline. */
 static void fail_to_leave(const struct cluster *c, const struct member_op *op,
                           struct member_result *how)
 {
@@ -161,7 +163,7 @@ static bool caught_up(struct cluster *c, const struct member_op *op)
     return quick || match == last;
 }
 
-/* Towards a new voter. True when it is one. */
+/* Performs the next step of adding the new node. Returns true once it is a voter. */
 static bool step_add(struct cluster *c, struct member_op *op)
 {
     const struct raft_server *s = member_by_id(c, op->node_id);
@@ -178,7 +180,8 @@ static bool step_add(struct cluster *c, struct member_op *op)
             (void)conf_submit(c, op->node_id, op->address, RAFT_STANDBY);
             struct cluster_peer *p = peer_find(c, op->address);
             if (p != NULL) {
-                founding_greet(c, p, false); /* "my cluster knows you": it joins */
+                /* The hello tells the node that it is now a member, which makes it join. */
+                founding_greet(c, p, false);
             }
         }
     } else if (caught_up(c, op)) {
@@ -187,7 +190,7 @@ static bool step_add(struct cluster *c, struct member_op *op)
     return false;
 }
 
-/* Towards one member less. True when it is none. */
+/* Performs the next step of removing the old node. Returns true once it is no longer a member. */
 static bool step_remove(struct cluster *c, struct member_op *op)
 {
     const struct raft_server *s = member_by_id(c, op->old_id);
@@ -233,7 +236,8 @@ static void step_replace(struct cluster *c, struct member_op *op)
     }
 }
 
-/* A learner whose operation is over, or whose record was lost with its leader. */
+/* Removes a learner while no change is running. One can be left over if its change has ended or its
+ * record was lost with a leader. */
 static void drop_learners(struct cluster *c)
 {
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
@@ -255,7 +259,8 @@ void cluster_drain(struct cluster *c, bool on)
 
 bool cluster_draining(const struct cluster *c) { return c->members_room->draining; }
 
-/* A draining leader hands over, again if it must, as long as anybody else could lead. */
+/* Transfers leadership if this leader is draining and another voter can take over. Returns true in
+ * that case. */
 static bool hand_over_drained(struct cluster *c)
 {
     uint64_t next = c->members_room->draining ? handover_choose(c) : 0;
@@ -264,7 +269,7 @@ static bool hand_over_drained(struct cluster *c)
     }
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->node_id == next && p->vitals.draining != 0) {
-            return false; /* all drain: somebody has to */
+            return false; /* The best successor is draining too, so keep leading. */
         }
     }
     if (handover_possible(c)) {
@@ -285,7 +290,7 @@ void member_run(struct cluster *c)
     }
     if (c->applied < room->record_index || c->raft.configuration_uncommitted_index != 0 ||
         raft_transferee(&c->raft) != 0) {
-        return; /* MR1, MR2 */
+        return; /* Wait for the previous step to commit (invariants MR1 and MR2). */
     }
     room->due = false;
     if (hand_over_drained(c)) {
@@ -309,7 +314,7 @@ void member_run(struct cluster *c)
     }
 }
 
-/* ---- How far -------------------------------------------------------------------------------- */
+/* ---- Reporting progress ---------------------------------------------------------------------- */
 
 void member_progress(struct cluster *c, const struct member_op *op, struct cluster_change_state *st)
 {

@@ -1,18 +1,15 @@
-/* The membership operation in the store: one record, replicated like everything else.
+/* Reads and writes the cluster record "membership".
  *
- * The record "membership" holds the operation under way, if any, and how the last ones
- * ended, so that whoever asked learns it from the next leader too. It is written by the
- * leader in an entry of its own (a transaction of the command "membership", docs/formats.md),
- * is part of the digest and of snapshots, and so survives whatever the cluster survives.
+ * The record holds the running membership change and the results of recent ones, so a requester can
+ * get its result from a new leader too. It is replicated and is part of the digest and of snapshots
+ * (see docs/internals/storage-formats.md).
  *
- *   IDLE -> RUNNING -> IDLE              the goal is reached, or nothing had been changed yet
- *              \-> UNDOING -> IDLE       too late or canceled: the new node is dropped again
+ * A change moves from IDLE to RUNNING and back to IDLE. If it times out or is cancelled, it passes
+ * through UNDOING, which removes the new node again. The record does not store the next step.
+ * member_operation.c derives that from the configuration, so the two cannot contradict each other.
  *
- * Which step of a running operation is next is read off the configuration, never from the
- * record (member_operation.c): the two cannot contradict one another.
- *
- * How it fails: a record that cannot be read (damage would have changed the digest) counts
- * as idle and is overwritten by the next operation. */
+ * A record that cannot be decoded counts as idle, and the next change overwrites it. Corruption is
+ * not a concern here, because it would have changed the digest. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/member_record.h"

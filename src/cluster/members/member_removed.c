@@ -1,18 +1,16 @@
-/* Removed nodes are told so.
+/* Notifies removed nodes of their removal.
  *
- * From the moment a removal is in the log the leader sends nothing to the removed node, so it
- * cannot learn of it by replication: it would wait, ask for votes and be refused for ever. So a
- * node that shows our cluster id and is in no committed configuration is told by every member: "you
- * are in none since entry I". It believes that when I is beyond the newest configuration it knows.
- * Then it says so and serves nothing more. It goes on answering hellos, so that it can be added
- * again, with its old disk too: a node that was removed is no other than one that was cut off for
- * long.
+ * The leader stops replicating to a node as soon as its removal is in the log, so the node cannot
+ * learn of it from its log and would campaign forever. Each member therefore sends a notice to any
+ * node that has this cluster's ID but is not in the committed configuration. The node accepts the
+ * notice if it refers to a newer configuration than its own, and then stops serving. It still
+ * responds to hello frames, so it can be added again with its old data.
  *
- * A member that lags says the same to a node that has just been added, and is wrong, since the
- * leader sends that node entries. So what was told counts only once no leader has been heard for
- * half an election timeout (some heartbeats); entries that come later put it right all the same.
+ * A lagging member may wrongly send such a notice to a node that was just added. A notice therefore
+ * takes effect only after half an election timeout without contact from a leader, and later entries
+ * from a leader reverse it.
  *
- * Nothing of this is stored. A removed node that starts again is told again. */
+ * None of this is stored. A removed node that restarts is notified again. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/member_removed.h"
@@ -82,7 +80,6 @@ void removed_tick(struct cluster *c)
     }
 }
 
-/* From the log or told: serve nothing, say so. */
 void removed_enter(struct cluster *c, const char *by)
 {
     if (is_removed(c)) {

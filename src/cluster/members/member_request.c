@@ -1,14 +1,16 @@
-/* The asking side: a change wanted on this node, wherever the leader is.
+/* Requests a membership change from any node, and tracks its progress.
  *
- * cluster_change_poll() is called again and again with the same id. On the leader it is
- * judged at once; elsewhere a frame goes to the leader now and then, and its last answer is
- * what the caller sees. The leader may change meanwhile: the id tells the next one whether it
- * has begun, is done, or was never heard of.
+ * The caller polls cluster_change_poll() with the same ID. The leader evaluates each poll directly.
+ * A follower periodically sends the request to the leader and returns the latest response. The ID
+ * lets a new leader recognize whether the change has started or finished.
  *
- *   no leader for LEADERLESS_MS, or one that does not answer, and nothing logged: NOQUORUM
- *   the caller's time is up, nothing logged:  says why; nothing was changed
- *   logged: the leader's own deadline ends it; GRACE_MS beyond it UNKNOWN
- *   the caller is silent for GONE_MS: canceled */
+ * A request can also end locally:
+ *
+ * - If the change is not logged and no leader responds, it fails with NOQUORUM.
+ * - If the change is not logged by the caller's deadline, it fails with the reason.
+ * - A logged change is ended by the leader at its deadline. If no result arrives within GRACE_MS
+ *   after that, it fails with UNKNOWN.
+ * - If the caller stops polling for GONE_MS, the change is cancelled. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/member_request.h"
@@ -27,17 +29,21 @@
 #define SEND_EVERY_MS    100
 #define GONE_MS          2000
 #define GRACE_MS         10000
-#define LEADER_SILENT_MS 3000 /* a leader that does not answer */
-#define ASKS_MAX         64   /* on one node at a time: people, not programs, ask for this */
+/* A request fails if a known leader does not respond for this long. */
+#define LEADER_SILENT_MS 3000
+/* Limit on concurrent requests on one node. They come from operators, so there are few. */
+#define ASKS_MAX         64
 
 struct member_ask {
     struct member_ask *next;
     struct wire_change change;
     char address[ADDRESS_BYTES_MAX + 1], other[ADDRESS_BYTES_MAX + 1];
-    char led[ADDRESS_BYTES_MAX + 1]; /* TRANSFER: the node that hands over */
+    /* For CHANGE_TRANSFER, the address of the leader that is giving up leadership. */
+    char led[ADDRESS_BYTES_MAX + 1];
     uint64_t touched_ms, sent_ms, deadline_ms;
-    uint64_t answered_ms; /* the leader's last word; at first when the asking began */
-    bool logged;          /* the operation may be in the log */
+    /* Time of the leader's last response, or of the first poll if there has been none. */
+    uint64_t answered_ms;
+    bool logged; /* The change may already be in the log. */
     struct cluster_change_state state;
 };
 
@@ -76,7 +82,8 @@ static struct member_ask *find_or_make(struct cluster *c, const struct cluster_c
     return a;
 }
 
-/* A leader that hands over does not call itself one any more, so its address is kept. */
+/* Remembers which node started a leadership transfer, because that node stops reporting itself as
+ * the leader during the transfer. */
 static void note_handing(struct member_ask *a, int stage, const char *by)
 {
     if (stage == STAGE_HANDING && a->led[0] == '\0') {
@@ -90,7 +97,8 @@ static void take_state(struct cluster *c, struct member_ask *a,
     if (a->state.stage == STAGE_DONE) {
         return;
     }
-    if (st->stage != STAGE_ASKING) { /* else the leader is still taking over */
+    /* STAGE_ASKING does not count as a response, because it means that the leader is not ready. */
+    if (st->stage != STAGE_ASKING) {
         a->answered_ms = now_ms(c);
     }
     a->logged = a->logged || (st->stage >= STAGE_LOGGING && a->change.kind < CHANGE_TRANSFER);
@@ -123,7 +131,7 @@ static void judge_here(struct cluster *c, struct member_ask *a, bool cancel)
     take_state(c, a, &st);
 }
 
-/* ---- Ends -------------------------------------------------------------------------------- */
+/* ---- Ending a request locally ---------------------------------------------------------------- */
 
 static void end_silent(struct member_ask *a)
 {
@@ -162,7 +170,8 @@ static void end_late(struct member_ask *a)
     }
 }
 
-/* What this node sees by itself: leadership has moved, or it is out, as was asked. */
+/* Returns true if the request is finished. It also finishes a request whose outcome this node can
+ * see directly: leadership has moved, or this node has been removed as requested. */
 static bool done_here(struct cluster *c, struct member_ask *a)
 {
     const char *leader = leader_address(c);
@@ -236,7 +245,7 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
     *out = a->state;
 }
 
-/* ---- Frames, time ---------------------------------------------------------------------------- */
+/* ---- Frames and periodic work ---------------------------------------------------------------- */
 
 void member_on_ask(struct cluster *c, struct cluster_peer *p, const struct wire_change *a)
 {
@@ -246,7 +255,7 @@ void member_on_ask(struct cluster *c, struct cluster_peer *p, const struct wire_
     }
     member_answer(c, a, &st);
     if (st.stage == STAGE_ASKING) {
-        return; /* not the leader, or not yet */
+        return; /* This node is not a ready leader, so it sends no response. */
     }
     struct wire_change_state w = { .id = a->id,
                                    .match = st.match,
@@ -298,7 +307,8 @@ void member_tick(struct cluster *c)
         if (!over && cluster_leads(c)) {
             judge_here(c, a, true);
         } else if (!over) {
-            send_to_leader(c, a, true); /* some times: a frame may be lost */
+            /* The cancellation is sent on several ticks, because a frame may be lost. */
+            send_to_leader(c, a, true);
         }
         if (over) {
             *at = a->next;

@@ -1,4 +1,4 @@
-/* A change that is asked for on this node (cluster_change_poll in cluster.h). */
+/* ---- Requesting a membership change from any node (member_request.c) ------------------------- */
 #ifndef USHER_CLUSTER_MEMBER_REQUEST_H
 #define USHER_CLUSTER_MEMBER_REQUEST_H
 

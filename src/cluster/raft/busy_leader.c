@@ -1,12 +1,12 @@
-/* Heartbeats while the loop is kept from its timers.
+/* Keeps followers from starting an election while the leader's event loop is blocked.
  *
- * A policy may compute for a quarter of a second, which is seconds of the clock on a busy machine.
- * Meanwhile no timer of libraft runs, so the followers would elect another leader, and the next one
- * would be asked the same. What keeps the loop calls cluster_still_busy() now and then. It sends a
- * frame of its own instead of an AppendEntries: libraft must not be entered in the middle of a
- * transaction, and the frame says nothing about the log.
+ * A policy may use a quarter of a second of CPU time, which can take seconds on a busy machine. No
+ * heartbeats are sent during that time, so the followers would elect a new leader, which would then
+ * get the same slow request. Long-running code therefore calls cluster_still_busy() periodically.
+ * That function sends a WIRE_LEADING frame instead of an AppendEntries, because libraft must not be
+ * called in the middle of a transaction.
  *
- * A member of an older version drops the frame and may elect, as it always did. */
+ * Older versions ignore the frame and may still start an election. */
 #include "cluster/raft/busy_leader.h"
 
 #include "cluster/core/life.h"

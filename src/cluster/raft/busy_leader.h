@@ -1,4 +1,4 @@
-/* A leader that computes for long tells its followers that it is still there. */
+/* ---- "Still leading" frames (busy_leader.c) -------------------------------------------------- */
 #ifndef USHER_CLUSTER_BUSY_LEADER_H
 #define USHER_CLUSTER_BUSY_LEADER_H
 

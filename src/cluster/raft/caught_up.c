@@ -1,4 +1,9 @@
-/* See caught_up.h. */
+/* Tracks whether this node has caught up since startup. Until then it must not serve local reads,
+ * because it could show an older state than it did before the restart.
+ *
+ * A node has caught up once it has applied a commit index that a leader announced for an entry of
+ * that leader's own term. Commit indices from earlier terms do not count, because a leader that has
+ * just restarted knows only the index of its snapshot. */
 #include "cluster/raft/caught_up.h"
 
 #include "cluster/raft/raft_room.h"
@@ -43,7 +48,8 @@ uint64_t caught_up_age_ms(const struct cluster *c)
 {
     const struct raft_room *room = c->raft_room;
     uint64_t at = c->applied >= room->goal_index ? room->goal_ms : room->current_ms;
-    /* A busy leader sends signs of life without a commit index. */
+    /* A busy leader's "still leading" frames carry no commit index, but they also show that this
+     * node is current. */
     if (c->applied >= room->told_commit && room->leader_heard_ms > at) {
         at = room->leader_heard_ms;
     }

@@ -1,15 +1,14 @@
-/* Telling followers early what has committed.
+/* Announces new commits to followers without waiting for the next heartbeat.
  *
- * libraft tells a commit index with its next AppendEntries, so after the last write of a
- * burst the followers would lag until the next heartbeat: 50 ms in which a session on
- * another node cannot read its own booking. Here the leader says it in a frame of its own,
- * TELL_AFTER_MS after a commit, unless a message of libraft has told it meanwhile: under
- * load nothing is sent.
+ * libraft sends the commit index only with the next AppendEntries. After the last write of a burst,
+ * followers would therefore lag for up to 50 ms, and a session on a follower could not read its own
+ * booking. The leader sends a WIRE_COMMIT frame NOTICE_DELAY_MS after a commit, unless an
+ * AppendEntries has carried the index by then. Under load, no such frames are sent.
  *
- * Safe for the reason that lets libraft take leader_commit from an AppendEntries: the
- * follower applies min(told, the highest index of its log that is known to match this
- * leader's log), and only in the leader's own term. libraft's commit index follows with the
- * next heartbeat; ours (c->commit) may be ahead of it, never wrong. */
+ * This is safe for the same reason as leader_commit in an AppendEntries. The follower accepts the
+ * index only from the leader of its current term, and only as far as its log is known to match that
+ * leader's. c->commit may thus be ahead of libraft's commit index, which catches up with the next
+ * heartbeat. */
 #include "cluster/raft/commit_notice.h"
 
 #include "cluster/core/life.h"
@@ -27,7 +26,8 @@ static void on_timer(void *arg)
         return;
     }
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        /* Entries that are held for it bring the word with them. */
+        /* Skip a follower that has held-back entries, because that message will carry the commit
+         * index. */
         if (p->member && p->commit_told < c->commit && p->pace.held.n_entries == 0) {
             p->commit_told = c->commit;
             struct buf b = BUF_INIT;

@@ -1,4 +1,4 @@
-/* The leader tells its followers early what has committed. */
+/* ---- Announcing commits to followers early (commit_notice.c) --------------------------------- */
 #ifndef USHER_CLUSTER_COMMIT_NOTICE_H
 #define USHER_CLUSTER_COMMIT_NOTICE_H
 

@@ -1,30 +1,34 @@
-/* Pacing the followers that a commit does not wait for.
+/* Batches the messages to followers that a commit does not need. This is called pacing.
  *
- * A commit needs the leader and the quickest half of the others. Whoever is not among those would
- * wake up, write and answer for each entry to no one's gain, and the leader would pay for each
- * message twice. Such a follower gets a message each PACE_MS, with all entries since the last.
- * A lull ends the wait, and a cluster that writes less often than that sends everything at once.
+ * A commit needs only the leader and the fastest half of the other voters. Sending each entry
+ * separately to the remaining followers would waste CPU time and disk writes on both sides. They
+ * get one message every PACE_MS instead, with all entries since the previous one. A pause in writes
+ * ends the wait early, and a cluster that writes less often than PACE_MS sends every entry
+ * immediately.
  *
- * The quickest are those who have most of the log, and of equals who had it first. A paced message
- * leaves with the newest entry, so all race for that one, and a follower that has become slow or
- * silent loses its place.
+ * The fastest followers are those with the highest match index, and among equals those that reached
+ * it first. A paced message is sent together with the newest entry, so all followers compete for
+ * that entry, and one that has become slow loses its rank.
  *
- * To Raft this is a network that delays messages, and a leader that sends larger ones.
+ * To Raft, pacing looks like a network delay combined with larger messages.
  *
- * Invariants
- *   PA1 messages to a follower keep their order: what is held leaves before any other
- *   PA2 what is held leaves only while this node leads in the term that made it: then the log
- *       still has the same entries there */
+ * Invariants:
+ * PA1: Messages to a follower keep their order: held-back entries are sent before any other
+ *      message.
+ * PA2: Held-back entries are sent only while this node leads in the same term, which guarantees
+ *      that the log still has the same entries. */
 #include "cluster/raft/pacing.h"
 
 #include "cluster/core/life.h"
 #include "cluster/core/role.h"
 #include "cluster/raft/raft_send.h"
 
-/* More than this is worth a message, and a write, of its own. */
+/* Entries are not held back beyond these limits, because they are then worth a message and a disk
+ * write of their own. */
 #define HELD_BYTES_MAX   ((size_t)128 * 1024)
 #define HELD_ENTRIES_MAX 64
-/* A follower that had a client will have the next one soon. */
+/* Pacing is suspended this long after a follower forwards a request, because more are likely to
+ * follow. */
 #define CLIENTS_MS       1000
 
 static uint64_t match_index(const struct cluster *c, const struct cluster_peer *p)
@@ -42,7 +46,7 @@ static bool is_quicker(const struct cluster *c, const struct cluster_peer *a,
 
 static bool is_needed(const struct cluster *c, const struct cluster_peer *p)
 {
-    /* A leader that is being removed does not count itself. */
+    /* A leader that is being removed does not count toward the majority. */
     unsigned votes = is_voter(c, c->raft.id) ? 1 : 0;
     for (const struct cluster_peer *other = c->peers; other != NULL; other = other->next) {
         votes += peer_is_live_voter(c, other) && is_quicker(c, other, p) ? 1 : 0;
@@ -59,7 +63,7 @@ static void send_held(struct cluster *c, struct cluster_peer *p)
     p->pace.held.n_entries = 0;
     p->pace.held_bytes = 0;
     if (m.append_entries.n_entries > 0 && raft_runs(c) && cluster_leads(c) &&
-        m.append_entries.term == c->raft.current_term) { /* PA2 */
+        m.append_entries.term == c->raft.current_term) { /* Invariant PA2. */
         m.append_entries.leader_commit = raft_commit_index(&c->raft);
         p->pace.sent_ms = now_ms(c);
         send_message(c, &m, false);
@@ -92,7 +96,8 @@ static void hold_entries(struct cluster *c, struct cluster_peer *p,
     p->pace.held_bytes += bytes;
 }
 
-/* It is due a little before the timer ends, so that it leaves with a new entry if one comes. */
+/* Returns true if the entries that are held back for this follower should be sent now. They are due
+ * 1 ms before the timer fires, so that they can be sent together with a new entry. */
 static bool is_due(const struct cluster *c, const struct cluster_peer *p)
 {
     uint64_t now = now_ms(c);
@@ -135,7 +140,7 @@ void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
     }
     bool held = p->pace.held.n_entries > 0;
     if (m->type != RAFT_APPEND_ENTRIES || m->append_entries.n_entries == 0) {
-        send_held(c, p); /* PA1 */
+        send_held(c, p); /* Keep the messages in order (invariant PA1). */
         send_message(c, m, stale);
     } else {
         hold_entries(c, p, &m->append_entries);

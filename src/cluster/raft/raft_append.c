@@ -1,11 +1,11 @@
-/* Entries into the log: in memory, and on their way to disk.
+/* Appends entries to the in-memory log and the journal, and tells libraft when they are durable.
  *
- * Invariants
- *   AP1 entries are reported persisted in the order of the appends and never from inside the step
- *       that asked: the journal calls back from the loop only
- *   AP2 an append that a truncation has cut counts only up to the cut, so an old write can never
- *       vouch for a newer entry at the same index
- *   AP3 a truncation is ordered before the append that follows it */
+ * Invariants:
+ * AP1: Entries are reported as persisted in append order, and never from inside the step that
+ *      appended them, because the journal calls back only from the event loop.
+ * AP2: If a truncation cuts a pending append, only the entries before the cut are reported. An old
+ *      write can therefore never confirm a newer entry at the same index.
+ * AP3: A truncation reaches the journal before the append that follows it. */
 #include "cluster/raft/raft_append.h"
 
 #include "base/assert.h"
@@ -31,7 +31,7 @@ static void on_append_durable(void *arg, int status)
     struct append *a = arg;
     struct cluster *c = a->c;
     struct raft_room *room = c->raft_room;
-    ASSERT(room->appends.first == a); /* AP1 */
+    ASSERT(room->appends.first == a); /* Appends complete in order (invariant AP1). */
     QUEUE_POP(&room->appends, next);
     room->unstored_bytes -= a->bytes;
     if (stages_measured) {
@@ -46,7 +46,8 @@ static void on_append_durable(void *arg, int status)
     cluster_wake(c);
 }
 
-/* Appends still under way lose what `index` cuts off (AP2). */
+/* Shortens the pending appends so that they no longer cover `index` or later entries (invariant
+ * AP2). */
 static void cut_appends(struct cluster *c, uint64_t index)
 {
     for (struct append *a = c->raft_room->appends.first; a != NULL; a = a->next) {
@@ -63,15 +64,16 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
     struct raft_room *room = c->raft_room;
     bool change = false;
     if (index <= log_cache_last(&c->log)) {
-        change = true; /* a configuration may have been rolled back */
+        change = true; /* The truncation may roll back a configuration. */
         log_cache_truncate(&c->log, index);
         cut_appends(c, index);
-        journal_truncate(c->journal, index); /* AP3 */
+        journal_truncate(c->journal, index); /* Invariant AP3. */
     }
     ASSERT(index == log_cache_last(&c->log) + 1);
     struct log_payload *payload = room->submitting;
     if (payload == NULL) {
-        /* Received, or libraft's own barrier: one block for all, now ours. */
+        /* The entries were received, or are libraft's own barrier. They share one block, which the
+         * log now owns. */
         payload = payload_of_raft(entries[0].batch);
     }
     room->submitting = NULL;
@@ -99,7 +101,7 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
     room->unstored_bytes += a->bytes;
     journal_append(c->journal, index, a->entries, n, on_append_durable, a);
     if (change) {
-        peers_sync(c); /* a configuration counts from the moment it is in the log */
+        peers_sync(c); /* A configuration takes effect as soon as it is in the log. */
     }
 }
 

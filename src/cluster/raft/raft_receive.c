@@ -1,23 +1,24 @@
-/* From the network into libraft.
+/* Passes Raft messages from the network to libraft.
  *
- * raft_message.c decodes a frame and checks it. Here comes what needs this node's state: a message
- * that libraft would mistake is dropped, adjusted or split, then delivered. Nothing here trusts the
- * sender beyond its proven identity. docs/engine.md tells what each rule is about.
+ * wire/raft_message.c validates each message in isolation. This file adds the checks that depend on
+ * the node's state: it drops, adjusts or splits messages that libraft would mishandle. Nothing
+ * about the sender is trusted except its authenticated identity. docs/internals/raft.md explains
+ * the numbered workarounds.
  *
- * Invariants
- *   R1 (C3) an AppendEntries with a CHANGE behind other entries reaches libraft in parts that each
- *      begin with the CHANGE; after a rejected part the rest is dropped
- *   R2 while a snapshot is on its way to a follower, its rejections of heartbeats anchored at the
- *      snapshot are told to libraft as "rejected 0, last 0"
- *   R3 no term far beyond our own reaches libraft
- *   R4 entries below what the log still holds never reach libraft: it has forgotten their
- *      terms and would append them at the end, or refuse what follows them for ever
- *   R5 a learner votes: the candidate's log may hold its promotion, and need it; so does a founder
- *      that has nothing yet, since nobody else may be left to lead
- *   R6 a rejection of what the follower has acknowledged since is told to libraft as "rejected 0,
- *      last 0": it is late, and would make libraft start below the match
- *   R7 when libraft waits for a follower to install a snapshot and none is on its way any more, the
- *      follower's next rejection is told to it as that of the snapshot: it would ignore others */
+ * Invariants:
+ * R1: An AppendEntries is split so that each CHANGE entry starts a message (C3, workaround 1). If
+ *     one part is rejected, the rest is dropped.
+ * R2: While a snapshot is being sent to a follower, its rejections reach libraft as "rejected 0,
+ *     last 0" (workaround 3).
+ * R3: A term far above this node's never reaches libraft (workaround 11).
+ * R4: Entries from before the start of the in-memory log never reach libraft. It no longer knows
+ *     their terms, and would append them at the end or reject their successors forever.
+ * R5: A learner votes, because the candidate's log may hold its promotion. So does an original
+ *     member with an empty log, because an election may be impossible without it (workaround 13).
+ * R6: A late rejection of an entry that the follower has since acknowledged reaches libraft as
+ *     "rejected 0, last 0" (workaround 15).
+ * R7: If libraft is waiting for a snapshot whose transfer has ended, the follower's next rejection
+ *     is rewritten to refer to that snapshot (workaround 16). */
 #define LOG_MODULE "cluster"
 
 #include "cluster/raft/raft_receive.h"
@@ -35,9 +36,9 @@
 #include "cluster/raft/raft_step.h"
 #include "cluster/wire/raft_message.h"
 
-/* A term grows by one per election. Four billion elections ahead of us is damage. */
+/* Each election adds one to the term, so a jump of four billion indicates corruption. */
 #define TERM_JUMP_MAX    (UINT64_C(1) << 32)
-/* A peer that sends nonsense sends a lot of it. */
+/* Limits how often invalid messages are logged, because a faulty peer tends to send many. */
 #define REFUSED_EVERY_MS 10000
 
 static uint64_t message_term(const struct raft_message *m)
@@ -53,9 +54,9 @@ static uint64_t message_term(const struct raft_message *m)
     }
 }
 
-/* R4. Whatever lies below the commit index equals what we have (that is what committed
- * means), so the message may start there instead. Of the entry right before the log libraft has
- * the term only if the snapshot ends there. */
+/* Moves the start of an AppendEntries up to the commit index if it refers to entries that this node
+ * has compacted (invariant R4). This is safe because committed entries are identical on all nodes.
+ * libraft knows the term of the entry just before the log only if the snapshot ends there. */
 static void skip_forgotten(struct cluster *c, struct raft_append_entries *a)
 {
     if (a->prev_log_index >= c->log.first || a->prev_log_index == c->log.snapshot_index) {
@@ -78,15 +79,16 @@ static void skip_forgotten(struct cluster *c, struct raft_append_entries *a)
     a->prev_log_term = log_cache_term(&c->log, anchor);
 }
 
-/* libraft takes the kind of a vote result from what it believes to be candidate state,
- * whatever state it is in, and a late pre-vote result can raise the term of a follower
- * that has found its leader. Only what a candidate has asked for passes. */
+/* Returns true if this node is a candidate that is waiting for this kind of vote result. libraft
+ * reads its candidate state even when it is not a candidate, so a late pre-vote result could
+ * otherwise raise the term of a follower that already has a leader. */
 static bool vote_result_fits(const struct cluster *c, const struct raft_request_vote_result *r)
 {
     return c->raft.state == RAFT_CANDIDATE && r->pre_vote == c->raft.candidate_state.in_pre_vote;
 }
 
-/* A rejection that must not move libraft's idea of what the follower has: R2, R6. */
+/* Returns true if a follower's rejection must be hidden from libraft, because a snapshot is being
+ * sent (invariant R2) or because the rejection is outdated (invariant R6). */
 static bool rejection_is_void(const struct cluster *c, const struct cluster_peer *p,
                               uint64_t follower_id, uint64_t rejected)
 {
@@ -96,7 +98,8 @@ static bool rejection_is_void(const struct cluster *c, const struct cluster_peer
             rejected <= match);
 }
 
-/* What libraft may believe of a follower's answer: R2, R6, R7. */
+/* Rewrites a follower's AppendEntries result where libraft would mishandle it (invariants R2, R6
+ * and R7). */
 static void adjust_result(const struct cluster *c, struct cluster_peer *p, uint64_t follower_id,
                           struct raft_append_entries_result *r)
 {
@@ -143,13 +146,15 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
         return true;
     case RAFT_REQUEST_VOTE: return m->request_vote.candidate_id == m->server_id;
     case RAFT_REQUEST_VOTE_RESULT: return vote_result_fits(c, &m->request_vote_result);
-    case RAFT_INSTALL_SNAPSHOT: return false; /* comes with its chunks: snapshot_receive.c */
+    /* snapshot_receive.c creates this message locally once all chunks have arrived. */
+    case RAFT_INSTALL_SNAPSHOT: return false;
     case RAFT_TIMEOUT_NOW: return true;
     default: return false;
     }
 }
 
-/* Sets this node's own role as libraft sees it, if it is `from`. */
+/* Changes this node's role in libraft's configuration from `from` to `to`. Returns false if it did
+ * not have the role `from`. */
 static bool play_role(struct cluster *c, int from, int to)
 {
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
@@ -168,9 +173,9 @@ static void forget_conf(struct cluster *c)
     raft_configuration_init(&c->raft.configuration);
 }
 
-/* Without any configuration libraft knows no voter, not even this node: for a vote it gets one of
- * this node and the candidate. That is safe: a node id is drawn with its data directory, so a node
- * without entries has never acknowledged any. */
+/* Gives a node with an empty log a temporary configuration of itself and the candidate, because
+ * libraft does not vote without one. Returns true if it did so. Voting is safe here: a node ID is
+ * created with its data directory, so a node without entries has never acknowledged any. */
 static bool play_founder(struct cluster *c, const struct raft_message *m)
 {
     struct raft_configuration *conf = &c->raft.configuration;
@@ -179,15 +184,18 @@ static bool play_founder(struct cluster *c, const struct raft_message *m)
     }
     if (raft_configuration_add(conf, c->raft.id, c->o.address, RAFT_VOTER) != 0 ||
         raft_configuration_add(conf, m->server_id, m->server_address, RAFT_VOTER) != 0) {
-        forget_conf(c); /* out of memory: it asks again */
+        forget_conf(c); /* Out of memory. The candidate will ask again. */
         return false;
     }
     return true;
 }
 
-/* R5. The candidate decides by its own configuration whose votes count. While libraft does not
- * campaign (this node is no voter, or its append waits for the disk) it never forgets its leader,
- * and refuses all others for its sake. So the leader's silence is noticed here. */
+/* Passes one message to libraft. For a RequestVote, the node temporarily counts as a voter, which
+ * is safe because the candidate decides which votes count (invariant R5).
+ *
+ * libraft forgets a failed leader only when it starts an election, which it does not do as a
+ * learner or while an append is pending. It would then reject all candidates, so this function
+ * clears a leader that has been silent for an election timeout. */
 static int deliver_message(struct cluster *c, struct raft_message *m)
 {
     struct raft_event event = { .type = RAFT_RECEIVE };
@@ -215,9 +223,9 @@ static void deliver_parts(struct cluster *c, struct raft_message *m)
     struct raft_message part = *m, rest;
     for (;;) {
         int status = 0;
-        bool more = message_split(&part, &rest, &status); /* R1 */
+        bool more = message_split(&part, &rest, &status); /* Invariant R1. */
         if (status != 0) {
-            message_release(&part); /* out of memory: the leader sends it again */
+            message_release(&part); /* Out of memory. The leader will send the entries again. */
             return;
         }
         bool append = part.type == RAFT_APPEND_ENTRIES;

@@ -1,15 +1,16 @@
-/* libraft's messages from the network. */
+/* ---- Receiving Raft messages (raft_receive.c) ------------------------------------------------ */
 #ifndef USHER_CLUSTER_RAFT_RECEIVE_H
 #define USHER_CLUSTER_RAFT_RECEIVE_H
 
 #include "cluster/core/state.h"
 
-/* A frame of CHANNEL_RAFT. */
+/* Decodes and checks a frame from CHANNEL_RAFT, and passes it to libraft. */
 void receive_raft(struct cluster *c, const struct transport_peer *from, const uint8_t *data,
                   size_t len);
 
-/* A leader sends entries or lets this node join. */
+/* Records that a leader has just sent entries to this node or allowed it to join. */
 void leader_heard(struct cluster *c);
-uint64_t leader_silent_ms(const struct cluster *c); /* since then */
+/* Returns the time since the last contact from a leader. */
+uint64_t leader_silent_ms(const struct cluster *c);
 
 #endif

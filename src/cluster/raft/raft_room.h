@@ -1,62 +1,66 @@
-/* What the files of this room share with nobody else. */
+/* Private state and functions of the raft submodule. */
 #ifndef USHER_CLUSTER_RAFT_ROOM_H
 #define USHER_CLUSTER_RAFT_ROOM_H
 
 #include "base/queue.h"
 #include "cluster/core/state.h"
 
-/* One append on its way to disk. */
+/* A journal append that is not durable yet. */
 struct append {
     struct append *next;
     struct cluster *c;
     uint64_t index;
-    size_t n;     /* entries that still count: later truncations cut it */
-    size_t total; /* entries handed to the journal */
-    size_t bytes; /* of those */
+    size_t n;     /* Number of entries that are still valid. A later truncation reduces it. */
+    size_t total; /* Number of entries that were passed to the journal. */
+    size_t bytes; /* Total size of the entries that were passed to the journal. */
     uint64_t since_ns;
     struct log_payload **refs;
     struct journal_entry entries[];
 };
 
-/* A frame that waits for term and vote (C2). */
+/* An outgoing frame that is held until the term and the vote are durable (invariant C2 in
+ * cluster.h). */
 struct outbound {
     struct outbound *next;
-    uint64_t needs; /* votes_durable must reach this */
+    uint64_t needs; /* The frame is sent when votes_durable reaches this value. */
     struct buf frame;
     char address[ADDRESS_BYTES_MAX + 1];
 };
 
 struct raft_room {
     /* raft_start.c */
-    uint64_t started_last; /* the log's end at the start of this run */
+    uint64_t started_last; /* The last log index at startup. */
 
     /* raft_step.c */
-    bool opened;         /* raft_init() is done */
-    unsigned state_seen; /* raft.state and the term at the last look */
+    bool opened;         /* raft_init() has succeeded. */
+    unsigned state_seen; /* The Raft state and term after the previous step. */
     uint64_t term_seen;
-    struct log_payload *submitting; /* payload of the entry in a RAFT_SUBMIT */
+    struct log_payload *submitting; /* Payload of the entry that is being submitted, or NULL. */
 
     /* raft_append.c */
-    QUEUE(struct append) appends; /* on their way to disk, oldest first */
-    uint64_t unstored_bytes;      /* of those */
+    QUEUE(struct append) appends; /* Appends that are not durable yet, oldest first. */
+    uint64_t unstored_bytes;      /* Total size of the pending appends. */
 
     /* raft_send.c */
-    uint64_t votes_asked, votes_durable; /* terms and votes given to the journal, and on disk */
+    /* Number of term and vote writes that were started, and that have completed. */
+    uint64_t votes_asked, votes_durable;
     QUEUE(struct outbound) outbox;
-    bool step_rejected; /* the last step answered with a rejection */
+    bool step_rejected; /* The last step responded to an AppendEntries with a rejection. */
 
     /* pacing.c */
     struct env_timer *pace_timer;
-    uint64_t stored_turns; /* answers of followers that told of progress */
+    uint64_t stored_turns; /* Number of follower responses that have reported progress. */
 
     /* raft_timer.c */
     struct env_timer *timer;
-    uint64_t timer_at;          /* what it is armed for; 0: it is not */
-    bool timer_was_late;        /* the loop has had a turn to read since */
-    uint64_t leader_timeout_ms; /* the last RAFT_TIMEOUT as leader; 0: none */
+    uint64_t timer_at; /* The deadline for which the timer is armed, or 0 if it is not armed. */
+    /* The timer fired late, and was already postponed once to read the sockets. */
+    bool timer_was_late;
+    /* Time of the last RAFT_TIMEOUT event as the leader, or 0 if none. */
+    uint64_t leader_timeout_ms;
 
     /* busy_leader.c */
-    uint64_t busy_told_ms; /* when WIRE_LEADING was sent last */
+    uint64_t busy_told_ms; /* Time at which WIRE_LEADING was last sent. */
 
     /* raft_receive.c */
     uint64_t leader_heard_ms;
@@ -67,11 +71,14 @@ struct raft_room {
     bool notice_timer_on;
 
     /* caught_up.c */
-    bool learned; /* a leader told a commit index of its own term in this run */
+    bool learned; /* Since startup, a leader has announced a commit index from its own term. */
     uint64_t learned_index;
-    uint64_t told_commit, told_commit_term; /* the newest that any leader told */
-    uint64_t current_ms;          /* everything committed at this time is applied; 0: never */
-    uint64_t goal_index, goal_ms; /* once this commit index is applied, current_ms is goal_ms */
+    /* The latest commit index that a leader announced, and that leader's term. */
+    uint64_t told_commit, told_commit_term;
+    /* Everything that was committed at this time has been applied. It is 0 at first. */
+    uint64_t current_ms;
+    /* Once goal_index is applied, the node is current as of goal_ms. */
+    uint64_t goal_index, goal_ms;
 };
 
 #endif

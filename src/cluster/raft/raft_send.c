@@ -1,8 +1,8 @@
-/* libraft's messages out, none before its term and vote are on disk.
+/* Sends libraft's messages, but never before the term and vote that they depend on are durable.
  *
- * A step may change term or vote; the messages of that step and of later ones wait in the outbox
- * until the journal has stored them. At all other times they leave at once, so the leader's entries
- * travel while its own disk still writes them. */
+ * If a step changes the term or the vote, its messages and those of later steps wait in the outbox
+ * until the journal has stored the change. Otherwise messages are sent immediately, so the leader
+ * replicates entries while it is still writing them to its own disk. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/raft/raft_send.h"
@@ -61,8 +61,9 @@ void persist_vote(struct cluster *c)
                      on_vote_durable, c);
 }
 
-/* libraft names a range; the entries are ours. False when some are gone (a truncation
- * in the same step cannot do that, so it is only caution). */
+/* Fills an outgoing AppendEntries with entries from the in-memory log, because libraft specifies
+ * only their range. The caller frees a->entries. Returns false if an entry is missing, which is not
+ * expected to happen. */
 static bool fill_entries(struct cluster *c, struct raft_append_entries *a)
 {
     a->entries = NULL;
@@ -88,8 +89,8 @@ static bool fill_entries(struct cluster *c, struct raft_append_entries *a)
     return true;
 }
 
-/* libraft leaves last_log_index unset when it answers a message of an older term, and
- * may name an index beyond the one it rejects; what leaves here is always defined. */
+/* Corrects last_log_index in an outgoing AppendEntries result. libraft leaves it uninitialized when
+ * it responds to an older term, and may set it beyond the rejected index. */
 static void tidy_result(struct raft_append_entries_result *r, bool stale)
 {
     if (stale) {
@@ -100,9 +101,9 @@ static void tidy_result(struct raft_append_entries_result *r, bool stale)
     }
 }
 
-/* libraft answers every pre-vote with the term that was asked for, also when it refuses because
- * its own is higher, so the asker would never learn of that and never win. With the true term the
- * asker follows suit and asks again in a term that can win (engine.md, "Pre-vote deadlock"). */
+/* Puts this node's term into a rejected pre-vote if it is higher than the candidate's. libraft
+ * would repeat the candidate's term, so the candidate would never learn the higher one and could
+ * never win (workaround 12 in docs/internals/raft.md). */
 static void tell_own_term(const struct cluster *c, struct raft_request_vote_result *r)
 {
     uint64_t own = raft_current_term(&c->raft);
@@ -115,7 +116,8 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale)
 {
     struct raft_room *room = c->raft_room;
     if (m->server_id == c->raft.id) {
-        return; /* the answer to this node's question to itself: raft_timer.c */
+        /* Drop the response to the vote request that this node sent to itself in raft_timer.c. */
+        return;
     }
     if (m->type == RAFT_INSTALL_SNAPSHOT) {
         c->announce->snapshot_wanted(c, m);

@@ -1,6 +1,7 @@
-/* Opening, starting and closing libraft.
+/* Initializes, starts and closes libraft.
  *
- * RAFT_START leaves the entries and their array with us; it takes the snapshot's configuration. */
+ * The RAFT_START event takes ownership of the snapshot's configuration, but not of the entries or
+ * their array. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/raft/raft_start.h"
@@ -28,22 +29,23 @@ int driver_open(struct cluster *c, struct error *e)
     if (raft_init(&c->raft, NULL, NULL, c->identity.node_id, c->o.address) != 0) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    c->raft.tracer = NULL; /* the default one formats every trace */
+    c->raft.tracer = NULL; /* The default tracer wastes time formatting every message. */
     room->opened = true;
     unsigned seed;
     c->env->ops->random(c->env, &seed, sizeof seed);
     raft_seed(&c->raft, seed);
     raft_set_election_timeout(&c->raft, c->election_ms);
     raft_set_heartbeat_timeout(&c->raft, c->heartbeat_ms);
-    /* Our transfers end by themselves (snapshot_send.c); libraft would start them over after 30 s.
-     */
+    /* snapshot_send.c has its own timeouts. By default, libraft would restart a transfer after 30
+     * seconds. */
     raft_set_install_snapshot_timeout(&c->raft, 10 * 60 * 1000);
     raft_set_pre_vote(&c->raft, true);
-    raft_set_capacity_threshold(&c->raft, 0); /* a full disk is our business: propose.c */
+    raft_set_capacity_threshold(&c->raft, 0); /* log/propose.c checks for a full disk instead. */
     return timer_open(c) == 0 ? 0 : error_set(e, ERR_NOMEM, "out of memory");
 }
 
-/* Newest configuration in the log, else the snapshot's. */
+/* Decodes the newest configuration in the log, or the snapshot's if the log has none. Returns false
+ * if there is no valid configuration. */
 static bool newest_conf(const struct cluster *c, struct raft_configuration *out)
 {
     struct raft_buffer b = { c->conf.data, c->conf.len };
@@ -58,9 +60,9 @@ static bool newest_conf(const struct cluster *c, struct raft_configuration *out)
     return b.len > 0 && raft_configuration_decode(&b, out) == 0;
 }
 
-/* A sole voter would lead at once in the term that it is in, where it may have sent other entries
- * before it died. So it enters the next term, with its own vote on disk, before libraft starts
- * (engine.md, "A sole voter keeps its term"). */
+/* If this node is the only voter, advances the term and stores a vote for itself before libraft
+ * starts. libraft would otherwise lead in the old term, in which the node may have sent different
+ * entries before it crashed (workaround 2 in docs/internals/raft.md). */
 static int sole_voter_term(struct cluster *c, uint64_t *term, uint64_t *vote, struct error *e)
 {
     struct raft_configuration conf;
@@ -82,8 +84,9 @@ static int sole_voter_term(struct cluster *c, uint64_t *term, uint64_t *vote, st
     return journal_set_vote_now(c->journal, *term, *vote, e);
 }
 
-/* libraft keeps nothing of the entries but terms and decoded configurations, and frees
- * them only when it fails: so it gets an array and one dummy block of its own. */
+/* Fills a RAFT_START event with the entries of the in-memory log. libraft frees the array and the
+ * entries' batch if it fails to start, so it gets a new array and a dummy batch. On success it
+ * keeps only terms and decoded configurations. */
 static int start_entries(const struct cluster *c, struct raft_event *event)
 {
     size_t n = c->log.count;
@@ -117,7 +120,8 @@ int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *
     }
     struct raft_event event = { .type = RAFT_START };
     event.start.term = term;
-    event.start.voted_for = term == 0 ? 0 : vote; /* term 0: a promise, not a vote */
+    /* In term 0, the vote field stores a bootstrap promise instead of a vote. */
+    event.start.voted_for = term == 0 ? 0 : vote;
     struct raft_snapshot_metadata meta = { 0 };
     if (c->log.snapshot_index != 0) {
         struct raft_buffer b = { c->conf.data, c->conf.len };

@@ -1,27 +1,26 @@
-/* The loop around raft_step(): events in, updates out.
+/* Passes events to raft_step() and performs the updates that it returns.
  *
- * An event (message, timeout, something persisted, something submitted) goes into libraft; what
- * comes out is carried out in one fixed order:
+ * An event is a message, a timeout, a completed write or a submitted entry. The updates are always
+ * performed in this order:
  *
- *   term and vote -> journal                                    raft_send.c
- *   truncation, then entries -> journal and the log in memory   raft_append.c
- *   snapshot to install -> announced
- *   messages -> transport                                       pacing.c, raft_send.c
- *   state, commit index -> announced
- *   next deadline -> timer                                      raft_timer.c
+ * 1. Write the term and the vote to the journal (raft_send.c).
+ * 2. Truncate the log and append entries, in memory and in the journal (raft_append.c).
+ * 3. Start installing a snapshot.
+ * 4. Send messages (pacing.c and raft_send.c).
+ * 5. Announce a new state or commit index.
+ * 6. Arm the timer for the next deadline (raft_timer.c).
  *
- * The leader's append and the messages to the followers therefore travel at the same
- * time; a commit costs one sync beside one round trip, not one after the other.
+ * The leader's own write thus runs in parallel with replication, so its fsync does not add to the
+ * round trip.
  *
- * How it fails: the journal reports a failed write once and the node ends; an error of
- * libraft other than a refused submission ends the node too.
+ * A failed journal write is fatal for the node. So is any libraft error other than a rejected
+ * submission.
  *
- * Invariants
- *   D1 (C2) term and vote are handed to the journal before any later append (its queue
- *      keeps order), and no message of the same or a later step leaves before they are
- *      durable
- *   D2 term and vote change together and the vote of an unchanged term is never cleared:
- *      libraft sets both flags at once and we always write both */
+ * Invariants:
+ * D1: The term and the vote reach the journal before any later append. No message of the same or a
+ *     later step is sent before they are durable (C2).
+ * D2: The term and the vote are always written together, and a vote is never cleared while the term
+ *     stays the same. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/raft/raft_step.h"
@@ -41,10 +40,10 @@
 #include "cluster/raft/raft_timer.h"
 #include "raftio/stages.h"
 
-/* Unacknowledged bytes that libraft may send to one follower: a few batches ahead, well below
- * the transport's own queue limit. */
+/* Limit on the unacknowledged bytes sent to one follower. It allows a few batches in flight, and is
+ * well below the transport's queue limit. */
 #define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
-#define INFLIGHT_MIN       8 /* entries, however large */
+#define INFLIGHT_MIN       8 /* This many entries may be in flight regardless of their size. */
 
 static void limit_inflight(struct cluster *c)
 {
@@ -103,9 +102,10 @@ static int run_step(struct cluster *c, struct raft_event *event)
             pacing_send(c, &update.messages.batch[i], stale);
         }
     }
-    /* From here on `update` is not touched: what follows may step again. The state comes
-     * first: own groups count as committed by what this node knew while it led, never by
-     * the commit index of the leader that has just replaced them. */
+    /* `update` must not be used below, because the following calls may step libraft again. Handle
+     * the state change before the commit index. A deposed leader must decide which of its batches
+     * committed from its own commit index, not from that of the leader that may have replaced
+     * them. */
     if (c->raft.state != room->state_seen || c->raft.current_term != room->term_seen) {
         state_changed(c);
     }

@@ -1,20 +1,24 @@
-/* Events into libraft, its updates out: the loop around raft_step(). */
+/* ---- Passing events to libraft (raft_step.c) ------------------------------------------------- */
 #ifndef USHER_CLUSTER_RAFT_STEP_H
 #define USHER_CLUSTER_RAFT_STEP_H
 
 #include "cluster/core/state.h"
 
-/* One event through raft_step() and all its updates. Returns libraft's error. */
+/* Passes one event to raft_step() and performs the resulting updates. Returns 0 or a libraft error
+ * code. */
 int driver_step(struct cluster *c, struct raft_event *event);
-/* The same for an event that may not fail: an error ends the node. `what` names the event. */
+/* Like driver_step(), but treats an error as fatal for the node. `what` names the event in the
+ * error message. */
 void driver_must_step(struct cluster *c, struct raft_event *event, const char *what);
-/* Ends the node if driver_step() has returned an error, here `rv`, that it may not. */
+/* Reports a fatal error if `rv`, a result of driver_step(), is not 0. */
 void driver_check(struct cluster *c, int rv, const char *what);
 
-/* One entry into the log. 0: libraft has it and payload is taken; else libraft's error. */
+/* Submits one entry to the log. Returns 0 and takes ownership of `payload`, or returns a libraft
+ * error code. */
 int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, const void *data,
                   size_t len);
-/* An entry that changes nothing, not even the digest. Returns libraft's error. */
+/* Submits a barrier entry, which changes neither the state nor its digest. Returns 0 or a libraft
+ * error code. */
 int driver_submit_barrier(struct cluster *c);
 
 #endif

@@ -1,4 +1,4 @@
-/* libraft's deadlines: elections and heartbeats. */
+/* Runs the timer that triggers libraft's elections and heartbeats. */
 #include "cluster/raft/raft_timer.h"
 
 #include "cluster/core/life.h"
@@ -7,9 +7,9 @@
 #include "cluster/raft/raft_append.h"
 #include "cluster/raft/raft_step.h"
 
-/* When libraft wants its next RAFT_TIMEOUT. A leader gets one in a heartbeat at most: it takes a
- * follower that has sent nothing since the last one for unreachable, and sends it new entries only
- * with its next heartbeat (engine.md, "Timeouts close together"). */
+/* Returns the time of the next RAFT_TIMEOUT event. A leader gets at most one per heartbeat
+ * interval, because libraft treats a follower that was silent between two events as unreachable
+ * (workaround 14 in docs/internals/raft.md). */
 static uint64_t timeout_at(const struct cluster *c)
 {
     uint64_t at = raft_timeout(&c->raft), least = c->raft_room->leader_timeout_ms + c->heartbeat_ms;
@@ -35,9 +35,10 @@ static bool is_sole_voter(const struct cluster *c)
     return voters_count(c) == 1 && is_voter(c, c->raft.id);
 }
 
-/* A follower that has become the only voter would lead in the term it is in, where another may have
- * led. A vote for itself in the next term, asked of itself, makes libraft raise the term and store
- * the vote first (engine.md, "A sole voter keeps its term"; raft_start.c does it at the start). */
+/* Makes libraft advance the term and store a vote for this node, by passing it a RequestVote from
+ * itself. A follower that has become the only voter would otherwise lead in a term that may already
+ * have had another leader (workaround 2 in docs/internals/raft.md). raft_start.c handles the same
+ * case at startup. */
 static void raise_term(struct cluster *c)
 {
     struct raft_message m = { .type = RAFT_REQUEST_VOTE };
@@ -54,8 +55,9 @@ static void raise_term(struct cluster *c)
     driver_must_step(c, &event, "own vote");
 }
 
-/* The loop was kept, or the machine was busy: what the others sent meanwhile is not read yet, and
- * their silence proves nothing. True once for each time: then the loop reads before it judges. */
+/* Returns true if the timer fired more than a heartbeat late, but never twice in a row. Messages
+ * from peers may still be unread in that case, so the caller lets the event loop read them before
+ * it reports a timeout. */
 static bool comes_late(struct cluster *c, uint64_t due, uint64_t now)
 {
     struct raft_room *room = c->raft_room;
@@ -71,7 +73,8 @@ static void on_timer(void *arg)
     uint64_t now = now_ms(c), due = room->timer_at;
     room->timer_at = 0;
     if (!is_serving(c)) {
-        return; /* a removed node asks for no votes; a leader's entries arm the timer again */
+        /* A removed node starts no elections. Entries from a leader will arm the timer again. */
+        return;
     }
     if (comes_late(c, due, now)) {
         room->timer_at = now + 1;
@@ -89,14 +92,15 @@ static void on_timer(void *arg)
         !c->installing) {
         raise_term(c);
         struct raft_event again = { .type = RAFT_TIMEOUT };
-        c->raft.election_timer_start = 0; /* the vote has restarted the timer: it is over */
+        /* The vote restarted the election timer, so expire it again. */
+        c->raft.election_timer_start = 0;
         driver_must_step(c, &again, "timeout");
     } else {
         struct raft_event event = { .type = RAFT_TIMEOUT };
         driver_must_step(c, &event, "timeout");
     }
-    /* A server that was made a spare keeps its old "last sent" and would make every
-     * deadline lie in the past: never spin. */
+    /* A server that became a spare keeps its old "last sent" time, which puts every deadline in the
+     * past. Wait half a heartbeat to avoid a busy loop. */
     if (!is_dead(c) && raft_timeout(&c->raft) <= now) {
         uint64_t after = c->heartbeat_ms / 2 + 1;
         room->timer_at = now + after;

@@ -1,12 +1,12 @@
-/* libraft's deadlines. For this room alone. */
+/* ---- libraft's timer (raft_timer.c) ---------------------------------------------------------- */
 #ifndef USHER_CLUSTER_RAFT_TIMER_H
 #define USHER_CLUSTER_RAFT_TIMER_H
 
 #include "cluster/raft/raft_room.h"
 
-/* Arms the timer for libraft's next deadline. It is only moved when that comes nearer, and armed
- * again when it fires too early: heartbeats would otherwise restart it hundreds of times a second.
- */
+/* Arms the timer for libraft's next deadline. A running timer is only moved to an earlier time, and
+ * it re-arms itself if it fires too early. Otherwise, incoming messages would restart it hundreds
+ * of times a second. */
 void timer_arm(struct cluster *c);
 
 int timer_open(struct cluster *c);

@@ -1,10 +1,10 @@
-/* Requests with --min-index, and sessions that read their own writes.
+/* Delays requests until a given log index is applied. This serves --min-index and sessions that
+ * read their own writes.
  *
- * They wait in a heap, the lowest index first, so a new one costs the logarithm of their number.
- * Each is answered in the turn in which its entry is applied, or at the first tick after its
- * deadline.
+ * The waits are kept in a min-heap ordered by index. Each completes in the event loop iteration
+ * that applies its entry, or fails at the first tick after its deadline.
  *
- * How it fails: without memory ERR_NOMEM, beyond INDEX_WAITS_MAX ERR_BUSY. */
+ * Adding a wait fails with ERR_NOMEM, or with ERR_BUSY if there are already INDEX_WAITS_MAX. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/reads/index_wait.h"

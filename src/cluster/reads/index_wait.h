@@ -1,4 +1,4 @@
-/* Waiting until the store holds an index (cluster_wait_index in cluster.h). */
+/* ---- Waiting until an index is applied (index_wait.c) ---------------------------------------- */
 #ifndef USHER_CLUSTER_INDEX_WAIT_H
 #define USHER_CLUSTER_INDEX_WAIT_H
 
@@ -6,6 +6,7 @@
 
 void index_waits_run(struct cluster *c);
 void index_waits_expire(struct cluster *c, uint64_t now);
-void index_waits_cancel(struct cluster *c); /* and frees */
+/* Fails all index waits with ERR_CANCELED and frees their heap. */
+void index_waits_cancel(struct cluster *c);
 
 #endif

@@ -1,19 +1,18 @@
-/* Linearizable reads without a log write (Ongaro's dissertation, "Processing read-only queries more
- * efficiently").
+/* Serves linearizable reads without writing to the log (see "Processing read-only queries more
+ * efficiently" in Ongaro's dissertation).
  *
- * A read notes the commit index at its arrival and waits for a proof, made after its
- * arrival, that this node still leads:
+ * A read records the commit index when it arrives. It then waits until that index is applied, and
+ * until one of two events confirms that this node is still the leader:
  *
- *   a round: a number sent to all voters and echoed by a majority in this term, or
- *   an entry of this term, appended after the arrival, has committed
+ * - A majority of the voters echoes a round number that was sent after the read arrived.
+ * - An entry of this term that was appended after the read arrived commits.
  *
- * then for the commit index to be applied. Reads that arrive while a round is out wait for
- * the next one: echoes already on their way prove nothing for them. One round serves all
- * that wait.
+ * A read that arrives during a round waits for the next one, because echoes that are already in
+ * flight prove nothing for it. One round serves all waiting reads.
  *
- * Invariants
- *   RD1 a round that proves a read was issued after the read arrived
- *   RD2 a round counts only echoes of its own term, and answers only reads of that term */
+ * Invariants:
+ * RD1: A round confirms only reads that arrived before it started.
+ * RD2: A round counts only echoes from its own term, and confirms only reads from that term. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/reads/linearizable_reads.h"
@@ -62,7 +61,7 @@ static bool round_proved(const struct cluster *c)
 void reads_on_round(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t round)
 {
     if (!raft_runs(c) || term != c->raft.current_term) {
-        return; /* RD2: a node in another term confirms nothing */
+        return; /* A node in another term must not confirm the leader (invariant RD2). */
     }
     struct buf b = BUF_INIT;
     wire_put_words(&b, WIRE_ECHO, 2, term, round, 0);
@@ -87,7 +86,7 @@ static struct reader_wait *take_first(struct cluster *c)
 
 void reads_end_round(struct cluster *c) { c->reads_room->round_open = false; }
 
-/* Everybody waiting gets the same status. */
+/* Fails all pending linearizable reads with `status`. */
 static void reads_fail(struct cluster *c, int status)
 {
     c->reads_room->round_open = false;
@@ -125,7 +124,7 @@ void reads_run(struct cluster *c)
         return;
     }
     if (!c->ready) {
-        return; /* the commit index is not known to be the newest yet */
+        return; /* A leader that is not ready may not know the newest commit index. */
     }
     mark_proved(c);
     while (room->reads.first != NULL && room->reads.first->proved &&
@@ -136,7 +135,7 @@ void reads_run(struct cluster *c)
     }
     if (!room->round_open && room->reads.first != NULL && !room->reads.last->proved) {
         open_round(c);
-        if (round_proved(c)) { /* the only voter */
+        if (round_proved(c)) { /* A sole voter confirms the round without any echo. */
             c->again = true;
         }
     }
@@ -153,7 +152,7 @@ void reads_tick(struct cluster *c)
         mem_free(w);
     }
     if (room->round_open && cluster_leads(c) && now - room->round_sent_ms >= c->heartbeat_ms) {
-        send_round(c); /* a frame may have been lost with a link */
+        send_round(c); /* Resend the round, because a frame may have been lost in a reconnect. */
     }
     index_waits_expire(c, now);
 }
@@ -181,15 +180,18 @@ void cluster_read(struct cluster *c, cluster_read_cb cb, void *arg)
     w->cb = cb;
     w->arg = arg;
     w->term = c->raft.current_term;
-    w->round = room->round + 1; /* RD1: the one that is out now began before us */
+    /* The current round started before this read arrived (invariant RD1). */
+    w->round = room->round + 1;
     w->last_index = log_cache_last(&c->log);
-    /* While not ready the newest commit may be unknown: then the whole log counts. */
+    /* A leader that is not ready may not know the newest commit index, so the read waits for its
+     * whole log. */
     w->index = c->ready ? c->commit : w->last_index;
     w->deadline_ms = now_ms(c) + 4u * c->election_ms;
     QUEUE_PUSH(&room->reads, w, next);
 }
 
-/* Why a node that is no member, or not for long, serves nothing. */
+/* Returns ERR_NOTREADY and explains in `e` that the node was removed, is stopping or has no cluster
+ * yet. */
 static int say_not_serving(const struct cluster *c, struct error *e)
 {
     if (is_removed(c)) {

@@ -1,4 +1,4 @@
-/* Reads of the newest state, without a log write (cluster_read in cluster.h). */
+/* ---- Linearizable reads (linearizable_reads.c) ----------------------------------------------- */
 #ifndef USHER_CLUSTER_LINEARIZABLE_READS_H
 #define USHER_CLUSTER_LINEARIZABLE_READS_H
 
@@ -9,9 +9,9 @@ void reads_room_close(struct cluster *c);
 
 void reads_run(struct cluster *c);
 void reads_tick(struct cluster *c);
-/* A round that is out proves nothing any more. */
+/* Abandons the current confirmation round, because this node has lost leadership. */
 void reads_end_round(struct cluster *c);
-/* Every read that waits ends with ERR_CANCELED, those of the other files in this room too. */
+/* Fails all pending reads, read index requests and index waits with ERR_CANCELED. */
 void reads_cancel(struct cluster *c);
 
 void reads_on_round(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t round);

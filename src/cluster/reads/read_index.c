@@ -1,18 +1,18 @@
-/* The read index: everything that was acknowledged before the call is at most here (Ongaro's
- * dissertation, "Processing read-only queries more efficiently").
+/* Obtains a read index: a log index that covers every write acknowledged before the request (see
+ * "Processing read-only queries more efficiently" in Ongaro's dissertation).
  *
- *   the leader   proves its leadership with a round (linearizable_reads.c); then it is what it has
- *                applied
- *   any other    asks the leader (WIRE_INDEX_ASK), which does that and answers (WIRE_INDEX); then
- *                waits until that index is applied here
+ * The leader confirms its leadership with a round (linearizable_reads.c) and then uses its applied
+ * index. Any other node asks the leader to do so, and then waits until it has applied that index
+ * itself.
  *
- * How it fails: without a leader, after a lost frame, or when the leader is deposed meanwhile, the
- * question is put again every ASK_EVERY_MS until ASK_MS have passed, then NOQUORUM. For an index
- * that was proved it waits longer: a node that lags needs its time.
+ * If there is no leader, a frame is lost or the leader is deposed, the request is repeated every
+ * RETRY_INTERVAL_MS. It fails with NOQUORUM after REQUEST_TIMEOUT_MS. Once the index is known, a
+ * lagging node gets the longer APPLY_TIMEOUT_MS to apply it.
  *
- * Invariants
- *   RI1 the proof began after the call: an answer to an older serial counts for nothing
- *   RI2 every asker is called exactly once, at the latest when the cluster stops */
+ * Invariants:
+ * RI1: Leadership is confirmed after the request was made. A response with an older serial number
+ *      is ignored.
+ * RI2: Each request's callback runs exactly once, at the latest when the cluster stops. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/reads/read_index.h"
@@ -36,11 +36,12 @@ struct index_ask {
     cluster_index_cb cb;
     void *arg;
     uint64_t serial, index, deadline_ms, again_ms;
-    bool waiting; /* a callback of linearizable_reads.c is out: not to be freed */
+    /* A read or an index wait still points to this request, so it must not be freed. */
+    bool waiting;
     int status;
 };
 
-/* A follower's question at the leader. */
+/* A follower's read index request, kept by the leader while it confirms its leadership. */
 struct index_answer {
     struct cluster *c;
     uint64_t serial;
@@ -92,7 +93,7 @@ static void on_own_read(void *arg, int status)
         wait_until_applied(a, a->c->applied);
     } else if (status == ERR_CANCELED || is_dead(a->c)) {
         end_ask(a, ERR_CANCELED);
-    } /* else the tick asks again, here or at the new leader */
+    } /* After any other error, read_index_tick() retries with the current leader. */
 }
 
 static void ask_leader(struct index_ask *a)
@@ -108,7 +109,7 @@ static void ask_leader(struct index_ask *a)
     struct cluster_peer *p = leader[0] != '\0' ? peer_find(c, leader) : NULL;
     if (p != NULL) {
         struct buf b = BUF_INIT;
-        a->serial = ++c->reads_room->index_serial; /* RI1 */
+        a->serial = ++c->reads_room->index_serial; /* Invariant RI1. */
         wire_put_words(&b, WIRE_INDEX_ASK, 1, a->serial, 0, 0);
         peer_send(c, p, &b);
     }
@@ -172,7 +173,7 @@ void read_index_on_ask(struct cluster *c, struct cluster_peer *p, uint64_t seria
 {
     struct index_answer *x = cluster_leads(c) && p->member ? mem_zalloc(sizeof *x) : NULL;
     if (x == NULL) {
-        return; /* not ours to answer: it asks again, another one */
+        return; /* Ignore the request. The follower will retry with the current leader. */
     }
     pacing_on_clients(c, p);
     x->c = c;

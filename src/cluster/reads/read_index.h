@@ -1,5 +1,4 @@
-/* Up to which index is everything acknowledged? Asked of the leader (cluster_read_index in
- * cluster.h). */
+/* ---- Getting a read index from the leader (read_index.c) ------------------------------------- */
 #ifndef USHER_CLUSTER_READ_INDEX_H
 #define USHER_CLUSTER_READ_INDEX_H
 

@@ -1,4 +1,4 @@
-/* What the files of this room share with nobody else. */
+/* Private state and functions of the reads submodule. */
 #ifndef USHER_CLUSTER_READS_ROOM_H
 #define USHER_CLUSTER_READS_ROOM_H
 
@@ -9,10 +9,11 @@ struct reader_wait {
     struct reader_wait *next;
     cluster_read_cb cb;
     void *arg;
-    uint64_t round;       /* proved by this round or a later one */
-    uint64_t last_index;  /* or by a committed entry of the term above this one */
-    uint64_t index;       /* commit index at arrival: must be applied */
-    uint64_t deadline_ms; /* mono */
+    uint64_t round; /* This round or a later one confirms leadership for the read. */
+    /* Committing a later entry than this in the same term also confirms leadership. */
+    uint64_t last_index;
+    uint64_t index;       /* The commit index when the read arrived. It must be applied first. */
+    uint64_t deadline_ms; /* Monotonic time at which the read fails. */
     uint64_t term;
     bool proved;
 };
@@ -25,12 +26,12 @@ struct index_wait {
 struct reads_room {
     /* linearizable_reads.c */
     QUEUE(struct reader_wait) reads;
-    uint64_t round; /* newest issued */
+    uint64_t round; /* Number of the newest confirmation round. */
     uint64_t round_sent_ms;
     bool round_open;
 
     /* index_wait.c */
-    struct index_waits { /* a heap by index */
+    struct index_waits { /* A min-heap ordered by index. */
         struct index_wait *wait;
         size_t count, cap;
     } waits;

@@ -1,12 +1,11 @@
-/* A backup into a file of this node: backups/NAME in its data directory, for `backup` over
- * RESP and from scripts (the one-shot program and the console write on their own machine).
+/* Writes a backup to backups/NAME in this node's data directory. `backup` uses this over RESP and
+ * from scripts, whereas the command line and the console write on their own machine.
  *
- *   pieces (backup_stream.c) -> NAME.part, written in jobs -> sync -> rename -> sync of the
- * directory
+ * A background thread writes the pieces from backup_stream.c to NAME.part, syncs it, renames it and
+ * syncs the directory. After an error, the partial file is removed. An existing file is never
+ * overwritten.
  *
- * How it fails: with one error; the part file is removed. A file of that name stays as it is.
- *
- * Invariant: a file without .part was complete and synced before it got that name. */
+ * Invariant: A file without the .part suffix is complete and synced. */
 #define LOG_MODULE "backup"
 
 #include <ctype.h>
@@ -30,7 +29,7 @@ struct backup_file {
     struct env_file *file;
     struct buf piece;
     uint64_t at;
-    unsigned keep; /* files of this kind that stay; 0: all */
+    unsigned keep; /* Number of similarly named backups to keep, or 0 to keep all. */
     bool last;
     int status;
     struct error error;
@@ -54,7 +53,7 @@ static void end_backup(struct backup_file *f, int status, const struct error *e)
     mem_free(f);
 }
 
-/* ---- On a worker -------------------------------------------------------------------------- */
+/* ---- On the background thread ---------------------------------------------------------------- */
 
 static int open_part(struct backup_file *f, struct error *e)
 {
@@ -73,7 +72,8 @@ static int open_part(struct backup_file *f, struct error *e)
                                     &f->file, e);
 }
 
-/* Files whose names differ from `name` in digits alone: 2026-05-01.usher and 2026-05-02.usher. */
+/* The result of scanning for files whose names differ from `name` only in digits, such as
+ * 2026-05-01.usher and 2026-05-02.usher. */
 struct siblings {
     const char *name;
     char oldest[FILE_NAME_BYTES_MAX + 1];
@@ -96,7 +96,8 @@ static void look_at_sibling(void *arg, const char *other)
     }
 }
 
-/* The new backup is safe: the oldest of its kind go. What cannot be removed is only told. */
+/* Removes the oldest similarly named backups until f->keep remain. It runs after the new backup is
+ * durable, and a failure is only logged. */
 static void remove_oldest(const struct backup_file *f)
 {
     struct env *env = f->c->env;
@@ -140,7 +141,7 @@ static void run_job(struct env_job *job)
         f->status = open_part(f, &f->error);
         if (f->status != 0) {
             f->file = NULL;
-            return; /* nothing of ours is there */
+            return; /* No partial file was created, so there is nothing to remove. */
         }
     }
     if (f->status == 0) {
@@ -159,7 +160,7 @@ static void run_job(struct env_job *job)
     }
 }
 
-/* ---- On the loop -------------------------------------------------------------------------- */
+/* ---- On the event loop ----------------------------------------------------------------------- */
 
 static void on_piece(void *arg, int status, const struct error *e, struct buf *b, bool last);
 

@@ -1,20 +1,22 @@
-/* A backup as a stream of pieces (see backup_stream.h).
+/* Streams a backup from the newest snapshot. A backup passes through these states:
  *
- *   PROVING     the read index is asked for (left out with `local`)
- *   WAITING     for a snapshot of that index or a later one
- *   READING     its file is read in jobs: header and first blocks, blocks, ..., trailer
- *   ENDED       the last piece was given out, or an error
+ * - PROVING: It waits for a read index, unless it is local.
+ * - WAITING: It waits for a snapshot at that index or a later one.
+ * - READING: Background jobs read the snapshot file, and add the backup's header and trailer.
+ * - ENDED: The last piece or an error has been delivered.
  *
- * A snapshot file is the committed state at one index, so is the backup; the configuration
- * in it stays behind: a restored cluster has its own.
+ * A backup holds the committed state at one index. It omits the configuration, because a restored
+ * cluster gets its own.
  *
- * How it fails: nobody proves leadership (NOQUORUM, with what to do), the snapshot cannot be
- * written (its error): one error, then nothing. A file that is damaged is written anew (SN4): a
- * backup of which nothing was given out yet is made of that one, a later one ends (CORRUPT).
+ * A backup fails with NOQUORUM if no leader confirms the read index, or with the snapshot's error
+ * if none can be written. A damaged snapshot is rewritten (SN4 in snapshot/snapshot_take.c). The
+ * backup then uses the new one if it has not delivered any bytes yet, and fails with CORRUPT
+ * otherwise.
  *
- * Invariants
- *   B1 the snapshot's index is not below the read index
- *   B2 while something of it is out (`busy`) the object lives on; freed, it only ends then */
+ * Invariants:
+ * B1: The snapshot's index is at least the read index.
+ * B2: While a callback or job is pending (`busy`), freeing the backup only marks it. It is
+ *     destroyed when that work completes. */
 #define LOG_MODULE "backup"
 
 #include "cluster/recovery/backup_stream.h"
@@ -32,7 +34,8 @@
 #include "raftio/journal/journal_format.h"
 
 #define PIECE_BYTES   (256 * 1024)
-/* A received snapshot or a leader change may spoil a snapshot under way. */
+/* Limit on attempts to get a snapshot. An attempt can fail because of a leader change or a received
+ * snapshot. */
 #define SNAPSHOTS_TRY 8
 
 enum backup_state { BACKUP_NEW, BACKUP_PROVING, BACKUP_WAITING, BACKUP_READING, BACKUP_ENDED };
@@ -44,7 +47,7 @@ struct cluster_backup {
     unsigned tries;
     cluster_backup_cb cb;
     void *arg;
-    uint64_t need; /* B1 */
+    uint64_t need; /* The lowest snapshot index that is new enough (invariant B1). */
     struct env_job job;
     struct journal_snapshot_reader *reader;
     struct buf meta, raw, out;
@@ -65,7 +68,8 @@ static void backup_destroy(struct cluster_backup *b)
     mem_free(b);
 }
 
-/* What was out has come back. True: the backup was given up meanwhile, and is freed now. */
+/* Clears `busy` after a callback or job has completed. If the backup was freed in the meantime,
+ * destroys it and returns true. */
 static bool end_if_given_up(struct cluster_backup *b)
 {
     ASSERT(b->busy);
@@ -110,7 +114,7 @@ static void fail_backup(struct cluster_backup *b, int code)
     give_error(b, e.code, &e);
 }
 
-/* ---- READING: jobs ------------------------------------------------------------------- */
+/* ---- Reading the snapshot file --------------------------------------------------------------- */
 
 static void first_piece(struct cluster_backup *b)
 {
@@ -164,7 +168,8 @@ static void run_job(struct env_job *job)
 
 static void want_snapshot(struct cluster_backup *b);
 
-/* True: another snapshot takes the place of this one, and the backup is made of that. */
+/* Handles an error from reading the snapshot. Returns true if the backup was restarted to use a
+ * replacement snapshot. */
 static bool begin_again(struct cluster_backup *b)
 {
     if (!snapshot_unreadable(b->c, b->head.index, b->status, &b->error)) {
@@ -198,7 +203,7 @@ static void done_job(struct env_job *job)
             b->cb = NULL;
             b->state = b->last ? BACKUP_ENDED : b->state;
             c->backup_ms = b->last ? c->env->ops->wall_ms(c->env) : c->backup_ms;
-            cb(b->arg, 0, NULL, &b->out, b->last); /* may free b */
+            cb(b->arg, 0, NULL, &b->out, b->last); /* The callback may free `b`. */
         }
     }
     cluster_wake(c);
@@ -218,11 +223,11 @@ static void read_piece(struct cluster_backup *b)
     c->env->ops->job(c->env, &b->job);
 }
 
-/* ---- PROVING, WAITING ------------------------------------------------------------------------ */
+/* ---- Waiting for a read index and a snapshot ------------------------------------------------- */
 
 static void on_snapshot(void *arg, int status);
 
-/* The newest snapshot is new enough: the backup is made of it. */
+/* Fills in the backup's header from the newest snapshot, and starts reading that snapshot. */
 static void read_newest(struct cluster_backup *b)
 {
     struct cluster *c = b->c;
@@ -285,11 +290,12 @@ static void begin_local(void *arg, int status)
     on_index(arg, status, ((struct cluster_backup *)arg)->c->applied);
 }
 
-/* 0 when a local backup can be taken here: by a node that has been a member and is whole. */
+/* Returns 0 if a local backup is possible, which requires a running member that is not
+ * quarantined. */
 static int check_local(const struct cluster *c, struct error *e)
 {
     if (is_serving(c)) {
-        return 0; /* it may not know what is newest, but what it has was committed */
+        return 0; /* The node may be behind, but everything that it has applied was committed. */
     }
     return cluster_local_ready(c, e);
 }

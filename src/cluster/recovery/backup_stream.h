@@ -1,10 +1,9 @@
-/* Backups from a running node: the newest snapshot, proved to be new enough, as the bytes
- * of a backup file (raftio/journal/snapshots/backup_format.h).
+/* Creates backups on a running node, as a stream of bytes in the backup file format (see
+ * docs/internals/storage-formats.md).
  *
- *   read index proved -> applied here -> snapshot written if none is that new -> its file
- *   read in jobs, wrapped, handed out in pieces
- *
- * A slow taker costs nothing but an open file: the store is not held. */
+ * The node obtains a read index and takes a snapshot if it has none that is at least that new. It
+ * then reads the snapshot file on a background thread and returns it in pieces. A slow consumer
+ * only keeps that file open, and does not block the store. */
 #ifndef USHER_CLUSTER_BACKUP_STREAM_H
 #define USHER_CLUSTER_BACKUP_STREAM_H
 
@@ -13,26 +12,28 @@
 
 struct cluster_backup;
 
-/* A piece of the file: status 0 with bytes (the callee may take them and leave b empty) and
- * whether they are the last ones; or an error, then nothing follows. */
+/* Receives one piece of a backup. If `status` is 0, `b` holds the bytes, which the callback may
+ * take over, and `last` marks the final piece. After an error, no more pieces follow. */
 typedef void (*cluster_backup_cb)(void *arg, int status, const struct error *e, struct buf *b,
                                   bool last);
 
-/* `local`: what this node has committed, without asking a leader (there may be none).
- * NULL: out of memory. */
+/* Creates a backup stream, or returns NULL if memory runs out. If `local` is true, it backs up what
+ * this node has applied without contacting a leader. */
 struct cluster_backup *cluster_backup_new(struct cluster *c, bool local);
-/* One piece; one call at a time. */
+/* Requests the next piece of the backup. Wait for `cb` before calling this again. */
 void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *arg);
-/* Facts of the backup, valid after the first piece. */
+/* Returns the backup's header, which is valid after the first piece. */
 const struct backup_head *cluster_backup_head(const struct cluster_backup *b);
-uint64_t cluster_backup_bytes(const struct cluster_backup *b); /* of the file so far */
-/* At any time; a callback that is due does not come any more. */
+/* Returns the number of bytes delivered so far. */
+uint64_t cluster_backup_bytes(const struct cluster_backup *b);
+/* Frees a backup stream. This is allowed at any time, and it cancels a pending callback. */
 void cluster_backup_free(struct cluster_backup *b);
 
-/* The whole file on this node, below the data directory: backups/NAME. cb once, on the
- * loop; path is below the data directory's parent as given at start. The name is a plain
- * file name; a file of that name is refused (ERR_CONFLICT). `keep` over 0: of the files whose
- * names differ in digits alone the last ones by name stay, so many in all. */
+/* cluster_backup_file() writes a backup to backups/NAME in this node's data directory, and then
+ * calls this callback once on the event loop. `path` starts with the data directory as it was given
+ * at startup. The name must be a plain file name, and an existing file causes ERR_CONFLICT. If
+ * `keep` is not 0, only the last `keep` files are kept among those whose names differ only in
+ * digits. */
 typedef void (*cluster_backup_file_cb)(void *arg, int status, const struct error *e,
                                        const struct backup_head *head, const char *path,
                                        uint64_t bytes);

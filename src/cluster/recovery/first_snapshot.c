@@ -1,7 +1,7 @@
-/* See first_snapshot.h.
+/* Writes the first snapshot of a restored or recovered cluster.
  *
- * The index comes from the wall clock, not from the surviving state. A fixed distance from that
- * state would give the same index when one backup is restored twice. */
+ * Its index is derived from the wall clock, not from the surviving state. A fixed distance from
+ * that state would give the same index if one backup were restored twice. */
 #include "cluster/recovery/first_snapshot.h"
 
 #include <raft.h>
@@ -10,11 +10,12 @@
 #include "cluster/snapshot/snapshot_meta.h"
 #include "raftio/journal/journal.h"
 
-/* No cluster commits this many entries per millisecond on average, so none overtakes the clock. At
- * this rate indices keep to 14 digits, which lua-cjson prints exactly, until 2087. */
+/* No cluster commits this many entries per millisecond on average, so its index never overtakes the
+ * clock. At this rate, indices stay within 14 digits until 2087, and lua-cjson prints those
+ * exactly. */
 #define INDICES_PER_MS  50
-#define EPOCH_MS        UINT64_C(1704067200000) /* 2024-01-01 */
-/* The distance from the surviving state if the clock is behind. */
+#define EPOCH_MS        UINT64_C(1704067200000) /* 2024-01-01 00:00 UTC. */
+/* If the clock is too far behind, the new index is this far beyond the last known one. */
 #define FALLBACK_GAP    (UINT64_C(1) << 32)
 /* The store keeps indices in 48 bits, and the new cluster needs room to grow. */
 #define FIRST_INDEX_MAX (UINT64_C(1) << 47)
@@ -76,7 +77,7 @@ int first_snapshot_write(struct env *env, struct journal *j, const struct first_
     int rc = choose_index(env, o->last_index, index, e);
     rc = rc != 0 ? rc : put_configuration(o, *index, &meta, e);
     if (rc == 0) {
-        /* An empty group moves the store's index, so that reads return the new one too. */
+        /* An empty group advances the store's index, so that reads report the new index too. */
         store_group_begin(o->store, store_time_ms(o->store), *index);
         store_group_seal(o->store);
         store_group_commit(o->store);

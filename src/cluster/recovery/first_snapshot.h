@@ -9,10 +9,11 @@
 #include "store/store.h"
 
 struct first_snapshot {
-    struct store *store; /* the caller keeps it; its index moves to the snapshot's */
-    uint64_t last_index; /* the last entry that is known of the old cluster */
+    /* The caller still owns the store. Its index is advanced to the snapshot's. */
+    struct store *store;
+    uint64_t last_index; /* The last known log index of the old cluster. */
     uint64_t term;
-    uint64_t node_id; /* the only voter */
+    uint64_t node_id; /* ID of the new cluster's only voter. */
     const char *address;
 };
 

@@ -1,15 +1,15 @@
-/* From files to a state, offline (see inspect.h).
+/* Reconstructs the state from a data directory, offline.
  *
- *   newest snapshot that the log cannot replace -> log, entry by entry -> at the index of
- *   every later snapshot: load it and compare digests -> store_check()
+ * It loads the oldest snapshot that the log continues from, and replays the log entry by entry. At
+ * the index of each later snapshot, it loads that snapshot and compares digests. Finally it runs
+ * store_check().
  *
- * How it fails: a snapshot that does not load, an entry that cannot be read or does not fit,
- * a digest that differs: each becomes a finding that names entry or file, and replay stops
- * at the first entry that does not fit.
+ * An unreadable snapshot, an invalid entry or a digest mismatch is recorded as damage, with its
+ * index. Replay stops at the first entry that cannot be applied.
  *
- * Invariants
- *   1 nothing here writes anything
- *   2 without a finding, store is exactly the state after entry `index` */
+ * Invariants:
+ * 1: Nothing is written.
+ * 2: If no damage was found, the store is exactly the state after entry `index`. */
 #include "cluster/recovery/inspect.h"
 
 #include <raft.h>
@@ -44,7 +44,8 @@ static void take_conf(struct cluster_inspection *out, uint64_t index, const void
     out->conf_index = index;
 }
 
-/* Loads a snapshot; *store stays NULL when it is damaged (a finding). */
+/* Loads a snapshot into *store, and its configuration into conf_of unless that is NULL. If the
+ * snapshot is damaged, this records the damage, leaves *store NULL and returns 0. */
 static int load_snapshot(struct journal_inspection *in, const struct inspected_snapshot *s,
                          struct store **store, struct cluster_inspection *conf_of, struct error *e)
 {
@@ -82,7 +83,8 @@ static int load_snapshot(struct journal_inspection *in, const struct inspected_s
     return rc;
 }
 
-/* False: the log cannot be followed beyond this entry. */
+/* Applies one log entry to the reconstructed state. If it is invalid, records the damage and
+ * returns false. */
 static bool replay_entry(struct journal_inspection *in, struct cluster_inspection *out,
                          uint64_t index, const struct journal_entry *entry)
 {
@@ -114,7 +116,8 @@ static bool replay_entry(struct journal_inspection *in, struct cluster_inspectio
     return true;
 }
 
-/* The state by the log against the state by a snapshot of the same entry. */
+/* Records damage if a snapshot's digest differs from that of the state replayed up to the same
+ * index. */
 static int compare_snapshot(struct journal_inspection *in, const struct cluster_inspection *out,
                             const struct inspected_snapshot *s, struct error *e)
 {
@@ -131,7 +134,9 @@ static int compare_snapshot(struct journal_inspection *in, const struct cluster_
     return rc;
 }
 
-/* Where to begin: the first snapshot from which the log goes on without a gap. */
+/* Loads the state from which the replay starts. That is an empty store if the log is complete, and
+ * otherwise the oldest intact snapshot that the log continues from. *next is set to the position of
+ * the following snapshot. */
 static int find_begin(struct journal_inspection *in, struct cluster_inspection *out, size_t *next,
                       struct error *e)
 {

@@ -1,5 +1,5 @@
-/* The state that a stopped node's directory amounts to: snapshots loaded, the log replayed
- * over them, every invariant of the store checked (for `usher check`, backup and recovery). */
+/* Reconstructs and verifies the state in a stopped node's data directory. `usher check`, offline
+ * backups and recovery use this. */
 #ifndef USHER_CLUSTER_INSPECT_H
 #define USHER_CLUSTER_INSPECT_H
 
@@ -7,19 +7,22 @@
 #include "store/store.h"
 
 struct cluster_inspection {
-    struct store *store; /* as far as it could be computed; NULL: not at all */
-    uint64_t index;      /* of the last entry in it */
-    struct buf conf;     /* the newest configuration, encoded; empty: none */
+    /* The state as far as it could be reconstructed, or NULL if that was impossible. */
+    struct store *store;
+    uint64_t index;  /* Index of the last entry applied to `store`. */
+    struct buf conf; /* The newest encoded configuration. It is empty if there is none. */
     uint64_t conf_index;
-    uint64_t commands, changes, barriers; /* entries replayed */
+    uint64_t commands, changes, barriers; /* Number of replayed entries of each type. */
 };
 
-/* Replays the whole local log, committed or not: its entries chain to each other. Starts at
- * the oldest snapshot that the log reaches (or at nothing), and compares with each newer one
- * on the way. What does not fit is added to in's damage. Returns ERR_NOMEM or ERR_IO, or 0. */
+/* Replays the whole local log, including uncommitted entries, and checks the store's invariants. It
+ * starts from an empty store or the oldest usable snapshot, and compares the state with each newer
+ * snapshot along the way. Inconsistencies are added to the damage list of `in`. Returns 0,
+ * ERR_NOMEM or ERR_IO. */
 int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *out, struct error *e);
 void cluster_inspection_free(struct cluster_inspection *out);
-/* [{"node":"HEX","address":"a:1","role":"voter"}]; "[]" when there is no configuration. */
+/* Appends the members as a JSON array, such as [{"node":"HEX","address":"a:1","role":"voter"}]. The
+ * array is empty if there is no configuration. */
 void cluster_inspection_members(const struct cluster_inspection *in, struct buf *json);
 
 #endif

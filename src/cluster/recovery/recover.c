@@ -1,18 +1,20 @@
-/* See recover.h.
+/* Inspects and rewrites a surviving node's data directory for `usher recover`.
  *
- *   look:   files -> log -> state -> newest configuration -> facts
- *   write:  lock, open -> still the same log? -> term + 1 with a vote for itself, durable (it
- *           becomes a sole voter) -> identity with a new cluster id -> snapshot of the whole log
- * with the new configuration, durable -> the log restarts after it
+ * After checking that the log has not changed since the inspection, it makes these durable writes
+ * in order:
  *
- * How it fails: before the first write, with nothing changed; between the writes (power),
- * with a directory on which the same command can be run again: after the first two steps the
- * old configuration still counts, and its other members are refused as another cluster's.
+ * 1. A new term with a vote for this node, which becomes the only voter.
+ * 2. The identity file with a new cluster ID.
+ * 3. A snapshot of the whole log, with the new configuration.
+ * 4. A restart of the log after that snapshot.
  *
- * Invariants
- *   RC1 the effect of every entry stays, committed or not: nothing acknowledged that is here
- *       can be lost
- *   RC2 the snapshot is of a term that nobody else has ever had */
+ * If the process is interrupted, the same command can be run again. After step 2, the old
+ * configuration still applies, but its other members are rejected as belonging to another cluster.
+ *
+ * Invariants:
+ * RC1: The effects of all entries are kept, even of uncommitted ones, so no acknowledged write in
+ *      this log is lost.
+ * RC2: The snapshot's term is higher than any term that this node has seen. */
 #include "cluster/recovery/recover.h"
 
 #include <stdio.h>
@@ -23,7 +25,7 @@
 #include "cluster/recovery/first_snapshot.h"
 #include "cluster/recovery/inspect.h"
 
-/* ---- Looking ------------------------------------------------------------------------------- */
+/* ---- Inspecting ------------------------------------------------------------------------------ */
 
 static void last_of(const struct journal_recovery *rec, uint64_t *index, uint64_t *term)
 {
@@ -164,7 +166,7 @@ static int write_all(struct env *env, struct recover_write *w, const struct reco
         store == NULL || store_digest(store) != f->digest) {
         return error_set(e, ERR_CONFLICT, "the directory changed while it was looked at");
     }
-    term = (rec->term > term ? rec->term : term) + 1; /* RC2 */
+    term = (rec->term > term ? rec->term : term) + 1; /* Invariant RC2. */
     struct journal_identity id = rec->identity;
     do {
         env->ops->random(env, &id.cluster_id, sizeof id.cluster_id);

@@ -1,9 +1,9 @@
-/* After the loss of a majority: one survivor's data goes on as a cluster of one, offline.
+/* Turns a surviving node's data directory into a cluster of one, after a majority has been lost.
+ * This works offline.
  *
- * Reading changes nothing (cluster/recovery/inspect.h). Writing replaces the log with a snapshot
- * that has this node as its only member (first_snapshot.h), in a term of its own, and gives the
- * cluster a new id: whatever comes back of the old one can never again form a majority with, or
- * against, this node. */
+ * recover_inspect() only reads the directory. recover_write() replaces the log with a snapshot that
+ * has this node as its only member, in a new term. It also assigns a new cluster ID, so old members
+ * that return can never form a majority with this node or against it. */
 #ifndef USHER_CLUSTER_RECOVER_H
 #define USHER_CLUSTER_RECOVER_H
 
@@ -20,27 +20,30 @@ struct recover_member {
 struct recover_facts {
     uint64_t node_id, cluster_id;
     char address[ADDRESS_BYTES_MAX + 1];
-    uint64_t last_index, last_term; /* of its log */
-    uint64_t conf_index;            /* entry of the newest configuration */
-    uint64_t time_ms, digest;       /* of the state after its last entry */
+    uint64_t last_index, last_term; /* Position of the last entry in the node's log. */
+    uint64_t conf_index;            /* Log index of the newest configuration. */
+    uint64_t time_ms, digest;       /* Time and digest of the state after the last entry. */
     struct store_stats stats;
-    struct recover_member members[CLUSTER_MEMBERS_MAX]; /* of the newest configuration */
+    struct recover_member members[CLUSTER_MEMBERS_MAX]; /* Members of the newest configuration. */
     unsigned members_count, voters, quorum;
 };
 
-/* ERR_CONFLICT: a node runs on it. ERR_NOTFOUND: no data directory. ERR_CORRUPT: damaged, with
- * the first finding. ERR_NOTREADY: it was never a member of a cluster, or was removed. */
+/* Reads a data directory and describes it in *out. Returns ERR_CONFLICT if a node is using it,
+ * ERR_NOTFOUND if it is not a data directory, ERR_CORRUPT if it is damaged, or ERR_NOTREADY if its
+ * node never was a member or has been removed. */
 int recover_look(struct env *env, const char *dir, struct recover_facts *out, struct error *e);
-/* The Raft rule: later last term, then longer log. <0, 0, >0. */
+/* Compares how up to date two logs are, by last term and then by last index, as Raft does. Returns
+ * a negative number if `a` is older, a positive one if it is newer, and 0 if they are equal. */
 int recover_compare(const struct recover_facts *a, const struct recover_facts *b);
 
 struct recover_result {
-    uint64_t cluster_id, term, index; /* index: of the new snapshot */
-    int status;                       /* 0, or the error below */
+    uint64_t cluster_id, term, index; /* `index` is the index of the new snapshot. */
+    int status;                       /* 0, or the code of `error`. */
     struct error error;
 };
-/* Rewrites the directory that `facts` came from. 0: run the loop until `done`, then look at
- * the result, which must live so long; an error: done is called too when *pending. */
+/* Rewrites the data directory that `facts` describes. If *pending is set, which it always is on
+ * success, the caller must run the event loop until `done` is called. `result` must stay valid
+ * until then, and holds the outcome. */
 int recover_write(struct env *env, const char *dir, const struct recover_facts *facts,
                   struct recover_result *result, void (*done)(void *arg), void *arg, bool *pending,
                   struct error *e);

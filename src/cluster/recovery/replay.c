@@ -1,4 +1,4 @@
-/* See replay.h. */
+/* Copies committed entries and loads the newest snapshot, so that past requests can be replayed. */
 #include "cluster/recovery/replay.h"
 
 #include <raft.h>
@@ -35,7 +35,7 @@ int cluster_replay_copy(const struct cluster *c, const struct cluster_replay *r,
     return 0;
 }
 
-/* ---- The snapshot's state --------------------------------------------------------------- */
+/* ---- Loading the snapshot -------------------------------------------------------------------- */
 
 struct state_job {
     struct env_job job;
@@ -48,7 +48,7 @@ struct state_job {
     struct error error;
 };
 
-/* So much is loaded in some dozen microseconds. */
+/* The snapshot is loaded in pieces of this size, each of which takes a few dozen microseconds. */
 #define PIECE_BYTES (16 * 1024)
 
 static int load_snapshot(struct state_job *s, struct store_loader *loader, uint8_t *piece)

@@ -1,12 +1,12 @@
-/* See restore.h.
+/* Verifies a backup and creates a new data directory from it.
  *
- * How it fails: a file that is no whole backup is refused with its offset before anything was
- * made; a directory that holds anything is left alone; a later error removes what was made.
+ * A damaged backup is rejected before anything is created, and a directory that is not empty is
+ * left untouched. After a later error, the partial directory is removed.
  *
- * Invariants
- *   RS1 the state loaded from the file has the digest that its header states, and passes the
- *       store's own checks, before DIR.restoring exists
- *   RS2 a directory named DIR that this has made is complete: it can be started */
+ * Invariants:
+ * RS1: Before DIR.restoring is created, the loaded state matches the digest in the backup's header
+ *      and passes store_check().
+ * RS2: Once the directory has its final name, it is complete and a node can start from it. */
 #include "cluster/recovery/restore.h"
 
 #include <stdio.h>
@@ -67,7 +67,7 @@ static int check_backup(const char *file, struct store *s, struct restore_result
     return store_check(s, e);
 }
 
-/* The caller frees *store, also after an error. */
+/* Loads and verifies a backup file. The caller must free *store, even after an error. */
 static int load_backup(struct env *env, const char *file, struct restore_result *result,
                        struct store **store, struct error *e)
 {
@@ -117,8 +117,8 @@ static int check_empty(struct env *env, const char *dir, struct error *e)
     return ERR_CONFLICT;
 }
 
-/* Into the opened directory: snapshot, term, and last the cluster id, which makes it a
- * member's. */
+/* Writes the snapshot, the term and the identity into the new directory. The cluster ID is written
+ * last, because it marks the directory as a member's. */
 static int fill_directory(struct restore *x, struct store *store, const char *address,
                           struct journal_identity *id, struct restore_result *result,
                           struct error *e)
@@ -180,19 +180,21 @@ static void remove_name(void *arg, const char *name)
     mem_free(path);
 }
 
-/* What is in it is ours: it was empty. */
+/* Removes DIR.restoring and its files. The directory was empty before, so this restore created all
+ * of them. */
 static void remove_made(struct restore *x)
 {
     (void)x->env->ops->list_dir(x->env, x->made, remove_name, x, NULL);
     (void)x->env->ops->remove(x->env, x->made, NULL);
 }
 
-/* An empty directory becomes a node's; of one that does not nothing stays. */
+/* Creates a journal in DIR.restoring. On failure, it removes what it has created. */
 static int open_made(struct restore *x, struct journal_recovery *rec, struct error *e)
 {
     struct journal_options jo = { .fatal = on_fatal };
     int rc = journal_open(x->env, x->made, &jo, &x->journal, rec, e);
-    if (rc != 0 && rc != ERR_CONFLICT) { /* another restore has it: its files */
+    /* ERR_CONFLICT means that the files belong to a concurrent restore. */
+    if (rc != 0 && rc != ERR_CONFLICT) {
         remove_made(x);
     }
     return rc;
@@ -208,7 +210,7 @@ int restore_write(struct env *env, const char *file, const char *dir, const char
     *out = NULL;
     int rc = check_empty(env, x->dir, e);
     rc = rc != 0 ? rc : check_empty(env, x->made, e);
-    rc = rc != 0 ? rc : load_backup(env, file, result, &store, e); /* RS1 */
+    rc = rc != 0 ? rc : load_backup(env, file, result, &store, e); /* Invariant RS1. */
     rc = rc != 0 ? rc : open_made(x, &rec, e);
     if (rc != 0) {
         store_free(store);
@@ -226,7 +228,7 @@ int restore_write(struct env *env, const char *file, const char *dir, const char
     return rc;
 }
 
-/* The directory that holds the name; "." for a plain one. */
+/* Syncs the parent of the restored directory, which is "." if the path has no slash. */
 static int sync_parent(struct restore *x, struct error *e)
 {
     const char *slash = strrchr(x->dir, '/'), *name = slash == NULL ? "." : x->dir;
@@ -240,7 +242,8 @@ static int sync_parent(struct restore *x, struct error *e)
 
 int restore_finish(struct restore *x, struct error *e)
 {
-    int rc = x->env->ops->rename(x->env, x->made, x->dir, e); /* RS2; an empty DIR is replaced */
+    /* The rename is atomic (invariant RS2), and replaces DIR if that is an empty directory. */
+    int rc = x->env->ops->rename(x->env, x->made, x->dir, e);
     if (rc != 0) {
         restore_abandon(x);
         return rc;

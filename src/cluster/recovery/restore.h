@@ -1,10 +1,9 @@
-/* A backup becomes the first node of a new cluster, offline.
+/* Creates the data directory for the first node of a new cluster from a backup. This works offline.
  *
- *   whole file read, checked and loaded in memory -> DIR.restoring made: new node id, new
- *   cluster id, the snapshot with a configuration of this node alone -> renamed to DIR
- *
- * Nothing is written before the backup has proved whole, and DIR appears complete or not at
- * all. The other nodes join with add-node. */
+ * The whole backup is loaded and verified before anything is written. The directory is then built
+ * as DIR.restoring, with a new node ID, a new cluster ID and a snapshot that lists only this node.
+ * It is finally renamed to DIR, so DIR is either complete or absent. Other nodes join with
+ * add-node. */
 #ifndef USHER_CLUSTER_RESTORE_H
 #define USHER_CLUSTER_RESTORE_H
 
@@ -12,24 +11,25 @@
 #include "store/store.h"
 
 struct restore_result {
-    struct backup_head head;  /* of the file */
-    struct store_stats stats; /* what is in it */
+    struct backup_head head;  /* The backup file's header. */
+    struct store_stats stats; /* Counts of the objects in the backup. */
     uint64_t cluster_id, node_id;
-    uint64_t first_index; /* the log index of the restored state in the new cluster */
+    uint64_t first_index; /* The log index of the restored state in the new cluster. */
 };
 
-struct restore; /* the journal that is being closed */
+struct restore; /* A restore that is waiting for its journal to close. */
 
-/* Does everything but the rename, blocking. On 0 run the loop until `closed` has been
- * called, then restore_finish(). On an error *out may be set as well: the same, with
- * restore_abandon(). */
+/* Performs a restore up to the final rename, blocking. If *out is set, the caller must run the
+ * event loop until `closed` is called. It must then call restore_finish() if this function returned
+ * 0, or restore_abandon() otherwise. */
 int restore_write(struct env *env, const char *file, const char *dir, const char *address,
                   struct restore_result *result, struct restore **out, void (*closed)(void *arg),
                   void *arg, struct error *e);
 int restore_finish(struct restore *r, struct error *e);
-void restore_abandon(struct restore *r); /* removes what it made */
+/* Removes the partially restored directory and frees `r`. */
+void restore_abandon(struct restore *r);
 
-/* Only the first step: is the file whole? */
+/* Loads and verifies a backup file without writing anything. */
 int restore_verify(struct env *env, const char *file, struct restore_result *result,
                    struct error *e);
 

@@ -1,4 +1,5 @@
-/* See snapshot_meta.h. */
+/* Encodes and decodes the metadata of a snapshot file: a version byte, the configuration's log
+ * index and the encoded configuration. */
 #include "cluster/snapshot/snapshot_meta.h"
 
 #include "cluster/wire/raft_message.h"

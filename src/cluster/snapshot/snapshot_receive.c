@@ -1,24 +1,28 @@
-/* Receiving a snapshot and putting it in place of log and state.
+/* Receives a snapshot from the leader, and replaces the log and the store with it.
  *
- *   BEGIN -> chunks: each goes to a file (journal) and to a loader (worker job) at the same
- *   time; acknowledged when both have taken it -> last: the loader verifies checksum, digest
- *   and invariants in a job -> the file is synced and renamed (while a job takes long the last
- *   acknowledgement is repeated, so that the sender knows us there) -> libraft is given the
- *   InstallSnapshot -> it asks for the install: the log restarts behind the snapshot ->
- *   RAFT_PERSISTED_SNAPSHOT, the store pointer is swapped
+ * 1. Each chunk is written to a file and, in parallel, parsed by a loader on a background thread.
+ *    It is acknowledged when both have finished.
+ * 2. After the last chunk, the loader verifies the checksum, the digest and the store's invariants.
+ *    The file is then synced and renamed. During slow steps, the last acknowledgement is repeated
+ *    to keep the sender from timing out.
+ * 3. libraft receives an InstallSnapshot message. If it accepts the snapshot, the journal restarts
+ *    after the snapshot's index.
+ * 4. The store pointer is swapped, and libraft receives RAFT_PERSISTED_SNAPSHOT.
  *
- * Until libraft has the message nothing of this node has changed: it goes on following,
- * voting and serving its old state. If libraft finds it needless, file and store are
- * dropped; a complete snapshot file is true in any case, since leaders send committed state.
+ * Until step 3, the node keeps following, voting and serving its old state. If libraft does not
+ * need the snapshot, the loaded store is discarded. A complete snapshot file is valid in any case,
+ * because leaders send only committed state.
  *
- * How it fails: sender gone, a newer sender, a gap, damage, a full disk: the part file is
- * removed and SNAP_FAILED is sent; the leader starts over after a pause.
+ * The transfer fails if the sender disappears, a chunk is missing, the data is damaged or the disk
+ * is full. The partial file is then removed and SNAP_FAILED is sent, and the leader retries after a
+ * pause.
  *
- * Invariants
- *   SR1 one transfer at a time; a begin from a term not older replaces the one before
- *   SR2 a file gets its final name only after its content was loaded and verified
- *   SR3 between the install request and RAFT_PERSISTED_SNAPSHOT nothing is applied, and
- *       appends under way count for nothing (the log they belong to is gone) */
+ * Invariants:
+ * SR1: There is one transfer at a time. A new transfer replaces it unless the new one has an older
+ *      term.
+ * SR2: A file gets its final name only after its contents have been loaded and verified.
+ * SR3: Between steps 3 and 4, nothing is applied, and pending appends are not reported to libraft
+ *      because their log has been discarded. */
 #define LOG_MODULE "snapshot"
 
 #include "cluster/snapshot/snapshot_receive.h"
@@ -41,11 +45,13 @@
 #include "cluster/snapshot/snapshot_room.h"
 #include "cluster/snapshot/snapshot_take.h"
 
-#define CHUNKS_MAX  8 /* the sender keeps at most 4 in flight */
+#define CHUNKS_MAX  8 /* Size of the chunk queue. The sender keeps at most 4 chunks in flight. */
 #define STALL_MS    20000
-/* Repeated acknowledgements: some before the sender's patience (snapshot_send.c) ends. */
+/* Interval for repeating an acknowledgement during slow work. It is well below the sender's timeout
+ * in snapshot_send.c. */
 #define STILL_MS    3000
-/* The leader tries again and again: a full disk may stay full. */
+/* Limits how often failed transfers are logged, because the leader keeps retrying while the disk is
+ * full. */
 #define DROP_LOG_MS 60000
 
 struct received_chunk {
@@ -63,13 +69,15 @@ struct snapshot_receiving {
     struct store *loaded;
     struct received_chunk queue[CHUNKS_MAX];
     unsigned queued;
-    uint64_t expected, taken; /* bytes arrived, bytes written and loaded */
+    /* Bytes received, and bytes that have been both written and loaded. */
+    uint64_t expected, taken;
     struct env_job job;
-    struct buf feed; /* the loader's copy of the chunk */
+    struct buf feed; /* The loader's copy of the current chunk. */
     bool feeding, writing, finishing, ending, aborted;
     int status;
     struct error error;
-    uint64_t heard_ms, told_ms; /* from and to the sender */
+    /* Times of the last frame from the sender and of the last acknowledgement to it. */
+    uint64_t heard_ms, told_ms;
 };
 
 static void receiving_free(struct snapshot_receiving *r)
@@ -130,7 +138,7 @@ static void fail_transfer(struct snapshot_receiving *r, const char *why)
     snapshot_receive_abort(r->c);
 }
 
-/* ---- The end: give it to libraft ----------------------------------------------------- */
+/* ---- Passing the complete snapshot to libraft ------------------------------------------------ */
 
 static void give_to_raft(struct cluster *c, struct snapshot_receiving *r)
 {
@@ -156,9 +164,9 @@ static void give_to_raft(struct cluster *c, struct snapshot_receiving *r)
     event.receive.message = &m;
     driver_must_step(c, &event, "snapshot");
     if (c->installing) {
-        r->loaded = NULL; /* on_restarted swaps it in */
+        r->loaded = NULL; /* on_restarted() will install the loaded store. */
     } else {
-        c->snapshot_room->install_store = NULL; /* libraft has no need of it */
+        c->snapshot_room->install_store = NULL; /* libraft does not need the snapshot. */
     }
 }
 
@@ -182,7 +190,7 @@ static void on_finished(void *arg, int status)
 
 /* ---- Install ----------------------------------------------------------------------------- */
 
-/* The journal has dropped the log: the new store takes the place of the old one. */
+/* Replaces the store with the received one, after the journal has discarded the old log. */
 static void on_restarted(void *arg, int status)
 {
     struct cluster *c = arg;
@@ -211,12 +219,13 @@ static void on_restarted(void *arg, int status)
     cluster_wake(c);
 }
 
-/* Called from inside the update loop: libraft has thrown its log away (SR3). */
+/* This runs inside driver_step(), after libraft has discarded its log (invariant SR3). */
 void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 {
     struct snapshot_room *room = c->snapshot_room;
     ASSERT(room->install_store != NULL && !c->installing && groups_in_flight(c) == 0);
-    snapshot_abandon(c); /* it reads the store that goes */
+    /* A local snapshot in progress would read the store that is being replaced. */
+    snapshot_abandon(c);
     c->installing = true;
     room->install_meta = *meta;
     struct raft_buffer b;
@@ -236,7 +245,8 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 
 static void take_next_chunk(struct snapshot_receiving *r);
 
-/* One of the two consumers is done; the second one ends the chunk. */
+/* Called when either the file writer or the loader has finished with a chunk. Once both have, it
+ * acknowledges the chunk or completes the transfer. */
 static void on_step_done(struct snapshot_receiving *r)
 {
     struct cluster *c = r->c;
@@ -250,7 +260,8 @@ static void on_step_done(struct snapshot_receiving *r)
             fail_transfer(r,
                           r->error.message[0] != '\0' ? r->error.message : error_text(r->status));
         } else if (r->ending) {
-            struct journal_snapshot_writer *w = r->writer; /* SR2 */
+            /* The contents are verified, so the file can get its final name (invariant SR2). */
+            struct journal_snapshot_writer *w = r->writer;
             r->writer = NULL;
             r->finishing = true;
             c->jobs++;
@@ -286,7 +297,9 @@ static void run_feed(struct env_job *job)
         rv = store_load_feed(r->loader, r->feed.data, r->feed.len, &r->error);
     }
     if (rv != 0) {
-        r->feed.failed = true; /* r->status belongs to the loop thread */
+        /* Report the failure through this flag, because only the event loop thread may write
+         * r->status. */
+        r->feed.failed = true;
     }
 }
 
@@ -383,7 +396,7 @@ void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
         return;
     }
     if (room->receiving != NULL && room->receiving->raft_term > s->raft_term) {
-        return; /* SR1 */
+        return; /* Keep the transfer from the newer term (invariant SR1). */
     }
     snapshot_receive_abort(c);
     struct snapshot_receiving *r = mem_zalloc(sizeof *r);

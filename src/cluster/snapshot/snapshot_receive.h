@@ -1,4 +1,4 @@
-/* A snapshot from the leader, in place of this node's log and state. */
+/* ---- Receiving and installing the leader's snapshot (snapshot_receive.c) --------------------- */
 #ifndef USHER_CLUSTER_SNAPSHOT_RECEIVE_H
 #define USHER_CLUSTER_SNAPSHOT_RECEIVE_H
 
@@ -10,7 +10,8 @@ void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct re
 void snapshot_receive_tick(struct cluster *c);
 void snapshot_receive_abort(struct cluster *c);
 
-/* libraft has dropped its log for it; takes meta's configuration. */
+/* Starts replacing the log and the store with a snapshot that libraft has accepted. Takes ownership
+ * of the configuration in `meta`. */
 void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta);
 
 #endif

@@ -1,4 +1,4 @@
-/* What the files of this room share with nobody else. */
+/* Private state of the snapshot submodule. */
 #ifndef USHER_CLUSTER_SNAPSHOT_ROOM_H
 #define USHER_CLUSTER_SNAPSHOT_ROOM_H
 
@@ -12,23 +12,27 @@ struct snapshot_waiter {
 
 struct snapshot_room {
     /* snapshot_take.c */
-    struct snapshot_taking *taking; /* under way */
+    struct snapshot_taking *taking; /* The snapshot that is being written, or NULL. */
     struct snapshot_waiter *waiters;
-    uint64_t size;         /* bytes of the last one */
-    uint64_t bytes_before; /* applied_bytes() at the begin of the last one (SN5) */
-    uint64_t bad_snapshot; /* its file cannot be read; counts while it is the newest (SN4) */
-    uint64_t bad_retry_ms; /* not written anew before */
-    uint64_t own_retry_ms; /* none is begun of itself before: the last one failed */
+    uint64_t size;         /* Size of the newest snapshot in bytes. */
+    uint64_t bytes_before; /* Value of applied_bytes() when the last snapshot started. */
+    /* Index of a snapshot whose file is unreadable. It matters only while that snapshot is the
+     * newest. */
+    uint64_t bad_snapshot;
+    uint64_t bad_retry_ms; /* Earliest time to rewrite the unreadable snapshot. */
+    uint64_t own_retry_ms; /* Earliest time for an automatic snapshot after a failed one. */
 
     /* snapshot_receive.c */
     struct snapshot_receiving *receiving;
     struct raft_snapshot_metadata install_meta;
-    struct store *install_store; /* takes the place of the cluster's when the log is cut */
+    /* The received store, which replaces c->store once the old log is discarded. */
+    struct store *install_store;
     struct log_limit recv_log;
 
     /* snapshot_send.c */
-    uint64_t transfers;      /* serial of outgoing ones */
-    uint64_t installs_asked; /* by libraft; more than transfers: asked again meanwhile */
+    uint64_t transfers; /* Number of outgoing transfers that were started. */
+    /* Number of transfers that libraft requested, including repeated requests. */
+    uint64_t installs_asked;
     struct log_limit send_log;
 };
 

@@ -1,26 +1,23 @@
-/* Sending a snapshot to a follower that is too far behind.
+/* Sends a snapshot to a follower that is too far behind.
  *
- * libraft asks for it with an InstallSnapshot message; what travels is ours, on
- * CHANNEL_CLUSTER:
+ * libraft requests a transfer with an InstallSnapshot message, which is not sent as such. Instead,
+ * the leader sends WIRE_SNAP_BEGIN and then the file in chunks on CHANNEL_CLUSTER, with at most
+ * WINDOW chunks unacknowledged. The file is read on a background thread. The follower installs the
+ * snapshot only after it has verified all of it, so an interrupted transfer changes nothing.
+ * libraft repeats its request with every heartbeat, and repeats are ignored while a transfer is
+ * running.
  *
- *   BEGIN(metadata) -> CHUNK, CHUNK, ... up to WINDOW unacknowledged -> ACK ... -> DONE
+ * A transfer is aborted if no acknowledgement arrives for STALL_MS, the connection or leadership is
+ * lost, the follower rejects it, or the file is unreadable. An unreadable file is rewritten first
+ * (SN4 in snapshot_take.c). The follower's next rejected heartbeat makes libraft start over (R7 in
+ * raft/raft_receive.c). Retries use backoff, because a full disk would otherwise cause endless
+ * transfers.
  *
- * The file is opened and read in worker jobs. The follower gives the install to libraft
- * only when all is there and verified, so a transfer that dies half-way has changed nothing.
- * A second request for the same follower while one runs is dropped: libraft asks with every
- * heartbeat.
- *
- * How it fails: no acknowledgement for STALL_MS, link down, leadership lost, the file cannot
- * be read (then another is written first: SN4), or the follower refuses: the transfer is forgotten;
- * the follower's next rejected heartbeat then reaches libraft as a rejection of this snapshot
- * (R7), and it starts over. libraft asks with every heartbeat: what a full disk refuses, there or
- * here, would be read and sent without end, so the next try waits (SS3).
- *
- * Invariants
- *   SS1 at most one transfer per peer, one job of it at a time
- *   SS2 p->send is set exactly while a transfer runs: raft_receive.c rewrites rejections (R2)
- *   SS3 after a refusal, or a read that failed in passing, no transfer to that peer begins for an
- *       election timeout, twice as long each time, until one succeeds or its link is a new one */
+ * Invariants:
+ * SS1: Each peer has at most one transfer, and each transfer has at most one background job.
+ * SS2: p->send is set exactly while a transfer is running. raft_receive.c relies on this (R2).
+ * SS3: After a rejection or a temporary read error, the next transfer to that peer waits for an
+ *      election timeout. The wait doubles until a transfer succeeds or the peer reconnects. */
 #define LOG_MODULE "snapshot"
 
 #include "cluster/snapshot/snapshot_send.h"
@@ -41,14 +38,14 @@
 
 struct snapshot_sending {
     struct cluster *c;
-    struct cluster_peer *peer; /* NULL once aborted while the job is out */
+    struct cluster_peer *peer; /* NULL if the transfer was aborted while its job was running. */
     struct env_job job;
-    bool busy; /* the job is out */
+    bool busy; /* The background job is running. */
     bool opened, end;
     struct journal_snapshot_reader *reader;
-    struct buf meta, chunk; /* chunk: a whole frame, made in the job */
+    struct buf meta, chunk; /* `chunk` is a complete frame, which the background job builds. */
     uint64_t transfer, raft_term, index, term, bytes;
-    uint64_t offset, acked; /* bytes handed to the link, acknowledged */
+    uint64_t offset, acked; /* Bytes sent, and bytes that the follower has acknowledged. */
     uint64_t heard_ms;
     int status;
     struct error error;
@@ -91,7 +88,7 @@ void snapshot_send_stop_leading(struct cluster *c)
 {
     snapshot_send_abort_all(c, "this node leads no more");
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        p->install_index = 0; /* libraft has forgotten it, too */
+        p->install_index = 0; /* libraft no longer waits for the snapshot either. */
     }
 }
 
@@ -120,7 +117,7 @@ void snapshot_send_progress(const struct cluster_peer *p, uint64_t *sent, uint64
     *total = p->send != NULL ? p->send->bytes : 0;
 }
 
-/* ---- The job ------------------------------------------------------------------------ */
+/* ---- Reading the file on a background thread ------------------------------------------------- */
 
 static void read_chunk(struct snapshot_sending *s)
 {
@@ -189,7 +186,8 @@ static void done_job(struct env_job *job)
     struct snapshot_sending *s = job->arg;
     struct cluster *c = s->c;
     s->busy = false;
-    s->heard_ms = now_ms(c); /* the follower's time begins now */
+    /* Time spent reading the local disk does not count toward the follower's timeout. */
+    s->heard_ms = now_ms(c);
     c->jobs--;
     if (s->peer == NULL) {
         send_free(s);
@@ -273,7 +271,7 @@ void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t trans
 void snapshot_send_tick(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        /* While our own disk is at work it is not the follower who is late. */
+        /* The follower cannot time out while this node is still reading from its own disk. */
         bool owed = p->send != NULL && !p->send->busy;
         if (p->send != NULL && (!p->up || (owed && now_ms(c) - p->send->heard_ms > STALL_MS))) {
             snapshot_send_abort(p, p->up ? "no answer" : "the link is down");

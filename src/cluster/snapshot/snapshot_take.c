@@ -1,25 +1,23 @@
-/* Own snapshots: written in slices beside the traffic, then the log is cut.
+/* Takes snapshots of this node's store without blocking requests, and then compacts the log.
  *
- *   idle -> slices (one store_snapshot_next per turn, then wait for the journal's flow
- *   control) -> finishing (sync, rename) -> libraft and the log are told -> idle
+ * The store is encoded in slices, and each slice waits until the journal has accepted the previous
+ * one. The file is then synced and renamed, and libraft is notified. The store preserves the state
+ * from the start of the snapshot with copy-on-write, so entries can be applied in the meantime.
+ * Installing a snapshot from the leader abandons the local one.
  *
- * The store keeps the state as of the begin by itself (copy on write), so applying goes on.
- * A snapshot that the leader installs here meanwhile makes ours worthless: abandoned.
+ * A write error is fatal for the journal. If disk space, file descriptors or memory run out, only
+ * the snapshot fails, and it is retried after RETRY_MS. A file that turns out to be damaged during
+ * a transfer or a backup is rewritten from the store.
  *
- * How it fails: a write error is the journal's fatal error; a full disk, no descriptor and no
- * memory fail the snapshot, and the next one is begun after RETRY_MS (SN5). A file that turns out
- * to be damaged when it is sent or backed up is written anew: the state that it was made of is
- * still here.
- *
- * Invariants
- *   SN1 the snapshot's index is `applied` at its begin, its term the log's, its
- *       configuration the newest one applied
- *   SN2 at least one entry stays in the log behind it (libraft wants one)
- *   SN3 while a snapshot is on its way to a follower the log is not cut unless it has grown
- *       to four times the trigger: the follower needs what comes after
- *   SN4 while the newest file is bad nobody is sent it and no backup is made of it; it is
- *       written every RETRY_MS until it is whole, at the same entry when none came after
- *   SN5 bytes_since_snapshot begins anew with a snapshot; one that fails gives its bytes back */
+ * Invariants:
+ * SN1: A snapshot has the index, term and configuration that were applied when it started.
+ * SN2: Compaction keeps at least one entry in the log, which libraft requires.
+ * SN3: While a snapshot is being sent, the log may grow to four times its usual limit before it is
+ *      compacted, because the follower needs the entries after that snapshot.
+ * SN4: While the newest file is damaged, it is not used for transfers or backups. It is rewritten
+ *      every RETRY_MS until that succeeds, at the same index if there is no newer entry.
+ * SN5: bytes_since_snapshot() resets when a snapshot starts, and is restored if the snapshot
+ *      fails. */
 #define LOG_MODULE "snapshot"
 
 #include "cluster/snapshot/snapshot_take.h"
@@ -40,23 +38,25 @@
 #include "cluster/snapshot/snapshot_room.h"
 #include "cluster/snapshot/snapshot_send.h"
 
-/* Store bytes per turn: well under a millisecond of encoding. */
+/* Bytes of the store that are encoded per event loop iteration. This takes well under a
+ * millisecond. */
 #define SLICE_BYTES        (128 * 1024)
-/* Log kept behind a snapshot, so that a follower that was briefly away needs none. */
+/* At least this much log is kept before a snapshot's index, so that a follower can catch up without
+ * a snapshot after a short outage. */
 #define TRAILING_BYTES_MIN (1024 * 1024)
 #define TRIGGER_BYTES      (64ull * 1024 * 1024)
-/* After one that failed, and between two tries to write a damaged one anew: a broken or full disk
- * is not written to for ever. */
+/* Delay before a failed or damaged snapshot is written again, so that a broken or full disk is not
+ * written to continuously. */
 #define RETRY_MS           10000
 
 struct snapshot_taking {
-    struct cluster *c; /* NULL once abandoned while a callback is out */
+    struct cluster *c;
     struct snapshot *snap;
     struct journal_snapshot_writer *writer;
     uint64_t index, term, bytes;
-    uint64_t log_bytes; /* bytes_since_snapshot() at its begin (SN5) */
+    uint64_t log_bytes; /* Value of bytes_since_snapshot() when this snapshot started. */
     struct buf meta;
-    bool writing; /* a journal callback is out */
+    bool writing; /* A journal callback is pending. */
     bool last;
 };
 
@@ -90,16 +90,17 @@ static void taking_free(struct snapshot_taking *s)
     mem_free(s);
 }
 
-/* ---- The end: libraft, the log, the journal ------------------------------------- */
+/* ---- Compacting the log after a snapshot ----------------------------------------------------- */
 
-/* Entries <= the result are dropped: what stays is about trigger / 8 bytes, at least one. */
+/* Returns the last log index to remove after a snapshot at `index`. The log keeps about an eighth
+ * of the snapshot threshold in bytes, and at least one entry. */
 static uint64_t drop_to(const struct cluster *c, uint64_t index)
 {
     uint64_t keep = trigger_bytes(c) / 8, bytes = 0, at = index;
     if (keep < TRAILING_BYTES_MIN && c->o.snapshot_bytes == 0) {
         keep = TRAILING_BYTES_MIN;
     }
-    while (at > c->log.first) { /* SN2: `index` itself always stays */
+    while (at > c->log.first) { /* The entry at `index` is always kept (invariant SN2). */
         const struct log_entry *e = log_cache_get(&c->log, at);
         bytes += e->len;
         if (bytes > keep) {
@@ -116,11 +117,11 @@ static void cut_log(struct cluster *c, struct snapshot_taking *s)
     if (snapshot_is_bad(c) && s->index == room->bad_snapshot) {
         room->bad_snapshot = 0;
         log_info("snapshot of entry %llu written anew", (unsigned long long)s->index);
-        return; /* libraft and the log know it */
+        return; /* libraft and the log cache already know a snapshot at this index. */
     }
     if (s->index <= c->log.snapshot_index || log_cache_get(&c->log, s->index) == NULL ||
         log_cache_term(&c->log, s->index) != s->term) {
-        return; /* an installed snapshot has overtaken it */
+        return; /* A newer snapshot from the leader was installed in the meantime. */
     }
     uint64_t drop = drop_to(c, s->index);
     struct span conf;
@@ -138,7 +139,7 @@ static void cut_log(struct cluster *c, struct snapshot_taking *s)
     }
     m->configuration_index = conf_index;
     event.snapshot.trailing = (unsigned)(s->index - drop);
-    driver_must_step(c, &event, "snapshot"); /* takes the configuration */
+    driver_must_step(c, &event, "snapshot"); /* libraft takes ownership of the configuration. */
     pacing_flush(c);
     log_cache_snapshot(&c->log, s->index, s->term, drop);
     journal_compact(c->journal, c->log.first);
@@ -187,7 +188,7 @@ static void drop_files(struct snapshot_taking *s)
     }
 }
 
-/* `s` is gone afterwards. */
+/* Fails the snapshot in progress with `status`, schedules a retry and frees `s`. */
 static void fail_snapshot(struct snapshot_taking *s, int status)
 {
     allow_retry(s->c, s);
@@ -202,7 +203,7 @@ static void on_written(void *arg, int status)
     c->jobs--;
     s->writing = false;
     if (c->snapshot_room->taking != s) {
-        taking_free(s); /* abandoned meanwhile */
+        taking_free(s); /* The snapshot was abandoned during the write. */
     } else if (status != 0) {
         fail_snapshot(s, status);
     } else if (is_dead(c)) {
@@ -255,7 +256,7 @@ static int begin_snapshot(struct cluster *c)
     }
     s->c = c;
     s->index = c->applied;
-    s->term = log_cache_term(&c->log, c->applied); /* SN1 */
+    s->term = log_cache_term(&c->log, c->applied); /* Invariant SN1. */
     snapshot_meta_put(&s->meta, c->conf_index, c->conf.data, c->conf.len);
     ASSERT(s->term != 0);
     if (s->meta.failed || store_snapshot_begin(c->store, &s->snap, &e) != 0) {
@@ -276,7 +277,6 @@ static int begin_snapshot(struct cluster *c)
     return 0;
 }
 
-/* After this the store may be replaced or freed. Waiters get ERR_CANCELED. */
 void snapshot_abandon(struct cluster *c)
 {
     struct snapshot_taking *s = c->snapshot_room->taking;
@@ -287,7 +287,7 @@ void snapshot_abandon(struct cluster *c)
     c->snapshot_room->taking = NULL;
     drop_files(s);
     if (!s->writing) {
-        taking_free(s); /* else by the callback that is out */
+        taking_free(s); /* Otherwise the pending journal callback frees it. */
     }
 }
 
@@ -322,7 +322,8 @@ void snapshot_run(struct cluster *c)
     struct snapshot_room *room = c->snapshot_room;
     uint64_t trigger = trigger_bytes(c);
     if (snapshot_send_active(c)) {
-        trigger *= 4; /* SN3 */
+        /* Keep the entries that the follower will need after its snapshot (invariant SN3). */
+        trigger *= 4;
     }
     bool again = snapshot_is_bad(c) && now_ms(c) >= room->bad_retry_ms;
     bool due = bytes_since_snapshot(c) >= trigger && now_ms(c) >= room->own_retry_ms;
@@ -358,7 +359,7 @@ void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg)
     c->snapshot_room->waiters = w;
 }
 
-/* ---- Start-up -------------------------------------------------------------------------------- */
+/* ---- Loading at startup ---------------------------------------------------------------------- */
 
 static int load_all(struct cluster *c, struct journal_snapshot_reader *r, struct error *e)
 {
@@ -414,7 +415,7 @@ int snapshot_restore(struct cluster *c, uint64_t index, uint64_t term, struct er
 
 uint64_t cluster_snapshot_bytes(const struct cluster *c) { return c->snapshot_room->size; }
 
-/* ---- The room ------------------------------------------------------------------------ */
+/* ---- Setup and teardown ---------------------------------------------------------------------- */
 
 int snapshot_room_open(struct cluster *c)
 {

@@ -1,23 +1,25 @@
-/* This node's own snapshots: of its store, into its journal. */
+/* ---- Taking and loading this node's own snapshots (snapshot_take.c) -------------------------- */
 #ifndef USHER_CLUSTER_SNAPSHOT_TAKE_H
 #define USHER_CLUSTER_SNAPSHOT_TAKE_H
 
 #include "cluster/core/state.h"
 
-void snapshot_run(struct cluster *c); /* starts one when it is time */
-/* After this the store may be replaced or freed. Whoever waits for it gets ERR_CANCELED. */
+void snapshot_run(struct cluster *c); /* Starts a snapshot if one is due or has been requested. */
+/* Abandons the snapshot in progress, so that the store can be replaced or freed. Callers that wait
+ * for it get ERR_CANCELED. */
 void snapshot_abandon(struct cluster *c);
 
-/* Reading the file of our snapshot of this entry failed with status. True: it is damaged, and
- * written anew if it is the newest; false: the next try may work (memory, descriptors). */
+/* Handles the error `status` from reading the snapshot at `index`. Returns true if the file is
+ * damaged, in which case the newest snapshot is rewritten. Returns false for a temporary error,
+ * such as a lack of memory or file descriptors. */
 bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const struct error *e);
-/* The newest one's file cannot be read; snapshot_run sees to another. */
+/* Returns true if the newest snapshot file is unreadable and has not been replaced yet. */
 bool snapshot_is_bad(const struct cluster *c);
 
 int snapshot_room_open(struct cluster *c);
 void snapshot_room_close(struct cluster *c);
 
-/* Start-up, blocking: the newest snapshot into c->store, c->conf. */
+/* Loads a snapshot into c->store and c->conf at startup. The call blocks. */
 int snapshot_restore(struct cluster *c, uint64_t index, uint64_t term, struct error *e);
 
 #endif

@@ -1,9 +1,9 @@
-/* See log_cache.h. A ring of slots that doubles; nothing fails here but memory, and
- * that ends the process.
+/* Stores the in-memory log in a ring buffer that doubles when it is full. The only possible failure
+ * is running out of memory, which aborts the process.
  *
- * Invariants
- *   L1 slot (front + i) % cap holds index first + i, for i < count
- *   L2 the term of the snapshot's index is known even when its entry is gone */
+ * Invariants:
+ * L1: Slot (front + i) % cap holds index first + i, for each i < count.
+ * L2: The term at the snapshot's index is known even after that entry has been removed. */
 #include "cluster/wire/log_cache.h"
 
 #include <raft.h>

@@ -1,5 +1,5 @@
-/* See peer_frame.h. Encoders never fail but by memory (buf.failed); decoders accept exactly
- * what the encoders write. */
+/* Encodes and decodes cluster frames. An encoder fails only if memory runs out, which sets
+ * buf.failed. A decoder accepts only what the matching encoder writes. */
 #include "cluster/wire/peer_frame.h"
 
 void wire_put_hello(struct buf *b, const struct wire_hello *h)

@@ -1,5 +1,6 @@
-/* Frames of CHANNEL_CLUSTER: everything the nodes tell each other that is not a
- * libraft message. First byte: the kind; then fixed fields, little-endian. */
+/* Encodes and decodes the frames of CHANNEL_CLUSTER, which carries the cluster's own messages as
+ * opposed to libraft's. A frame starts with a kind byte, followed by little-endian fields. See
+ * docs/internals/peer-protocol.md. */
 #ifndef USHER_CLUSTER_PEER_FRAME_H
 #define USHER_CLUSTER_PEER_FRAME_H
 
@@ -11,61 +12,62 @@
 #include "base/limits.h"
 
 enum wire_kind {
-    WIRE_HELLO = 1,       /* who I am and what I have: founding and joining */
-    WIRE_ASK = 2,         /* founder: promise yourself to this cluster id */
-    WIRE_PROMISE = 3,     /* done, durably */
-    WIRE_CONFIG = 4,      /* the first configuration, the same bytes for all */
-    WIRE_CLOCK = 5,       /* my wall clock */
-    WIRE_ROUND = 6,       /* leader: do you still follow term T? */
-    WIRE_ECHO = 7,        /* yes */
-    WIRE_DIGEST_ASK = 8,  /* my digest before index I is D; yours? */
-    WIRE_DIGEST = 9,      /* answer */
-    WIRE_SNAP_BEGIN = 10, /* a snapshot follows in chunks */
+    WIRE_HELLO = 1,   /* The sender's identity and state, for bootstrapping and joining. */
+    WIRE_ASK = 2,     /* The bootstrapping node requests a promise to join its cluster. */
+    WIRE_PROMISE = 3, /* The sender has stored that promise durably. */
+    WIRE_CONFIG = 4,  /* The initial configuration, which is identical for all nodes. */
+    WIRE_CLOCK = 5,   /* The sender's wall clock time. */
+    WIRE_ROUND = 6,   /* The leader asks a follower to confirm its term, for a read. */
+    WIRE_ECHO = 7,    /* The follower's confirmation of a WIRE_ROUND. */
+    /* Gives the sender's digest before an index, and requests the receiver's. */
+    WIRE_DIGEST_ASK = 8,
+    WIRE_DIGEST = 9,      /* The response to WIRE_DIGEST_REQUEST. */
+    WIRE_SNAP_BEGIN = 10, /* Announces a snapshot, which follows in chunks. */
     WIRE_SNAP_CHUNK = 11,
     WIRE_SNAP_ACK = 12,
-    WIRE_COMMIT = 13,       /* leader: this has committed */
-    WIRE_CHANGE_ASK = 14,   /* to the leader: carry out this change, or how far is it? */
-    WIRE_CHANGE_STATE = 15, /* its answer */
-    WIRE_VITALS = 17,       /* how I am */
-    WIRE_PING = 18,         /* a time of mine */
-    WIRE_PONG = 19,         /* the same back */
-    WIRE_LEADING = 20,      /* leader: I still lead this term, but am busy */
-    WIRE_REMOVED = 16,      /* you are in no configuration since entry I */
-    WIRE_INDEX_ASK = 32,    /* to the leader: up to where is everything acknowledged? */
-    WIRE_INDEX = 33,        /* its answer */
+    WIRE_COMMIT = 13,       /* The leader's commit index. */
+    WIRE_CHANGE_ASK = 14,   /* Asks the leader to start a change or to report its progress. */
+    WIRE_CHANGE_STATE = 15, /* The response to WIRE_CHANGE_REQUEST. */
+    WIRE_VITALS = 17,       /* The sender's status report. */
+    WIRE_PING = 18,         /* Carries a timestamp of the sender. */
+    WIRE_PONG = 19,         /* Returns the timestamp of a WIRE_PING. */
+    WIRE_LEADING = 20,      /* The sender still leads this term, but its event loop is busy. */
+    WIRE_REMOVED = 16,      /* The receiver was removed from the cluster at the given index. */
+    WIRE_INDEX_ASK = 32,    /* Asks the leader for an index that covers all acknowledged writes. */
+    WIRE_INDEX = 33,        /* The response to WIRE_INDEX_REQUEST. */
 };
 
 enum hello_state { HELLO_EMPTY, HELLO_PROMISED, HELLO_MEMBER };
 enum hello_known {
-    HELLO_STRANGER, /* the sender's cluster does not know you */
-    HELLO_KNOWN,    /* it does: join */
-    HELLO_CONFIG,   /* it does, and its first configuration follows */
+    HELLO_STRANGER, /* The receiver is not in the sender's configuration. */
+    HELLO_KNOWN,    /* The receiver is in the sender's configuration and should join. */
+    HELLO_CONFIG,   /* Like HELLO_KNOWN, and the initial configuration follows. */
 };
 
 struct wire_hello {
     uint8_t state, known;
-    bool answer; /* please answer with a hello */
+    bool answer; /* The receiver should reply with its own hello. */
     uint64_t cluster_id, founder_id;
     unsigned nodes_count;
     struct span nodes[CLUSTER_MEMBERS_MAX];
 };
 
 struct wire_snapshot {
-    uint64_t transfer; /* chosen by the sender, tells transfers apart */
+    uint64_t transfer; /* A number that the sender chooses to identify this transfer. */
     uint64_t raft_term, index, term, bytes;
-    struct span meta; /* snapshot_meta_put */
+    struct span meta; /* Metadata in the format of snapshot_meta_put(). */
 };
 
 struct wire_change {
     uint64_t id, timeout_ms;
-    uint8_t kind;       /* enum change_kind */
-    bool force, cancel; /* cancel: forget it, if it is not done yet */
+    uint8_t kind;       /* An enum change_kind. */
+    bool force, cancel; /* `cancel` abandons the change unless it has already finished. */
     struct span address, other;
 };
 
 struct wire_change_state {
     uint64_t id, match, last, sent, total;
-    uint8_t stage, code; /* enum change_stage, enum error_code */
+    uint8_t stage, code; /* An enum change_stage and an enum error_code. */
     struct span text, hint;
 };
 
@@ -79,10 +81,10 @@ void wire_put_change(struct buf *b, const struct wire_change *a);
 int wire_get_change(struct reader *r, struct wire_change *a);
 void wire_put_change_state(struct buf *b, const struct wire_change_state *s);
 int wire_get_change_state(struct reader *r, struct wire_change_state *s);
-/* kind and up to three words: the small frames. */
+/* Encodes a frame that consists of its kind and `n` 64-bit words, at most three. */
 void wire_put_words(struct buf *b, enum wire_kind kind, unsigned n, uint64_t w0, uint64_t w1,
                     uint64_t w2);
-/* Reads exactly n words to the end of the frame. False when malformed. */
+/* Reads `n` 64-bit words into `w`. Returns false unless they are exactly the rest of the frame. */
 bool wire_get_words(struct reader *r, unsigned n, uint64_t *w);
 
 #endif

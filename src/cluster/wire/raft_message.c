@@ -1,16 +1,15 @@
-/* libraft's messages on the wire (see raft_message.h).
+/* Encodes, decodes and validates libraft's messages.
  *
- * Form: format version, type, then fixed little-endian fields (docs/wire.md). Fixed
- * widths leave one encoding per message, so "exact length" is one comparison.
+ * A message has a format version, a type and fixed-width little-endian fields (see
+ * docs/internals/peer-protocol.md). Fixed widths give each message exactly one encoding, so one
+ * comparison checks its length.
  *
- * Invariants of a decoded message
- *   M1 its own term is in 1..MESSAGE_TERM_MAX; no other term in it is larger than that
- *   M2 no index exceeds MESSAGE_TERM_MAX either, so sums of index and count cannot wrap
- *   M3 entry terms never decrease, start at the previous term or later, and end at the
- *      message's term or earlier
- *   M4 every CHANGE, and the configuration of a snapshot, passed
- *      message_check_configuration()
- *   M5 all payloads lie in one raft_malloc block, never NULL when there are entries */
+ * Invariants of a decoded message:
+ * M1: Its term is between 1 and MESSAGE_TERM_MAX, and no other term in it is higher.
+ * M2: No index exceeds MESSAGE_TERM_MAX, so adding a count to an index cannot overflow.
+ * M3: Entry terms never decrease, and lie between the previous term and the message's term.
+ * M4: Every configuration in it has passed message_check_configuration().
+ * M5: All payloads are in one raft_malloc() block, which is not NULL if there are entries. */
 #include "cluster/wire/raft_message.h"
 
 #include <string.h>
@@ -22,15 +21,16 @@
 #define HEAD_BYTES        2
 #define APPEND_HEAD_BYTES (HEAD_BYTES + 4 * 8 + 4)
 #define ENTRY_HEAD_BYTES  (8 + 1 + 4)
-/* The transport's limit less its own and our heads. */
+/* The space for entry payloads in one frame, after subtracting the transport's headers and the
+ * message's. */
 #define PAYLOAD_BYTES_MAX                                                                          \
     (FRAME_BYTES_MAX - 1024 - APPEND_HEAD_BYTES - MESSAGE_ENTRIES_MAX * ENTRY_HEAD_BYTES)
 _Static_assert(ENTRY_BYTES_MAX <= PAYLOAD_BYTES_MAX, "one entry of any size fits into a frame");
 
-#define FLAG_A 1 /* disrupt_leader, vote_granted */
-#define FLAG_B 2 /* pre_vote */
+#define FLAG_A 1 /* Encodes disrupt_leader in a request and vote_granted in a result. */
+#define FLAG_B 2 /* Encodes pre_vote. */
 
-/* What the library itself fills in for the version of each message. */
+/* The `version` value that libraft sets in each type of message. */
 #define VERSION_REQUEST_VOTE   2
 #define VERSION_VOTE_RESULT    2
 #define VERSION_APPEND_ENTRIES 0
@@ -60,7 +60,7 @@ static int put_append_entries(const struct raft_append_entries *m, struct buf *o
         total += len;
         n++;
     }
-    /* One allocation; the transport appends its MAC to these bytes. */
+    /* Reserve everything at once, including space for the MAC that the transport appends. */
     (void)buf_reserve(out, APPEND_HEAD_BYTES + n * ENTRY_HEAD_BYTES + total + 64);
     buf_put_u64(out, m->term);
     buf_put_u64(out, m->prev_log_index);
@@ -150,13 +150,14 @@ int message_encode(const struct raft_message *m, struct buf *out)
 static bool term_ok(uint64_t term) { return term >= 1 && term <= MESSAGE_TERM_MAX; }
 static bool index_ok(uint64_t index) { return index <= MESSAGE_TERM_MAX; }
 
-/* A position in a log: index 0 has term 0; no entry is newer than the message. */
+/* Returns true if an index and a term can identify a log entry. Index 0 must have term 0, and the
+ * term may not exceed `newest`. */
 static bool position_ok(uint64_t index, uint64_t term, uint64_t newest)
 {
     return index_ok(index) && term <= newest && (index != 0 || term == 0);
 }
 
-/* One server of an encoded configuration; false when it is malformed. */
+/* Reads one server from an encoded configuration. Returns false if it is malformed. */
 static bool read_server(struct reader *r, uint64_t *id, struct span *address, uint8_t *role)
 {
     *id = reader_u64(r);
@@ -293,7 +294,8 @@ static int get_timeout_now(struct reader *r, struct raft_timeout_now *m, struct 
     return 0;
 }
 
-/* The heads of n entries in `heads`, their payloads at `payloads`: checks all of it. */
+/* Validates the `n` entries of an AppendEntries, given readers for their headers and their
+ * payloads. Stores the total payload size in *total. */
 static int check_entries(struct reader heads, unsigned n, const struct raft_append_entries *m,
                          struct reader payloads, size_t *total, struct error *e)
 {
@@ -353,7 +355,7 @@ static int get_append_entries(struct reader *r, struct raft_append_entries *m, s
     if (rv != 0 || n == 0) {
         return rv;
     }
-    /* The library tells "no batch" by NULL, so even empty payloads get a block. */
+    /* libraft treats a NULL batch as absent, so allocate a block even if all payloads are empty. */
     uint8_t *batch = raft_malloc(total > 0 ? total : 8);
     m->entries = raft_malloc(n * sizeof *m->entries);
     if (batch == NULL || m->entries == NULL) {
@@ -438,7 +440,7 @@ int message_decode(const uint8_t *data, size_t len, struct raft_message *out, st
     return 0;
 }
 
-/* ---- Splitting and ending ----------------------------------------------------------- */
+/* ---- Splitting and freeing ------------------------------------------------------------------- */
 
 bool message_split(struct raft_message *m, struct raft_message *rest, int *status)
 {

@@ -1,24 +1,21 @@
-/* libraft's messages on the wire: encoder, decoder and the validator that stands
- * between the network and the library (engine.md, "What our transport owes").
+/* Encodes, decodes and validates libraft's messages.
  *
- * Everything the library would trust is checked here: type, exact length, terms in
- * 1..MESSAGE_TERM_MAX, indices that cannot overflow, entry types, entry terms that
- * never decrease and never exceed the message's, configurations with known roles,
- * unique ids and addresses and at least one voter. The sender's identity is not in
- * the message: the transport proved it, and the caller fills server_id and
- * server_address after decoding (and compares candidate_id with the sender).
+ * libraft trusts its input, so the decoder checks the type, the exact length, the range of terms
+ * and indices, the types and term order of entries, and configurations. A message does not contain
+ * the sender's identity, which the transport has authenticated. After decoding, the caller must
+ * fill in server_id and server_address, and compare candidate_id with the sender.
  *
- * Ownership of a decoded AppendEntries: `entries` is one raft_malloc block, and all
- * payloads lie in a second one to which every entry's `batch` points, as the
- * library demands. raft_step() takes the batch (it frees it, or hands it on in
- * update.entries) but never the array; it takes an InstallSnapshot's configuration.
- * Hence two ways to end a message:
- *   message_consumed()  after raft_step(), once update.entries has been used: frees
- *                       the array only
- *   message_release()   instead of raft_step(): frees everything
+ * A decoded AppendEntries owns two raft_malloc() blocks: the `entries` array, and one block with
+ * all payloads, to which each entry's `batch` points. raft_step() takes ownership of the payload
+ * block, which it frees or returns in update.entries, but never of the array. It also takes
+ * ownership of the configuration of an InstallSnapshot. A message is therefore freed in one of two
+ * ways:
  *
- * InstallSnapshot carries metadata only (`data` is NULL, 0); the chunks travel on
- * CHANNEL_CLUSTER. */
+ * - After raft_step(), once update.entries has been used, message_consumed() frees only the array.
+ * - If the message is not passed to raft_step(), message_release() frees everything.
+ *
+ * An InstallSnapshot carries only metadata, and its `data` is empty. The snapshot itself is sent in
+ * chunks on CHANNEL_CLUSTER. */
 #ifndef USHER_CLUSTER_RAFT_MESSAGE_H
 #define USHER_CLUSTER_RAFT_MESSAGE_H
 
@@ -28,36 +25,33 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-/* Above this a term is an attack or damage, never an election count (engine.md, "Terms near 2^64").
- */
+/* No real cluster holds this many elections, so a higher term means corruption or an attack
+ * (workaround 11 in docs/internals/raft.md). */
 #define MESSAGE_TERM_MAX (UINT64_C(1) << 62)
 
-/* Appends the encoded message to `out`. An AppendEntries that would not fit into a
- * frame is sent with as many leading entries as fit (at least one): a prefix is a
- * valid AppendEntries, and the leader sends the rest when it sees the answer.
- * Returns 0, ERR_NOMEM, ERR_TOOBIG (one entry over ENTRY_BYTES_MAX) or ERR_BADARG
- * (unknown type). */
+/* Appends the encoded message to `out`. If an AppendEntries does not fit into one frame, only its
+ * leading entries are encoded, and the leader sends the rest after the follower has responded.
+ * Returns 0, ERR_NOMEM, ERR_TOOBIG if an entry exceeds ENTRY_BYTES_MAX, or ERR_BADARG for an
+ * unknown message type. */
 int message_encode(const struct raft_message *m, struct buf *out);
 
-/* Decodes exactly `len` bytes; the bytes are copied, nothing refers to `data`
- * afterwards. On 0 the caller owns what is in `out` (see above) and must fill
- * server_id and server_address. ERR_CORRUPT with a reason, or ERR_NOMEM; then
- * nothing is owned. */
+/* Decodes a message of exactly `len` bytes, copying what it needs from `data`. On success, the
+ * caller owns the contents of `out` and must fill in server_id and server_address. On ERR_CORRUPT
+ * or ERR_NOMEM, there is nothing to free. */
 int message_decode(const uint8_t *data, size_t len, struct raft_message *out, struct error *e);
 
-/* An AppendEntries in which a CHANGE stands behind other entries must reach the
- * library in parts (engine.md, "A change behind other entries"). True: `m` keeps the entries before
- * the first such CHANGE, `rest` is a message of its own (array, batch, adjusted previous index and
- * term) that starts with it; call again with `rest`. False: `m` is whole. ERR_NOMEM is reported in
- * *status (0 otherwise) and leaves `m` unchanged. */
+/* Splits an AppendEntries before the first CHANGE entry that follows other entries (workaround 1 in
+ * docs/internals/raft.md). Returns true if it did so: `m` keeps the earlier entries, and `rest`
+ * becomes an independent message that may need to be split again. Returns false if `m` is
+ * unchanged. *status is set to 0 or ERR_NOMEM. */
 bool message_split(struct raft_message *m, struct raft_message *rest, int *status);
 
 void message_consumed(struct raft_message *m);
 void message_release(struct raft_message *m);
 
-/* Checks the payload of a CHANGE entry or of a snapshot's metadata: format, roles,
- * ids non-zero and unique, addresses printable and unique, 1..CLUSTER_MEMBERS_MAX servers,
- * a voter. raft_configuration_decode() itself does not check lengths. */
+/* Validates an encoded configuration, because raft_configuration_decode() does not check lengths.
+ * It must have 1 to CLUSTER_MEMBERS_MAX servers with known roles, unique nonzero IDs and unique
+ * printable addresses, and at least one voter. Returns 0 or ERR_CORRUPT. */
 int message_check_configuration(const void *data, size_t len, struct error *e);
 
 #endif
