@@ -1,10 +1,9 @@
-/* A program with a node inside: it prints what is sold as it is sold, and runs the commands that
- * it reads, one a line. The example of docs/embed.md; a spec drives it.
+/* An example program that embeds a node. It prints every hook event, and runs one command per line
+ * of standard input until the input ends. docs/guides/embed.md describes it, and a spec runs it.
  *
- *     usher-embed-example CONFIG.lua [PROFILE [ID]] [--caller]
+ * Usage: usher-embed-example CONFIG.lua [PROFILE [ID]] [--caller]
  *
- * With --caller the node has no thread of its own: the program's loop, here poll(), drives it.
- * Ends at the end of its input. */
+ * With --caller, the node has no thread of its own and is driven by this program's poll() loop. */
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -17,7 +16,7 @@
 
 #define WORDS_MAX 64
 
-/* Answers come on the node's thread; the reader of the input waits for them here. */
+/* Responses arrive on the node's thread. The main thread waits for them with these variables. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
 static unsigned waiting;
@@ -40,7 +39,7 @@ static void on_answer(void *arg, int ok, const char *text, size_t size)
     pthread_mutex_unlock(&lock);
 }
 
-/* Splits at blanks and calls. */
+/* Splits a line at whitespace and runs it as a command. */
 static void call(struct usher_node *node, char *line)
 {
     const char *words[WORDS_MAX];
@@ -60,7 +59,7 @@ static void call(struct usher_node *node, char *line)
     }
 }
 
-/* The node has its own thread: this one reads and waits. */
+/* Runs commands while the node has its own thread: reads a line and waits for the response. */
 static void run_beside(struct usher_node *node)
 {
     char line[4096];
@@ -74,7 +73,8 @@ static void run_beside(struct usher_node *node)
     }
 }
 
-/* One loop for both: the node's descriptor and the input. */
+/* Runs commands in caller mode, where one loop polls both the node's descriptor and standard
+ * input. */
 static void run_inside(struct usher_node *node)
 {
     int open = 1;
@@ -84,7 +84,8 @@ static void run_inside(struct usher_node *node)
         poll(fds, listen ? 2 : 1, usher_timeout_ms(node));
         char line[4096];
         if (listen && fds[1].revents != 0) {
-            /* A line at a time: what stdio has read ahead poll() would not see. */
+            /* Read one line without stdio, because poll() cannot see input that stdio has
+             * buffered. */
             size_t n = 0;
             ssize_t got = 0;
             while (n + 1 < sizeof line && (got = read(STDIN_FILENO, line + n, 1)) == 1 &&

@@ -1,5 +1,5 @@
-/* Addresses: what is one and what is not. That localhost needs no resolver is shown by
- * spec/functional/input_spec.lua with the whole program. */
+/* Tests the parsing of host:port addresses. spec/functional/input_spec.lua checks with the real
+ * binary that localhost needs no resolver. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +12,7 @@
 
 #define COUNT(a) (sizeof(a) / sizeof(a)[0])
 
-/* Both parts of an address come out, and its port as a number. */
+/* A valid address yields its host, and its port as both text and number. */
 static void test_split(void **state)
 {
     static const struct {
@@ -32,7 +32,7 @@ static void test_split(void **state)
     }
 }
 
-/* Anything else is none, and a host that does not fit is not cut. */
+/* Malformed addresses are rejected, and so is a host that does not fit the buffer. */
 static void test_refused(void **state)
 {
     static const char *const cases[] = {
@@ -46,7 +46,7 @@ static void test_refused(void **state)
     }
 }
 
-/* Only localhost has a meaning of its own. */
+/* Only "localhost" has a built-in IP address. */
 static void test_fallback(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* Bytes go through text and come back; what is no base64 is refused. */
+/* Tests base64 encoding and decoding, including the rejection of invalid input. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

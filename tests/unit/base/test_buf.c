@@ -1,4 +1,4 @@
-/* The codec under every format on the wire and on disk. */
+/* Tests the buffer and reader that encode every format on the network and on disk. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,7 +18,7 @@ static const uint64_t values[] = {
     UINT64_MAX
 };
 
-/* What is put is got back, in order, and nothing is left. */
+/* Written values are read back in order, with no bytes left over. */
 static void test_round_trip(void **state)
 {
     (void)state;
@@ -48,7 +48,7 @@ static void test_round_trip(void **state)
     buf_free(&b);
 }
 
-/* Every shorter text fails at its end, says so for good, and is never read past. */
+/* Reading truncated input fails permanently and never reads past the end. */
 static void test_truncated(void **state)
 {
     (void)state;
@@ -57,7 +57,8 @@ static void test_truncated(void **state)
     buf_put_bytes(&b, "abcdef", 6);
     buf_put_u32(&b, 7);
     for (size_t len = 0; len < b.len; len++) {
-        uint8_t *copy = mem_must_alloc(len); /* exactly: a sanitizer sees one byte more */
+        /* The exact size lets the sanitizer see any overread. */
+        uint8_t *copy = mem_must_alloc(len);
         memcpy(copy, b.data, len);
         struct reader r;
         reader_init(&r, copy, len);
@@ -71,7 +72,7 @@ static void test_truncated(void **state)
     buf_free(&b);
 }
 
-/* A varint has one meaning at most: 11 bytes, or a tenth over 64 bits, are malformed. */
+/* A varint is malformed if it has 11 bytes or its tenth byte overflows 64 bits. */
 static void test_varint_bounds(void **state)
 {
     (void)state;
@@ -90,7 +91,7 @@ static void test_varint_bounds(void **state)
     assert_true(reader_varint(&r) == 0 && r.failed);
 }
 
-/* A length beyond the text is refused before anything is read, also near 2^64. */
+/* A length that exceeds the input is rejected before any bytes are read, even near 2^64. */
 static void test_long_length(void **state)
 {
     (void)state;
@@ -105,7 +106,7 @@ static void test_long_length(void **state)
     }
 }
 
-/* One failed allocation is remembered: later puts do nothing, and clearing starts anew. */
+/* After a failed allocation, writes do nothing until the buffer is cleared. */
 static void test_no_memory(void **state)
 {
     (void)state;
@@ -129,7 +130,8 @@ static void test_no_memory(void **state)
     assert_int_equal(mem_test_live(), 0);
 }
 
-/* A copy has no spare room, and a failure is not lost on the way. */
+/* A copy has no spare capacity, and is marked as failed if the original is or the allocation
+ * fails. */
 static void test_copy(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* The intrusive queue: order, and its two ends after every way of taking something away. */
+/* Tests the intrusive queue: its order, and its first and last pointers after each kind of
+ * removal. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,7 +31,7 @@ static void check_numbers(const struct post *p, const int *numbers, size_t count
     assert_ptr_equal(p->letters.last, last);
 }
 
-/* First in, first out; when the last one has gone the queue can be filled again. */
+/* Items leave in the order they were added, and an emptied queue can be reused. */
 static void test_order(void **state)
 {
     (void)state;
@@ -48,7 +49,7 @@ static void test_order(void **state)
     }
 }
 
-/* The first, one in the middle, the last and the only one can be taken out. */
+/* The first, a middle, the last and the only item can each be removed. */
 static void test_remove(void **state)
 {
     (void)state;

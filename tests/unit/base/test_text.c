@@ -1,4 +1,4 @@
-/* What people type: which ids, durations and numbers are taken, and which are not. */
+/* Tests the validation and parsing of user input: IDs, durations and numbers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +12,7 @@
 
 #define COUNT(a) (sizeof(a) / sizeof(a)[0])
 
-/* All 256 bytes: exactly the printable ones that mean nothing else may stand in an id. */
+/* Of all 256 bytes, an ID may contain only printable characters that have no special meaning. */
 static void test_id_bytes(void **state)
 {
     (void)state;
@@ -20,12 +20,12 @@ static void test_id_bytes(void **state)
         char id[2] = { 'a', (char)c };
         bool want = c > ' ' && c < 0x7f && strchr(":*=/,", c) == NULL;
         assert_int_equal(text_is_id(span_make(id, 2)), want);
-        bool first = want && c != '-'; /* an option begins with it */
+        bool first = want && c != '-'; /* A leading '-' would look like an option. */
         assert_int_equal(text_is_id(span_make(id + 1, 1)), first);
     }
 }
 
-/* A text that is cut for a line stays text: no character is cut in two. */
+/* Truncation never splits a UTF-8 character. */
 static void test_beginning(void **state)
 {
     (void)state;
@@ -38,7 +38,7 @@ static void test_beginning(void **state)
     assert_int_equal(5, text_beginning(span_of("a\U0001F3AD"), 5).len);
 }
 
-/* Other scripts are welcome; what hides in print, or is no UTF-8, is not. */
+/* IDs may use any writing system, but not invisible characters or invalid UTF-8. */
 static void test_id_utf8(void **state)
 {
     (void)state;
@@ -80,7 +80,7 @@ static void test_id_length(void **state)
     assert_false(text_is_label(span_make(text, SEAT_LABEL_BYTES_MAX + 1)));
 }
 
-/* Durations: units, plain seconds, ten years at most. */
+/* Durations accept a unit or plain seconds, up to ten years. */
 static void test_duration(void **state)
 {
     (void)state;
@@ -102,7 +102,7 @@ static void test_duration(void **state)
     }
 }
 
-/* Whole numbers to both ends of 64 bits, and not one further. */
+/* Integers are accepted up to both 64-bit limits and rejected beyond them. */
 static void test_int64(void **state)
 {
     (void)state;
@@ -117,7 +117,7 @@ static void test_int64(void **state)
     }
 }
 
-/* "Did you mean": slips of the finger are found, other words are not offered. */
+/* "Did you mean" suggests a name for a typo, but not for an unrelated word. */
 static void test_nearest(void **state)
 {
     (void)state;

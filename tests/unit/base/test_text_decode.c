@@ -1,5 +1,5 @@
-/* Files as people, Windows and spreadsheets save them come in as the same text, or are refused with
- * the place and what to do. */
+/* Tests the decoding of files saved by editors, Windows and spreadsheets. Each is either converted
+ * to the same UTF-8 or rejected with a location and a hint. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +11,7 @@
 #include "base/text_decode.h"
 
 #define COUNT(a) (sizeof(a) / sizeof(a)[0])
-/* Bytes with zeros among them. */
+/* Makes a span from a string literal that may contain NUL bytes. */
 #define BYTES(s)                                                                                   \
     {                                                                                              \
         s, sizeof(s) - 1                                                                           \
@@ -35,7 +35,7 @@ static void check(struct span bytes, struct span want)
     buf_free(&b);
 }
 
-/* The same text however it was saved. */
+/* UTF-8, UTF-16 and UTF-32 decode to the same text. */
 static void test_encodings(void **state)
 {
     static const struct span same[] = {
@@ -57,7 +57,7 @@ static void test_encodings(void **state)
     check(span_of("\xef\xbb\xbf"), span_of(""));
 }
 
-/* What is no text is not touched. */
+/* Binary data is left unchanged. */
 static void test_binary(void **state)
 {
     static const struct span bytes[] = {
@@ -72,8 +72,8 @@ static void test_binary(void **state)
     }
 }
 
-/* Which code page it is cannot be known: the place, the word as most people mean it, and a way out.
- */
+/* A legacy code page cannot be identified. The error gives the location, the word's likely meaning
+ * and a conversion command. */
 static void test_code_page(void **state)
 {
     const struct span text = span_of("row,name\nA,\xc3\xa4\x62\nB,M\xfcller \x80");

@@ -1,4 +1,5 @@
-/* The heap's new pages. It is grown by hand here, since a sanitizer's malloc() does not use it. */
+/* Tests the prefaulting of new heap pages. The test calls sbrk() itself, because a sanitizer's
+ * malloc() does not use that heap. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -18,7 +19,7 @@ static bool is_resident(char *at)
     return (state & 1) != 0;
 }
 
-/* The pad is touched, nothing in front of it is, and what was written there stays. */
+/* Only the pages at the end of the heap are prefaulted, and their contents are preserved. */
 static void test_pad_is_touched(void **state)
 {
     (void)state;

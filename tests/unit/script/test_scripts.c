@@ -1,4 +1,5 @@
-/* Scripts of a node in a simulated world: sessions, slices, limits, hooks, files. No cluster. */
+/* Tests a node's scripts in the simulator, without a cluster: sessions, time slices, limits, hooks
+ * and files. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,8 +22,8 @@ struct world {
     struct registry *registry;
     struct scripts *scripts;
     struct session *session;
-    struct buf out; /* of the statement that runs */
-    int status;     /* -1: still at work */
+    struct buf out; /* Output of the current script. */
+    int status;     /* Its exit status, or -1 while it runs. */
     struct error error;
     struct buf log;
 };
@@ -65,7 +66,7 @@ static void write_file(struct env *env, const char *path, const char *text)
     env->ops->file_close(f);
 }
 
-/* The file's text, "" when it is not there. */
+/* Returns the file's contents, or "" if it does not exist. */
 static const char *read_file(struct env *env, const char *path)
 {
     static char text[65536];
@@ -81,7 +82,7 @@ static const char *read_file(struct env *env, const char *path)
     return text;
 }
 
-/* A node's scripts; `script` is the text of its only script file, NULL for none. */
+/* Creates the test fixture. `script` is the source of the only node script, or NULL for none. */
 static struct world *begin(const char *script)
 {
     static const char *const files[] = { "node/hooks.lua", NULL };
@@ -133,7 +134,7 @@ static void run(struct world *w, const char *text)
     buf_clear(&w->out);
     assert_non_null(
         scripts_run(w->session, span_of("test.lua"), span_of(text), NULL, 0, &events, w));
-    assert_int_equal(w->status, -1); /* T3: never from inside */
+    assert_int_equal(w->status, -1); /* done() is never called from inside scripts_run(). */
     assert_true(sim_run_until(w->sim, 600000, is_done, w));
 }
 
@@ -148,7 +149,8 @@ static bool printed(const struct buf *b, const char *text)
     return true;
 }
 
-/* What a script prints and returns arrives, and a session keeps nothing of a script. */
+/* A script's output, return value and exit status reach the client, and its globals do not outlive
+ * it. */
 static void test_run(void **state)
 {
     (void)state;
@@ -165,8 +167,8 @@ static void test_run(void **state)
     end(w);
 }
 
-/* A script that never ends is stopped by its budget, one that eats memory by its cap; the next
- * one has all of both again. */
+/* The budget stops an endless loop, and the memory limit stops runaway allocation. The next script
+ * gets the full limits again. */
 static void test_limits(void **state)
 {
     (void)state;
@@ -180,7 +182,7 @@ static void test_limits(void **state)
     end(w);
 }
 
-/* Sleeping for nothing lets time go on: it once kept the loop in one turn for ever. */
+/* sleep(0) yields to a later event loop iteration, so a loop of them cannot block the node. */
 static void test_sleep_nothing(void **state)
 {
     (void)state;
@@ -192,7 +194,7 @@ static void test_sleep_nothing(void **state)
     end(w);
 }
 
-/* Two scripts in endless loops and a third: nobody waits for another's end. */
+/* A script finishes while another one is in an endless loop. */
 static void test_slices(void **state)
 {
     (void)state;
@@ -209,7 +211,7 @@ static void test_slices(void **state)
     end(w);
 }
 
-/* A paused script goes on to its next output and waits there. */
+/* A paused script runs until its next output and waits there. */
 static void test_pause(void **state)
 {
     (void)state;
@@ -232,7 +234,8 @@ static const char *const member_hooks =
     "on('member', function(m) n = n + 1 if n == 2 then error('second') end sleep('100ms') end)\n"
     "on('member', function() while true do end end)\n";
 
-/* Handlers get every event in order; one that raises or never ends harms nobody. */
+/* Handlers receive every event in order. One that raises an error or loops forever does not affect
+ * the others. */
 static void test_hooks(void **state)
 {
     (void)state;
@@ -249,7 +252,7 @@ static void test_hooks(void **state)
     end(w);
 }
 
-/* A queue that is full leaves newer events out, and the handler is told how many. */
+/* A full queue drops new events, and the handler receives their count. */
 static void test_missed(void **state)
 {
     (void)state;
@@ -266,8 +269,8 @@ static void test_missed(void **state)
     end(w);
 }
 
-/* stop: its handlers run before the callback, what they append is written; one that hangs is
- * waited for HOOK_STOP_MS. */
+/* The `stop` handlers run and their files are written before the callback. A handler that hangs
+ * delays it by at most HOOK_STOP_MS. */
 static void stopped(void *arg) { *(bool *)arg = true; }
 
 static bool has_stopped(void *arg) { return *(bool *)arg; }
@@ -291,14 +294,14 @@ static void test_stop(void **state)
     end(w);
 }
 
-/* Timers run at their times, not over themselves. */
+/* A timer runs periodically, and skips a run while the previous one is still active. */
 static void test_every(void **state)
 {
     (void)state;
     struct world *w = begin("every('100ms', function() append('t.txt', '.') sleep('250ms') end)");
     sim_run(w->sim, 300);
     assert_string_equal(read_file(w->env, "node/files/t.txt"),
-                        ""); /* the node does not serve yet */
+                        ""); /* The timers have not been started yet. */
     scripts_start_timers(w->scripts);
     sim_run(w->sim, 1050);
     size_t runs = strlen(read_file(w->env, "node/files/t.txt"));
@@ -306,7 +309,7 @@ static void test_every(void **state)
     end(w);
 }
 
-/* A time of the day: once on each, whenever the node began. */
+/* A daily timer runs once per day at its time, regardless of when the node started. */
 static void test_every_day(void **state)
 {
     (void)state;
@@ -318,7 +321,7 @@ static void test_every_day(void **state)
     end(w);
 }
 
-/* append: names that would leave files/ are refused; a file is rotated whole. */
+/* append() rejects names that could escape files/, and rotates files without splitting a text. */
 static void test_append(void **state)
 {
     (void)state;
@@ -336,7 +339,7 @@ static void test_append(void **state)
     end(w);
 }
 
-/* A script that cannot be loaded is reported with its line; it defines nothing. */
+/* A script that fails to load is reported with its line number and registers nothing. */
 static void test_broken(void **state)
 {
     static const struct {
@@ -362,14 +365,14 @@ static void test_broken(void **state)
     }
 }
 
-/* The session that is one too many is told so, and what to do; another end makes room again. */
+/* A session beyond the limit is rejected with a hint. Closing sessions allows new ones. */
 static void test_sessions(void **state)
 {
     static struct session *open[SCRIPT_SESSIONS_MAX];
     const struct policy_user user = { .name = span_of("ann"), .access = ACCESS_OPERATOR };
     struct error e;
     (void)state;
-    struct world *w = begin(NULL); /* with one */
+    struct world *w = begin(NULL); /* This opens the first session. */
     for (size_t i = 1; i < SCRIPT_SESSIONS_MAX; i++) {
         open[i] = scripts_session_new(w->scripts, &user, &e);
         assert_non_null(open[i]);

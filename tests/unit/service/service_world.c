@@ -1,3 +1,4 @@
+/* Implements the fixture of simulated nodes that the service tests share (service_world.h). */
 #include "unit/service/service_world.h"
 
 static const char *const world_names[NODES_MAX] = { "a:1", "b:1", "c:1", "d:1", "e:1" };
@@ -34,7 +35,7 @@ static void node_start(struct node *n)
                                   .address = n->address,
                                   .nodes = n->list,
                                   .secret = span_of("secret"),
-                                  .segment_bytes = 1u << 20, /* the usual 64 MiB cost time */
+                                  .segment_bytes = 1u << 20, /* The default of 64 MiB is slow. */
                                   .version = 1,
                                   .arg = n->service };
     service_cluster_events(&co.on);
@@ -145,7 +146,7 @@ static struct node *world_leader(struct world *w)
     return best;
 }
 
-/* Somebody leads and everybody who runs knows it. */
+/* Returns whether there is a leader and every running node knows it. */
 static bool world_led(void *arg)
 {
     struct world *w = arg;
@@ -306,7 +307,7 @@ long long number(const struct ask *a, const char *name)
     return p != NULL ? atoll(p + strlen(key)) : -1;
 }
 
-/* Event 1: rows A..H of 100 seats. */
+/* Adds event 1, with rows A to H of 100 seats each. */
 static void world_event(struct world *w)
 {
     struct ask a;
@@ -318,7 +319,8 @@ static void world_event(struct world *w)
     ask_free(&a);
 }
 
-/* A node that has not caught up since its start refuses local reads. */
+/* Returns whether all nodes have caught up since they started. Until then, they reject local
+ * reads. */
 static bool all_caught_up(void *arg)
 {
     struct world *w = arg;

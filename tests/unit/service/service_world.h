@@ -1,5 +1,5 @@
-/* Whole nodes without sockets and Lua scripts: service, policy, store and cluster over the
- * simulated env. A request is an `ask`: words in, one answer out, counted. */
+/* A test fixture of simulated nodes, each with a service, policy, store and cluster but no sockets
+ * or scripts. */
 #ifndef USHER_TESTS_SERVICE_WORLD_H
 #define USHER_TESTS_SERVICE_WORLD_H
 
@@ -43,34 +43,34 @@ struct world {
     struct span first_policy;
 };
 
-/* One request. Zeroed by ask(); json is freed by ask_free(). */
+/* One request and its response. ask() initializes it, and ask_free() frees `json`. */
 struct ask {
     struct request r;
     struct world *w;
     struct span argv[WORDS_MAX];
     char words[600];
-    unsigned answers; /* must become 1 */
+    unsigned answers; /* Number of responses received, which must end up as 1. */
     int code;
     struct error e;
     char *json;
-    uint64_t index; /* of the answer */
+    uint64_t index; /* The log index of the response. */
     uint64_t answered_ms;
 };
 
 void node_stop(struct node *n);
 void node_crash(struct node *n, enum sim_crash how);
 
-/* ---- Looking ------------------------------------------------------------------- */
+/* ---- Finding nodes ------------------------------------------------------------- */
 
 struct node *world_wait_leader(struct world *w);
 struct node *world_follower(struct world *w);
 
-/* ---- Asking ---------------------------------------------------------------------- */
+/* ---- Sending requests ------------------------------------------------------------ */
 
 void ask_answered(struct request *r, const struct answer *answer);
 struct policy_user ask_admin(void);
 
-/* Words are split at blanks. */
+/* Builds a request without submitting it. The formatted text is split into arguments at spaces. */
 void ask_make(struct ask *a, struct node *n, struct policy_user user, const char *format,
               va_list args);
 __attribute__((format(printf, 3, 4))) void ask(struct ask *a, struct node *n, const char *format,
@@ -80,17 +80,19 @@ __attribute__((format(printf, 4, 5))) void ask_as(struct ask *a, struct node *n,
 void ask_wait(struct ask *a);
 void ask_free(struct ask *a);
 
-/* Asks, waits, expects to be granted; returns the ask for its json. */
+/* These two send a request as an admin, wait for the response, and assert success or the error
+ * `code`. */
 __attribute__((format(printf, 3, 4))) void granted(struct ask *a, struct node *n,
                                                    const char *format, ...);
 __attribute__((format(printf, 4, 5))) void refused(struct ask *a, struct node *n, int code,
                                                    const char *format, ...);
 
-/* The text of a string field of a flat answer, "" when absent. */
+/* These two return a top-level field of the JSON response, or "" or -1 if it is absent. */
 const char *field(const struct ask *a, const char *name, char out[200]);
 long long number(const struct ask *a, const char *name);
 
-/* ---- A test: three nodes, an event, and no memory left behind -------------------------- */
+/* ---- The first function starts three nodes with event 1. The second frees them and the given
+ * requests, and asserts that no memory has leaked.  */
 
 struct world *three(uint64_t seed);
 void over(struct world *w, struct ask *asks, size_t n);

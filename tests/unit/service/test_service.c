@@ -1,9 +1,9 @@
-/* The service over real cluster, policy and store in the simulated world: what a client is
- * told is what the log bears out, from any node, through duplicates and lost leaders. */
+/* Tests the service with the real cluster, policy and store in the simulator. Responses must agree
+ * with the log on every node, despite duplicate requests and leader failures. */
 #include "service_world.h"
 
-/* A booking at the leader and one at a follower both count; a second one is told which seat
- * is taken and not by whom; the answer's index is readable at any node with --min-index. */
+/* Bookings succeed through both the leader and a follower. A conflicting booking learns which seat
+ * is taken, but not by whom. --min-index makes a write visible on any node. */
 static void test_book(void **state)
 {
     (void)state;
@@ -25,7 +25,7 @@ static void test_book(void **state)
     over(w, a, 6);
 }
 
-/* Requests that arrive together become few entries, and are all answered. */
+/* Requests that arrive together are batched into a few log entries, and all get a response. */
 static void test_batches(void **state)
 {
     (void)state;
@@ -49,7 +49,8 @@ static void test_batches(void **state)
     over(w, a, N);
 }
 
-/* Behind an entry in flight a few requests gather for a moment, not until a slow commit is over. */
+/* While an entry is in flight, a few requests wait briefly to be batched, but not for a slow commit
+ * to finish. */
 static void test_gathering(void **state)
 {
     (void)state;
@@ -73,7 +74,8 @@ static void test_gathering(void **state)
     over(w, a, 3);
 }
 
-/* Bookings one by one. Returns how many nodes were awake while the last one committed. */
+/* Books seats one at a time. Returns the number of nodes that polled while the last booking
+ * committed. */
 static unsigned count_awake(struct node *l, char row)
 {
     struct world *w = l->w;
@@ -92,12 +94,13 @@ static unsigned count_awake(struct node *l, char row)
             awake |= (unsigned)sim_is_awake(w->nodes[i].env) << i;
         }
     }
-    assert_int_equal(sim_is_awake(l->env), awake != 0); /* for the client's next request */
+    /* The leader keeps polling for the next request. */
+    assert_int_equal(sim_is_awake(l->env), awake != 0);
     ask_free(&a);
     return (unsigned)__builtin_popcount(awake);
 }
 
-/* Polling gains nothing where disks are slow. */
+/* Nodes poll only while commits are fast, because polling gains nothing with slow disks. */
 static void test_awake_for_quick_commits_only(void **state)
 {
     (void)state;
@@ -106,7 +109,7 @@ static void test_awake_for_quick_commits_only(void **state)
     sim_set_network(w->sim, &(struct sim_network){ 40, 60, 0, 0 });
     sim_set_job_latency(w->sim, 90, 110);
     sim_run(w->sim, 2000);
-    for (char row = 'A'; row < 'E'; row++) { /* the journal's average forgets slowly */
+    for (char row = 'A'; row < 'E'; row++) { /* The journal's average latency adapts slowly. */
         (void)count_awake(l, row);
     }
     assert_in_range(count_awake(l, 'E'), 2, 3);
@@ -115,8 +118,8 @@ static void test_awake_for_quick_commits_only(void **state)
     over(w, NULL, 0);
 }
 
-/* The same id with the same arguments has one effect and the same answer, wherever it is
- * asked and while the first is still in flight; with other arguments it is a CONFLICT. */
+/* Requests with the same ID and arguments have one effect and the same response, on any node and
+ * even while the first is in flight. The same ID with other arguments gives CONFLICT. */
 static void test_request_ids(void **state)
 {
     (void)state;
@@ -135,16 +138,16 @@ static void test_request_ids(void **state)
     refused(&a[3], f, ERR_CONFLICT, "book 1 ann A2 --request r1");
     refused(&a[4], l, ERR_TAKEN, "book 1 bob A1 --request r2");
     refused(&a[8], f, ERR_TAKEN, "book 1 bob A1 --request r2");
-    assert_string_equal(a[8].e.message, a[4].e.message); /* the reason, not only the code */
+    assert_string_equal(a[8].e.message, a[4].e.message); /* The message is the same too. */
     granted(&a[5], l, "cancel %s", field(&a[0], "order", first));
-    /* The seat is free now, but this request was told that it is refused. */
+    /* The seat is free now, but a retry still gets the stored rejection. */
     refused(&a[6], f, ERR_TAKEN, "book 1 bob A1 --request r2");
     granted(&a[7], l, "seats 1 --linearizable");
     assert_int_equal(number(&a[7], "booked"), 0);
     over(w, a, 9);
 }
 
-/* A dry run decides nothing and its id remains free. */
+/* A dry run changes nothing and does not use up its request ID. */
 static void test_dry_run(void **state)
 {
     (void)state;
@@ -158,7 +161,7 @@ static void test_dry_run(void **state)
     over(w, a, 3);
 }
 
-/* Malformed, unknown and forbidden requests are refused at once, and say what is right. */
+/* Malformed, unknown and forbidden requests are rejected immediately with a helpful error. */
 static void test_malformed(void **state)
 {
     (void)state;
@@ -182,7 +185,7 @@ static void test_malformed(void **state)
     over(w, a, 5);
 }
 
-/* A linearizable read at a follower sees what was acknowledged before it began. */
+/* A linearizable read on a follower sees every write acknowledged before it began. */
 static void test_linearizable(void **state)
 {
     (void)state;
@@ -197,7 +200,7 @@ static void test_linearizable(void **state)
     over(w, a, 21);
 }
 
-/* A local read at a leader shows what has committed, never its speculation. */
+/* A local read on the leader shows committed state only, never speculative state. */
 static void test_local_read(void **state)
 {
     (void)state;
@@ -219,9 +222,9 @@ static void test_local_read(void **state)
     over(w, a, 4);
 }
 
-/* An isolated leader answers nothing that rests on its leadership: no grant, no refusal, no
- * linearizable read. Its booking without an id becomes UNKNOWN, the one with an id is
- * settled by the new leader, the refusal is decided again. */
+/* An isolated leader sends no response that depends on its leadership: no success, rejection or
+ * linearizable read. After the partition heals, a booking without an ID gets UNKNOWN, one with an
+ * ID is completed by the new leader, and a rejected one is evaluated again. */
 static void test_isolated_leader(void **state)
 {
     (void)state;
@@ -233,13 +236,13 @@ static void test_isolated_leader(void **state)
     ask(&a[0], l, "book 1 ann A1");
     ask(&a[1], l, "book 1 ann A2 --request r1");
     sim_run(w->sim, 1);
-    ask(&a[2], l, "book 1 bob A1"); /* refused on speculation only */
+    ask(&a[2], l, "book 1 bob A1"); /* Only speculative state makes this a rejection. */
     ask(&a[3], l, "seats 1 --linearizable");
     sim_run(w->sim, 300);
     for (int i = 0; i < 4; i++) {
         assert_int_equal(a[i].answers, 0);
     }
-    l->paused = true; /* for world_wait_leader: not the one we want */
+    l->paused = true; /* This makes world_wait_leader() ignore the old leader. */
     struct node *other = world_wait_leader(w);
     assert_ptr_not_equal(other, l);
     granted(&a[4], other, "book 1 cyd A1");
@@ -257,14 +260,14 @@ static void test_isolated_leader(void **state)
     assert_string_equal(field(&a[5], "order", order), field(&a[1], "order", a[6].words));
     granted(&a[6], l, "seats 1 --linearizable");
     assert_int_equal(number(&a[6], "booked"), 2);
-    /* Nothing of its speculation is left: it serves from the same state as the others. */
+    /* The old leader has discarded its speculative state and agrees with the other nodes. */
     granted(&a[7], l, "seats 1 --local --min-index %lld", number(&a[6], "index"));
     assert_int_equal(number(&a[7], "booked"), 2);
     over(w, a, 8);
 }
 
-/* Bookings that follow each other through followers while the leader is killed: each is
- * answered once, none is lost and none is booked twice. */
+/* Sends bookings through a follower while the leader crashes. Each gets one response, and none is
+ * lost or booked twice. */
 static void kill_leader(uint64_t seed, enum sim_crash how)
 {
     enum { N = 300 };
@@ -274,7 +277,7 @@ static void kill_leader(uint64_t seed, enum sim_crash how)
     unsigned granted_count = 0;
     for (int i = 0; i < N; i++) {
         ask(&a[i], f, "book 1 c%d %c%d", i, 'A' + i / 100, i % 100 + 1);
-        if (i == N / 2) { /* a hundred are on their way, committed or not */
+        if (i == N / 2) { /* About a hundred requests are in flight, some of them committed. */
             sim_run(w->sim, 1 + seed % 5);
             node_crash(l, how);
         } else if (i < N / 2 - 100 || i > N / 2) {
@@ -301,8 +304,8 @@ static void test_kill_leader(void **state)
     }
 }
 
-/* A booking that has committed, but whose answer died with the leader, is granted to the one
- * who asked: the follower asks the next leader under the id it gave. */
+/* A booking succeeds even if the leader crashes after committing it and before responding, because
+ * the follower retries it with the same ID. */
 static void test_lost_answer(void **state)
 {
     (void)state;
@@ -311,7 +314,7 @@ static void test_lost_answer(void **state)
     struct node *l = world_wait_leader(w), *f = world_follower(w);
     sim_run(w->sim, 200);
     sim_block(w->sim, l->address, f->address, true);
-    ask(&a[0], f, "best 1 ann 1 --book"); /* twice would be two seats */
+    ask(&a[0], f, "best 1 ann 1 --book"); /* A second execution would book a second seat. */
     sim_run(w->sim, 50);
     struct ask seen = { 0 };
     granted(&seen, l, "seats 1 --linearizable");
@@ -327,8 +330,8 @@ static void test_lost_answer(void **state)
     over(w, a, 2);
 }
 
-/* Without a majority a write is refused within two seconds, with the nodes to start; one
- * that may be in a log is UNKNOWN at its deadline; local reads go on. */
+/* Without a majority, a write is rejected within two seconds with a hint that names the nodes to
+ * start. Local reads still work. */
 static void test_no_quorum(void **state)
 {
     (void)state;
@@ -338,7 +341,7 @@ static void test_no_quorum(void **state)
     for (unsigned i = 0; i < 3; i++) {
         third = &w->nodes[i] != l && &w->nodes[i] != f ? &w->nodes[i] : third;
     }
-    sim_run(w->sim, 500); /* everybody has what was committed */
+    sim_run(w->sim, 500); /* Let the commits reach all nodes. */
     node_crash(l, SIM_KILL);
     node_crash(third, SIM_KILL);
     sim_run(w->sim, 3000);
@@ -358,7 +361,7 @@ static void test_no_quorum(void **state)
     over(w, a, 4);
 }
 
-/* A leader that loses its majority tells its clients UNKNOWN by the deadline, not never. */
+/* If the leader loses its majority, a write gets UNKNOWN at its deadline instead of hanging. */
 static void test_deadline(void **state)
 {
     (void)state;
@@ -387,11 +390,12 @@ static void test_deadline(void **state)
     service_submit(l->service, &a.r);
     ask_wait(&a);
     assert_int_equal(a.code, ERR_UNKNOWN);
-    assert_in_range(a.answered_ms - asked, 150, 300); /* before the leader gives up */
+    assert_in_range(a.answered_ms - asked, 150, 300); /* The leader has not stepped down yet. */
     over(w, &a, 1);
 }
 
-/* A leader that stops while reads and refusals wait for a proof ends, and answers them. */
+/* A leader can stop while reads and rejections wait for a leadership check, and they all get an
+ * error. */
 static void test_stop_with_reads(void **state)
 {
     (void)state;
@@ -401,7 +405,7 @@ static void test_stop_with_reads(void **state)
     granted(&a[0], l, "book 1 ann A1");
     sim_isolate(w->sim, l->address);
     ask(&a[1], l, "seats 1 --linearizable");
-    ask(&a[2], l, "book 1 bob A1"); /* refused, nothing written: waits for a round */
+    ask(&a[2], l, "book 1 bob A1"); /* A rejection waits for a leadership check. */
     sim_run(w->sim, 5);
     ask(&a[3], l, "seats 1 --linearizable");
     node_stop(l);
@@ -413,7 +417,7 @@ static void test_stop_with_reads(void **state)
     over(w, a, 4);
 }
 
-/* A hold ends by itself at its time, on every node, and its seat is told and free. */
+/* The number of notifications that a watch has received, and the last one. */
 struct seen {
     unsigned count;
     char last[400];
@@ -462,7 +466,7 @@ static void test_expiry_and_watch(void **state)
     over(w, a, 4);
 }
 
-/* Whoever follows an event is told that it has gone, with sold seats or without. */
+/* Watchers are notified when their event is removed, whether or not it had sold seats. */
 static void test_watch_removed(void **state)
 {
     (void)state;
@@ -488,8 +492,8 @@ static void test_watch_removed(void **state)
     over(w, a, 4);
 }
 
-/* The hook `tick` runs once a minute, on whoever leads; without it a quiet cluster writes nothing.
- */
+/* The `tick` hook runs once per minute on the current leader. Without the hook, an idle cluster
+ * writes nothing. */
 static void test_tick(void **state)
 {
     (void)state;
@@ -514,7 +518,7 @@ static void test_tick(void **state)
     over(w, a, 7);
 }
 
-/* A canceled request is not answered, and one that was not decided is not carried out. */
+/* A cancelled request gets no response, and has no effect if it was not evaluated yet. */
 static void test_cancel(void **state)
 {
     (void)state;
@@ -535,7 +539,7 @@ static void test_cancel(void **state)
     over(w, a, 4);
 }
 
-/* More than may wait is BUSY, at once. */
+/* Requests beyond the queue limit get BUSY immediately. */
 static void test_busy(void **state)
 {
     (void)state;
@@ -556,7 +560,8 @@ static void test_busy(void **state)
     over(w, NULL, 0);
 }
 
-/* Two runs from one seed are the same, Lua included. */
+/* Runs a random workload and returns the hash of the simulator's trace, which must depend only on
+ * the seed. */
 static uint64_t traced(uint64_t seed)
 {
     struct ask a[20] = { 0 };

@@ -1,8 +1,8 @@
-/* Sessions: a follower passes answers on before it learns of the commit, yet whoever was told of
- * a booking sees it in the next map, through the same node. */
+/* Tests session consistency. A follower relays a response before it learns of the commit, but a
+ * client must still see its booking in the next read from that node. */
 #include "service_world.h"
 
-/* As ask(), within the session that `seen` stands for. */
+/* Sends a request in the session whose index is *seen, and waits for the response. */
 __attribute__((format(printf, 4, 5))) static void within(uint64_t *seen, struct ask *a,
                                                          struct node *n, const char *format, ...)
 {
@@ -24,7 +24,8 @@ __attribute__((format(printf, 3, 4))) static void ask_set(struct ask *a, struct 
     va_end(args);
 }
 
-/* The node itself is behind then: what has no session, or says --local, sees no booking. */
+/* A session sees its own booking on a lagging follower. Reads with --local or without a session do
+ * not. */
 static void test_own_writes(void **state)
 {
     (void)state;
@@ -46,14 +47,15 @@ static void test_own_writes(void **state)
     assert_true(number(&a[3], "index") >= (int64_t)seen);
     ask_free(&a[3]);
     ask_free(&a[0]);
-    within(&seen, &a[0], world_wait_leader(w), "book 1 ann A3"); /* f has told nobody of this */
+    /* The follower has not seen this response. */
+    within(&seen, &a[0], world_wait_leader(w), "book 1 ann A3");
     within(&seen, &a[3], f, "seats 1");
     assert_int_equal(number(&a[3], "booked"), 3);
     over(w, a, 4);
 }
 
-/* A client with a pool writes through one connection and reads through another, to the same node.
- * When the commit never reaches that node, others wait for a second and take what it has. */
+/* A client with a connection pool sees on one connection what it wrote on another. If the commit
+ * never reaches the node, other sessions wait one second and then read the older state. */
 static void test_writes_of_others(void **state)
 {
     (void)state;
@@ -76,11 +78,12 @@ static void test_writes_of_others(void **state)
     assert_int_equal(number(&a[3], "booked"), 2);
     assert_in_range(a[3].answered_ms - before, 900, 1500);
     within(&seen, &a[4], f, "seats 1");
-    assert_int_not_equal(a[4].code, 0); /* who was told of it is not shown less */
+    assert_int_not_equal(a[4].code, 0); /* The session that wrote never gets the older state. */
     over(w, a, 5);
 }
 
-/* Every answer of the state tells the log index that it shows; what a list shows, JSON does not. */
+/* Every successful response carries its log index, even if its JSON is a list without an index
+ * field. */
 static void test_index_of_answers(void **state)
 {
     (void)state;
@@ -99,7 +102,7 @@ static void test_index_of_answers(void **state)
     over(w, a, 3);
 }
 
-/* --min-index waits for the leader's word that the entry has committed, and no longer. */
+/* A read with --min-index waits only until the follower learns of the commit. */
 static void test_min_index_in_time(void **state)
 {
     (void)state;
@@ -117,7 +120,8 @@ static void test_min_index_in_time(void **state)
     over(w, a, 20);
 }
 
-/* Whatever order they ask in: each is told when its index has come, or that it has not. */
+/* Reads with --min-index complete when their index is reached, or time out, regardless of their
+ * arrival order. */
 static void test_min_index_order(void **state)
 {
     (void)state;
@@ -152,7 +156,7 @@ static void test_min_index_order(void **state)
     over(w, a, 9);
 }
 
-/* An index that does not come is what the refusal speaks of, whichever clock ends the wait. */
+/* An index that is never reached gives NOTREADY, whichever timer ends the wait. */
 static void test_min_index_never(void **state)
 {
     (void)state;
@@ -168,8 +172,8 @@ static void test_min_index_never(void **state)
     over(w, &a, 1);
 }
 
-/* A new leader's first entry is none of the store's: a known request's answer does not name it, as
- * maps do not, or whoever compares would wait for ever. */
+/* A new leader's barrier entry does not advance the store's index. Responses to retries must not
+ * report it, because reads never would, and a client that compares indexes would wait forever. */
 static void test_index_of_barrier(void **state)
 {
     (void)state;
@@ -189,7 +193,7 @@ static void test_index_of_barrier(void **state)
     over(w, a, 4);
 }
 
-/* What a linearizable read has shown is not taken back by a local one. */
+/* A local read never returns older state than an earlier linearizable read of the same session. */
 static void test_never_back(void **state)
 {
     (void)state;
@@ -205,7 +209,8 @@ static void test_never_back(void **state)
     over(w, a, 3);
 }
 
-/* Nobody leads and the node stays behind: refused in time, and --local shows what it has. */
+/* If a lagging node has no leader, a session read is rejected in time, and --local returns the
+ * older state. */
 static void test_nobody_leads(void **state)
 {
     (void)state;
@@ -229,7 +234,8 @@ static void test_nobody_leads(void **state)
     over(w, a, 3);
 }
 
-/* Answers that name no index, and answers that only look as if they did, move nothing. */
+/* Reads of unchanged state, errors, and values that contain an "index" key do not advance the
+ * session's index. */
 static void test_indices(void **state)
 {
     (void)state;
@@ -248,8 +254,9 @@ static void test_indices(void **state)
     over(w, a, 4);
 }
 
-/* An answer that wrote nothing rests on what is there: nobody waits for an entry that nobody
- * writes. Asked of the leader, which gives such an answer no result of its own. */
+/* A request that wrote nothing reports the current index, so later reads do not wait for an entry
+ * that never comes. The test uses the leader, because a follower would add a request ID and thereby
+ * store a result. */
 static void test_nothing_written(void **state)
 {
     (void)state;
@@ -259,8 +266,8 @@ static void test_nothing_written(void **state)
     struct node *l = world_wait_leader(w);
     within(&seen, &a[0], l, "book 1 ann A1 --request r");
     uint64_t first = seen;
-    within(&seen, &a[1], l, "book 1 ann A1 --request r"); /* the id is known */
-    within(&seen, &a[2], l, "book 1 ann A1");             /* already */
+    within(&seen, &a[1], l, "book 1 ann A1 --request r"); /* A retry with a known ID. */
+    within(&seen, &a[2], l, "book 1 ann A1");             /* The customer already has this seat. */
     within(&seen, &a[3], l, "book 1 ann A2 --dry-run");
     for (int i = 1; i < 4; i++) {
         assert_int_equal(a[i].code, 0);
@@ -275,8 +282,8 @@ static void test_nothing_written(void **state)
     over(w, a, 6);
 }
 
-/* An answer that no frame between nodes can carry is refused at once, and keeps none of the others.
- */
+/* A response that is too large for a frame between nodes is rejected immediately and does not delay
+ * other responses. */
 static void test_too_large_for_a_frame(void **state)
 {
     (void)state;
@@ -285,7 +292,7 @@ static void test_too_large_for_a_frame(void **state)
     struct world *w = three(9);
     (void)world_wait_leader(w);
     struct node *f = world_follower(w);
-    for (int row = 0; row < 500; row++) { /* half a million seats with long names */
+    for (int row = 0; row < 500; row++) { /* Make half a million seats with long names. */
         buf_printf(&plan,
                    "%s{\"row\":\"THE-UPPER-GALLERY-ON-THE-LEFT-HAND-SIDE-%d-\",\"seats\":1000}",
                    row == 0 ? "[" : ",", row);

@@ -1,5 +1,5 @@
-/* The simulator's own linearizability checker: it must say no to what is not, or its yes is
- * worth nothing. */
+/* Tests the simulator's linearizability checker. Its approval means something only if it rejects
+ * invalid histories. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,7 +23,7 @@ static enum linear_verdict judge(const struct linear_op *ops, size_t n)
     judge((const struct linear_op[]){ __VA_ARGS__ },                                               \
           sizeof((const struct linear_op[]){ __VA_ARGS__ }) / sizeof(struct linear_op))
 
-/* What happened one after the other must fit in that order. */
+/* A valid sequential history is accepted. */
 static void test_in_order(void **state)
 {
     (void)state;
@@ -34,8 +34,8 @@ static void test_in_order(void **state)
     assert_int_equal(judge(NULL, 0), LINEAR_YES);
 }
 
-/* A seat sold twice, a stale read, a refusal of a free seat, a read of the future, a late
- * confirm: each fits nowhere. */
+/* The checker rejects a seat sold twice, a stale read, a rejection of a free seat, a read of a
+ * future write, and a confirmation after expiry. */
 static void test_impossible(void **state)
 {
     (void)state;
@@ -48,18 +48,20 @@ static void test_impossible(void **state)
     assert_int_equal(JUDGE(OP(HOLD, 1, 0, 9), READ(HELD, 1, 2), READ(FREE, 3, 4)), LINEAR_NO);
 }
 
-/* What overlaps may have happened in any order, so the checker must look for the one. */
+/* Overlapping operations may take effect in any order, so the checker must search for a valid
+ * one. */
 static void test_overlapping(void **state)
 {
     (void)state;
     assert_int_equal(JUDGE(OP(HOLD, 1, 0, 9), READ(FREE, 1, 2), READ(HELD, 3, 4)), LINEAR_YES);
     assert_int_equal(JUDGE(OP(BOOK, 2, 0, 9), OP(BOOK, 1, 0, 9), OP(END, 1, 0, 9)), LINEAR_YES);
-    assert_int_equal(JUDGE(OP(BOOK, 1, 0, 3), READ(FREE, 3, 4)), LINEAR_YES); /* they touch */
+    /* They share an instant. */
+    assert_int_equal(JUDGE(OP(BOOK, 1, 0, 3), READ(FREE, 3, 4)), LINEAR_YES);
     assert_int_equal(JUDGE(OP(REFUSED, 0, 0, 4), OP(BOOK, 1, 2, 6)), LINEAR_YES);
 }
 
-/* Histories made from a true order, with answers spread around it, are accepted; with one
- * read falsified, and everything done strictly one after the other, they are not. */
+/* Random valid histories are accepted when their intervals are widened, and rejected when they are
+ * sequential and one read is falsified. */
 static void test_random_histories(void **state)
 {
     (void)state;

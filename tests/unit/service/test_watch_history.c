@@ -1,4 +1,4 @@
-/* The history of committed changes: what is found in it, and what it says is gone. */
+/* Tests the history of committed changes: lookups, and the range that it reports as covered. */
 #include "service_world.h"
 
 #include "service/watching/change_history.h"
@@ -39,7 +39,7 @@ static void expect(struct change_history *h, const char *event, uint64_t after,
     assert_false(history_has(h, span_of(event), change.index));
 }
 
-/* Each event's changes come in order, from any index on. */
+/* The changes of each event are returned in order, starting from any index. */
 static void test_order(void **state)
 {
     (void)state;
@@ -66,7 +66,8 @@ static void test_order(void **state)
     history_free(h);
 }
 
-/* Memory is bounded, the newest stay, and a place whose change was dropped is no trap. */
+/* The history stays within its memory limit by dropping the oldest changes. A cursor to a dropped
+ * change is still safe to use. */
 static void test_bound(void **state)
 {
     (void)state;
@@ -90,7 +91,7 @@ static void test_bound(void **state)
     assert_int_equal(change.index, from + 1);
     assert_true(history_exceeds(h, span_of("1"), from, BYTES));
     assert_false(history_exceeds(h, span_of("1"), last - 1, 2 * BYTES));
-    /* One that would push out all others is not kept, and says so. */
+    /* A change that would evict all others is not stored, and the covered range reflects that. */
     char *large = calloc(1, CHANGES_KEPT_BYTES);
     history_put(h, &(struct event_change){ .event = span_of("2"),
                                            .index = last + 1,
@@ -103,8 +104,8 @@ static void test_bound(void **state)
     assert_int_equal(mem_test_live(), live);
 }
 
-/* Places of an area tell how many, and what they were. The text is made once, also for the last
- * change of an event. */
+/* The JSON of an area includes the count and previous status. JSON is built only once, and an
+ * event's removal has JSON too. */
 static void test_text(void **state)
 {
     (void)state;
@@ -140,8 +141,8 @@ static void test_text(void **state)
     assert_int_equal(mem_test_live(), live);
 }
 
-/* Without memory for a text nothing is passed over in silence: the reader must ask for the state.
- */
+/* If there is no memory for a change's JSON, the covered range excludes it, so the reader fetches
+ * the full state instead of skipping it. */
 static void test_no_memory(void **state)
 {
     (void)state;

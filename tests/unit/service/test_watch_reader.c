@@ -1,12 +1,12 @@
-/* Readers of an event in the simulated world: whatever happens to nodes and links, what a reader
- * was told is what committed, in order, once. */
+/* Tests event readers in the simulator. Despite node and network failures, a reader must receive
+ * exactly the committed changes, in order and once. */
 #include "service_world.h"
 
 #include "service/watching/event_reader.h"
 
 #define TOLD_MAX 400
 
-/* Somebody who follows event 1, now at one node, now at another. */
+/* A client that follows event 1 and may move between nodes. */
 struct follower {
     struct event_reader *reader;
     uint64_t index;
@@ -14,7 +14,7 @@ struct follower {
     uint64_t indices[TOLD_MAX];
     char last[4000];
     int code;
-    bool slow; /* takes nothing for now */
+    bool slow; /* While true, it reads no updates. */
 };
 
 static void take_all(void *arg)
@@ -56,7 +56,7 @@ static void leave(struct follower *f)
     f->reader = NULL;
 }
 
-/* Who is new begins with the state, which is asked for once for all; then come changes. */
+/* New readers get the full state, from one shared request, and then the changes. */
 static void test_state_first(void **state)
 {
     (void)state;
@@ -84,7 +84,7 @@ static void test_state_first(void **state)
     over(w, a, 2);
 }
 
-/* From a node that is ahead to one that is behind, and back. */
+/* A reader that moves to a lagging node receives only the changes after its index. */
 static void test_behind(void **state)
 {
     (void)state;
@@ -98,7 +98,7 @@ static void test_behind(void **state)
     granted(&a[1], l, "book 1 ann A2");
     follow(&f, behind, (uint64_t)number(&a[1], "index"));
     sim_run(w->sim, 3000);
-    assert_int_equal(f.told, 0); /* it has seen more than this node */
+    assert_int_equal(f.told, 0); /* The reader is ahead of this node. */
     sim_heal(w->sim);
     sim_run(w->sim, 5000);
     take_all(&f);
@@ -113,7 +113,8 @@ static void test_behind(void **state)
     over(w, a, 3);
 }
 
-/* An index that nobody has is no reason to be silent for ever; an event that nobody has is. */
+/* An invalid index yields the full state. An unknown event or insufficient access yields an
+ * error. */
 static void test_unheard_of(void **state)
 {
     (void)state;
@@ -135,7 +136,8 @@ static void test_unheard_of(void **state)
     over(w, NULL, 0);
 }
 
-/* An event that was just added is there for readers at every node: an error would end them. */
+/* A newly added event can be followed on every node immediately. A NOTFOUND error would close the
+ * reader. */
 static void test_new_event(void **state)
 {
     (void)state;
@@ -160,8 +162,8 @@ static void test_new_event(void **state)
     over(w, NULL, 0);
 }
 
-/* Two ask whether their index is one of the cluster's. The second comes when the answer to the
- * first is on its way, and has seen more than that answer. */
+/* Two readers validate their index. The second arrives while the first one's request is in flight
+ * and has a newer index than its response, but must not be sent the full state. */
 static void test_late_question(void **state)
 {
     (void)state;
@@ -185,8 +187,8 @@ static void test_late_question(void **state)
     over(w, NULL, 0);
 }
 
-/* Who takes nothing while a lot happens finds the newest state, not all of it. It is made once for
- * all of them, also when they have shared one before. */
+/* Slow readers get the latest state instead of a long backlog. They share one request for it, even
+ * if they shared an earlier one. */
 static void test_slow(void **state)
 {
     (void)state;
@@ -237,14 +239,14 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     t->indices[t->count++] = index;
 }
 
-/* Moves between nodes at any moment, while links break and heal. */
+/* Moves a reader between nodes at random times while partitions start and heal. */
 static void run_moves(uint64_t seed)
 {
     struct ask a[150] = { 0 };
     struct follower f = { 0 };
     struct truth truth = { 0 };
     struct world *w = three(seed);
-    sim_run(w->sim, 1000); /* everybody has the event */
+    sim_run(w->sim, 1000); /* Let the event reach all nodes. */
     struct watch *all = service_watch(w->nodes[0].service, span_of("1"), on_change, &truth);
     follow(&f, &w->nodes[1], store_index(cluster_store(w->nodes[0].cluster)));
     for (int i = 0; i < 150; i++) {
@@ -288,8 +290,8 @@ static void test_moves(void **state)
 
 static void count_call(void *calls) { ++*(size_t *)calls; }
 
-/* A crowd costs a commit nothing while it has not taken the last one, and leaves in any order at
- * no cost: the first half while it still waits for the state. */
+/* Readers that have not consumed their last notification add no cost to a commit, and closing a
+ * reader takes constant time. Half of them close while still waiting for the state. */
 static void test_crowd(void **state)
 {
     (void)state;
