@@ -125,6 +125,8 @@ cases("a typed line", {
     { "may have labels, lists, counts or marks", "A1-A2\nB: 1,2\nC: 2 seats\nD xx x\n",
         "A: A1 A2; B: B1 B2; C: C1 C2; D: D1 D2 | D3", "line 3" },
     { "may separate a numbered row with a comma", "Row 12, 1-2\n", "12: 12-1 12-2", "" },
+    { "may have a section and a numbered row", "Left 7;1-2\nLeft 8 1, 3-4\n", "Left/7: 7-1 7-2; Left/8: 8-1 | 8-3 8-4",
+        "" },
     { "may be a numbered block", "Block 1\nA 1-1\nBlock 2\nB 1-1\n", "Block_1/A: A1; Block_2/B: B1", "" },
     { "does not become a section if it is a damaged row", "A 1-2\nB eight\nC 1-2\n", false, "line 2: 'B eight'" },
     { "does not become a section if it is a remark", "A 1-1\nask at the desk\nB 1-1\n", "A: A1; B: B1", "line 2" },

@@ -47,14 +47,15 @@ local function starts_seats(tokens, i, runs, after)
         return false -- These numbers name rows.
     end
     if first.first then return true end
-    local second = runs[2]
-    if second and second.first then -- In "Stalls, 12, 1-10", 12 is the row.
-        return before ~= "," and before ~= ";" or (tonumber(first.number) or 0) < second.first
+    local second, has_range = runs[2], false
+    for _, run in ipairs(runs) do has_range = has_range or run.first ~= nil end
+    if has_range then -- In "Stalls 12;1-10", "Stalls 12 1, 3-4" and "Stalls, 12, 1-10", 12 is the row.
+        if tokens[i + 1] ~= "," then return before == ":" and tokens[i + 1] == ";" end
+        return before ~= "," or not second.first or (tonumber(first.number) or 0) < second.first
     end
     local near = 0 -- Numbers that are far apart are the columns of a table, not seats.
     for k = 2, #runs do
-        local a, b = runs[k - 1].last or tonumber(runs[k - 1].number), runs[k].first or tonumber(runs[k].number)
-        if runs[k].first then return true end
+        local a, b = tonumber(runs[k - 1].number), tonumber(runs[k].number)
         if not a or not b or math.abs(a - b) <= 2 then near = near + 1 end
     end
     return #runs > 2 and 2 * near >= #runs or second ~= nil and before == ":"
@@ -81,7 +82,7 @@ local function find_seats(tokens, line, notes)
     while i <= #tokens do
         local runs, after = seat_numbers.scan(tokens, i)
         if runs[1] and starts_seats(tokens, i, runs, after) then return i, runs, after end
-        i = #runs > 3 and i > 2 and after or i + 1
+        i = #runs > 20 and after or i + 1 -- Skipping long lists keeps the cost linear.
     end
     for k = 1, #tokens do
         local run, before = seat_numbers.item(tokens[k]), tokens[k - 1] or ""
@@ -144,11 +145,14 @@ local function read_name(text, tokens, start, run, line, notes)
     else
         names, first = row_names(tokens, last, line, notes)
         local row = tokens[last]
+        local is_swapped = first == 2 and #row > 3 and row:find "^%a+$" and tokens[1]:find "^%u%u?$"
         if not row:find "^[%w\128-\255][^?#]*$" or #names == 1 and row:find "^%w%w?%-%w%w?$" and not row:find "%a%-%d"
-            or first == 2 and #row > 3 and row:find "^%a+$" and tokens[1]:find "^%u%u?$" then
+            or is_swapped and row:find "^%l" then
             reject(line, nil,
                 "write the section, the row, the seats and the category in this order, as in Stalls A 1-24 gold",
                 "%s is not the name of a row", quote(row))
+        elseif is_swapped then
+            notes:note(line, nil, "%s was read as a row of the section %s", quote(row), quote(tokens[1]))
         end
     end
     local parts = {}
@@ -278,12 +282,6 @@ end
 
 --- Reads a line. Returns its rows, or nil if it has no seats, and whether the line names its own section.
 local function read_line(text, line, section, notes)
-    -- Most lines of a large plan are just a row and its ranges. They must fit the leader's instruction budget.
-    local plain_name, plain_seats = text:match "^(%u?%u?%d*):? (%d+%-%d[%d%-, ]*)$"
-    local plain_runs = plain_name and plain_name ~= "" and seat_numbers.read(plain_seats)
-    if plain_runs and not plain_seats:find "%d +%d+$" then
-        return { build_row(plain_name, words.clean(section), { { runs = plain_runs } }, line, notes) }, false
-    end
     local tokens = seat_numbers.tokenize(text)
     local start, runs, after = find_seats(tokens, line, notes)
     if not start then return nil end
@@ -309,6 +307,21 @@ local function read_line(text, line, section, notes)
     end
 end
 
+--- Returns a function that reads a line with only a short row name and ranges, and returns nil for any other line.
+--- Most lines of a large plan are like that, and they must fit the leader's instruction budget.
+local function plain_line_reader(notes)
+    local parts_of = words.memo(function(seats)
+        local runs = not seats:find "%d +%d+$" and seat_numbers.read(seats)
+        return runs and { { runs = runs } } or false
+    end)
+    local cleaned = words.memo(words.clean)
+    return function(text, line, section)
+        local name, seats = text:match "^(%u?%u?%d*):? (%d+%-%d[%d%-, ]*)$"
+        local parts = name and name ~= "" and parts_of[seats]
+        return parts and { build_row(name, cleaned[section], parts, line, notes) } or nil
+    end
+end
+
 --- Reads typed lines and appends their rows to `rows`.
 ---@param lines PlanLine[] the cells of a line are joined with tabs
 ---@param rows PlanRows
@@ -316,15 +329,18 @@ end
 ---@return boolean found false if no line has seats
 function M.read(lines, rows, section)
     local notes, seen, found, heading, failed = rows.notes, {}, false, nil, nil
+    local read_plain_line = plain_line_reader(notes)
     local function ignore(line, text) notes:note(line, nil, "%s has no seats and was ignored", quote(text)) end
     for _, line in ipairs(lines) do
         local text = words.trim(table.concat(line, "\t"))
-        local kind, name = "row", text
-        if not text:find "^%u?%u?%d*:? %d+%-%d" then kind, name = words.classify(text) end
-        local is_comment = text:find "^#" and not words.is_error(text:match "^%S+") or text:find "^//"
-        local may_have_seats = not is_comment and (kind ~= "total" or text:find "%d%-%d" and words.total_of(text) ~= "")
-        local new_rows, has_section
-        if may_have_seats then new_rows, has_section = read_line(text, line, section, notes) end
+        local new_rows, has_section, kind, name, is_comment = read_plain_line(text, line, section), false, nil, nil, nil
+        if not new_rows then
+            kind, name = words.classify(text)
+            is_comment = text:find "^#" and not words.is_error(text:match "^%S+") or text:find "^//"
+            if not is_comment and (kind ~= "total" or text:find "%d%-%d" and words.total_of(text) ~= "") then
+                new_rows, has_section = read_line(text, line, section, notes)
+            end
+        end
         for _, row in ipairs(new_rows or {}) do
             local key = row.section .. "\0" .. row.name
             if seen[key] and row.name ~= "" then

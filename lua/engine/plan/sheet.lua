@@ -12,7 +12,7 @@ local words = require "engine.plan.words"
 
 local M = {}
 
-local quote, reject, memo = report.quote, report.reject, table_lines.memo
+local quote, reject, memo = report.quote, report.reject, words.memo
 
 local LONG_ROW = 500 -- A count above this is more likely a mistake than a row.
 local YES = words.set "1 1.0 true t yes y x ja j wahr oui vrai si verdadero"

@@ -7,18 +7,6 @@ local M = {}
 
 local quote = report.quote
 
---- Returns a table that calls `f` once for each key and remembers the result. `f` must not return nil.
----@generic T
----@param f fun(key: string): T
----@return table<string, T>
-function M.memo(f)
-    return setmetatable({}, { __index = function(known, key)
-        local value = f(key)
-        known[key] = value
-        return value
-    end })
-end
-
 --- Rejects a cell that holds what a spreadsheet made of the user's input: an error value or a date.
 ---@param line PlanLine
 ---@param column integer
@@ -79,7 +67,8 @@ end
 --- Returns a function that recognises totals. A section may still be called "Total Arena".
 local function total_detector(at)
     local sections = {}
-    local rest_of = M.memo(function(text) return #text < 100 and text:find "%a%a" and words.total_of(text) or false end)
+    local rest_of = words.memo(function(text) return #text < 100 and text:find "%a%a" and words.total_of(text)
+        or false end)
     return function(line, first)
         local section, row = line[at.section] or "", line[at.row] or ""
         local in_section = rest_of[section]

@@ -13,6 +13,18 @@ function M.set(text)
     return set
 end
 
+--- Returns a table that calls `f` once for each key and remembers the result. `f` must not return nil.
+---@generic T
+---@param f fun(key: string): T
+---@return table<string, T>
+function M.memo(f)
+    return setmetatable({}, { __index = function(known, key)
+        local value = f(key)
+        known[key] = value
+        return value
+    end })
+end
+
 M.ROW = M.set "row rows reihe reihen rang rangs rangee rangees fila filas"
 M.SEAT = M.set "seat seats platz platze sitz sitze sitzplatze place places siege sieges asiento asientos butaca butacas"
 M.AND = M.set "& + and und et y"
