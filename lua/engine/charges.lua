@@ -21,21 +21,21 @@ local function wrong_member(one)
         if not KEYS[key] then return ("unknown key '%s'%s"):format(tostring(key), did_you_mean.hint(key, KEYS)) end
     end
     if type(one.text) ~= "string" or one.text == "" or #one.text > TEXT_BYTES_MAX or not utf8.len(one.text) then
-        return ("text says what it is for, in 1 to %d bytes"):format(TEXT_BYTES_MAX)
+        return ("text must be a UTF-8 string of 1 to %d bytes"):format(TEXT_BYTES_MAX)
     end
-    if (one.price == nil) == (one.percent == nil) then return "it has either a price or a percent" end
+    if (one.price == nil) == (one.percent == nil) then return "a charge needs either price or percent" end
     if one.price ~= nil and (math.type(one.price) ~= "integer" or math.abs(one.price) > 10 ^ 12) then
-        return "price is a whole amount of minor units"
+        return "price must be a whole number of minor units"
     end
     if one.percent ~= nil and (not rate_of(one.percent) or rate_of(one.percent) == 0) then
-        return "percent is a number up to 100 with at most three decimals, such as 7.5"
+        return "percent must be a non-zero number up to 100 with at most three decimals, such as 7.5"
     end
-    if one.per ~= nil and one.per ~= "ticket" and one.per ~= "order" then return 'per is "ticket" or "order"' end
-    if one.per == "ticket" and one.percent then return "a percent is of the whole order, not per ticket" end
+    if one.per ~= nil and one.per ~= "ticket" and one.per ~= "order" then return 'per must be "ticket" or "order"' end
+    if one.per == "ticket" and one.percent then return "percent applies to the whole order, not per ticket" end
     for _, key in ipairs { "included", "refundable" } do
-        if one[key] ~= nil and type(one[key]) ~= "boolean" then return key .. " is true or false" end
+        if one[key] ~= nil and type(one[key]) ~= "boolean" then return key .. " must be true or false" end
     end
-    if one.included and (one.price or one.percent) < 0 then return "what is included is more than 0" end
+    if one.included and (one.price or one.percent) < 0 then return "an included charge cannot be negative" end
 end
 
 --- Returns the charges in the engine's form, or nil and an error message.
@@ -44,15 +44,15 @@ end
 ---@return string|nil
 function M.read(list)
     if list == nil then return {} end
-    if type(list) ~= "table" then return nil, ("a %s is no list of charges"):format(type(list)) end
+    if type(list) ~= "table" then return nil, ("expected a list of charges, not a %s"):format(type(list)) end
     if list.text ~= nil then return nil, "this is one charge, not a list: { { text = ... } }" end
     local out, seen, count = {}, {}, 0
     for _ in pairs(list) do count = count + 1 end
-    if count ~= #list then return nil, "it is a list without names and holes" end
-    if count > M.MOST then return nil, ("there are at most %d charges"):format(M.MOST) end
+    if count ~= #list then return nil, "expected a list without named keys or nil entries" end
+    if count > M.MOST then return nil, ("at most %d charges are allowed"):format(M.MOST) end
     for i, one in ipairs(list) do
-        local wrong = type(one) ~= "table" and "is no table" or wrong_member(one)
-        if not wrong and seen[one.text] then wrong = "another one has the same text" end
+        local wrong = type(one) ~= "table" and "a charge must be a table" or wrong_member(one)
+        if not wrong and seen[one.text] then wrong = "another charge has the same text" end
         if wrong then return nil, ("[%d]: %s"):format(i, wrong) end
         seen[one.text] = true
         out[i] = { text = one.text, price = one.price or 0, rate = one.percent and rate_of(one.percent) or 0,

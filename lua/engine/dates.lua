@@ -70,7 +70,7 @@ function M.new(options)
     local function date_of(ms, zone)
         if ms == nil and options.now then ms = options.now() end
         if type(ms) ~= "number" or math.abs(ms) > 1e15 then
-            error((options.date or "date") .. " takes ms since 1970, and a zone", author)
+            error((options.date or "date") .. " expects milliseconds since 1970 and an optional zone", author)
         end
         local rules, seconds = zone_named(zone, author), math.tointeger(ms // 1000)
         if rules then seconds = seconds + time_zone.offset(rules, seconds) end

@@ -48,7 +48,7 @@ function M.need_live(order)
     local ended = ENDED[order.status]
     if ended then
         deny { code = order.status == "expired" and "EXPIRED" or "CONFLICT",
-            message = ("the order %s: it holds no seats any more"):format(ended),
+            message = ("the order %s, so it no longer has any seats"):format(ended),
             hint = "take the seats again" }
     end
 end
@@ -82,7 +82,7 @@ function M.merge_text(text, changes)
     local own, new = text and json.decode(text) or {}, json.decode(changes)
     local given = require("engine.cjson").decode(changes) -- Unlike json, cjson keeps null members.
     if next(given) == nil then
-        deny { code = "BADARG", message = "--merge changes nothing", hint = "name the members to change" }
+        deny { code = "BADARG", message = "--merge is empty", hint = "name the members to change" }
     end
     if type(own) ~= "table" then own = {} end
     for key in pairs(given) do own[key] = new[key] end
@@ -96,7 +96,7 @@ end
 ---@return string|nil
 function M.metadata_of(order, req)
     if req.metadata and req.merge then
-        deny { code = "BADARG", message = "--metadata sets all of it, --merge some: give one" }
+        deny { code = "BADARG", message = "--metadata and --merge cannot be used together" }
     end
     return req.merge and M.merge_text(order.metadata, M.object_text(req.merge, "merge")) or req.metadata
 end
@@ -131,7 +131,7 @@ function M.without(order, given)
             end
         end
         if open > 0 then
-            deny { code = "NOTFOUND", message = "SEAT is not a seat of this order", seat = want.label,
+            deny { code = "NOTFOUND", message = "SEAT is not part of this order", seat = want.label,
                 hint = "its seats are: " .. M.words(places) }
         end
     end
@@ -171,8 +171,8 @@ function M.party(count, words)
         local n, kind = word:match("^(%d+)=(.+)$")
         n = math.tointeger(tonumber(n))
         if not n or n < 1 or n > M.LIST_MAX then
-            deny { code = "BADARG", message = ("'%s' is no number of tickets"):format(word),
-                hint = "for example 1=child: one more place, for a child" }
+            deny { code = "BADARG", message = ("'%s' is not of the form COUNT=TYPE"):format(word),
+                hint = "for example, 1=child adds one child ticket" }
         end
         for _ = 1, n do types[#types + 1] = kind end
         count = count + n
@@ -288,7 +288,7 @@ end
 ---@return string|nil
 function M.object_text(text, name)
     if text ~= nil and not text:find("^%s*{") then
-        deny { code = "BADARG", message = ("--%s is a JSON object, such as {\"a\":1}"):format(name) }
+        deny { code = "BADARG", message = ("--%s must be a JSON object, such as {\"a\":1}"):format(name) }
     end
     return text
 end

@@ -67,12 +67,12 @@ function M.list_fault(list)
     local last = 0
     for key in pairs(list) do
         if math.type(key) ~= "integer" or key < 1 then
-            return (" has the key '%s': it is a list"):format(tostring(key))
+            return (" must be a list, but has the key '%s'"):format(tostring(key))
         end
         last = math.max(last, key)
     end
     for i = 1, last do
-        if list[i] == nil then return ("[%d] is nil: is its name right?"):format(i) end
+        if list[i] == nil then return ("[%d] is nil: check for a misspelled name"):format(i) end
     end
 end
 
@@ -144,7 +144,7 @@ function M.wrong_members(denial)
     for _, key in ipairs(TEXTS) do
         local kind = type(denial[key])
         if kind ~= "string" and kind ~= "number" and kind ~= "nil" then
-            return ("%s is a %s, not a text"):format(key, kind)
+            return ("%s is a %s, not a string"):format(key, kind)
         end
     end
     local seat, alternative = type(denial.seat), type(denial.alternative)
@@ -173,7 +173,7 @@ end
 ---@param denial Denial|string
 function M.deny(denial)
     if type(denial) == "string" then denial = { message = denial } end
-    if type(denial) ~= "table" then error("deny: a table or a text is expected", 2) end
+    if type(denial) ~= "table" then error("deny: a table or a string is expected", 2) end
     local wrong = M.wrong_denial(denial)
     if wrong then error("deny: " .. wrong, 2) end
     local out = {}
@@ -203,18 +203,18 @@ function M.rule(spec)
     local wrong = wrong_code(spec.code)
     if wrong then error("rule: " .. wrong, 2) end
     if not spec.seat and not spec.check then
-        error("rule: `seat` or `check` is needed, or nothing would be judged", 2)
+        error("rule: `seat` or `check` is required", 2)
     end
     local what = spec.name and "rule " .. spec.name or "rule"
     local on = set_of(spec.on or { "take", "reseat" }, what .. ": on", 2)
-    if next(on) == nil then misuse(2, "%s: on is empty: nothing would be judged", what) end
+    if next(on) == nil then misuse(2, "%s: on is empty, so the rule would never run", what) end
     for verb in pairs(on) do
         if not VERBS[verb] then
-            misuse(2, "%s: on: no such verb as '%s'%s", what, verb, did_you_mean.hint(verb, VERBS))
+            misuse(2, "%s: on: unknown verb '%s'%s", what, verb, did_you_mean.hint(verb, VERBS))
         end
     end
     if on.wait and not spec.check then
-        misuse(2, '%s: on: "wait" asks `check`, which is missing: who waits has no seats yet', what)
+        misuse(2, '%s: on: "wait" requires `check`, because a waiting customer has no seats yet', what)
     end
     local out = {}
     for key, value in pairs(spec) do out[key] = value end
@@ -279,11 +279,11 @@ local function hook_table(hooks, what, level)
     check_type(what, hooks, "table", level + 1)
     for name, hook in pairs(hooks or {}) do
         if not HOOKS[name] then
-            misuse(level + 1, "%s: no such hook as '%s'%s", what, tostring(name), did_you_mean.hint(name, HOOKS))
+            misuse(level + 1, "%s: unknown hook '%s'%s", what, tostring(name), did_you_mean.hint(name, HOOKS))
         end
         check_type(what .. "." .. name, hook, "function", level + 1)
         if OF_POLICY[name] and what ~= "policy: hooks" then
-            misuse(level + 1, "%s: %s is a hook of the policy: it concerns no event", what, name)
+            misuse(level + 1, "%s: %s is allowed only in the policy's own hooks", what, name)
         end
     end
     return hooks or {}
@@ -305,7 +305,7 @@ local function best_settings(best, what, level)
     check_type(what, best, "table", level + 1)
     check_keys(what, best, BEST, level + 1)
     if best.score ~= nil and type(best.score) ~= "function" and type(best.score) ~= "table" then
-        misuse(level + 1, "%s: score is a function, or one of usher.scores", what)
+        misuse(level + 1, "%s: score must be a function or a value from usher.scores", what)
     end
     return best
 end
@@ -370,7 +370,7 @@ function M.policy(spec)
     base.wait_ttl = duration_of(spec, "wait_ttl", DEFAULTS.wait_ttl, "policy", 2)
     for name, set in pairs(spec.rulesets or {}) do
         if type(name) ~= "string" or type(set) ~= "table" then
-            error("policy: rulesets is a table of named tables", 2)
+            error("policy: rulesets must map names to tables", 2)
         end
         check_keys("ruleset " .. name, set, SETTINGS, 2)
         out.rulesets[name] = settings(set, base, "ruleset " .. name, 2)

@@ -192,7 +192,7 @@ end
 ---@type fun(f: function): string
 M.where = nil
 
-local HOW = "end it with `return true`, or refuse with `return nil, { message = ... }` or deny{}"
+local HOW = "end it with `return true`, or reject with `return nil, { message = ... }` or deny{}"
 
 -- Raises an error about a bug in a rule's function, with its location. `member` is "check" or "seat".
 local function misuse(rule, member, text, ...)
@@ -203,7 +203,7 @@ end
 local function raised(rule, member, value)
     if type(value) ~= "table" then error(value, 0) end
     if value.code == nil and value.message == nil then
-        misuse(rule, member, "raised a table without a message: deny{} makes a denial")
+        misuse(rule, member, "raised a table without a message: use deny{} to reject a request")
     end
     local wrong = policy.wrong_members(value)
     if wrong then misuse(rule, member, "raised: %s", wrong) end
@@ -217,9 +217,9 @@ local function refused(rule, count, granted, denial)
     if granted then misuse(rule, "check", "returned a %s: %s", type(granted), HOW) end
     if denial == nil then return { message = rule.message } end
     if type(denial) == "string" then return { message = denial } end
-    if type(denial) ~= "table" then misuse(rule, "check", "refused with a %s: %s", type(denial), HOW) end
+    if type(denial) ~= "table" then misuse(rule, "check", "returned a %s as its rejection: %s", type(denial), HOW) end
     local wrong = policy.wrong_denial(denial)
-    if wrong then misuse(rule, "check", "refused: %s", wrong) end
+    if wrong then misuse(rule, "check", "returned an invalid rejection: %s", wrong) end
     return denial
 end
 
@@ -263,7 +263,7 @@ local function completed(tx, rule, denial)
     local out = {}
     for key, value in next, denial do out[key] = value end
     out.code = denial.code or rule.code
-    out.message = denial.message or rule.message or ("the rule " .. rule.name .. " refuses this")
+    out.message = denial.message or rule.message or ("the rule " .. rule.name .. " rejects this request")
     out.hint = denial.hint or rule.hint
     out.rule = denial.rule or rule.name
     out.policy = tx.policy.version
@@ -335,7 +335,7 @@ function M.charges(tx, ask, f, event, price)
     ask.price = price
     local list, wrong = charges.read(f(tx, ask, event))
     if not list then
-        error(("the charges function (%s) returned no charges: %s"):format(M.where(f), wrong), 0)
+        error(("the charges function (%s) returned invalid charges: %s"):format(M.where(f), wrong), 0)
     end
     return list
 end

@@ -64,12 +64,14 @@ end
 local function send(day)
     local url = kept "report/url"
     if not url then
-        return nil, "nobody has said where to", "NOTFOUND", "set report/url https://reports.example/usher"
+        return nil, "the key report/url is not set", "NOTFOUND", "set report/url https://reports.example/usher"
     end
     local answer, message, code, hint = http { url = url, body = csv(report()),
         headers = { ["Content-Type"] = "text/csv; charset=utf-8", ["X-Report-Day"] = day } }
     if not answer then return nil, message, code, hint end
-    if answer.status // 100 ~= 2 then return nil, ("%s answered %d"):format(url, answer.status), "NOTREADY" end
+    if answer.status // 100 ~= 2 then
+        return nil, ("%s responded with status %d"):format(url, answer.status), "NOTREADY"
+    end
     return { sent = url }
 end
 
@@ -89,10 +91,10 @@ end, { where = "leader" })
 
 return command {
     name = "report", kind = "node", group = "scripts", access = "operator",
-    summary = "What was sold, per event; with --write into files/ of this node as well", example = "report --write",
+    summary = "Report the sales of each event", example = "report --write",
     args = {}, options = {
         { "write", "bool", help = "also append it to files/report-DATE.csv" },
-        { "send", "bool", help = "also send it to the address under the key report/url" },
+        { "send", "bool", help = "also send it to the URL in the key report/url" },
     },
     run = function(_, req)
         local day = date(now()).date

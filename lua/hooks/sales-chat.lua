@@ -31,5 +31,5 @@ every("10s", function()
     local answer, message = http { url = url.value, body = { text = text_of(telling) } }
     if answer and answer.status // 100 == 2 then return end
     for event, count in pairs(telling) do sold[event] = (sold[event] or 0) + count end -- Retry next time.
-    error(message or ("the chat answered %d"):format(answer.status), 0)
+    error(message or ("the chat responded with status %d"):format(answer.status), 0)
 end)

@@ -42,8 +42,8 @@ local function fields(value, prefix)
         for _, definition in ipairs(definitions) do
             add(definition.name:gsub("-", "_"), definition.summary, true, prefix)
         end
-        add("call", "call(NAME, WORD...)", true, prefix)
-        add("each", "each(NAME, { ... }) walks a list of any length", true, prefix)
+        add("call", "call(NAME, ARG...)", true, prefix)
+        add("each", "each(NAME, { ... }) iterates over a list of any length", true, prefix)
         return
     end
     if type(value) == "string" then value = string end

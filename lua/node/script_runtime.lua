@@ -142,7 +142,8 @@ end
 local function page_of(name, page, message, code, hint)
     if page == nil then refuse(message, code, hint) end
     if type(page) ~= "table" or not json.is_list(page) then
-        refuse(("%s gives no list"):format(name), "BADARG", "usher.each is for commands such as orders and events")
+        refuse(("%s does not return a list"):format(name), "BADARG",
+            "usher.each is for commands such as orders and events")
     end
     return page
 end
@@ -315,7 +316,7 @@ function M.every(duration, f, options)
     local ms, at = milliseconds(period, "every", 2), (tonumber(hour) * 60 + tonumber(minute)) * 60000
     local zone = rest == "" and "UTC" or rest:match "^ +(%S+)$"
     if ms ~= 24 * 3600000 or tonumber(hour) > 23 or tonumber(minute) > 59 or not zone then
-        error('every takes a time of the day as "24h at 03:00" (UTC) or "24h at 03:00 Europe/Berlin"', 2)
+        error('every takes a time of day as "24h at 03:00" (UTC) or "24h at 03:00 Europe/Berlin"', 2)
     end
     local known, message, _, hint = time_zone.check(zone)
     if not known then error("every: " .. message .. (hint and "; " .. hint or ""), 2) end
@@ -342,7 +343,7 @@ M.http = require "node.http_request"(host, milliseconds)
 function M.require(name)
     if name == "cjson" or name == "cjson.safe" then return require("engine." .. name) end
     if name == "usher.money" then return require(name) end
-    error(('a script requires "cjson", "cjson.safe" or "usher.money", not `%s`: it is one file')
+    error(('a script can require only "cjson", "cjson.safe" or "usher.money", not `%s`')
         :format(tostring(name)), 2)
 end
 
@@ -418,7 +419,7 @@ end
 local function raised(what)
     if type(what) ~= "table" then return tostring(what) end
     if what[1] then return what[1], what[2] end
-    return tostring(what.message or "refused")
+    return tostring(what.message or "rejected")
 end
 
 --- The body of the coroutine for on() and every(). It calls `f` for each payload, and continues after an error.
@@ -441,7 +442,7 @@ local CHECK_STATES = { ok = true, warn = true, error = true }
 function M.check_run(f)
     local status, text, advice = f()
     if not CHECK_STATES[status] then
-        error(("a check returns \"ok\", \"warn\" or \"error\", then a text and an advice, not %s"):format(
+        error(("a check must return the status \"ok\", \"warn\" or \"error\" first, not %s"):format(
             tostring(status)), 0)
     end
     host.emit("value", json.encode { status = status, text = text and tostring(text) or nil,

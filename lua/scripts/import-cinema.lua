@@ -12,7 +12,7 @@ if not arg[1] then
 end
 
 local cinema, why = json.decode(arg[1])
-if type(cinema) ~= "table" then return nil, "the cinema is no JSON: " .. tostring(why), "BADARG" end
+if type(cinema) ~= "table" then return nil, "the cinema file is not valid JSON: " .. tostring(why), "BADARG" end
 
 local first, offset = (arg[2] or ""):match "^(%d%d%d%d%-%d%d%-%d%d)([+-]%d%d:%d%d)$"
 local zone = not first and arg[2] or nil
@@ -108,5 +108,5 @@ end
 local done, problem = pcall(import)
 if not done and type(problem) == "table" then return nil, problem.message, problem.code, problem.hint end
 if not done then error(problem, 0) end
-print(("%d charts and events added, %d were there; %d seats booked, %d unpaid reservations had lapsed")
+print(("%d charts and events added, %d already existed; %d seats booked, %d unpaid reservations skipped")
     :format(added, kept, booked, lapsed))

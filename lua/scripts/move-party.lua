@@ -14,9 +14,9 @@ if not order then return nil, message, code, hint end
 local party, event = {}, order.seats[1] and order.seats[1].event
 for i, place in ipairs(order.seats) do
     if place.event ~= event then
-        return nil, "the order is of several events", "BADARG", "move its seats with `move`"
+        return nil, "the order is for several events", "BADARG", "move its seats with `move`"
     elseif place.count then
-        return nil, "the order has places without numbers", "BADARG", "move them with `move`"
+        return nil, "the order has standing places", "BADARG", "move them with `move`"
     end
     party[i] = place.seat
 end
@@ -60,7 +60,7 @@ end
 local blocks = #arg == 2 and blocks_in(arg[2])
 if not blocks then
     if #arg - 1 ~= #party then
-        return nil, ("the party has %d seats, %d were given"):format(#party, #arg - 1), "BADARG"
+        return nil, ("the order has %d seats, but %d were given"):format(#party, #arg - 1), "BADARG"
     end
     blocks = { table.move(arg, 2, #arg, 1, {}) }
 elseif #blocks == 0 then
@@ -72,7 +72,7 @@ for _, seats in ipairs(blocks) do
     local moved
     moved, message, code, hint = move_to(seats)
     if moved then
-        print(("order %s has %s now"):format(id, table.concat(seats, " ")))
+        print(("order %s now has %s"):format(id, table.concat(seats, " ")))
         return
     end
     if not OTHERS_MAY_DO[code] then break end

@@ -128,7 +128,7 @@ end
 ---@return { rule: Rule, commands: table[] } queue The rule and the commands `join` and `place`, for the policy.
 function M.new(spec)
     local given = common.read("queue", spec, { opens = "moment", rate = "count", window = "duration" })
-    if not (given.opens and given.rate) then common.misuse(2, "queue: opens and rate are needed") end
+    if not (given.opens and given.rate) then common.misuse(2, "queue: opens and rate are required") end
     given.window = given.window or 900000
     return {
         rule = policy.rule {
@@ -147,8 +147,8 @@ function M.new(spec)
             end,
         },
         commands = {
-            command_of("join", "Queue for an event's sale", function(tx, req) return join(tx, req, given) end),
-            command_of("place", "Tell a customer's place in the queue", function(tx, req)
+            command_of("join", "Join the queue for an event's sale", function(tx, req) return join(tx, req, given) end),
+            command_of("place", "Show a customer's position in the queue", function(tx, req)
                 advance(tx, req.event, given)
                 return shown(tx, req.event, req.customer, given)
             end),

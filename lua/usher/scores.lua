@@ -22,7 +22,7 @@ function M.back() return { by = "back" } end
 function M.focal(point)
     if type(point) ~= "table" or type(point.y) ~= "number"
         or (point.x ~= nil and type(point.x) ~= "number") then
-        error("scores.focal: { y = } or { x =, y = } in numbers is expected", 2)
+        error("scores.focal: expected { y = } or { x =, y = } with numbers", 2)
     end
     return { by = "focal", x = point.x, y = point.y }
 end

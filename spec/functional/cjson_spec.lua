@@ -25,7 +25,7 @@ describe("require \"cjson\"", function()
         assert.truthy(out:find("[1,2]", 1, true), out)
         status, out, err = c:run("console", "-c", 'require "socket"')
         assert.equal(1, status, out)
-        assert.truthy(err:find("it is one file", 1, true), err)
+        assert.truthy(err:find("a script can require only", 1, true), err)
         c:close()
     end)
 

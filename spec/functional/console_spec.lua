@@ -244,7 +244,7 @@ describe("the demo", function()
             assert.truthy(err:find("their data in d/default.", 1, true), err)
             assert.truthy(out:find("customer    ann", 1, true), out)
             assert.truthy(out:find(("held %d "):format(round), 1, true), out)
-            assert.truthy(err:find(round == 1 and "8 charts and events added" or "8 were there", 1, true), err)
+            assert.truthy(err:find(round == 1 and "8 charts and events added" or "8 already existed", 1, true), err)
         end
         for _, port in ipairs(ports) do assert.is_nil((require "spec.support.resp".connect(port))) end
         os.execute("rm -rf '" .. dir .. "'")

@@ -71,7 +71,7 @@ describe("policy deploy", function()
         assert.equal(0, (c:run("book", "1", "zoe", "A6..A10")))
         local status, out = c:run("policy", "test", dir)
         assert.equal(1, status)
-        has(out, "would be granted B1, though it should be refused")
+        has(out, "would succeed with B1, but should be rejected")
         -- Untested means undeployed.
         local err
         status, out, err = c:run("policy", "deploy", dir)

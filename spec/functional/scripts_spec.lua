@@ -311,7 +311,7 @@ describe("scripts", function()
         it("and raise what refuses them", function()
             for text, want in pairs {
                 ["for _ in usher.each('orders', { event = 'nowhere' }) do end"] = "^NOTFOUND",
-                ["for _ in usher.each('event', { '1' }) do end"] = "^BADARG event gives no list",
+                ["for _ in usher.each('event', { '1' }) do end"] = "^BADARG event does not return a list",
                 ["for _ in usher.each('orders', { evnt = '1' }) do end"] = "script.lua:1: orders takes no argument",
                 ["for _ in usher.each { 'orders' } do end"] = "script.lua:1: usher.each takes a command",
             } do
@@ -344,7 +344,7 @@ true true
 2027-01-31 23:59:59
 false 2026-03-29 03:30 does not exist in Europe/Helsinki: the clocks go forward then
 false time takes "2026-05-01 10:00" (seconds may follow) or { year =, month =, day = }, and a zone: "Europe/Helsinki"
-false date takes ms since 1970, and a zone
+false date expects milliseconds since 1970 and an optional zone
 false there is no time zone `Europe/Nowhere`
 ]], (out:gsub("\t", " ")))
     end)

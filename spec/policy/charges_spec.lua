@@ -113,14 +113,14 @@ describe("charges", function()
 
     it("are validated when the policy is loaded", function()
         for text, message in pairs {
-            ["{ { text = 'Fee' } }"] = "charges[1]: it has either a price or a percent",
-            ["{ { text = 'Fee', price = 1.5 } }"] = "charges[1]: price is a whole amount",
+            ["{ { text = 'Fee' } }"] = "charges[1]: a charge needs either price or percent",
+            ["{ { text = 'Fee', price = 1.5 } }"] = "charges[1]: price must be a whole number",
             ["{ { text = 'Fee', prize = 1 } }"] = "did you mean 'price'",
-            ["{ { text = 'Fee', price = 1 }, { text = 'Fee', price = 2 } }"] = "charges[2]: another one has",
+            ["{ { text = 'Fee', price = 1 }, { text = 'Fee', price = 2 } }"] = "charges[2]: another charge has",
             ["{ text = 'Fee', price = 1 }"] = "this is one charge, not a list",
-            ["{ { text = 'Fee', price = 1, per = 'seat' } }"] = 'per is "ticket" or "order"',
+            ["{ { text = 'Fee', price = 1, per = 'seat' } }"] = 'per must be "ticket" or "order"',
             ["{ { text = 'Tax', percent = 7.12345 } }"] = "at most three decimals",
-            ["7"] = "a number is no list of charges",
+            ["7"] = "expected a list of charges, not a number",
         } do
             local ok, why = pcall(house, "return policy { charges = " .. text .. " }")
             assert.is_false(ok)

@@ -52,7 +52,7 @@ describe("a test house", function()
         h:play "o = book 1 ann A1"
         local answer, refusal = h:run "cancel $o"
         assert.is_nil(answer)
-        assert.matches("^o = book 1 ann A1 was refused: TAKEN seat A1", refusal.hint)
+        assert.matches("^o = book 1 ann A1 was rejected: TAKEN seat A1", refusal.hint)
     end)
 
     it("fails a property test with an unknown command or a named action", function()
@@ -63,7 +63,7 @@ describe("a test house", function()
         ok, why = pcall(test.property, { policy = "return policy {}", rows = { "A: ...." }, steps = 20,
             actions = { dance = function() return "dance 1" end }, holds = function() return true end })
         assert.is_false(ok)
-        assert.matches("actions is a list of functions; 'dance' has a name", tostring(why))
+        assert.matches("actions must be a list of functions, but it has the key 'dance'", tostring(why))
     end)
 
     it("rejects a user with an unknown field or an invalid value", function()
@@ -73,16 +73,16 @@ describe("a test house", function()
             assert.is_false(ok)
             assert.matches(text, tostring(why), 1, true)
         end
-        fails("a user has no 'role': it is { access =, roles = { ... }, name = }", function()
+        fails("a user has no field 'role'; expected { access =, roles = { ... }, name = }", function()
             h:as { role = { "box" } }
         end)
-        fails("a user has no 'acces'", function() h:grants("book 1 ann A1", { user = { acces = "client" } }) end)
-        fails("a user has no 'acces'", function() h:says("book 1 ann A1", { user = { acces = "client" } }) end)
-        fails("a user has no 'rolls'", function() test.house { rows = { "A: ." }, user = { rolls = {} } } end)
-        fails("a user's roles are a list of names", function() h:as { roles = "box" } end)
-        fails("a user's roles are a list of names", function() h:as { roles = { box = true } } end)
+        fails("a user has no field 'acces'", function() h:grants("book 1 ann A1", { user = { acces = "client" } }) end)
+        fails("a user has no field 'acces'", function() h:says("book 1 ann A1", { user = { acces = "client" } }) end)
+        fails("a user has no field 'rolls'", function() test.house { rows = { "A: ." }, user = { rolls = {} } } end)
+        fails("a user's roles must be a list of names", function() h:as { roles = "box" } end)
+        fails("a user's roles must be a list of names", function() h:as { roles = { box = true } } end)
         fails("there is no access level 'clint'", function() h:as { access = "clint" } end)
-        fails("a user is { access =", function() h:as "box" end)
+        fails("a user must be a table { access =", function() h:as "box" end)
         h:as({ access = "client", roles = { "box" }, name = "ann" }):grants "book 1 ann A1"
     end)
 

@@ -257,8 +257,8 @@ describe("a quota of tickets", function()
                 require("usher.rules").quota({ student = 5, child = 1 }, { exempt = "office" }) } }]] }
         local full = { code = "LIMIT", rule = "quota" }
         h:play "o = hold 1 ann A1=student A2=student LAWN*2=student\np = book 2 bob A1=student"
-        h:refuses("book 1 cid A3=student A4=student", { rule = "quota", hint = "1 more may be taken",
-            message = "at most 5 places of this event are sold as student, 4 are taken" })
+        h:refuses("book 1 cid A3=student A4=student", { rule = "quota", hint = "you can take 1 more",
+            message = "this event is limited to 5 student tickets, and 4 are taken" })
         h:play "q = book 1 cid A3=student A4"
         h:refuses("book 1 dan A5=student", full)
         h:refuses("move $q A4 A4=student", full)
@@ -289,7 +289,7 @@ describe("a quota of tickets", function()
 
     it("validates its ticket types and limits", function()
         for text, message in pairs { ["{}"] = "a table of ticket types", ["{ student = 0 }"] = "student must be",
-            ["{ 20 }"] = "1 is no ticket type" } do
+            ["{ 20 }"] = "1 is not a ticket type" } do
             local ok, why = pcall(test.house, { rows = { "A: .." },
                 policy = ("return policy { rules = { require('usher.rules').quota(%s) } }"):format(text) })
             assert.is_false(ok)
@@ -323,7 +323,7 @@ describe("a party with ticket types", function()
         for _, words in ipairs { "0", "-1 2=child", "1 child", "1 0=child", "1 1=", "1 99999999999999999999=x" } do
             h:refuses("best 1 eve " .. words, { code = "BADARG" })
         end
-        h:refuses("best 1 eve 1 1=dog", { code = "BADARG", message = "there is no ticket 'dog'" })
+        h:refuses("best 1 eve 1 1=dog", { code = "BADARG", message = "there is no ticket type 'dog'" })
     end)
 
     it("keeps its types on the waiting list and in the offer", function()

@@ -59,7 +59,7 @@ describe("random customers", function()
         local broken = [[
             return policy { rules = { function(tx, ask)
                 for _, place in ipairs(ask.gains) do
-                    local one = place.seat:next(1) -- and who looks to the left?
+                    local one = place.seat:next(1) -- The bug: the left side is not checked.
                     local two = one and one:next(1)
                     if two and ask:status(one) == "free" and ask:status(two) ~= "free" then
                         deny { message = "SEAT would be alone", seat = one }

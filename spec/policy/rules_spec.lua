@@ -26,7 +26,7 @@ describe("max_per_customer", function()
         h:grants "hold 1 ann A1 A2"
         h:refuses("book 1 ann FLOOR*2", { code = "LIMIT", rule = "max_per_customer", hint = "1 more" })
         h:grants "book 1 ann FLOOR*1"
-        h:refuses("hold 1 ann B1", { hint = "give a seat back" })
+        h:refuses("hold 1 ann B1", { hint = "release or cancel a seat" })
         h:grants "hold 2 ann B1"
         h:pass "16m"
         h:grants "book 1 ann B1 B2"
@@ -445,7 +445,7 @@ describe("channels", function()
             { roles = { "box-office" }, seats = { "PIT" } } }]], { now = "2026-05-01",
             areas = { { name = "FLOOR", category = "standing", capacity = 9 }, { name = "PIT", capacity = 9 } } })
         h:refuses("book 1 ann A1 FLOOR*2", { rule = "channels", seat = "FLOOR", hint = "--code",
-            message = "FLOOR is kept for another channel" })
+            message = "FLOOR is reserved for another sales channel" })
         h:refuses("best 1 ann 2 --category standing", "channels")
         h:refuses("book 1 ann PIT*1 --code FAN", { rule = "channels", seat = "PIT" })
         h:grants "book 1 ann A1 FLOOR*2 --code FAN"
@@ -675,7 +675,7 @@ describe("combined rules", function()
     it("make best return a rule's own rejection if it rejected every block", function()
         local h = house("rules.max_per_customer(2)")
         h:grants "book 1 ann A1 A2"
-        h:refuses("best 1 ann 1", { rule = "max_per_customer", code = "LIMIT", hint = "give a seat back" })
+        h:refuses("best 1 ann 1", { rule = "max_per_customer", code = "LIMIT", hint = "release or cancel a seat" })
         local mixed = house [[function(_, ask) return ask.seats[1].row.name == "A" or nil, "not there" end,
             rules.max_per_customer(2)]]
         mixed:refuses("best 1 ann 3", { code = "DENIED", message = "the rules allow no seats for a party of 3" })

@@ -33,7 +33,7 @@ describe("the hook tick", function()
         local ok, why = pcall(test.house, { rows = { "A: ...." },
             policy = "return policy { rulesets = { x = { hooks = { tick = function() end } } } }" })
         assert.is_false(ok)
-        assert.matches("ruleset x: hooks: tick is a hook of the policy", why)
+        assert.matches("ruleset x: hooks: tick is allowed only in the policy's own hooks", why)
     end)
 end)
 

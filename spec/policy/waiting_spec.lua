@@ -383,7 +383,7 @@ describe("a waiting list", function()
 
     it("keeps retrying, over several transactions, while each offer enables another", function()
         local h = house { rows = { "A: ........" }, policy = [[
-            -- who is "n<k>" may come once k seats are taken; the r... never
+            -- Customer "n<k>" is allowed once k seats are taken. Customers "r..." are always rejected.
             return policy { name = "w", rules = { function(_, ask)
                 local after = ask.customer:match "^n(%d)"
                 if ask.customer:sub(1, 1) == "r" then return nil, "never" end

@@ -80,7 +80,7 @@ describe("the accessible policy", function()
                 -- Check only orders that the rules evaluated. A booking may cancel just its wheelchair seat.
                 for _, id in ipairs(step.judged) do
                     local _, company, users = look(h, id)
-                    if company > 3 * users then return false, "too much company" end
+                    if company > 3 * users then return false, "too many companions" end
                 end
             end,
         }

@@ -7,8 +7,8 @@ local wheelchair_ticket = rule {
     check = function(_, ask)
         for _, place in ipairs(ask.seats) do -- Not only `gains`: a move may change a kept seat's ticket type.
             if place.type == "wheelchair" and not place.accessible then
-                return nil, { seat = place.label, message = "SEAT is no place for a wheelchair",
-                    hint = "the ticket is for accessible seats" }
+                return nil, { seat = place.label, message = "SEAT is not an accessible seat",
+                    hint = "wheelchair tickets are only for accessible seats" }
             end
         end
         return true

@@ -15,7 +15,7 @@ local function seats_of(cabin)
     end
     if #seats == cabin.count then return seats end
     deny { code = "TAKEN", message = ("%s is full"):format(cabin.label), rule = "denied-boarding",
-        hint = "the desk finds another flight or cabin" }
+        hint = "ask the desk for another flight or cabin" }
 end
 
 local function key_of(place) return place.event.id .. ":" .. place.category end
@@ -48,7 +48,7 @@ local function seats_for(tx, order)
         if is_open(tx, cabin.event) then free[key] = seats_of(cabin) end
     end
     if any and next(free) == nil then
-        deny { message = "check-in is from 24 h before departure to 45 min before it", hint = "come back then" }
+        deny { message = "check-in opens 24 h before departure and closes 45 min before", hint = "come back then" }
     end
     return free
 end
@@ -73,7 +73,7 @@ end
 
 return command {
     name = "check-in", group = "orders", kind = "transaction", access = "client",
-    summary = "Give the passengers of a booking their seats", example = "check-in 7H2K",
+    summary = "Assign seats to the passengers of a booking", example = "check-in 7H2K",
     args = { { "order", "order" } },
     run = check_in,
 }

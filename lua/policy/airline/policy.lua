@@ -13,7 +13,7 @@ return policy {
         rule {
             name = "check-in-only",
             seat = function(_, ask) return ask.command == "check-in" end,
-            message = "seats are given at check-in", hint = "book the cabin: ECONOMY*1",
+            message = "seats are assigned at check-in", hint = "book the cabin: ECONOMY*1",
         },
     },
     price = rules.price_zones { economy = { 18900, child = 9900 }, business = 69900 },

@@ -7,11 +7,11 @@ local function free_table(event, guests)
 end
 
 local function reserve(tx, req)
-    if req.guests < 1 then deny { code = "BADARG", message = "guests: at least 1" } end
+    if req.guests < 1 then deny { code = "BADARG", message = "there must be at least 1 guest" } end
     local seats = free_table(req.event, req.guests)
     if not seats then
         deny { code = "TAKEN", message = ("no table for %d is free"):format(req.guests),
-            hint = "another evening, or the bar" }
+            hint = "try another evening, or the bar" }
     end
     return tx:take { customer = req.customer, seats = seats,
         metadata = json.encode { table = seats[1].table, guests = req.guests } }

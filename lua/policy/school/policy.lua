@@ -13,7 +13,7 @@ return policy {
     name = "school", hold_ttl = "2d", hold_max = "14d", -- Schools need days to confirm.
     rules = { rule {
         name = "with-teacher", on = { "take", "reseat", "confirm" }, -- A hold may have released its teacher.
-        message = "a class brings a teacher", hint = "add one: A1=teacher",
+        message = "a class needs at least one teacher", hint = "add one: A1=teacher",
         check = function(_, ask) return count(ask, "student") == 0 or count(ask, "teacher") > 0 end,
     } },
     price = rules.price_zones { default = { 900, student = 500, teacher = 900 } },

@@ -13,7 +13,7 @@ end
 
 local function renew(tx, req)
     local held = 0
-    if req["until"] <= tx.now then deny { code = "BADARG", message = "--until is over" } end
+    if req["until"] <= tx.now then deny { code = "BADARG", message = "--until must be in the future" } end
     for order in tx:each_order { event = req.old, status = "booked", after = req.after } do
         local seats = seats_of(order, req.old, req.new)
         if #seats > 0 then -- The hold exceeds hold_max, so bypass the rules. They still apply to `confirm`.
@@ -34,9 +34,10 @@ return policy {
     price = rules.price_zones { default = { 45000, junior = 20000 } },
     commands = { command {
         name = "renewals", group = "orders", access = "operator",
-        summary = "Hold last season's seats for who had them", example = "renewals 2026 2027 --until 2027-06-01",
+        summary = "Hold last season's seats for their previous owners",
+        example = "renewals 2026 2027 --until 2027-06-01",
         args = { { "old", "event" }, { "new", "event" } },
-        options = { { "until", "time" }, { "after", "string", help = "go on behind this order" } },
+        options = { { "until", "time" }, { "after", "string", help = "continue after this order" } },
         run = renew,
     } },
 }

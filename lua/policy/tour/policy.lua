@@ -20,12 +20,12 @@ local household = rule {
             if order ~= ask.order then has = has + tickets(order.seats, tour) end
         end
         if has <= MOST then return true end
-        return nil, { message = ("at most %d tickets for a household over the whole tour, not %d"):format(MOST, has) }
+        return nil, { message = ("a household may have at most %d tickets for the tour, not %d"):format(MOST, has) }
     end,
 }
 
 local resold_once = rule {
-    name = "resold-once", on = { "give" }, message = "these tickets have changed hands already",
+    name = "resold-once", on = { "give" }, message = "these tickets have already been transferred once",
     check = function(tx, ask) return tx:get("resold:" .. ask.order.id) == nil end,
 }
 

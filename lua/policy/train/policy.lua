@@ -14,7 +14,7 @@ local same_seat = rule {
         end
         for label, n in pairs(times) do
             if n ~= count then
-                deny { message = "a journey keeps its seats: SEAT is not on every leg", seat = label }
+                deny { message = "SEAT must be reserved on every leg of the journey", seat = label }
             end
         end
         return true

@@ -5,7 +5,7 @@ local scores = require "usher.scores"
 
 local function ride(tx, req)
     if req.from < 1 or req.to <= req.from then
-        deny { code = "BADARG", message = "a journey goes from a stop to a later one" }
+        deny { code = "BADARG", message = "a journey must end at a later stop than it starts" }
     end
     local legs = {}
     for leg = req.from, req.to - 1 do
@@ -18,7 +18,7 @@ local function ride(tx, req)
             tx:event(("%s-%d"):format(req.train, req.to))) }
     if not seats then
         deny { code = "TAKEN", message = "no seats for the whole journey: " .. why,
-            hint = "ride in two parts, or fewer together" }
+            hint = "book the journey in two parts, or for fewer passengers" }
     end
     return tx:take { customer = req.customer, seats = seats, hold = ttl }
 end
@@ -29,6 +29,6 @@ return command {
     args = { { "train", "string" }, { "from", "int" }, { "to", "int" }, { "customer", "customer" },
         { "count", "int", default = 1 } },
     options = { { "category", "string" }, { "code", "string", many = true, meta = "C",
-        help = "a code that opens a sale" } },
+        help = "an access code, such as a group code" } },
     run = ride,
 }

@@ -5,7 +5,7 @@ local function tickets_of(order)
     local event, types = nil, {}
     for _, place in ipairs(order.seats) do
         if event and place.event ~= event then
-            deny { code = "BADARG", message = "the order is of several events; upgrade knows one" }
+            deny { code = "BADARG", message = "an order for several events cannot be upgraded" }
         end
         event = place.event
         for _ = 1, place.count do types[#types + 1] = place.type or false end
@@ -17,7 +17,7 @@ return command {
     name = "upgrade", group = "orders", kind = "transaction", access = "client",
     summary = "Move a booked order to a better category", example = "upgrade 7H2K stalls",
     args = { { "order", "order" }, { "category", "category" } },
-    options = { note = { "string", help = "kept with the order" } },
+    options = { note = { "string", help = "a note to store with the order" } },
     run = function(tx, req)
         local order = req.order
         if order.status ~= "booked" then
@@ -35,7 +35,7 @@ return command {
         for i, seat in ipairs(seats) do seats[i] = { seat = seat, type = types[i] or nil } end
         order = tx:reseat(order, seats)
         if order.price < before then
-            deny { code = "DENIED", message = ("%s costs less than what the order has"):format(req.category) }
+            deny { code = "DENIED", message = ("%s costs less than the order's current seats"):format(req.category) }
         end
         if req.note then order = tx:amend(order, { metadata = json.encode { note = req.note } }) end
         tx:emit("upgraded", { order = order.id, category = req.category, paid = before, price = order.price })

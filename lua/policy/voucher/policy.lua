@@ -17,9 +17,9 @@ local once = rule {
         for code in pairs(ask.codes) do
             local voucher = tx:get("voucher:" .. code)
             if voucher and ask.verb == "split" then
-                return nil, { message = "an order that was paid with a voucher stays whole" }
+                return nil, { message = "an order that was paid with a voucher cannot be split" }
             elseif voucher and voucher.order and voucher.order ~= (ask.order and ask.order.id) then
-                return nil, { message = ("the voucher %s has been used"):format(code) }
+                return nil, { message = ("the voucher %s has already been used"):format(code) }
             end
         end
         return true
@@ -44,10 +44,12 @@ return policy {
         release = come_back, cancel = come_back, expire = come_back,
     },
     commands = { command {
-        name = "voucher", group = "orders", summary = "Make a voucher", example = "voucher SPRING 1000",
+        name = "voucher", group = "orders", summary = "Create a voucher", example = "voucher SPRING 1000",
         access = "operator", args = { { "code", "string" }, { "value", "money" } },
         run = function(tx, req)
-            if tx:get("voucher:" .. req.code) then deny { code = "CONFLICT", message = "there is one already" } end
+            if tx:get("voucher:" .. req.code) then
+                deny { code = "CONFLICT", message = "this voucher already exists" }
+            end
             tx:set("voucher:" .. req.code, { value = req.value })
             return { voucher = req.code, value = req.value }
         end,

@@ -14,8 +14,8 @@ local function texts_fault(list)
     local fault = policy.list_fault(list)
     if fault then return fault end
     for i, text in ipairs(list) do
-        if type(text) ~= "string" then return ("[%d] is a %s, not a text"):format(i, type(text)) end
-        if text == "" then return ("[%d] is an empty text"):format(i) end
+        if type(text) ~= "string" then return ("[%d] is a %s, not a string"):format(i, type(text)) end
+        if text == "" then return ("[%d] is an empty string"):format(i) end
     end
 end
 
@@ -29,8 +29,8 @@ local KINDS = {
     number = { "a number above 0",
         function(v) return type(v) == "number" and v > 0 and v or nil end },
     boolean = { "true or false", function(v) if type(v) == "boolean" then return v end end },
-    text = { "a text", function(v) return type(v) == "string" and v ~= "" and v or nil end },
-    texts = { "a list of texts", function(v)
+    text = { "a string", function(v) return type(v) == "string" and v ~= "" and v or nil end },
+    texts = { "a list of strings", function(v)
         if type(v) == "string" then v = { v } end
         if type(v) ~= "table" or next(v) == nil then return nil end
         local fault = texts_fault(v)
@@ -80,7 +80,7 @@ function M.read(rule, spec, kinds, level)
         local kind = key == "exempt" and "roles" or kinds[key]
         if not kind then
             local others = sorted(kinds)
-            misuse(level, "%s: there is no parameter '%s'; it takes %s%sexempt", rule, tostring(key), others,
+            misuse(level, "%s: unknown parameter '%s'; expected one of %s%sexempt", rule, tostring(key), others,
                 others ~= "" and ", " or "")
         end
         out[key] = checked(level, rule, key, kind, value)
@@ -206,7 +206,8 @@ function M.start_of(event)
     end
     start = M.time(start)
     if not start then
-        policy.deny { code = "CONFLICT", message = ("event %s does not say when it starts"):format(event.id),
+        policy.deny { code = "CONFLICT",
+            message = ("event %s has no attribute that says when it starts"):format(event.id),
             hint = [[set-event EVENT --merge '{"start":"2026-05-01 20:00 Europe/Berlin"}']] }
     end
     return start

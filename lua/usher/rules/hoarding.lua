@@ -62,7 +62,7 @@ end
 function M.rehold(spec)
     local given = common.read("rehold", spec, { cooldown = "duration", lifetime = "duration" })
     local cooldown, lifetime = given.cooldown, given.lifetime
-    if not cooldown then common.misuse(2, "rehold: cooldown is needed") end
+    if not cooldown then common.misuse(2, "rehold: cooldown is required") end
     return rule {
         name = "rehold", code = "LIMIT", exempt = given.exempt, on = { "take", "extend" },
         check = function(tx, ask)
@@ -72,13 +72,14 @@ function M.rehold(spec)
             for _, place in ipairs(asked(ask)) do
                 local first = place.seat and since(lapsed[place.label], got, cooldown)
                 if first and not lifetime then
-                    return nil, { seat = place.seat, message = "SEAT was held and given up a moment ago",
-                        hint = "take another seat, book it, or wait" }
+                    return nil, { seat = place.seat, message = "you recently held SEAT and cannot hold it again yet",
+                        hint = "book it now, choose another seat, or try again later" }
                 elseif first and (ask.expires_at or tx.now) > first + lifetime then
-                    return nil, { seat = place.seat, message = "SEAT has been held for long enough",
+                    return nil, { seat = place.seat, message = "SEAT cannot be held for that long",
                         hint = tx.now < first + lifetime
-                            and ("at most %d s more: use --ttl"):format((first + lifetime - tx.now) // 1000)
-                            or "take another seat, book it, or wait" }
+                            and ("it can be held for at most %d s more: use --ttl")
+                                :format((first + lifetime - tx.now) // 1000)
+                            or "book it now, choose another seat, or try again later" }
                 end
             end
             return true

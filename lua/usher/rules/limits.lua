@@ -38,10 +38,10 @@ function M.max_per_customer(n, spec)
             if has + wants <= n or wants == 0 then return true end
             local left = math.max(n - has, 0)
             return nil, {
-                message = ("at most %d seats for each customer at this event: %s taken already, "
-                    .. "%s asked for"):format(n, is(has), was(wants)),
-                hint = left > 0 and ("%d more may be taken"):format(left)
-                    or "give a seat back first",
+                message = ("at most %d seats for each customer at this event: %s taken already "
+                    .. "and %s requested"):format(n, is(has), was(wants)),
+                hint = left > 0 and ("you can take %d more"):format(left)
+                    or "release or cancel a seat first",
             }
         end,
     }
@@ -58,7 +58,7 @@ function M.party(spec)
         { min = "count", max = "count", step = "count", at = "text" })
     local min, max, step = given.min or 1, given.max, given.step or 1
     if max and max < min then common.misuse(2, "party: max is less than min") end
-    if given.at and given.at ~= "confirm" then common.misuse(2, 'party: at is "confirm"') end
+    if given.at and given.at ~= "confirm" then common.misuse(2, 'party: at must be "confirm"') end
     return rule {
         name = "party", exempt = given.exempt,
         on = common.PARTY,
@@ -73,7 +73,7 @@ function M.party(spec)
                 return nil, { message = ("a party of %d is too large"):format(n),
                     hint = common.party_hint(ask, ("take at most %d seats at once"):format(max)) }
             elseif n % step ~= 0 then
-                return nil, { message = ("%d seats cannot be taken together here"):format(n),
+                return nil, { message = ("a party of %d is not allowed at this event"):format(n),
                     hint = common.party_hint(ask, ("take a multiple of %d seats"):format(step)) }
             end
             return true
@@ -107,9 +107,9 @@ function M.occupancy(spec)
             if more <= 0 or taken + more <= most then return true end
             local left = math.max(most - taken, 0)
             return nil, {
-                message = ("at most %d places of this event are sold, %s taken"):format(most, is(taken)),
-                hint = left > 0 and ("%d more may be taken"):format(left)
-                    or "wait until one is given back",
+                message = ("this event is limited to %d places, and %s taken"):format(most, is(taken)),
+                hint = left > 0 and ("you can take %d more"):format(left)
+                    or "try again when places become available",
             }
         end,
     }
@@ -143,7 +143,7 @@ function M.quota(types, spec)
     end
     local names, most = {}, {}
     for kind, n in pairs(types) do
-        if type(kind) ~= "string" then common.misuse(2, "quota: %s is no ticket type", tostring(kind)) end
+        if type(kind) ~= "string" then common.misuse(2, "quota: %s is not a ticket type", tostring(kind)) end
         names[#names + 1], most[kind] = kind, common.need("quota", kind, "count", n)
     end
     table.sort(names)
@@ -164,9 +164,9 @@ function M.quota(types, spec)
                     if taken + more > most[kind] then
                         local left = math.max(most[kind] - taken, 0)
                         return nil, {
-                            message = ("at most %d places of this event are sold as %s, %s taken"):format(most[kind],
+                            message = ("this event is limited to %d %s tickets, and %s taken"):format(most[kind],
                                 kind, is(taken)),
-                            hint = left > 0 and ("%d more may be taken"):format(left) or "take another ticket type",
+                            hint = left > 0 and ("you can take %d more"):format(left) or "choose another ticket type",
                         }
                     end
                 end
@@ -193,7 +193,7 @@ function M.hold_cap(n, spec)
             local wants = ask.size
             if held + wants <= n then return true end
             return nil, {
-                message = ("at most %d places may be held at a time: %s, %s asked for"):format(n, is(held),
+                message = ("at most %d places may be held at a time: %s held and %s requested"):format(n, is(held),
                     was(wants)),
                 hint = held > 0 and "confirm or release a hold first" or ("hold at most %d"):format(n),
             }
@@ -203,7 +203,7 @@ end
 
 local function refuse_exempt(roles)
     if type(roles) == "table" then -- A number would be the percentage for an area named "exempt".
-        common.misuse(3, "overbook takes no exempt: whom it did not concern would have no limit at all")
+        common.misuse(3, "overbook does not accept exempt, because an exempt role would have no limit at all")
     end
 end
 
@@ -281,8 +281,8 @@ function M.overbook(areas, spec)
                 if sum.count > 0 and given.seats then taken = taken + seats_taken(ask.event, area.category) end
                 if sum.count > 0 and taken + sum.count > most then
                     return nil, { seat = area,
-                        message = ("%s is sold up to %d places, %s taken"):format(area.name, most, is(taken)),
-                        hint = taken < most and ("%d more may be taken"):format(most - taken) or nil,
+                        message = ("%s is limited to %d places, and %s taken"):format(area.name, most, is(taken)),
+                        hint = taken < most and ("you can take %d more"):format(most - taken) or nil,
                     }
                 end
             end

@@ -37,8 +37,8 @@ function M.adjacent(spec)
             local blocks = blocks_of(common.seats(ask.seats))
             if #blocks <= split then return true end
             return nil, {
-                message = split == 1 and "the seats are not next to each other: SEAT is apart"
-                    or ("the seats are in more than %d blocks: SEAT is apart"):format(split),
+                message = split == 1 and "the seats are not next to each other: SEAT is separate"
+                    or ("the seats are in more than %d blocks: SEAT is separate"):format(split),
                 seat = blocks[split + 1][1],
             }
         end,
@@ -65,7 +65,7 @@ function M.no_orphans(spec)
     local given = common.read("no_orphans", spec, { aisles = "boolean", feasible = "text" })
     local aisles, feasible = given.aisles or false, given.feasible
     if feasible and not FEASIBLE[feasible] then
-        common.misuse(2, 'no_orphans: feasible is "event" or "block"')
+        common.misuse(2, 'no_orphans: feasible must be "event" or "block"')
     end
     local singles = aisles and "ends" or "never"
 

@@ -26,7 +26,7 @@ function M.accessible(spec)
     if copy.companions ~= nil then
         companions, copy.companions = copy.companions, nil
         if math.type(companions) ~= "integer" or companions < 0 or companions > 3 then
-            common.misuse(2, "accessible: companions is a number from 0 to 3")
+            common.misuse(2, "accessible: companions must be a number from 0 to 3")
         end
     end
     local given = common.read("accessible", copy, { type = "text", release = "table" })
@@ -46,17 +46,17 @@ function M.accessible(spec)
                     if place.type == kind then
                         users = users + 1
                     elseif not open(tx, ask, "accessible") then
-                        return nil, { seat = seat, message = "SEAT is kept for wheelchair users",
-                            hint = ("for one of them: %s=%s"):format(seat.label, kind) }
+                        return nil, { seat = seat, message = "SEAT is reserved for wheelchair users",
+                            hint = ("for a wheelchair user, request %s=%s"):format(seat.label, kind) }
                     end
                 elseif seat and seat.companion then
                     company, last = company + 1, seat
                 end
             end
             if company <= users * companions or open(tx, ask, "companion") then return true end
-            return nil, { seat = last, message = "SEAT is kept for companions of wheelchair users",
-                hint = companions == 0 and "take another seat"
-                    or ("each %s ticket of the order brings up to %d"):format(kind, companions) }
+            return nil, { seat = last, message = "SEAT is reserved for companions of wheelchair users",
+                hint = companions == 0 and "choose another seat"
+                    or ("each %s ticket in the order allows up to %d"):format(kind, companions) }
         end,
     }
 end
@@ -77,9 +77,9 @@ local function channel_of(number, spec)
     local what = ("channels: channel %d"):format(number)
     local out = common.read(what, spec, { keys = "texts", seats = "texts", sections = "texts",
         categories = "texts", roles = "texts", release = "moment" }, 4)
-    if not (out.keys or out.roles) then common.misuse(3, "%s: keys or roles are needed", what) end
+    if not (out.keys or out.roles) then common.misuse(3, "%s: keys or roles are required", what) end
     if not (out.seats or out.sections or out.categories) then
-        common.misuse(3, "%s: seats, sections or categories are needed", what)
+        common.misuse(3, "%s: seats, sections or categories are required", what)
     end
     out.in_section, out.in_category = common.set(out.sections), common.set(out.categories)
     return out
@@ -91,7 +91,7 @@ local function check_channels(list)
     for key, value in pairs(type(list) == "table" and list or {}) do
         if key ~= "exempt" then copy[key] = value end
         if key ~= "exempt" and math.type(key) ~= "integer" then
-            common.misuse(3, "channels: '%s' is no channel: a list is expected", tostring(key))
+            common.misuse(3, "channels: unexpected key '%s' in the list of channels", tostring(key))
         end
     end
     if next(copy) == nil then common.misuse(3, "channels: a list of channels is expected") end
@@ -155,7 +155,7 @@ function M.channels(list)
         end
         return not kept
     end
-    local MESSAGE, HINT = "SEAT is kept for another channel", "give its key with --code"
+    local MESSAGE, HINT = "SEAT is reserved for another sales channel", "enter its access code with --code"
     return rule {
         name = "channels", exempt = exempt, message = MESSAGE, hint = HINT,
         seat = function(tx, ask, seat) return open(tx, ask, seat, has_seat) end,
@@ -194,8 +194,9 @@ function M.whole_tables(spec)
             for _, name in ipairs(order) do
                 local seats_at = ask.event:table(name)
                 if mine[name] < #seats_at then
-                    return nil, { message = ("table %s is sold whole: it has %d seats"):format(name, #seats_at),
-                        otherwise = common.party_hint(ask, "take all of them, or another table"),
+                    return nil, {
+                        message = ("table %s can only be booked whole, with all %d seats"):format(name, #seats_at),
+                        otherwise = common.party_hint(ask, "take all of them, or choose another table"),
                         alternative = #order == 1 and seats_at or nil }
                 end
             end
@@ -218,7 +219,7 @@ end
 function M.section_order(spec)
     local given = common.read("section_order", spec, { at = "percent", sections = "texts" })
     if not given.at or given.at > 100 then
-        common.misuse(2, "section_order: at is a percentage up to 100")
+        common.misuse(2, "section_order: at must be a percentage up to 100")
     end
     -- Returns a map from each listed section's name to whether it is open for this request.
     local function open_sections(tx, ask)
@@ -243,7 +244,7 @@ function M.section_order(spec)
     local key = {} -- A unique key for caching the open sections in the ask, so that they are computed once per request.
     return rule {
         name = "section_order", exempt = given.exempt,
-        message = "SEAT is in a section that is not open yet", hint = "take seats of the one before",
+        message = "SEAT is in a section that is not open yet", hint = "choose seats in an open section",
         seat = function(tx, ask, seat)
             local known = rawget(ask, key)
             if not known or known.event ~= ask.event then

@@ -19,7 +19,7 @@ end
 
 local function check_price(name, amount)
     if math.type(amount) ~= "integer" or amount < 0 then
-        common.misuse(3, "price_zones: the price of %s is no whole amount of minor units", name)
+        common.misuse(3, "price_zones: the price of %s must be a whole number of minor units, 0 or more", name)
     end
 end
 
@@ -44,13 +44,13 @@ function M.price_zones(zones)
         if type(price) == "table" then
             local of_type = price[seat.type or 1]
             if of_type == nil then
-                deny { message = ("there is no ticket '%s' for SEAT"):format(seat.type or ""),
+                deny { message = ("there is no ticket type '%s' for SEAT"):format(seat.type or ""),
                     seat = seat, code = "BADARG", rule = "price_zones" }
             end
             return of_type
         end
         if price == nil then
-            deny { message = "SEAT has no price: its category is not on the list",
+            deny { message = "SEAT has no price: its category is not in the price list",
                 seat = seat, rule = "price_zones" }
         end
         return price

@@ -17,7 +17,7 @@ local function codes_of(codes)
                 out[value], list[key] = true, value
             elseif type(key) == "string" then
                 local moment, zone_error = common.moment(value)
-                out[key] = moment or common.misuse(3, "window: the time of code '%s' is no time%s", key,
+                out[key] = moment or common.misuse(3, "window: the time of code '%s' is not valid%s", key,
                     zone_error and ": " .. zone_error or "")
             else
                 any = false
@@ -27,7 +27,7 @@ local function codes_of(codes)
     end
     local fault = policy.list_fault(list)
     if fault then common.misuse(3, "window: codes%s", fault) end
-    if not any then common.misuse(3, "window: codes is a list of texts, or a table of code = time") end
+    if not any then common.misuse(3, "window: codes must be a list of strings, or a table of code = time") end
     return out
 end
 
@@ -49,7 +49,7 @@ function M.window(spec)
         if key ~= "codes" then copy[key] = value end
     end
     local given = common.read("window", copy, { from = "moment", to = "moment" })
-    if not (given.from or given.to or codes) then common.misuse(2, "window: from, to or codes are needed") end
+    if not (given.from or given.to or codes) then common.misuse(2, "window: from, to or codes is required") end
     local a, b = common.time(copy.from), common.time(copy.to)
     if a and b and b <= a then common.misuse(2, "window: it ends before it begins") end
 
@@ -72,8 +72,8 @@ function M.window(spec)
                 return true
             end
             if (to and tx.now >= to) or has_code(tx, ask) then return true end
-            return nil, { message = "this is a presale, for those who have a code",
-                hint = "give it with --code" }
+            return nil, { message = "this is a presale, which requires a code",
+                hint = "enter it with --code" }
         end,
     }
 end

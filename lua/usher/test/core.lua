@@ -15,8 +15,8 @@ local function loadable()
         if open then return open end
         whys[#whys + 1] = "  " .. tostring(why)
     end
-    error("usher.test: usher_house.so is not found:\n" .. table.concat(whys, "\n") ..
-        "\nrun `usher policy test DIR`, or set USHER to the program's path", 0)
+    error("usher.test: cannot load usher_house.so:\n" .. table.concat(whys, "\n") ..
+        "\nrun `usher policy test DIR`, or set USHER to the path of the usher binary", 0)
 end
 
 local preloaded = package.preload["usher.house"]

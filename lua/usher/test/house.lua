@@ -133,10 +133,10 @@ local ACCESS = { public = true, client = true, operator = true, admin = true }
 
 -- Returns an error message if `user` is not a valid user, so that a typo does not silently select other permissions.
 local function wrong_user(user)
-    if type(user) ~= "table" then return "a user is { access =, roles = { ... }, name = }" end
+    if type(user) ~= "table" then return "a user must be a table { access =, roles = { ... }, name = }" end
     for key in pairs(user) do
         if not USER[key] then
-            return ("a user has no '%s': it is { access =, roles = { ... }, name = }"):format(tostring(key))
+            return ("a user has no field '%s'; expected { access =, roles = { ... }, name = }"):format(tostring(key))
         end
     end
     if user.access ~= nil and not ACCESS[user.access] then
@@ -144,7 +144,9 @@ local function wrong_user(user)
             tostring(user.access))
     end
     local roles = user.roles or {}
-    if type(roles) ~= "table" or next(roles) ~= nil and #roles == 0 then return "a user's roles are a list of names" end
+    if type(roles) ~= "table" or next(roles) ~= nil and #roles == 0 then
+        return "a user's roles must be a list of names"
+    end
 end
 
 -- Returns the option `user`, or nil if it is absent. Fails the test at the spec's line if it is invalid.
@@ -182,7 +184,7 @@ end
 local function time_of(value)
     if type(value) == "number" then return value end
     local time = core.tzdata.parse(value)
-    if not time then error(("%q is no time such as 2026-05-01 10:00"):format(value), 0) end
+    if not time then error(("%q is not a time such as 2026-05-01 10:00"):format(value), 0) end
     return time.ms
 end
 
@@ -210,12 +212,12 @@ end
 function M.new(options)
     local self = setmetatable({}, House)
     local ok, message = pcall(function()
-        if type(options) ~= "table" then error("test.house takes a table", 0) end
+        if type(options) ~= "table" then error("test.house expects a table", 0) end
         for key in pairs(options) do
             if not OPTIONS[key] then error(("test.house: unknown option '%s'"):format(tostring(key)), 0) end
         end
         if not (options.rows or options.areas or options.charts) then
-            error("test.house: rows, areas or charts are needed, or there is nothing to sell", 0)
+            error("test.house: one of rows, areas and charts is required", 0)
         end
         self.options = options
         self.start = time_of(options.now or "2026-01-01")
@@ -418,10 +420,10 @@ function House:grants(line, want)
     want = options_of(want)
     local answer, refusal = self:run(line, want)
     if not answer then
-        words.fail(story(self, line, "was refused: " .. refusal_text(refusal), self:says(line, want)))
+        words.fail(story(self, line, "was rejected: " .. refusal_text(refusal), self:says(line, want)))
     end
     local wrong = difference(want, answer)
-    if wrong then words.fail(story(self, line, "was granted, but " .. wrong)) end
+    if wrong then words.fail(story(self, line, "succeeded, but " .. wrong)) end
     return answer
 end
 
@@ -436,16 +438,16 @@ function House:refuses(line, want)
     local answer, refusal = dry(self, line, want)
     if answer then
         local seats = type(answer) == "table" and answer.seats and
-            " " .. table.concat(labels_of(answer.seats), " ") or ""
-        words.fail(story(self, line, "would be granted" .. seats .. ", though it should be refused",
+            " with " .. table.concat(labels_of(answer.seats), " ") or ""
+        words.fail(story(self, line, "would succeed" .. seats .. ", but should be rejected",
             answer.rules))
     end
     local wrong = difference(want, refusal)
     if not wrong and refusal.code == "INTERNAL" and want.code ~= "INTERNAL" then
-        wrong = "that is a mistake in the policy"
+        wrong = "the cause is an error in the policy"
     end
     if wrong then
-        words.fail(story(self, line, ("was refused, but %s: %s"):format(wrong, refusal_text(refusal)),
+        words.fail(story(self, line, ("was rejected, but %s: %s"):format(wrong, refusal_text(refusal)),
             refusal.rules))
     end
     return refusal
@@ -458,7 +460,7 @@ end
 ---@return integer expired The number of holds that expired.
 function House:pass(duration)
     local ms = core.duration(tostring(duration))
-    if not ms then words.fail(("%s is no duration such as 16m"):format(tostring(duration))) end
+    if not ms then words.fail(("%s is not a duration such as 16m"):format(tostring(duration))) end
     self.now = self.now + ms
     return self.store:expire(self.vm, self.now)
 end
@@ -470,7 +472,7 @@ end
 function House:at(time)
     local ok, ms = pcall(time_of, time)
     if not ok then words.fail(ms) end
-    if ms < self.now then words.fail("time does not go back: it is after " .. tostring(time)) end
+    if ms < self.now then words.fail("the clock cannot go back: it is already past " .. tostring(time)) end
     self.now = ms
     return self.store:expire(self.vm, self.now)
 end
@@ -500,7 +502,7 @@ function House:play(script)
             if unknown then words.fail(line .. ": " .. order) end
             if name then
                 self.named[name] = ok and M.made_by(asked[1], order, other) or nil
-                self.lost[name] = not ok and ("%s was refused: %s %s"):format(line, code, order) or nil
+                self.lost[name] = not ok and ("%s was rejected: %s %s"):format(line, code, order) or nil
             end
         end
     end

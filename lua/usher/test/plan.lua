@@ -13,7 +13,7 @@ local FLAGS = { w = "accessible", c = "companion", r = "restricted" }
 function M.row(text)
     local head, picture = text:match("^%s*(.-)%s*:%s*(.-)%s*$")
     if not head or head == "" then
-        error(('a row is "NAME CATEGORY: ....|..", not %q'):format(text), 0)
+        error(('a row must look like "NAME CATEGORY: ....|..", not %q'):format(text), 0)
     end
     local name, category = head:match("^(%S+)%s*(.*)$")
     local row = { row = name, seats = {}, category = category ~= "" and category or nil }
@@ -28,7 +28,7 @@ function M.row(text)
             marks[#marks + 1] = mark
             row.seats[#marks] = seat
         elseif mark ~= " " then
-            error(("row %s: '%s' is none of . w c r x # |"):format(name, mark), 0)
+            error(("row %s: '%s' is not one of . w c r x # |"):format(name, mark), 0)
         end
     end
     if #marks == 0 then error(("row %s has no seats"):format(name), 0) end
@@ -118,7 +118,7 @@ function M.picture(event, asked)
         local held, booked = area:use()
         lines[#lines + 1] = ("  %s: %d held, %d booked of %d"):format(area.label, held, booked, area.capacity)
     end
-    local legend = "  . free  h held  X booked  # blocked" .. (marked and "  ^ asked for" or "")
+    local legend = "  . free  h held  X booked  # blocked" .. (marked and "  ^ requested" or "")
     lines[#lines + 1] = legend
     return table.concat(lines, "\n")
 end

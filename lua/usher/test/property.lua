@@ -23,7 +23,7 @@ local function broken(holds, house, step)
         if select("#", ...) == 0 then return nil end
         local fine, why = ...
         if fine then return nil end
-        return why and tostring(why) or "holds() said no"
+        return why and tostring(why) or "holds() returned false"
     end
     return judge(pcall(holds, house, step))
 end
@@ -242,7 +242,7 @@ local function play_house(house, options, random, total, most)
     end
     total.customers = total.customers + crowd.count
     local ok, message = house.store:check()
-    if not ok then return "the store's invariants: " .. message, steps end
+    if not ok then return "a store invariant is violated: " .. message, steps end
 end
 
 local LISTS = { "roles", "types", "codes", "actions" }
@@ -257,15 +257,15 @@ local function wrong_kind(options, names, kind, what)
 end
 
 local function say_mistake(options)
-    if type(options) ~= "table" then return "test.property takes a table" end
+    if type(options) ~= "table" then return "test.property expects a table" end
     if type(options.holds) ~= "function" then
-        return "test.property: holds = function(house) ... end is what must always be so"
+        return "test.property: holds = function(house) ... end is required"
     end
     local wrong = wrong_kind(options, LISTS, "table", "list") or wrong_kind(options, NUMBERS, "number", "number")
     if wrong then return wrong end
     for key in pairs(options.actions or {}) do
         if math.type(key) ~= "integer" then
-            return ("test.property: actions is a list of functions; '%s' has a name"):format(tostring(key))
+            return ("test.property: actions must be a list of functions, but it has the key '%s'"):format(tostring(key))
         end
     end
 end
@@ -279,7 +279,7 @@ local function with_overrides(options)
 end
 
 local function tell(total, options)
-    print(("\n%s: %d customers in %d houses, seed %d: %d commands granted, %d refused; it holds"):format(
+    print(("\n%s: %d customers in %d houses, seed %d: %d commands succeeded, %d rejected; the property holds"):format(
         options.name or "property", total.customers, total.houses, options.seed or 1, total.granted, total.refused))
 end
 

@@ -31,13 +31,13 @@ local function take_number(name)
         local value = word == "--" .. name and arg[i + 1] or word:match("^%-%-" .. name .. "=(.*)$")
         if value then
             local n = math.tointeger(tonumber(value))
-            if not n or n < 1 then fail(("--%s takes a whole number, 1 or more"):format(name)) end
+            if not n or n < 1 then fail(("--%s must be a whole number, 1 or more"):format(name)) end
             table.remove(arg, i)
             if word == "--" .. name then table.remove(arg, i) end
             require("usher.test.property").run_with[name] = n
             return
         elseif word == "--" .. name then
-            fail(("--%s takes a whole number, 1 or more"):format(name))
+            fail(("--%s must be a whole number, 1 or more"):format(name))
         end
     end
 end
@@ -49,7 +49,7 @@ line[#line + 1] = root
 rawset(_G, "arg", line)
 
 -- luacheck: globals os.exit
-os.exit = function() error("os.exit: a spec does not end the program", 2) end
+os.exit = function() error("os.exit: a spec must not exit the process", 2) end
 
 -- Let specs require the modules in the policy's folder, as the policy itself does.
 package.path = "./?.lua;" .. package.path

@@ -52,7 +52,7 @@ static void test_hold_and_book_rejections(void **state)
          { "book 1 zoe FLOOR*0", "!BADARG a count of 1 or more" },
          { "book 1 zoe", "!BADARG book needs seats" },
          { "book 1 z,e A4", "!BADARG customer: 'z,e' is not a valid ID" },
-         { "book 1 zoe A4 --metadata [1]", "!BADARG --metadata is a JSON object" },
+         { "book 1 zoe A4 --metadata [1]", "!BADARG --metadata must be a JSON object" },
          { "book 1 zoe A4 --ttl 5", "!BADARG unknown option --ttl" },
          { "hold 1 zoe A4 --ttl 31m", "!LIMIT 1800 seconds" },
          { "hold 1 zoe A4 --ttl 0", "!BADARG hold" },
@@ -202,7 +202,7 @@ static void test_release_and_cancel(void **state)
     PLAY(
         HOUSE, { "x = hold 1 ann A1 A2 A3", "{}" },
         { "release $x A2", "{'order':'$x','status':'held','seats':[{'seat':'A1'},{'seat':'A3'}]}" },
-        { "release $x A2", "!NOTFOUND A2 is not a seat of this order; its seats are: A1 A3" },
+        { "release $x A2", "!NOTFOUND A2 is not part of this order; its seats are: A1 A3" },
         { "release $x A3 A1", "{'status':'released','expires_at':'(absent)'}" },
         { "release $x", "{'order':'$x','status':'released','already':true}" },
         { "cancel $x", "!CONFLICT the order was released" },
@@ -257,7 +257,7 @@ static void test_move(void **state)
                             "{'seat':'B1','type':'child'}]}" },
          { "move $x A2 A1 B1 B2", "{'seats':[{'seat':'A1'},{'seat':'B2','type':'child'}]}" },
          { "move $x A1 A3", "!TAKEN seat A3 of event 1 is booked" },
-         { "move $x A2 A4", "!NOTFOUND A2 is not a seat of this order" },
+         { "move $x A2 A4", "!NOTFOUND A2 is not part of this order" },
          { "move $x A1", "!BADARG seats must be given in pairs" },
          { "move $x A1 A2 B2", "!BADARG seats must be given in pairs" },
          { "move $x A1 FLOOR*2", "!BADARG A1 has 1 places but FLOOR has 2" },
@@ -293,7 +293,7 @@ static void test_swap(void **state)
            "{'order':'$y','status':'held','seats':[{'seat':'A1'}]}],'index':'*'}" },
          { "swap $x A2 $y A1 --dry-run", "{'dry_run':true}" },
          { "cancel $x A2", "{'seats':[{'seat':'B1'}]}" },
-         { "swap $x A1 $y B1", "!NOTFOUND A1 is not a seat of this order; its seats are: B1" },
+         { "swap $x A1 $y B1", "!NOTFOUND A1 is not part of this order; its seats are: B1" },
          { "swap $x B1 $x B1", "!BADARG cannot swap an order with itself" },
          { "swap $x B1 nobody A1", "!NOTFOUND nobody" }, { "release $y", "{}" },
          { "swap $x B1 $y A1", "!CONFLICT the order was released" },
@@ -331,7 +331,7 @@ static void test_split(void **state)
          { "again", "{'orders':[{'order':'$s1'},{'order':'$s2'}]}" },
          { "confirm $s2", "{'order':'$s2','status':'booked'}" },
          { "order $x", "{'status':'held'}" },
-         { "split $x A2", "!NOTFOUND A2 is not a seat of this order" },
+         { "split $x A2", "!NOTFOUND A2 is not part of this order" },
          { "split $s2 A2 FLOOR*1", "!BADARG cannot split off all seats" }, { "release $x", "{}" },
          { "split $x A1", "!CONFLICT the order was released" }, { "split nobody A1", "!NOTFOUND" },
          { "split $x", "!BADARG split needs seats" });
@@ -348,7 +348,7 @@ static void test_area_places_selected_by_ticket_type(void **state)
            "'type':'child'},{'seat':'A1'}]},{'seats':[{'seat':'FLOOR','count':1,'type':'child'},"
            "{'seat':'FLOOR','count':1,'type':'day'}]}]}" },
          { "release $x FLOOR*1=child", "{'seats':[{'seat':'FLOOR','count':3},{'seat':'A1'}]}" },
-         { "release $x FLOOR*1=child", "!NOTFOUND FLOOR is not a seat of this order" },
+         { "release $x FLOOR*1=child", "!NOTFOUND FLOOR is not part of this order" },
          { "hold 1 bob FLOOR*1 FLOOR*1", "!BADARG seat FLOOR is given twice" },
          { "move $x FLOOR*2 FLOOR*2=day",
            "{'seats':[{'seat':'FLOOR','count':1},{'seat':'A1'},{'seat':'FLOOR','count':2,"

@@ -40,7 +40,7 @@ static void test_loading_bundles(void **state)
           "a.lua:2: there is no global 'limitt'" },
         { { "policy.lua" },
           { "return policy { rules = { type,\n nil, type } }" },
-          "policy.lua:1: policy: rules[2] is nil: is its name right?" },
+          "policy.lua:1: policy: rules[2] is nil: check for a misspelled name" },
         { { "policy.lua" },
           { "\nreturn policy { rules = { require('usher.rules').party } }" },
           "policy.lua:2: policy: rules[1] is the function rules.party: call it" },

@@ -13,22 +13,24 @@
 static void test_check_must_return_a_verdict(void **state)
 {
     (void)state;
-    PLAY(HOUSE, CHECK("if ask.size > 9 then return nil, 'no' end"),
-         { "book 1 ann A1",
-           "!INTERNAL the check of the rule 'x' (policy.lua:2) returned nothing: end "
-           "it with `return true`" },
-         CHECK("return { message = 'no' }"),
-         { "book 1 ann A1", "!INTERNAL (policy.lua:2) returned a table: end it with" },
-         CHECK("return 'no'"), { "book 1 ann A1", "!INTERNAL returned a string" },
-         CHECK("return nil, 5"), { "book 1 ann A1", "!INTERNAL refused with a number" },
-         CHECK("return nil, { msg = 'no' }"),
-         { "book 1 ann A1", "!INTERNAL (policy.lua:2) refused: unknown key 'msg'; did you mean "
-                            "'message'?" },
-         CHECK("return nil, { code = 'NO' }"),
-         { "book 1 ann A1", "!INTERNAL there is no code 'NO'; known are BADARG" },
-         CHECK("return nil"), { "book 1 ann A1", "!DENIED the rule x refuses this" },
-         CHECK("return false"), { "book 1 ann A1", "!DENIED the rule x refuses this" },
-         CHECK("return ask.size"), { "book 1 ann A1", "{}" });
+    PLAY(
+        HOUSE, CHECK("if ask.size > 9 then return nil, 'no' end"),
+        { "book 1 ann A1",
+          "!INTERNAL the check of the rule 'x' (policy.lua:2) returned nothing: end "
+          "it with `return true`" },
+        CHECK("return { message = 'no' }"),
+        { "book 1 ann A1", "!INTERNAL (policy.lua:2) returned a table: end it with" },
+        CHECK("return 'no'"), { "book 1 ann A1", "!INTERNAL returned a string" },
+        CHECK("return nil, 5"), { "book 1 ann A1", "!INTERNAL returned a number as its rejection" },
+        CHECK("return nil, { msg = 'no' }"),
+        { "book 1 ann A1",
+          "!INTERNAL (policy.lua:2) returned an invalid rejection: unknown key 'msg'; did you mean "
+          "'message'?" },
+        CHECK("return nil, { code = 'NO' }"),
+        { "book 1 ann A1", "!INTERNAL there is no code 'NO'; known are BADARG" },
+        CHECK("return nil"), { "book 1 ann A1", "!DENIED the rule x refuses this" },
+        CHECK("return false"), { "book 1 ann A1", "!DENIED the rule x refuses this" },
+        CHECK("return ask.size"), { "book 1 ann A1", "{}" });
 }
 
 /* The members of a rejection are type-checked whether it is returned or raised. A raised table
@@ -37,13 +39,12 @@ static void test_malformed_rejections(void **state)
 {
     (void)state;
     PLAY(HOUSE, CHECK("return nil, { message = {} }"),
-         { "book 1 ann A1",
-           "!INTERNAL the check of the rule 'x' (policy.lua:2) refused: message is a table, not a "
-           "text" },
+         { "book 1 ann A1", "!INTERNAL the check of the rule 'x' (policy.lua:2) returned an "
+                            "invalid rejection: message is a table, not a string" },
          CHECK("return nil, { message = 5, hint = 6 }"), { "book 1 ann A1", "!DENIED 5; 6" },
          { "book 1 ann A1 --dry-run", "!DENIED 5; 6" }, CHECK("return nil, { seat = 5 }"),
-         { "book 1 ann A1",
-           "!INTERNAL (policy.lua:2) refused: seat is a number, not a seat or its label" },
+         { "book 1 ann A1", "!INTERNAL (policy.lua:2) returned an invalid rejection: seat is a "
+                            "number, not a seat or its label" },
          CHECK("\n deny { seat = 5 }"),
          { "book 1 ann A1", "!INTERNAL policy.lua:3: deny: seat is a number" },
          CHECK("return nil, { alternative = 'A2' }"),

@@ -24,10 +24,11 @@ static void test_max_per_customer(void **state)
     (void)state;
     PLAY(RULES("rules.max_per_customer(4)"), HOUSE, { "x = hold 1 ann A1 A2", "{}" },
          { "book 1 ann A5 A6 A7",
-           "!LIMIT at most 4 seats for each customer at this event: 2 are taken already, 3 were "
-           "asked for; 2 more may be taken {'rule':'max_per_customer'}" },
-         { "book 1 ann A5 FLOOR*2", "!LIMIT 3 were asked for" }, { "book 1 ann FLOOR*2", "{}" },
-         { "book 1 ann A9", "!LIMIT 4 are taken already, 1 was asked for; give a seat back first" },
+           "!LIMIT at most 4 seats for each customer at this event: 2 are taken already and 3 were "
+           "requested; you can take 2 more {'rule':'max_per_customer'}" },
+         { "book 1 ann A5 FLOOR*2", "!LIMIT 3 were requested" }, { "book 1 ann FLOOR*2", "{}" },
+         { "book 1 ann A9",
+           "!LIMIT 4 are taken already and 1 was requested; release or cancel a seat first" },
          { "book 2 ann A1 A2 A3 A4", "{}" }, { "book 1 bob A9", "{}" }, { "move $x A1 B1", "{}" },
          { "confirm $x", "{}" }, { "cancel $x A2", "{}" }, { "book 1 ann A9 A10", "!TAKEN" },
          { "book 1 ann A10 B9", "!LIMIT" }, { "book 1 ann A10", "{}" },
@@ -40,7 +41,7 @@ static void test_party(void **state)
     (void)state;
     PLAY(RULES("rules.party{ min = 2, max = 6, step = 2 }"), HOUSE,
          { "book 1 ann A1", "!DENIED a party of 1 is too small; take at least 2 {'rule':'party'}" },
-         { "book 1 ann A1..A3", "!DENIED 3 seats cannot be taken together" },
+         { "book 1 ann A1..A3", "!DENIED a party of 3 is not allowed" },
          { "book 1 ann B1..B8", "!DENIED a party of 8 is too large" },
          { "x = book 1 ann A1 A2", "{}" }, { "move $x A1 B5", "{}" },
          { "book 1 ann FLOOR*6", "{}" }, { "book 1 bob A3 A4 2:A1", "!DENIED a party of 1" });
@@ -55,7 +56,7 @@ static void test_late_confirm_with_code(void **state)
            "rules.channels { { keys = { 'KEY' }, categories = { 'gold' } } } } }",
            "" },
          HOUSE, { "x = hold 1 ann B1 --code KEY --ttl 1m", "{}" }, { "pass 2m", "" },
-         { "confirm $x", "!DENIED give its key with --code {'rule':'channels'}" },
+         { "confirm $x", "!DENIED enter its access code with --code {'rule':'channels'}" },
          { "confirm $x --code KEY", "{'status':'booked'}" });
 }
 
@@ -107,13 +108,13 @@ static void test_adjacent(void **state)
     (void)state;
     PLAY(RULES("rules.adjacent{}"), HOUSE, { "book 1 ann A1 A2 A3", "{}" },
          { "book 1 bob A4 A5",
-           "!DENIED the seats are not next to each other: A5 is apart; possible: A5 A6 "
+           "!DENIED the seats are not next to each other: A5 is separate; possible: A5 A6 "
            "{'rule':'adjacent','seat':'A5','alternative':['A5','A6']}" },
-         { "book 1 bob A6 B6", "!DENIED B6 is apart" }, { "book 1 bob A7 A6 A8", "{}" },
+         { "book 1 bob A6 B6", "!DENIED B6 is separate" }, { "book 1 bob A7 A6 A8", "{}" },
          { "book 1 bob FLOOR*3 B1", "{}" }, { "x = book 1 cid B5 B6", "{}" },
-         { "move $x B6 B8", "!DENIED B8 is apart" }, { "move $x B6 B4", "{}" });
+         { "move $x B6 B8", "!DENIED B8 is separate" }, { "move $x B6 B4", "{}" });
     PLAY(RULES("rules.adjacent{ split = 2 }"), HOUSE, { "book 1 ann A1 A2 A5 A6", "{}" },
-         { "book 1 bob A3 A8 B1", "!DENIED in more than 2 blocks: B1 is apart" });
+         { "book 1 bob A3 A8 B1", "!DENIED in more than 2 blocks: B1 is separate" });
 }
 
 /* No single free seat may remain between taken ones. With `aisles`, one may remain at an end. */
@@ -231,7 +232,7 @@ static void test_window(void **state)
     (void)state;
     PLAY(RULES("rules.window{ from = 60000, to = 120000, codes = { 'FAN' } }"), HOUSE,
          { "book 1 ann A1", "!DENIED the sale has not begun {'rule':'window'}" }, { "pass 1m", "" },
-         { "book 1 ann A1", "!DENIED this is a presale, for those who have a code; give it with "
+         { "book 1 ann A1", "!DENIED this is a presale, which requires a code; enter it with "
                             "--code" },
          { "book 1 ann A1 --code NO", "!DENIED presale" },
          { "book 1 ann A1 --code NO --code FAN", "{}" }, { "pass 1m", "" },
@@ -252,7 +253,8 @@ static void test_prices(void **state)
            "{'category':'gold','count':1,'price':2500,'total':2500},"
            "{'category':'gold','type':'child','price':900}]}" },
          { "move $x A1 A2", "{'price':7400}" }, { "move $x A2 B3", "{'price':8900}" },
-         { "book 1 bob B4=dog", "!BADARG there is no ticket 'dog' for B4 {'rule':'price_zones'}" },
+         { "book 1 bob B4=dog",
+           "!BADARG there is no ticket type 'dog' for B4 {'rule':'price_zones'}" },
          { "add-event 3 hall --rules gala", "{}" }, { "book 3 ann B1", "{'price':9900}" },
          { "book 3 ann A1", "!DENIED A1 has no price" });
 }
