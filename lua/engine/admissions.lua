@@ -44,10 +44,10 @@ function M.write(tx, order, admitted)
     tx:set(note_key(order), next(note) and note or nil)
 end
 
--- Divides a check-in when `gone` of its `places` places leave the order. Places that were not admitted leave first.
+-- Divides a check-in when `leaving` of its `places` places leave the order. Places that were not admitted leave first.
 -- Returns the number of admitted places that stay and the number that leave.
-local function divide(one, places, gone)
-    local stay = math.min(one.count, places - gone)
+local function divide(one, places, leaving)
+    local stay = math.min(one.count, places - leaving)
     return stay, one.count - stay
 end
 
@@ -80,8 +80,8 @@ function M.follow(tx, order, before, seats, from, to)
         end
     end
     for _, one in ipairs(got) do
-        local there = before[one.key]
-        one.count = one.count + (there and there.count or 0)
+        local existing = before[one.key]
+        one.count = one.count + (existing and existing.count or 0)
         before[one.key] = { at = one.at, door = one.door, count = one.count }
     end
     M.write(tx, order, before)

@@ -31,7 +31,7 @@ local function by_event(wanted)
     return events, index, #first
 end
 
-local function asks_seats(tx, event)
+local function has_seat_rules(tx, event)
     for _, rule in ipairs(tx:settings(event).rules) do
         if rule.seat then return true end
     end
@@ -39,14 +39,14 @@ local function asks_seats(tx, event)
 end
 
 -- Returns whether every event has at least `count` free seats, counting those that a move gives up.
-local function enough(events, count, leaves)
+local function enough_free_seats(events, count, leaves)
     for _, event in ipairs(events) do
         if event.counts.free + #leaves < count then return false end
     end
     return true
 end
 
-local function special(places)
+local function has_accessible_seat(places)
     for _, place in ipairs(places) do
         local seat = place.seat
         if seat.accessible or seat.companion then return true end
@@ -55,9 +55,9 @@ local function special(places)
 end
 
 -- Returns a ranking that prefers blocks near `seat`, or nil if that ranking would be too expensive.
-local function order_for(tx, events, seat)
+local function score_near(tx, events, seat)
     for _, event in ipairs(events) do
-        if event.counts.free > NEAREST_MAX or asks_seats(tx, event) then return nil end
+        if event.counts.free > NEAREST_MAX or has_seat_rules(tx, event) then return nil end
     end
     return { by = "focal", x = seat.x, y = seat.y }
 end
@@ -71,12 +71,12 @@ end
 function M.find(tx, wanted, ask)
     local events, index, count = by_event(wanted)
     local leaves = ask.leaves or {}
-    if not events or not enough(events, count, leaves) or tx:used() >= USED_MAX then return nil end
+    if not events or not enough_free_seats(events, count, leaves) or tx:used() >= USED_MAX then return nil end
     local best = tx:settings(events[1]).best or {}
     local done, seats = tx:attempt(tx.best, tx, { event = events, customer = ask.customer, count = count,
         hold = ask.hold, order = ask.order, leaves = leaves[1] and leaves, orphans = best.orphans,
-        score = order_for(tx, events, wanted[1].seat), tries = TRIES })
-    if not done or not seats or (special(seats) and not special(wanted)) then return nil end
+        score = score_near(tx, events, wanted[1].seat), tries = TRIES })
+    if not done or not seats or (has_accessible_seat(seats) and not has_accessible_seat(wanted)) then return nil end
     local at, out = {}, {}
     for e, event in ipairs(events) do at[event] = (e - 1) * count end
     for i, place in ipairs(wanted) do out[i] = seats[at[place.event] + index[place.label]] end
@@ -87,7 +87,7 @@ end
 
 -- Returns the area that caused the rejection, and the number of places requested in it. That is the area named by
 -- `label`, or else the first area with too few free places.
-local function in_the_way(gains, label)
+local function rejected_area(gains, label)
     local sums, areas, named = {}, {}, nil
     for _, place in ipairs(gains) do
         local area = place.area
@@ -104,7 +104,7 @@ local function in_the_way(gains, label)
 end
 
 -- Returns all places that the order would have if its new places in `area` were in `other`, in the form for tx:judge.
-local function with_other(request, area, other)
+local function places_with_other_area(request, area, other)
     local out, gained = {}, {}
     for _, place in ipairs(request.gains) do
         if place.area == area then
@@ -139,7 +139,7 @@ local function judge(tx, request, seats, rules)
 end
 
 -- Formats the request's new places as command arguments, with `other` in place of `area`.
-local function words_with(request, area, other)
+local function arguments_with_area(request, area, other)
     local out = json.list {}
     for i, place in ipairs(request.gains) do
         local word = place.label
@@ -169,22 +169,24 @@ end
 ---@param label string|nil The name of the area that the rejection refers to.
 ---@return string[]|nil
 function M.area(tx, request, label)
-    local area, count = in_the_way(request.gains, label)
+    local area, count = rejected_area(request.gains, label)
     if not area or tx:used() >= USED_MAX then return nil end
-    local mine, cost, dearer = areas_of(request), nil, nil
+    local used_areas, cost, other_price_area = areas_of(request), nil, nil
     for _, other in ipairs(tx:near(area, count, AREA_TRIES)) do
         local same = other.category == area.category
-        if dearer and not same then break end
+        if other_price_area and not same then break end
         local granted, price
-        if not mine[other] then granted, price = judge(tx, request, with_other(request, area, other)) end
+        if not used_areas[other] then
+            granted, price = judge(tx, request, places_with_other_area(request, area, other))
+        end
         if granted and same and cost == nil then
             local priced, total = judge(tx, request, request.seats, false)
             cost = priced and total or false
         end
-        if granted and (not same or price == cost) then return words_with(request, area, other) end
-        dearer = dearer or granted and other
+        if granted and (not same or price == cost) then return arguments_with_area(request, area, other) end
+        other_price_area = other_price_area or granted and other
     end
-    return dearer and words_with(request, area, dearer) or nil
+    return other_price_area and arguments_with_area(request, area, other_price_area) or nil
 end
 
 return M

@@ -40,7 +40,7 @@ end
 function M.month_days(year, month) return M.days(year, month + 1, 1) - M.days(year, month, 1) end
 
 --- Parses a UTC offset such as "+03:00", "+0300" or "+03" into seconds. Returns nil if it is invalid.
-local function offset_of(text)
+local function parse_offset(text)
     local sign, hours, minutes = text:match "^([+-])(%d%d):?(%d%d)$"
     if not sign then
         sign, hours = text:match "^([+-])(%d%d)$"
@@ -54,16 +54,16 @@ end
 
 --- Parses the text after the minutes, such as ":30.250+03:00", in which every part is optional. Returns the seconds,
 --- the milliseconds and the offset (false if there is none). Returns nil if the text is invalid.
-local function clock_end(text)
+local function parse_seconds_and_offset(text)
     local second, ms = "0", 0
     local found, rest = text:match "^:(%d%d)(.*)$"
     if found then
         second, text = found, rest
-        local fraction, behind = text:match "^[%.,](%d+)(.*)$"
-        if fraction then ms, text = math.tointeger((fraction .. "00"):sub(1, 3)), behind end
+        local fraction, after_fraction = text:match "^[%.,](%d+)(.*)$"
+        if fraction then ms, text = math.tointeger((fraction .. "00"):sub(1, 3)), after_fraction end
     end
     if text == "" then return math.tointeger(second), ms, false end
-    local offset = (text == "Z" or text == "z") and 0 or offset_of(text)
+    local offset = (text == "Z" or text == "z") and 0 or parse_offset(text)
     if not offset then return nil end
     return math.tointeger(second), ms, offset
 end
@@ -82,7 +82,7 @@ function M.parse(text)
     if rest ~= "" then
         hour, minute, rest = rest:match "^[Tt ](%d%d):(%d%d)(.*)$"
         if not hour then return nil end
-        second, ms, offset = clock_end(rest)
+        second, ms, offset = parse_seconds_and_offset(rest)
         if not second then return nil end
     end
     local y, m, d = math.tointeger(year), math.tointeger(month), math.tointeger(day)

@@ -16,7 +16,7 @@ local function rate_of(percent)
 end
 
 -- Returns an error message if a field of the charge is invalid, and nil otherwise.
-local function wrong_member(one)
+local function charge_error(one)
     for key in pairs(one) do
         if not KEYS[key] then return ("unknown key '%s'%s"):format(tostring(key), did_you_mean.hint(key, KEYS)) end
     end
@@ -51,9 +51,9 @@ function M.read(list)
     if count ~= #list then return nil, "expected a list without named keys or nil entries" end
     if count > M.MOST then return nil, ("at most %d charges are allowed"):format(M.MOST) end
     for i, one in ipairs(list) do
-        local wrong = type(one) ~= "table" and "a charge must be a table" or wrong_member(one)
-        if not wrong and seen[one.text] then wrong = "another charge has the same text" end
-        if wrong then return nil, ("[%d]: %s"):format(i, wrong) end
+        local problem = type(one) ~= "table" and "a charge must be a table" or charge_error(one)
+        if not problem and seen[one.text] then problem = "another charge has the same text" end
+        if problem then return nil, ("[%d]: %s"):format(i, problem) end
         seen[one.text] = true
         out[i] = { text = one.text, price = one.price or 0, rate = one.percent and rate_of(one.percent) or 0,
             per_ticket = one.per == "ticket", included = one.included == true, kept = one.refundable == false }

@@ -42,20 +42,20 @@ function M.duration(value)
     return number and factor and math.tointeger(number) * factor
 end
 
-local function misuse(level, text, ...) error(text:format(...), level + 1) end
+local function raise(level, text, ...) error(text:format(...), level + 1) end
 
 --- Raises an error if `t` has a key that is not in `known`. A misspelled key is the most common mistake in a policy.
 local function check_keys(what, t, known, level)
     for key in pairs(t) do
         if known[key] == nil then
-            misuse(level + 1, "%s: unknown key '%s'%s", what, tostring(key), did_you_mean.hint(key, known))
+            raise(level + 1, "%s: unknown key '%s'%s", what, tostring(key), did_you_mean.hint(key, known))
         end
     end
 end
 
 local function check_type(what, value, wanted, level)
     if value ~= nil and type(value) ~= wanted then
-        misuse(level + 1, "%s is a %s, not a %s", what, type(value), wanted)
+        raise(level + 1, "%s is a %s, not a %s", what, type(value), wanted)
     end
 end
 
@@ -78,7 +78,7 @@ end
 
 local function check_list(what, list, level)
     local fault = M.list_fault(list)
-    if fault then misuse(level + 1, "%s%s", what, fault) end
+    if fault then raise(level + 1, "%s%s", what, fault) end
 end
 
 --- Maps each function of usher.rules to its name, to report a policy that lists the function without calling it.
@@ -91,7 +91,7 @@ M.ticket_types = setmetatable({}, { __mode = "k" })
 
 local function check_called(what, value, level)
     local name = type(value) == "function" and M.makers[value]
-    if name then misuse(level + 1, "%s is the function %s: call it", what, name) end
+    if name then raise(level + 1, "%s is the function %s: call it", what, name) end
 end
 
 local function has_number(t)
@@ -102,7 +102,7 @@ local function has_number(t)
 end
 
 -- Converts a name or a list of names to a set. It also accepts a set, because a validated rule may be validated again.
-local function set_of(list, what, level)
+local function name_set(list, what, level)
     local set = {}
     if type(list) == "string" then list = { list } end
     check_type(what, list, "table", level + 1)
@@ -110,9 +110,9 @@ local function set_of(list, what, level)
     if numbered then check_list(what, list, level + 1) end
     for key, value in pairs(list or {}) do
         local name = numbered and value or key
-        if type(name) ~= "string" then misuse(level + 1, "%s: a list of names is expected", what) end
+        if type(name) ~= "string" then raise(level + 1, "%s: a list of names is expected", what) end
         if not numbered and value ~= true then
-            misuse(level + 1, "%s.%s is a %s, not true", what, name, type(value))
+            raise(level + 1, "%s.%s is a %s, not true", what, name, type(value))
         end
         set[name] = true
     end
@@ -130,7 +130,7 @@ end
 local DENIAL = { code = true, message = true, hint = true, otherwise = true, seat = true, alternative = true,
     rule = false, policy = false, singles = false }
 
-local function wrong_code(code)
+local function code_error(code)
     if code == nil or CODES[code] then return nil end
     return ("there is no code '%s'%s"):format(tostring(code), did_you_mean.hint(code, CODES))
 end
@@ -154,7 +154,7 @@ function M.wrong_members(denial)
     if alternative ~= "table" and alternative ~= "nil" then
         return ("alternative is a %s, not a list of seats"):format(alternative)
     end
-    return wrong_code(denial.code)
+    return code_error(denial.code)
 end
 
 --- Returns an error message if the rejection has an unknown key or an invalid value, and nil otherwise.
@@ -174,8 +174,8 @@ end
 function M.deny(denial)
     if type(denial) == "string" then denial = { message = denial } end
     if type(denial) ~= "table" then error("deny: a table or a string is expected", 2) end
-    local wrong = M.wrong_denial(denial)
-    if wrong then error("deny: " .. wrong, 2) end
+    local problem = M.wrong_denial(denial)
+    if problem then error("deny: " .. problem, 2) end
     local out = {}
     for key, value in pairs(denial) do out[key] = value end
     out.code = out.code or "DENIED"
@@ -200,26 +200,26 @@ function M.rule(spec)
     for _, key in ipairs { "name", "code", "message", "hint" } do
         check_type("rule: " .. key, spec[key], "string", 2)
     end
-    local wrong = wrong_code(spec.code)
-    if wrong then error("rule: " .. wrong, 2) end
+    local problem = code_error(spec.code)
+    if problem then error("rule: " .. problem, 2) end
     if not spec.seat and not spec.check then
         error("rule: `seat` or `check` is required", 2)
     end
     local what = spec.name and "rule " .. spec.name or "rule"
-    local on = set_of(spec.on or { "take", "reseat" }, what .. ": on", 2)
-    if next(on) == nil then misuse(2, "%s: on is empty, so the rule would never run", what) end
+    local on = name_set(spec.on or { "take", "reseat" }, what .. ": on", 2)
+    if next(on) == nil then raise(2, "%s: on is empty, so the rule would never run", what) end
     for verb in pairs(on) do
         if not VERBS[verb] then
-            misuse(2, "%s: on: unknown verb '%s'%s", what, verb, did_you_mean.hint(verb, VERBS))
+            raise(2, "%s: on: unknown verb '%s'%s", what, verb, did_you_mean.hint(verb, VERBS))
         end
     end
     if on.wait and not spec.check then
-        misuse(2, '%s: on: "wait" requires `check`, because a waiting customer has no seats yet', what)
+        raise(2, '%s: on: "wait" requires `check`, because a waiting customer has no seats yet', what)
     end
     local out = {}
     for key, value in pairs(spec) do out[key] = value end
     out.code = spec.code or "DENIED"
-    out.exempt = set_of(spec.exempt, what .. ": exempt", 2)
+    out.exempt = name_set(spec.exempt, what .. ": exempt", 2)
     out.exempts = next(out.exempt) ~= nil or nil
     out.on = on
     return out
@@ -227,14 +227,14 @@ end
 
 local function rule_list(list, what, level)
     if type(list) == "function" or type(list) == "table" and (list.check or list.seat) then
-        misuse(level + 1, "%s is a rule, not a list of rules", what)
+        raise(level + 1, "%s is a rule, not a list of rules", what)
     end
     check_type(what, list, "table", level + 1)
     check_list(what, list, level + 1)
     local out = {}
     for i, entry in ipairs(list) do
         if type(entry) ~= "table" and type(entry) ~= "function" then
-            misuse(level + 1, "%s[%d] is a %s, not a rule", what, i, type(entry))
+            raise(level + 1, "%s[%d] is a %s, not a rule", what, i, type(entry))
         end
         check_called(("%s[%d]"):format(what, i), entry, level + 1)
         local one = M.rule(entry) -- This is a copy, because the same rule may be in several lists.
@@ -247,7 +247,7 @@ end
 -- Validates a list of commands. An element may itself be a list, because a module can return several commands.
 local function check_commands(list, what, level)
     if type(list) == "table" and list.name ~= nil then
-        misuse(level + 1, "%s is a command, not a list of commands", what)
+        raise(level + 1, "%s is a command, not a list of commands", what)
     end
     check_type(what, list, "table", level + 1)
     check_list(what, list, level + 1)
@@ -260,7 +260,7 @@ local function check_commands(list, what, level)
 end
 
 -- Returns a map from each verb to the list of rules that evaluate it.
-local function judges_of(rules)
+local function rules_by_verb(rules)
     local out = {}
     for verb in pairs(VERBS) do
         out[verb] = {}
@@ -273,17 +273,18 @@ end
 
 local HOOKS = { take = true, confirm = true, reseat = true, release = true, cancel = true,
     expire = true, split = true, give = true, tick = true, forget = true }
-local OF_POLICY = { tick = true, forget = true } -- These hooks are not tied to an event, so rulesets cannot have them.
+-- These hooks are not tied to an event, so rulesets cannot have them.
+local POLICY_ONLY_HOOKS = { tick = true, forget = true }
 
 local function hook_table(hooks, what, level)
     check_type(what, hooks, "table", level + 1)
     for name, hook in pairs(hooks or {}) do
         if not HOOKS[name] then
-            misuse(level + 1, "%s: unknown hook '%s'%s", what, tostring(name), did_you_mean.hint(name, HOOKS))
+            raise(level + 1, "%s: unknown hook '%s'%s", what, tostring(name), did_you_mean.hint(name, HOOKS))
         end
         check_type(what .. "." .. name, hook, "function", level + 1)
-        if OF_POLICY[name] and what ~= "policy: hooks" then
-            misuse(level + 1, "%s: %s is allowed only in the policy's own hooks", what, name)
+        if POLICY_ONLY_HOOKS[name] and what ~= "policy: hooks" then
+            raise(level + 1, "%s: %s is allowed only in the policy's own hooks", what, name)
         end
     end
     return hooks or {}
@@ -293,7 +294,7 @@ local function duration_of(spec, key, default, what, level)
     if spec[key] == nil then return default end
     local ms = M.duration(spec[key])
     if not ms or ms == 0 then
-        misuse(level + 1, "%s: %s is not a duration such as \"15m\"", what, key)
+        raise(level + 1, "%s: %s is not a duration such as \"15m\"", what, key)
     end
     return ms
 end
@@ -305,7 +306,7 @@ local function best_settings(best, what, level)
     check_type(what, best, "table", level + 1)
     check_keys(what, best, BEST, level + 1)
     if best.score ~= nil and type(best.score) ~= "function" and type(best.score) ~= "table" then
-        misuse(level + 1, "%s: score must be a function or a value from usher.scores", what)
+        raise(level + 1, "%s: score must be a function or a value from usher.scores", what)
     end
     return best
 end
@@ -318,8 +319,8 @@ for key in pairs(SETTINGS) do POLICY[key] = true end
 -- Validates and converts a list of charges. A function is returned unchanged, and its result is validated at each call.
 local function charge_list(list, what, level)
     if type(list) == "function" then return list end
-    local out, wrong = charges.read(list)
-    if not out then misuse(level + 1, "%s: charges%s%s", what, wrong:find "^%[" and "" or ": ", wrong) end
+    local out, problem = charges.read(list)
+    if not out then raise(level + 1, "%s: charges%s%s", what, problem:find "^%[" and "" or ": ", problem) end
     return out
 end
 
@@ -331,7 +332,7 @@ local function settings(spec, base, what, level)
     out.hold_ttl = duration_of(spec, "hold_ttl", base.hold_ttl, what, level + 1)
     out.hold_max = duration_of(spec, "hold_max", base.hold_max, what, level + 1)
     if out.hold_max < out.hold_ttl then
-        if spec.hold_max then misuse(level + 1, "%s: hold_max is shorter than hold_ttl", what) end
+        if spec.hold_max then raise(level + 1, "%s: hold_max is shorter than hold_ttl", what) end
         out.hold_max = out.hold_ttl
     end
     -- A longer wait_ttl is capped rather than rejected, because a node whose stored policy no longer loaded would sell
@@ -344,7 +345,7 @@ local function settings(spec, base, what, level)
     check_type(what .. ": late_confirm", spec.late_confirm, "boolean", level + 1)
     out.best = spec.best and best_settings(spec.best, what .. ": best", level + 1) or base.best
     out.rules = spec.rules ~= nil and rule_list(spec.rules, what .. ": rules", level + 1) or base.rules
-    out.judges = judges_of(out.rules)
+    out.judges = rules_by_verb(out.rules)
     out.hooks = spec.hooks ~= nil and hook_table(spec.hooks, what .. ": hooks", level + 1) or base.hooks
     return out
 end

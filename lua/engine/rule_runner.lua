@@ -47,13 +47,13 @@ local LAZY = {
     all = function(_, ask) return ask.seats end,
 }
 -- Fields that may be nil. Reading an unknown field raises an error, so that a misspelled name is detected.
-local ABSENT = { order = true, metadata = true, expires_at = true, count = true, exchange = true, waiting = true,
+local OPTIONAL = { order = true, metadata = true, expires_at = true, count = true, exchange = true, waiting = true,
     event = true, size = true, events = true, plan = true, price = true }
 local ALWAYS = { verb = true, command = true, customer = true, after = true }
 
-local function refuse_field(key)
+local function raise_unknown_field(key)
     local names = {}
-    for _, set in ipairs { LAZY, Ask, ABSENT, ALWAYS } do
+    for _, set in ipairs { LAZY, Ask, OPTIONAL, ALWAYS } do
         for name in next, set do names[name] = true end
     end
     local name = type(key) == "string" and did_you_mean.nearest(key, names)
@@ -61,22 +61,22 @@ local function refuse_field(key)
         name and ("; did you mean '%s'?"):format(name) or ""), 3)
 end
 
-local the_tx -- The transaction object, of which each VM has only one.
+local current_tx -- The transaction object, of which each VM has only one.
 
 local ask_meta = { __index = function(ask, key)
     local make = LAZY[key]
     if not make then
         local method = Ask[key]
-        if method == nil and not ABSENT[key] then refuse_field(key) end
+        if method == nil and not OPTIONAL[key] then raise_unknown_field(key) end
         return method
     end
-    local value = make(the_tx, ask)
+    local value = make(current_tx, ask)
     rawset(ask, key, value)
     return value
 end }
 
 -- Returns a map from each affected seat to its status after the request. The map is built on first use.
-local function plan_of(ask)
+local function planned_statuses(ask)
     local plan = rawget(ask, "plan")
     if plan then return plan end
     plan = {}
@@ -96,7 +96,7 @@ end
 ---@param seat Seat|Place The seat.
 ---@return "free"|"held"|"booked"|"blocked" status The seat's status after the request.
 function Ask:status(seat)
-    return plan_of(self)[seat.seat] or seat.status
+    return planned_statuses(self)[seat.seat] or seat.status
 end
 
 local function at_event(places, event)
@@ -112,13 +112,13 @@ end
 
 --- Completes an ask that C has built: sets `after`, and adds the methods and the lazily computed fields.
 function M.complete(tx, ask)
-    the_tx = tx
+    current_tx = tx
     ask.after = ask.after or (ask.order and ask.order.status == "booked" and "booked") or "held"
     return setmetatable(ask, ask_meta)
 end
 
 -- Returns a copy of a multi-event ask that is restricted to one event.
-local function view(ask, event)
+local function ask_for_event(ask, event)
     local one = {}
     for key, value in next, ask do one[key] = value end
     one.event, one.plan, one.all = event, nil, ask.seats
@@ -148,7 +148,7 @@ local function same_places(before, after)
     return true
 end
 
-local function touches(ask, event)
+local function changes_event(ask, event)
     if any_at(ask.gains, event) or any_at(ask.leaves, event) then return true end
     local before, after = at_event(ask.order.seats, event), at_event(ask.seats, event)
     return not same_places(before, after)
@@ -156,16 +156,16 @@ end
 
 -- Returns the events at which to evaluate the request. A move is evaluated only where it changes something, because
 -- another leg of the journey may already have departed. A move that changes nothing is evaluated at all events.
-local function touched(ask, events)
+local function events_to_evaluate(ask, events)
     if ask.verb ~= "reseat" or not ask.order then return events end
     local some = {}
     for _, event in ipairs(events) do
-        if touches(ask, event) then some[#some + 1] = event end
+        if changes_event(ask, event) then some[#some + 1] = event end
     end
     return some[1] and some or events
 end
 
-local function exempted(rule, ask)
+local function is_exempt(rule, ask)
     local roles = ask.user.roles
     for role in next, rule.exempt do
         if roles[role] then return true end
@@ -175,7 +175,7 @@ end
 
 -- Returns the user's role that exempts the request from the rule. If there are several, returns the alphabetically
 -- first.
-local function exempting(rule, ask)
+local function exempting_role(rule, ask)
     local first
     for role in next, rule.exempt do
         if ask.user.roles[role] and (not first or role < first) then first = role end
@@ -192,54 +192,56 @@ end
 ---@type fun(f: function): string
 M.where = nil
 
-local HOW = "end it with `return true`, or reject with `return nil, { message = ... }` or deny{}"
+local CHECK_ADVICE = "end it with `return true`, or reject with `return nil, { message = ... }` or deny{}"
 
 -- Raises an error about a bug in a rule's function, with its location. `member` is "check" or "seat".
-local function misuse(rule, member, text, ...)
+local function raise_rule_error(rule, member, text, ...)
     error(("the %s of the rule '%s' (%s) "):format(member, rule.name, M.where(rule[member])) .. text:format(...), 0)
 end
 
 -- Returns the rejection that a rule's function raised. Any other error value is a bug in the rule and raises an error.
-local function raised(rule, member, value)
+local function raised_denial(rule, member, value)
     if type(value) ~= "table" then error(value, 0) end
     if value.code == nil and value.message == nil then
-        misuse(rule, member, "raised a table without a message: use deny{} to reject a request")
+        raise_rule_error(rule, member, "raised a table without a message: use deny{} to reject a request")
     end
     local wrong = policy.wrong_members(value)
-    if wrong then misuse(rule, member, "raised: %s", wrong) end
+    if wrong then raise_rule_error(rule, member, "raised: %s", wrong) end
     return value
 end
 
 -- Returns the rejection for a `check` that returned `count` values without allowing the request. Raises an error if
 -- those values are not a valid rejection.
-local function refused(rule, count, granted, denial)
-    if count == 0 then misuse(rule, "check", "returned nothing: %s", HOW) end
-    if granted then misuse(rule, "check", "returned a %s: %s", type(granted), HOW) end
+local function returned_denial(rule, count, granted, denial)
+    if count == 0 then raise_rule_error(rule, "check", "returned nothing: %s", CHECK_ADVICE) end
+    if granted then raise_rule_error(rule, "check", "returned a %s: %s", type(granted), CHECK_ADVICE) end
     if denial == nil then return { message = rule.message } end
     if type(denial) == "string" then return { message = denial } end
-    if type(denial) ~= "table" then misuse(rule, "check", "returned a %s as its rejection: %s", type(denial), HOW) end
+    if type(denial) ~= "table" then
+        raise_rule_error(rule, "check", "returned a %s as its rejection: %s", type(denial), CHECK_ADVICE)
+    end
     local wrong = policy.wrong_denial(denial)
-    if wrong then misuse(rule, "check", "returned an invalid rejection: %s", wrong) end
+    if wrong then raise_rule_error(rule, "check", "returned an invalid rejection: %s", wrong) end
     return denial
 end
 
 -- Converts the results of pcall(rule.check) to a rejection, or to nil if the request is allowed. Any true value allows
 -- it, except a table or a string, which the author probably meant as a rejection.
-local function returned(rule, ok, ...)
+local function check_result(rule, ok, ...)
     local granted = ...
     if ok and granted then
         if granted == true or (type(granted) ~= "table" and type(granted) ~= "string") then return nil end
     elseif not ok then
-        return raised(rule, "check", granted)
+        return raised_denial(rule, "check", granted)
     end
-    return refused(rule, select("#", ...), ...)
+    return returned_denial(rule, select("#", ...), ...)
 end
 
 -- These verbs add no places, so `seat` functions evaluate the places that the order already has.
-local KEEPS = { confirm = true, extend = true, split = true }
+local ADDS_NO_PLACES = { confirm = true, extend = true, split = true }
 
 -- Returns the rejection with its `seat` set to the given seat, unless it already names one.
-local function about(seat, denial)
+local function with_seat(seat, denial)
     if denial.seat ~= nil then return denial end
     local out = { seat = seat }
     for key, value in next, denial do out[key] = value end
@@ -247,19 +249,19 @@ local function about(seat, denial)
 end
 
 local function judge_seats(tx, ask, rule)
-    local places = KEEPS[ask.verb] and ask.seats or ask.gains
+    local places = ADDS_NO_PLACES[ask.verb] and ask.seats or ask.gains
     for _, place in ipairs(places) do
         local seat = place.seat
         if seat then
-            local ok, fits = pcall(rule.seat, tx, ask, seat, place)
-            if not ok then return about(seat, raised(rule, "seat", fits)) end
-            if not fits then return { seat = seat, message = rule.message } end
+            local ok, allowed = pcall(rule.seat, tx, ask, seat, place)
+            if not ok then return with_seat(seat, raised_denial(rule, "seat", allowed)) end
+            if not allowed then return { seat = seat, message = rule.message } end
         end
     end
 end
 
 -- Returns a copy of the rejection with the rule's defaults, the rule's name and the policy version filled in.
-local function completed(tx, rule, denial)
+local function with_defaults(tx, rule, denial)
     local out = {}
     for key, value in next, denial do out[key] = value end
     out.code = denial.code or rule.code
@@ -271,7 +273,7 @@ local function completed(tx, rule, denial)
     return out
 end
 
-local function note(trace, rule, event, denial, exempt)
+local function add_trace(trace, rule, event, denial, exempt)
     local message = denial and denial.message
     if message then
         local seat = (denial.seat or "a seat"):gsub("%%", "%%%%")
@@ -288,20 +290,20 @@ local function judge_at(tx, ask, event, trace)
     local rules = tx:settings(event).judges[ask.verb]
     for i = 1, #rules do
         local rule = rules[i]
-        if not rule.exempts or not exempted(rule, ask) then
+        if not rule.exempts or not is_exempt(rule, ask) then
             local denial = rule.seat and judge_seats(tx, ask, rule)
             if not denial and rule.check then
-                denial = returned(rule, pcall(rule.check, tx, ask))
+                denial = check_result(rule, pcall(rule.check, tx, ask))
             end
-            if denial then denial = completed(tx, rule, denial) end
+            if denial then denial = with_defaults(tx, rule, denial) end
             if trace then
-                note(trace, rule, event, denial or nil)
+                add_trace(trace, rule, event, denial or nil)
             elseif denial then
                 return denial
             end
             first = first or denial or nil
         elseif trace then
-            note(trace, rule, event, nil, exempting(rule, ask))
+            add_trace(trace, rule, event, nil, exempting_role(rule, ask))
         end
     end
     return first
@@ -317,8 +319,8 @@ function M.judge(tx, ask, trace)
     local events = rawget(ask, "events")
     if not events then return judge_at(tx, ask, ask.event, trace) end
     local first
-    for _, event in ipairs(touched(ask, events)) do
-        local denial = judge_at(tx, view(ask, event), event, trace)
+    for _, event in ipairs(events_to_evaluate(ask, events)) do
+        local denial = judge_at(tx, ask_for_event(ask, event), event, trace)
         if denial and not trace then return denial end
         first = first or denial
     end
@@ -352,7 +354,7 @@ local function type_of(ask, seats, i)
 end
 
 -- Formats alternative seats as command arguments, with their ticket types.
-local function words_of(ask, seats)
+local function seat_arguments(ask, seats)
     local out, several = json.list {}, rawget(ask, "events") ~= nil
     for i, seat in ipairs(seats) do
         local kind = type_of(ask, seats, i)
@@ -368,7 +370,7 @@ local function place_of(seat, kind)
     return setmetatable({ seat = seat, type = kind }, { __index = function(_, key) return seat[key] end })
 end
 
-local function same(seats, places)
+local function same_seats(seats, places)
     local set = {}
     for _, place in ipairs(places) do set[place.seat] = true end
     for _, seat in ipairs(seats) do
@@ -378,7 +380,7 @@ local function same(seats, places)
 end
 
 -- Returns a copy of the ask in which `seats` replace the requested new seats.
-local function instead(ask, seats)
+local function ask_with_seats(ask, seats)
     local one, gained = {}, {}
     for key, value in next, ask do one[key] = value end
     one.plan, one.all, one.seats, one.gains = nil, nil, {}, {}
@@ -394,7 +396,7 @@ local function instead(ask, seats)
 end
 
 -- Resolves the seats that a rule suggests, which may be given as labels.
-local function proposed(ask, list)
+local function resolve_seats(ask, list)
     local out = {}
     for i, seat in ipairs(list) do out[i] = type(seat) == "string" and ask.event:seat(seat) or seat end
     return out
@@ -403,7 +405,7 @@ end
 -- Returns the blocks to try as alternatives: the rule's own suggestion first, and then free blocks nearby.
 local function candidates(tx, ask, denial)
     local list = {}
-    if type(denial.alternative) == "table" then list[1] = proposed(ask, denial.alternative) end
+    if type(denial.alternative) == "table" then list[1] = resolve_seats(ask, denial.alternative) end
     for _, block in ipairs(tx:near(ask.gains[1].seat, #ask.gains,
         { most = TRIES, singles = denial.singles, leaves = ask.leaves })) do
         list[#list + 1] = block
@@ -426,12 +428,12 @@ local function has_price(tx, ask)
 end
 
 -- Returns whether `seats` are a valid alternative: free, different from the request, allowed by all rules, and priced.
-local function fits(tx, ask, seats)
+local function allowed(tx, ask, seats)
     for _, seat in ipairs(seats) do
         if type(seat) ~= "userdata" or seat.status ~= "free" then return false end
     end
-    if #seats == 0 or same(seats, ask.gains) then return false end
-    local one = instead(ask, seats)
+    if #seats == 0 or same_seats(seats, ask.gains) then return false end
+    local one = ask_with_seats(ask, seats)
     return M.judge(tx, one) == nil and has_price(tx, one)
 end
 
@@ -443,21 +445,21 @@ local function propose(denial, words)
 end
 
 -- Returns the duration of a new hold in milliseconds, or nil if the request does not create a hold.
-local function hold_of(tx, ask)
+local function hold_duration(tx, ask)
     local held = ask.verb == "take" and ask.after == "held" and ask.expires_at
     return held and held - tx.now or nil
 end
 
 -- Searches the whole venue for alternative seats. It is used when no block nearby is allowed.
-local function far_away(tx, ask)
-    return alternatives.find(tx, ask.gains, { customer = ask.customer, hold = hold_of(tx, ask), order = ask.order,
+local function search_venue(tx, ask)
+    return alternatives.find(tx, ask.gains, { customer = ask.customer, hold = hold_duration(tx, ask), order = ask.order,
         leaves = ask.leaves })
 end
 
 -- Returns command arguments that use another area in place of the rejected one, or nil.
 local function other_area(tx, ask, label)
     return alternatives.area(tx, { verb = ask.verb, customer = ask.customer, seats = ask.seats, gains = ask.gains,
-        leaves = ask.leaves, order = ask.order, hold = hold_of(tx, ask), metadata = ask.metadata,
+        leaves = ask.leaves, order = ask.order, hold = hold_duration(tx, ask), metadata = ask.metadata,
         home = rawget(ask, "event") }, label)
 end
 
@@ -487,14 +489,14 @@ function M.alternative(tx, ask, denial)
     end
     denial.alternative = nil
     for _, seats in ipairs(tries) do
-        if fits(tx, ask, seats) then return propose(denial, words_of(ask, seats)) end
+        if allowed(tx, ask, seats) then return propose(denial, seat_arguments(ask, seats)) end
     end
     denial.hint = denial.hint or denial.otherwise
     -- Confirming an expired hold can only take its original seats, so there is no alternative.
     if #ask.gains == 0 or ask.exchange or ask.verb == "take" and ask.order then return end
     if numbered then
-        local seats = far_away(tx, ask)
-        if seats and fits(tx, ask, seats) then propose(denial, words_of(ask, seats)) end
+        local seats = search_venue(tx, ask)
+        if seats and allowed(tx, ask, seats) then propose(denial, seat_arguments(ask, seats)) end
     elseif denial.seat then
         local words = other_area(tx, ask, denial.seat)
         if words then propose(denial, words) end
@@ -514,9 +516,9 @@ function M.filter(tx, ask, seat)
         M.complete(tx, ask)
     end
     for _, rule in ipairs(tx:settings(event).judges[ask.verb]) do
-        if rule.seat and not (rule.exempts and exempted(rule, ask)) then
+        if rule.seat and not (rule.exempts and is_exempt(rule, ask)) then
             local ok, yes = pcall(rule.seat, tx, ask, seat)
-            if not ok then raised(rule, "seat", yes) end
+            if not ok then raised_denial(rule, "seat", yes) end
             if not ok or not yes then return false, rule.name end
         end
     end

@@ -34,11 +34,11 @@ local USED_MAX = 25
 local function prefix_of(event) return "wait:" .. event.id .. ":" end
 local function round_key(event) return "wait::" .. event.id end
 local function key_of(event, number) return ("%s%012d"):format(prefix_of(event), number) end
-local function own_prefix(event_id) return "waitc:" .. event_id .. ":" end
-local function own_key(event_id, customer) return own_prefix(event_id) .. customer end
+local function index_prefix(event_id) return "waitc:" .. event_id .. ":" end
+local function index_key(event_id, customer) return index_prefix(event_id) .. customer end
 
 -- Returns the entry stored under `key`, or nil if there is no valid entry.
-local function read(tx, key)
+local function read_entry(tx, key)
     local wait = tx:get(key)
     if type(wait) == "table" and type(wait.customer) == "string"
         and math.type(wait.count) == "integer" and wait.count >= 1 then
@@ -54,13 +54,13 @@ end
 function M.list(tx, event, after, most)
     local out = {}
     for _, key in ipairs(tx:keys(prefix_of(event), after, most or 1000)) do
-        out[#out + 1] = read(tx, key)
+        out[#out + 1] = read_entry(tx, key)
     end
     return out
 end
 
 -- Returns the range of entry numbers that are in the customer index. It includes `from` and excludes `to`.
-local function known_numbers(tx)
+local function indexed_range(tx)
     local known = tx:get "waitc"
     if type(known) == "table" and math.type(known.from) == "integer" and math.type(known.to) == "integer" then
         return known
@@ -70,8 +70,8 @@ end
 
 -- Extends the indexed range to include `number`. If an older version has assigned numbers in between, the range
 -- restarts at `number`.
-local function know(tx, number)
-    local known, kept = known_numbers(tx), tx:get "waitc"
+local function extend_indexed_range(tx, number)
+    local known, kept = indexed_range(tx), tx:get "waitc"
     if kept == nil or type(kept) == "table" and kept.to == known.to then
         tx:set("waitc", { from = known.to == number and known.from or number, to = number + 1 })
     end
@@ -85,24 +85,24 @@ local function next_number(tx, event)
     local own, count = tx:get(NEXT) or 0, tx:get "wait"
     if count == nil or count == own then return own, true end
     if math.type(count) ~= "integer" or count < own or count > NUMBER_MAX then return own, false end
-    return count, known_numbers(tx).to == count or tx:get(key_of(event, count - 1)) ~= nil
+    return count, indexed_range(tx).to == count or tx:get(key_of(event, count - 1)) ~= nil
 end
 
 -- Looks up the customer's entry through the index. The index may be stale, because older versions remove an entry
 -- without removing its index key.
-local function known_wait(tx, event, customer)
-    local key, prefix = tx:get(own_key(event.id, customer)), prefix_of(event)
-    local wait = type(key) == "string" and key:sub(1, #prefix) == prefix and read(tx, key)
+local function indexed_entry(tx, event, customer)
+    local key, prefix = tx:get(index_key(event.id, customer)), prefix_of(event)
+    local wait = type(key) == "string" and key:sub(1, #prefix) == prefix and read_entry(tx, key)
     return wait and wait.customer == customer and wait or nil
 end
 
 -- Scans the keys between `after` and `stop`, both exclusive, for the customer's entry.
-local function search(tx, event, customer, after, stop)
+local function scan(tx, event, customer, after, stop)
     repeat
         local keys = tx:keys(prefix_of(event), after, PAGE)
         for _, key in ipairs(keys) do
             if stop and key >= stop then return nil end
-            local wait = read(tx, key)
+            local wait = read_entry(tx, key)
             if wait and wait.customer == customer then return wait end
             after = key
         end
@@ -110,12 +110,12 @@ local function search(tx, event, customer, after, stop)
 end
 
 -- Returns the customer's entry, or nil. It uses the index first, and then scans the entries that are not indexed.
-local function seek(tx, event, customer)
-    local wait = known_wait(tx, event, customer)
+local function find_entry(tx, event, customer)
+    local wait = indexed_entry(tx, event, customer)
     if wait then return wait end
-    local known = known_numbers(tx)
-    return search(tx, event, customer, nil, key_of(event, known.from))
-        or search(tx, event, customer, known.to > 0 and key_of(event, known.to - 1) or nil)
+    local known = indexed_range(tx)
+    return scan(tx, event, customer, nil, key_of(event, known.from))
+        or scan(tx, event, customer, known.to > 0 and key_of(event, known.to - 1) or nil)
 end
 
 --- Returns an entry's position in the list, starting at 1. The result 1001 means that position or a later one.
@@ -131,7 +131,7 @@ end
 
 --- Returns the customer's entry at the event and its position, or nil if the customer is not waiting.
 function M.find(tx, event, customer)
-    local wait = seek(tx, event, customer)
+    local wait = find_entry(tx, event, customer)
     if not wait then return nil end
     return wait, M.place(tx, event, wait)
 end
@@ -155,19 +155,19 @@ function M.join(tx, event, customer, count, category, codes, types)
     local number, shared = next_number(tx, event)
     tx:set(NEXT, number + 1)
     if shared then tx:set("wait", number + 1) end
-    know(tx, number)
+    extend_indexed_range(tx, number)
     local wait = { customer = customer, count = count, category = category, codes = codes, at = tx.now,
         types = types }
     local key = key_of(event, number)
     tx:set(key, wait)
-    tx:set(own_key(event.id, customer), key)
+    tx:set(index_key(event.id, customer), key)
     wait.key = key
     return wait
 end
 
 --- Removes an entry and its index key.
 function M.leave(tx, wait)
-    local own = own_key(wait.key:match "^wait:(.*):", wait.customer)
+    local own = index_key(wait.key:match "^wait:(.*):", wait.customer)
     if tx:get(own) == wait.key then tx:set(own, nil) end
     tx:set(wait.key, nil)
 end
@@ -176,14 +176,14 @@ end
 ---@return boolean
 function M.clear(tx, event)
     if tx:get(round_key(event)) then tx:set(round_key(event), nil) end
-    return helpers.drop_keys(tx, prefix_of(event)) and helpers.drop_keys(tx, own_prefix(event.id))
+    return helpers.drop_keys(tx, prefix_of(event)) and helpers.drop_keys(tx, index_prefix(event.id))
 end
 
 --- Removes a customer from all lists, for the `forget` command. Returns whether there was anything to remove.
 function M.forget(tx, customer)
     local found = false
     helpers.each_event(tx, function(event)
-        local wait, own = seek(tx, event, customer), own_key(event.id, customer)
+        local wait, own = find_entry(tx, event, customer), index_key(event.id, customer)
         if wait then M.leave(tx, wait) end
         local left = tx:get(own) -- An older version may have left a stale index key.
         if left then tx:set(own, nil) end
@@ -219,7 +219,7 @@ local function offer(tx, event, wait)
 end
 
 -- Matches the metadata that `offer` writes. Confirming the order with other metadata removes this mark.
-local MARK = '^{"waited_since":'
+local OFFER_MARK = '^{"waited_since":'
 
 --- Returns the order that the waiting list created for the customer, if it can still be identified. Prefers the newest
 --- held order, and then the newest of any status.
@@ -228,7 +228,7 @@ function M.served_with(tx, event, customer)
     for _, status in ipairs { "held", false } do
         local orders = tx:orders { customer = customer, event = event, status = status or nil }
         for i = #orders, 1, -1 do
-            if (orders[i].metadata or ""):find(MARK) then return orders[i] end
+            if (orders[i].metadata or ""):find(OFFER_MARK) then return orders[i] end
         end
     end
 end
@@ -242,7 +242,7 @@ end
 -- Tries to serve one entry. Returns false if the event is sold out, so that no later entry needs to be tried.
 -- `round.refused` is the key of the last entry that a rule rejected. `round.again` is the value that it had when an
 -- entry was last served: entries up to that key must be retried, because the rules may now allow them.
-local function ask(tx, event, round, work, wait)
+local function try_entry(tx, event, round, work, wait)
     local category = wait.category or ""
     if wait.count >= (work.too_large[category] or math.huge) then return true end
     tx:with_codes(wait.codes or {}, math.tointeger(wait.at) or 0)
@@ -262,7 +262,7 @@ local function ask(tx, event, round, work, wait)
 end
 
 -- Returns the event's unfinished round, or a new round that starts at the front.
-local function round_of(tx, event, continues)
+local function load_round(tx, event, continues)
     local round = tx:get(round_key(event))
     if type(round) ~= "table" then return {} end
     if continues then return round end
@@ -271,7 +271,7 @@ end
 
 -- Advances a round by one pass. Returns true if the event is sold out. Returns false if this transaction has reached
 -- its limits, with the cursor in `round.after`. Returns nil if it has tried all entries, or all up to `round.upto`.
-local function walk(tx, event, round, work)
+local function run_pass(tx, event, round, work)
     while true do
         local keys = tx:keys(prefix_of(event), round.after, PAGE)
         for _, key in ipairs(keys) do
@@ -279,8 +279,8 @@ local function walk(tx, event, round, work)
             if work.served >= SERVE_MAX or work.tries >= TRIES_MAX or tx:used() >= USED_MAX then
                 return false
             end
-            local wait = read(tx, key)
-            if wait and not ask(tx, event, round, work, wait) then return true end
+            local wait = read_entry(tx, key)
+            if wait and not try_entry(tx, event, round, work, wait) then return true end
             round.after = key
         end
         if #keys < PAGE then
@@ -292,9 +292,9 @@ end
 
 -- Repeats passes over the list until one serves no entry. Returns whether the round is finished, and otherwise its
 -- state.
-local function go_on(tx, event, round, work)
+local function run_round(tx, event, round, work)
     while true do
-        local over = walk(tx, event, round, work)
+        local over = run_pass(tx, event, round, work)
         if over ~= nil then return over, round end
         if not round.again then return true end
         round = { upto = round.again, refused = round.refused }
@@ -307,9 +307,9 @@ end
 ---@param continues? boolean True to resume a round. Otherwise seats have become free or a customer has joined.
 ---@return table<string, Order>
 function M.serve(tx, event, continues)
-    local round, work = round_of(tx, event, continues), new_work()
+    local round, work = load_round(tx, event, continues), new_work()
     local key = round_key(event)
-    local over, left = go_on(tx, event, round, work)
+    local over, left = run_round(tx, event, round, work)
     if not over then
         tx:set(key, left)
     elseif tx:get(key) ~= nil then

@@ -55,22 +55,22 @@ local function write(day)
 end
 
 --- Returns the value of a key in the key-value store, or nil if the key does not exist.
-local function kept(key)
-    local answer, message, code = usher.get(key)
-    if not answer and code ~= "NOTFOUND" then error(message, 0) end
-    return answer and answer.value
+local function stored_value(key)
+    local response, message, code = usher.get(key)
+    if not response and code ~= "NOTFOUND" then error(message, 0) end
+    return response and response.value
 end
 
 local function send(day)
-    local url = kept "report/url"
+    local url = stored_value "report/url"
     if not url then
         return nil, "the key report/url is not set", "NOTFOUND", "set report/url https://reports.example/usher"
     end
-    local answer, message, code, hint = http { url = url, body = csv(report()),
+    local response, message, code, hint = http { url = url, body = csv(report()),
         headers = { ["Content-Type"] = "text/csv; charset=utf-8", ["X-Report-Day"] = day } }
-    if not answer then return nil, message, code, hint end
-    if answer.status // 100 ~= 2 then
-        return nil, ("%s responded with status %d"):format(url, answer.status), "NOTREADY"
+    if not response then return nil, message, code, hint end
+    if response.status // 100 ~= 2 then
+        return nil, ("%s responded with status %d"):format(url, response.status), "NOTREADY"
     end
     return { sent = url }
 end
@@ -83,7 +83,8 @@ every("1m", function()
         assert(write(today.date))
         written = today.date
     end
-    if kept "report/url" and kept "report/sent" ~= today.date then -- A replicated key survives a change of leader.
+    -- The date of the last delivery is a replicated key, so that it survives a change of leader.
+    if stored_value "report/url" and stored_value "report/sent" ~= today.date then
         assert(send(today.date))
         assert(usher.set("report/sent", today.date))
     end

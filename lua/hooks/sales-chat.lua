@@ -26,10 +26,10 @@ end
 every("10s", function()
     local url = next(sold) and usher.get "sales/url"
     if not url then return end
-    local telling = sold
+    local batch = sold
     sold = {}
-    local answer, message = http { url = url.value, body = { text = text_of(telling) } }
-    if answer and answer.status // 100 == 2 then return end
-    for event, count in pairs(telling) do sold[event] = (sold[event] or 0) + count end -- Retry next time.
-    error(message or ("the chat responded with status %d"):format(answer.status), 0)
+    local response, message = http { url = url.value, body = { text = text_of(batch) } }
+    if response and response.status // 100 == 2 then return end
+    for event, count in pairs(batch) do sold[event] = (sold[event] or 0) + count end -- Retry next time.
+    error(message or ("the chat responded with status %d"):format(response.status), 0)
 end)

@@ -37,7 +37,7 @@ end
 
 --- Adds the fields of `value` that start with `prefix`. For `usher` these are the commands, and for a string its
 --- methods.
-local function fields(value, prefix)
+local function add_fields(value, prefix)
     if value == usher then
         for _, definition in ipairs(definitions) do
             add(definition.name:gsub("-", "_"), definition.summary, true, prefix)
@@ -53,7 +53,7 @@ local function fields(value, prefix)
     end
 end
 
-local function names(prefix)
+local function add_names(prefix)
     for _, source in ipairs { env, shared } do
         for key, value in pairs(source) do
             if type(key) == "string" and key:find("^[%a_][%w_]*$") then add(key, describe(value), true, prefix) end
@@ -65,7 +65,7 @@ local function names(prefix)
 end
 
 --- Returns the value of a path such as `a.b[1].` in the session's globals, or nil if it does not exist.
-local function follow(path)
+local function resolve_path(path)
     local value, first = nil, true
     for name, index in path:gmatch("([%a_][%w_]*)([%[%]%d]*)[%.:]") do
         if first then
@@ -83,7 +83,7 @@ end
 
 --- If the cursor is at an argument name inside `usher.NAME{`, adds that command's arguments and returns the typed
 --- prefix.
-local function named_arguments(text)
+local function add_argument_names(text)
     local name, inside = text:match("usher%.([%a_][%w_]*)%s*{([^{}]*)$")
     local prefix = inside and inside:match("[,%s]([%a_][%w_]*)$") or inside and inside:match("^([%a_]*)$") or
         (inside and "")
@@ -98,34 +98,34 @@ local function named_arguments(text)
     end
 end
 
-local function sorted() table.sort(items, function(a, b) return a.text < b.text end) end
+local function sort_items() table.sort(items, function(a, b) return a.text < b.text end) end
 
 local function complete_lua(text)
     local path = text:match("[%w_%.:%[%]]*$")
-    local named = named_arguments(text)
+    local named = add_argument_names(text)
     if named then return #line - #named end
     local base, prefix = path:match("^(.*[%.:])([%w_]*)$")
     if base then
-        fields(follow(base), prefix)
+        add_fields(resolve_path(base), prefix)
     else
         prefix = path:match("[%a_][%w_]*$") or ""
-        if prefix ~= "" or text:find("^%s*=%s*$") then names(prefix) end
+        if prefix ~= "" or text:find("^%s*=%s*$") then add_names(prefix) end
     end
-    sorted()
+    sort_items()
     return #line - #prefix
 end
 
-local answer
+local response
 local text = line:match("[^\n]*$")
 if line:find("\n", 1, true) or not (is_command(line) or line:find("^%s*[%w_-]*$")) then
-    answer = { from = complete_lua(text), items = items }
+    response = { from = complete_lua(text), items = items }
 else
-    answer = usher.complete { line } or { from = #line, items = items }
+    response = usher.complete { line } or { from = #line, items = items }
     local word = line:match("^%s*([%a_][%w_]*)$")
     if word then -- The first word may also be the start of a Lua name.
-        items = answer.items
+        items = response.items
         for _, item in ipairs(items) do seen[item.text] = true end
-        names(word)
+        add_names(word)
     end
 end
-host.emit("value", json.encode(answer), "")
+host.emit("value", json.encode(response), "")

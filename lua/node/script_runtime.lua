@@ -17,11 +17,11 @@ local time_zone = require "engine.time_zone"
 
 local M = {}
 
-local function refuse(message, code, hint)
+local function raise_rejection(message, code, hint)
     error({ code = code or "INTERNAL", message = message, hint = hint }, 0)
 end
 
-local function word(value)
+local function to_argument(value)
     if type(value) == "table" then return json.encode(value) end
     return tostring(value)
 end
@@ -34,13 +34,13 @@ local function joined(argument, value)
     local commas = argument.type == "string" and not argument.many and argument.value:find("[,", 1, true)
     if not (commas and is_list(value)) then return value end
     local items = {}
-    for i, item in ipairs(value) do items[i] = word(item) end
+    for i, item in ipairs(value) do items[i] = to_argument(item) end
     return table.concat(items, ",")
 end
 
 --- Builds a command's argument list. Inserts `--` if a positional value starts with "--", so that it is not parsed as
 --- an option.
-local function line_of(name, options, values)
+local function command_line(name, options, values)
     local line = { name, table.unpack(options) }
     for _, value in ipairs(values) do
         if value:sub(1, 2) == "--" then
@@ -52,21 +52,21 @@ local function line_of(name, options, values)
 end
 
 --- Converts a table of positional and named arguments to a command's argument list.
-local function words_of(name, arguments)
+local function table_arguments(name, arguments)
     local definition = host.define(name)
     local words = {}
     if not definition then -- The service reports the unknown command and suggests a similar name.
-        for _, value in ipairs(arguments) do words[#words + 1] = word(value) end
-        return line_of(name, {}, words)
+        for _, value in ipairs(arguments) do words[#words + 1] = to_argument(value) end
+        return command_line(name, {}, words)
     end
     local given = {}
     for key, value in pairs(arguments) do given[key] = value end
     local options = {}
     local function add(list, value)
         if is_list(value) then
-            for _, item in ipairs(value) do list[#list + 1] = word(item) end
+            for _, item in ipairs(value) do list[#list + 1] = to_argument(item) end
         else
-            list[#list + 1] = word(value)
+            list[#list + 1] = to_argument(value)
         end
     end
     local at = 1
@@ -78,7 +78,7 @@ local function words_of(name, arguments)
             if value ~= nil and value ~= false then
                 for _, item in ipairs(argument.many and type(value) == "table" and value or { value }) do
                     options[#options + 1] = "--" .. argument.name
-                    if argument.type ~= "bool" then options[#options + 1] = word(item) end
+                    if argument.type ~= "bool" then options[#options + 1] = to_argument(item) end
                 end
             end
         elseif value ~= nil then
@@ -87,7 +87,11 @@ local function words_of(name, arguments)
         else
             while given[at] ~= nil do
                 local one = joined(argument, given[at])
-                if argument.many and argument.type ~= "json" then add(words, one) else words[#words + 1] = word(one) end
+                if argument.many and argument.type ~= "json" then
+                    add(words, one)
+                else
+                    words[#words + 1] = to_argument(one)
+                end
                 given[at] = nil
                 at = at + 1
                 if not argument.many then break end
@@ -99,23 +103,23 @@ local function words_of(name, arguments)
         given[common] = nil
         if value then
             options[#options + 1] = "--" .. common:gsub("_", "-")
-            if value ~= true then options[#options + 1] = word(value) end
+            if value ~= true then options[#options + 1] = to_argument(value) end
         end
     end
     local unknown = next(given)
     if unknown ~= nil then
         error(("%s takes no argument `%s`"):format(name, tostring(unknown)), 3)
     end
-    return line_of(name, options, words)
+    return command_line(name, options, words)
 end
 
---- Converts the Lua arguments of a call to a command's argument list. The call of words_of must stay a tail call, so
---- that its error reports the line in the user's script.
-local function call_words(name, first, ...)
-    if type(first) == "table" and select("#", ...) == 0 then return words_of(name, first) end
+--- Converts the Lua arguments of a call to a command's argument list. The call of table_arguments must stay a tail
+--- call, so that its error reports the line in the user's script.
+local function call_arguments(name, first, ...)
+    if type(first) == "table" and select("#", ...) == 0 then return table_arguments(name, first) end
     if first == nil then return { name } end
     local words = table.pack(name, first, ...)
-    for i = 1, words.n do words[i] = word(words[i]) end
+    for i = 1, words.n do words[i] = to_argument(words[i]) end
     return words
 end
 
@@ -125,7 +129,7 @@ end
 ---@return string? message
 ---@return string? code
 ---@return string? hint
-local function call(name, ...) return host.call(table.unpack(call_words(name, ...))) end
+local function call(name, ...) return host.call(table.unpack(call_arguments(name, ...))) end
 
 -- ---- Lists ---------------------------------------------------------------------------
 
@@ -139,10 +143,10 @@ local function has_option(name, option)
 end
 
 --- Returns a command's response as one page of a list. Raises an error if the command failed or did not return a list.
-local function page_of(name, page, message, code, hint)
-    if page == nil then refuse(message, code, hint) end
+local function checked_page(name, page, message, code, hint)
+    if page == nil then raise_rejection(message, code, hint) end
     if type(page) ~= "table" or not json.is_list(page) then
-        refuse(("%s does not return a list"):format(name), "BADARG",
+        raise_rejection(("%s does not return a list"):format(name), "BADARG",
             "usher.each is for commands such as orders and events")
     end
     return page
@@ -153,11 +157,11 @@ local function next_page(name, arguments, last)
     local after = last.next:match "^.* %-%-after (.*)$"
     if after then
         arguments.after = after:match "^'(.*)'$" or after
-        return page_of(name, host.call(table.unpack(words_of(name, arguments))))
+        return checked_page(name, host.call(table.unpack(table_arguments(name, arguments))))
     end
     local words = {} -- `next` is a complete command, such as "log 101..200".
     for one in last.next:gmatch "%S+" do words[#words + 1] = one end
-    return page_of(name, host.call(table.unpack(words)))
+    return checked_page(name, host.call(table.unpack(words)))
 end
 
 local function has_limit(words)
@@ -169,7 +173,7 @@ local function has_limit(words)
 end
 
 --- Returns a copy of a command's argument list with `--after` set to the given cursor.
-local function words_behind(words, after)
+local function with_cursor(words, after)
     local out, options, i = { words[1], "--after", after }, true, 2
     while i <= #words do
         options = options and words[i] ~= "--"
@@ -184,7 +188,7 @@ local function words_behind(words, after)
 end
 
 --- Runs a command. If it returns a truncated list and has no --limit, fetches the remaining pages and joins them.
-local function call_whole(words)
+local function call_all_pages(words)
     local results = table.pack(host.call(table.unpack(words)))
     local list = results[1]
     local last = type(list) == "table" and list[#list]
@@ -192,7 +196,7 @@ local function call_whole(words)
         local after, rest = last.next:match "^.* %-%-after (.*)$", {}
         for one in last.next:gmatch "%S+" do rest[#rest + 1] = one end -- For example, "log 101..200".
         local page, message, code, hint = host.call(table.unpack(
-            after and words_behind(words, after:match "^'(.*)'$" or after) or rest))
+            after and with_cursor(words, after:match "^'(.*)'$" or after) or rest))
         if page == nil then return nil, message, code, hint end
         list[#list] = nil
         table.move(page, 1, #page, #list + 1, list)
@@ -214,18 +218,18 @@ local function each(name, arguments)
     for key, value in pairs(arguments or {}) do given[key] = value end
     local left = math.tointeger(tonumber(given.limit)) or math.huge
     local limited = has_option(name, "limit")
-    local function cut()
+    local function set_page_limit()
         if given.limit then given.limit = limited and math.min(left, PAGE_MAX) or nil end
     end
-    cut()
-    local words = words_of(name, given)
-    local page, at = page_of(name, host.call(table.unpack(words))), 0
+    set_page_limit()
+    local words = table_arguments(name, given)
+    local page, at = checked_page(name, host.call(table.unpack(words))), 0
     return function()
         if left <= 0 then return nil end
         at = at + 1
         local row = page[at]
         if type(row) == "table" and row.more == true and row.next and at == #page then
-            cut()
+            set_page_limit()
             page, at = next_page(name, given, row), 1
             row = page[at]
         end
@@ -251,7 +255,7 @@ M.usher = setmetatable({ call = call }, {
         if key == "each" and not host.define "each" then return each end
         local name = key:gsub("_", "-")
         return function(...)
-            if host.define(name) then return call_whole(call_words(name, ...)) end
+            if host.define(name) then return call_all_pages(call_arguments(name, ...)) end
             -- A tail call would lose the script's line in the error.
             local results = table.pack(call_unknown(name, ...))
             return table.unpack(results, 1, results.n)
@@ -379,7 +383,7 @@ end
 --- Nil values are displayed only if `whole` is true, which it is for a console statement.
 local function echo(results, whole)
     if results[1] == nil and type(results[2]) == "string" and type(results[3]) == "string" then
-        refuse(results[2], results[3], results[4])
+        raise_rejection(results[2], results[3], results[4])
     end
     local last = results.n
     while last > 1 and results[last] == nil do last = last - 1 end
@@ -409,14 +413,14 @@ function M.script(chunk) echo(table.pack(chunk())) end
 
 --- Runs a command that was typed in the console, displays the response, and passes it to `remember`.
 function M.command(remember, ...)
-    local text, answer, code, hint = host.ask(...)
-    if text == nil then refuse(answer, code, hint) end
+    local text, response, code, hint = host.ask(...)
+    if text == nil then raise_rejection(response, code, hint) end
     host.emit("value", text, "")
-    remember(answer)
+    remember(response)
 end
 
 --- Returns the message of an error value, and its traceback if it has one.
-local function raised(what)
+local function error_message(what)
     if type(what) ~= "table" then return tostring(what) end
     if what[1] then return what[1], what[2] end
     return tostring(what.message or "rejected")
@@ -432,7 +436,7 @@ function M.handler(f)
             if missed > 0 then payload.missed = missed end
         end
         local ok, what = host.guard(f, payload)
-        if not ok then host.failed((raised(what))) end
+        if not ok then host.failed((error_message(what))) end
     end
 end
 
@@ -499,7 +503,7 @@ function M.node_command(run, ctx, req)
         ctx:columns(message.columns)
     end
     if value == nil and type(message) == "string" and type(code) == "string" then
-        refuse(message, code, hint)
+        raise_rejection(message, code, hint)
     end
     if value == nil and #printed > 0 then value = table.concat(printed, "\n") end
     if value == nil then value = json.list() end

@@ -67,7 +67,7 @@ elseif #blocks == 0 then
     return nil, ("row %s has no %d free seats side by side"):format(arg[2], #party), "TAKEN"
 end
 
-local OTHERS_MAY_DO = { TAKEN = true, DENIED = true, LIMIT = true }
+local TRY_NEXT_BLOCK = { TAKEN = true, DENIED = true, LIMIT = true }
 for _, seats in ipairs(blocks) do
     local moved
     moved, message, code, hint = move_to(seats)
@@ -75,6 +75,6 @@ for _, seats in ipairs(blocks) do
         print(("order %s now has %s"):format(id, table.concat(seats, " ")))
         return
     end
-    if not OTHERS_MAY_DO[code] then break end
+    if not TRY_NEXT_BLOCK[code] then break end
 end
 return nil, message, code, hint

@@ -25,12 +25,12 @@ local M = {}
 
 local AHEAD_MAX, STEP, MINUTE_MS = 1000, 100, 60000
 
-local function all(event) return ("queue:%s:"):format(event.id) end
-local function person(event, customer) return all(event) .. "c:" .. customer end
-local function line(event) return all(event) .. "l:" end
-local function state(event) return ("queue:%s"):format(event.id) end -- Stores the current minute's quota.
+local function key_prefix(event) return ("queue:%s:"):format(event.id) end
+local function customer_key(event, customer) return key_prefix(event) .. "c:" .. customer end
+local function line_prefix(event) return key_prefix(event) .. "l:" end
+local function quota_key(event) return ("queue:%s"):format(event.id) end -- Stores the current minute's quota.
 
-local function command_of(name, summary, run)
+local function queue_command(name, summary, run)
     return command { name = name, group = "orders", kind = "transaction", access = "client",
         summary = summary, example = name .. " 1 ann",
         args = { { "event", "event" }, { "customer", "customer" } }, run = run }
@@ -38,8 +38,8 @@ end
 
 -- Returns the start of the current minute and how many more customers may be admitted in it. Minutes are counted from
 -- the first admission rather than from the opening, because the opening moves if the event's start time changes.
-local function minute_of(tx, event, spec)
-    local minute = tx:get(state(event))
+local function current_minute(tx, event, spec)
+    local minute = tx:get(quota_key(event))
     if not (minute and minute.since) then return { since = tx.now, left = spec.rate } end
     local over = tx.now - minute.since
     if over < MINUTE_MS then return minute end
@@ -49,34 +49,34 @@ end
 -- Admits customers from the front of the queue, at most `rate` per minute.
 local function advance(tx, event, spec)
     if tx.now < spec.opens(event) then return end
-    local now = minute_of(tx, event, spec)
-    local keys = tx:keys(line(event), nil, math.min(now.left, STEP))
+    local now = current_minute(tx, event, spec)
+    local keys = tx:keys(line_prefix(event), nil, math.min(now.left, STEP))
     for _, key in ipairs(keys) do
-        local who = tx:get(key)
+        local customer = tx:get(key)
         tx:set(key, nil)
-        tx:set(person(event, who), { until_ms = tx.now + spec.window })
-        tx:emit("admitted", { event = event.id, customer = who })
+        tx:set(customer_key(event, customer), { until_ms = tx.now + spec.window })
+        tx:emit("admitted", { event = event.id, customer = customer })
     end
     if #keys > 0 then
         now.left = now.left - #keys
-        tx:set(state(event), now)
+        tx:set(quota_key(event), now)
     end
 end
 
 -- Returns the response that describes a customer's status in the queue.
-local function shown(tx, event, customer, spec)
-    local me = tx:get(person(event, customer))
+local function status_response(tx, event, customer, spec)
+    local entry = tx:get(customer_key(event, customer))
     local out = { event = event.id, customer = customer }
-    if not me then
+    if not entry then
         out.status = "absent"
-    elseif me.until_ms then
-        out.status, out.until_ms = me.until_ms > tx.now and "admitted" or "over", me.until_ms
+    elseif entry.until_ms then
+        out.status, out.until_ms = entry.until_ms > tx.now and "admitted" or "over", entry.until_ms
     elseif tx.now < spec.opens(event) then
         out.status, out.opens = "joined", spec.opens(event)
     else
         out.status, out.ahead = "waiting", 0
-        for _, key in ipairs(tx:keys(line(event), nil, AHEAD_MAX)) do
-            if key == me.key then break end
+        for _, key in ipairs(tx:keys(line_prefix(event), nil, AHEAD_MAX)) do
+            if key == entry.key then break end
             out.ahead = out.ahead + 1
         end
     end
@@ -85,26 +85,26 @@ end
 
 local function join(tx, req, spec)
     advance(tx, req.event, spec)
-    local me = tx:get(person(req.event, req.customer))
-    if not me or (me.until_ms and me.until_ms <= tx.now) then
+    local entry = tx:get(customer_key(req.event, req.customer))
+    if not entry or (entry.until_ms and entry.until_ms <= tx.now) then
         local early = tx.now < spec.opens(req.event)
         local key
         repeat -- The random number decides the order. Clients can neither choose it nor see it.
-            key = line(req.event) .. (early and ("0:%015d"):format(tx:random(0, 999999999999999))
+            key = line_prefix(req.event) .. (early and ("0:%015d"):format(tx:random(0, 999999999999999))
                 or ("1:%015d:%06d"):format(tx.now, tx:random(0, 999999)))
         until not tx:get(key)
         tx:set(key, req.customer)
-        tx:set(person(req.event, req.customer), { key = key })
+        tx:set(customer_key(req.event, req.customer), { key = key })
         advance(tx, req.event, spec)
     end
-    return shown(tx, req.event, req.customer, spec)
+    return status_response(tx, req.event, req.customer, spec)
 end
 
 --- Deletes an event's queue. A long queue needs several transactions.
 ---@return boolean done Whether the whole queue has been deleted.
 function M.clear(tx, event)
-    if tx:get(state(event)) then tx:set(state(event), nil) end
-    return helpers.drop_keys(tx, all(event))
+    if tx:get(quota_key(event)) then tx:set(quota_key(event), nil) end
+    return helpers.drop_keys(tx, key_prefix(event))
 end
 
 --- Removes a customer from all queues, for the `forget` command.
@@ -112,10 +112,10 @@ end
 function M.forget(tx, customer)
     local found = false
     helpers.each_event(tx, function(event)
-        local me = tx:get(person(event, customer))
-        if not me then return end
-        if me.key then tx:set(me.key, nil) end
-        tx:set(person(event, customer), nil)
+        local entry = tx:get(customer_key(event, customer))
+        if not entry then return end
+        if entry.key then tx:set(entry.key, nil) end
+        tx:set(customer_key(event, customer), nil)
         found = true
     end)
     return found
@@ -134,23 +134,25 @@ function M.new(spec)
         rule = policy.rule {
             name = "queue", exempt = given.exempt, on = { "take", "reseat", "wait" },
             check = function(tx, ask)
-                local me = tx:get(person(ask.event, ask.customer))
-                if me and me.until_ms and me.until_ms > (ask.waiting or tx.now) then return true end
-                if not me then
+                local entry = tx:get(customer_key(ask.event, ask.customer))
+                if entry and entry.until_ms and entry.until_ms > (ask.waiting or tx.now) then return true end
+                if not entry then
                     return nil, { message = "buyers queue for this event",
                         hint = ("join %s %s"):format(ask.event.id, ask.customer) }
                 end
-                return nil, me.until_ms
+                return nil, entry.until_ms
                     and { message = "the time for buying is over", hint = "join again" }
                     or { message = "it is not your turn yet",
                         hint = ("place %s %s"):format(ask.event.id, ask.customer) }
             end,
         },
         commands = {
-            command_of("join", "Join the queue for an event's sale", function(tx, req) return join(tx, req, given) end),
-            command_of("place", "Show a customer's position in the queue", function(tx, req)
+            queue_command("join", "Join the queue for an event's sale", function(tx, req)
+                return join(tx, req, given)
+            end),
+            queue_command("place", "Show a customer's position in the queue", function(tx, req)
                 advance(tx, req.event, given)
-                return shown(tx, req.event, req.customer, given)
+                return status_response(tx, req.event, req.customer, given)
             end),
         },
     }

@@ -4,7 +4,7 @@
 -- Times before departure. Check-in closes when the sale does: see the window rule in policy.lua.
 local OPENS_MS, CLOSES_MS = 24 * 60 * 60 * 1000, 45 * 60 * 1000
 
-local function seats_of(cabin)
+local function choose_seats(cabin)
     local runs = cabin.event:runs { category = cabin.category, min = cabin.count }
     if #runs == 0 then runs = cabin.event:runs { category = cabin.category } end
     local seats = {}
@@ -41,11 +41,11 @@ local function is_open(tx, event)
 end
 
 --- Returns the chosen seats for each cabin whose check-in is open. Rejects the request if none is open.
-local function seats_for(tx, order)
+local function seats_by_cabin(tx, order)
     local free, any = {}, false
     for key, cabin in pairs(cabins_of(order)) do
         any = true
-        if is_open(tx, cabin.event) then free[key] = seats_of(cabin) end
+        if is_open(tx, cabin.event) then free[key] = choose_seats(cabin) end
     end
     if any and next(free) == nil then
         deny { message = "check-in opens 24 h before departure and closes 45 min before", hint = "come back then" }
@@ -58,7 +58,7 @@ local function check_in(tx, req)
     if order.status ~= "booked" then
         deny { code = "CONFLICT", message = ("the order is %s, not booked"):format(order.status) }
     end
-    local free = seats_for(tx, order)
+    local free = seats_by_cabin(tx, order)
     for _, place in ipairs(order.seats) do
         if not (place.area and free[key_of(place)]) then
             all[#all + 1] = place

@@ -1,17 +1,17 @@
 -- Vouchers. `voucher SPRING 1000` creates one, and `hold 1 ann A1 --code SPRING` redeems it. A voucher pays for one
 -- order and stays with that order when it moves. It becomes valid again if the order ends.
-local function used_by(tx, order, by)
+local function mark_used_by(tx, order, by)
     for code in pairs(tx:codes(order)) do
         local voucher = tx:get("voucher:" .. code)
         if voucher then tx:set("voucher:" .. code, { value = voucher.value, order = by }) end
     end
 end
 
-local function come_back(tx, order)
-    if order.status ~= "held" and order.status ~= "booked" then used_by(tx, order, nil) end
+local function restore_vouchers(tx, order)
+    if order.status ~= "held" and order.status ~= "booked" then mark_used_by(tx, order, nil) end
 end
 
-local once = rule {
+local single_use = rule {
     name = "voucher", code = "CONFLICT", on = { "take", "reseat", "split" },
     check = function(tx, ask)
         for code in pairs(ask.codes) do
@@ -28,7 +28,7 @@ local once = rule {
 
 return policy {
     name = "voucher",
-    rules = { once },
+    rules = { single_use },
     price = require("usher.rules").price_zones { default = 2500 },
     charges = function(tx, ask)
         local list = {}
@@ -39,9 +39,9 @@ return policy {
         return list
     end,
     hooks = {
-        take = function(tx, order) used_by(tx, order, order.id) end,
-        reseat = function(tx, order) used_by(tx, order, order.id) end,
-        release = come_back, cancel = come_back, expire = come_back,
+        take = function(tx, order) mark_used_by(tx, order, order.id) end,
+        reseat = function(tx, order) mark_used_by(tx, order, order.id) end,
+        release = restore_vouchers, cancel = restore_vouchers, expire = restore_vouchers,
     },
     commands = { command {
         name = "voucher", group = "orders", summary = "Create a voucher", example = "voucher SPRING 1000",

@@ -10,7 +10,7 @@ local function misuse(level, text, ...) error(text:format(...), level + 1) end
 
 -- Returns nil if `list` is a list of non-empty strings. Otherwise returns the part of an error message that follows the
 -- parameter's name.
-local function texts_fault(list)
+local function string_list_error(list)
     local fault = policy.list_fault(list)
     if fault then return fault end
     for i, text in ipairs(list) do
@@ -33,7 +33,7 @@ local KINDS = {
     texts = { "a list of strings", function(v)
         if type(v) == "string" then v = { v } end
         if type(v) ~= "table" or next(v) == nil then return nil end
-        local fault = texts_fault(v)
+        local fault = string_list_error(v)
         if fault then return nil, fault end
         return v
     end },
@@ -51,14 +51,14 @@ local KINDS = {
 KINDS.roles = { "a list of roles", KINDS.texts[2] }
 
 -- Returns `value` parsed as a parameter of the given kind. Raises an error at stack level `level` if it is invalid.
-local function checked(level, rule, name, kind, value)
+local function parse_parameter(level, rule, name, kind, value)
     local out, fault = KINDS[kind][2](value)
     if out ~= nil then return out end
     if fault then misuse(level + 1, "%s: %s%s", rule, name, fault) end
     misuse(level + 1, "%s: %s must be %s", rule, name, KINDS[kind][1])
 end
 
-local function sorted(keys)
+local function key_names(keys)
     local out = {}
     for key in pairs(keys) do out[#out + 1] = tostring(key) end
     table.sort(out)
@@ -79,18 +79,18 @@ function M.read(rule, spec, kinds, level)
     for key, value in pairs(spec) do
         local kind = key == "exempt" and "roles" or kinds[key]
         if not kind then
-            local others = sorted(kinds)
+            local others = key_names(kinds)
             misuse(level, "%s: unknown parameter '%s'; expected one of %s%sexempt", rule, tostring(key), others,
                 others ~= "" and ", " or "")
         end
-        out[key] = checked(level, rule, key, kind, value)
+        out[key] = parse_parameter(level, rule, key, kind, value)
     end
     return out
 end
 
 --- Validates and parses one required parameter.
 function M.need(rule, name, kind, value)
-    local read = checked(3, rule, name, kind, value) -- A tail call would change the error's stack level.
+    local read = parse_parameter(3, rule, name, kind, value) -- A tail call would change the error's stack level.
     return read
 end
 

@@ -18,13 +18,13 @@ local function each_order(tx, ask, since, visit)
 end
 
 -- Returns the places that the request would hold: the new ones for a take, or all of them for an extension.
-local function asked(ask) return ask.verb == "extend" and ask.seats or ask.gains end
+local function requested_places(ask) return ask.verb == "extend" and ask.seats or ask.gains end
 
 --- Returns the customer's expired and released holds of the requested seats. The result maps each label to a list of {
 --- from = ms, to = ms }, with the most recently ended hold first.
-local function lapses(tx, ask, since)
+local function ended_holds(tx, ask, since)
     local out = {}
-    for _, place in ipairs(asked(ask)) do
+    for _, place in ipairs(requested_places(ask)) do
         if place.seat then out[place.label] = {} end
     end
     if next(out) == nil then return out end
@@ -67,10 +67,10 @@ function M.rehold(spec)
         name = "rehold", code = "LIMIT", exempt = given.exempt, on = { "take", "extend" },
         check = function(tx, ask)
             if ask.after == "booked" then return true end
-            local got = ask.order and ask.order.first_held_at or tx.now -- An extended hold began before now.
-            local lapsed = lapses(tx, ask, math.max(got - cooldown - (lifetime or 0), 0))
-            for _, place in ipairs(asked(ask)) do
-                local first = place.seat and since(lapsed[place.label], got, cooldown)
+            local held_since = ask.order and ask.order.first_held_at or tx.now -- An extended hold began before now.
+            local ended = ended_holds(tx, ask, math.max(held_since - cooldown - (lifetime or 0), 0))
+            for _, place in ipairs(requested_places(ask)) do
+                local first = place.seat and since(ended[place.label], held_since, cooldown)
                 if first and not lifetime then
                     return nil, { seat = place.seat, message = "you recently held SEAT and cannot hold it again yet",
                         hint = "book it now, choose another seat, or try again later" }

@@ -5,8 +5,8 @@ local heads = common.heads
 
 local M = {}
 
-local function is(n) return n == 1 and "1 is" or n .. " are" end
-local function was(n) return n == 1 and "1 was" or n .. " were" end
+local function count_with_is(n) return n == 1 and "1 is" or n .. " are" end
+local function count_with_was(n) return n == 1 and "1 was" or n .. " were" end
 
 --- Limits the number of places that one customer can have at an event, over all holds and bookings. A move that adds no
 --- places is allowed even if the customer is already over the limit.
@@ -39,7 +39,7 @@ function M.max_per_customer(n, spec)
             local left = math.max(n - has, 0)
             return nil, {
                 message = ("at most %d seats for each customer at this event: %s taken already "
-                    .. "and %s requested"):format(n, is(has), was(wants)),
+                    .. "and %s requested"):format(n, count_with_is(has), count_with_was(wants)),
                 hint = left > 0 and ("you can take %d more"):format(left)
                     or "release or cancel a seat first",
             }
@@ -101,13 +101,13 @@ function M.occupancy(spec)
                 total = total + area.capacity
                 taken = taken + area.held + area.booked
             end
-            local most = given.seats or math.floor(total * given.percent / 100)
+            local limit = given.seats or math.floor(total * given.percent / 100)
             local more = ask.size
             if ask.order and ask.verb ~= "take" then more = more - heads(ask.order.seats, event) end
-            if more <= 0 or taken + more <= most then return true end
-            local left = math.max(most - taken, 0)
+            if more <= 0 or taken + more <= limit then return true end
+            local left = math.max(limit - taken, 0)
             return nil, {
-                message = ("this event is limited to %d places, and %s taken"):format(most, is(taken)),
+                message = ("this event is limited to %d places, and %s taken"):format(limit, count_with_is(taken)),
                 hint = left > 0 and ("you can take %d more"):format(left)
                     or "try again when places become available",
             }
@@ -116,7 +116,7 @@ function M.occupancy(spec)
 end
 
 -- Returns whether any place has one of the ticket types. Most requests have none, so this is the quota's fast path.
-local function has_any(places, types)
+local function has_any_type(places, types)
     for i = 1, #places do
         if types[places[i].type] then return true end
     end
@@ -124,7 +124,7 @@ local function has_any(places, types)
 end
 
 -- Counts the places at an event that have the given ticket type.
-local function tickets(places, event, kind)
+local function count_tickets(places, event, kind)
     local n = 0
     for _, place in ipairs(places) do
         if place.event == event and place.type == kind then n = n + place.count end
@@ -141,31 +141,32 @@ function M.quota(types, spec)
     if type(types) ~= "table" or next(types) == nil then
         common.misuse(2, "quota: a table of ticket types and numbers is expected, such as { student = 20 }")
     end
-    local names, most = {}, {}
+    local names, limit = {}, {}
     for kind, n in pairs(types) do
         if type(kind) ~= "string" then common.misuse(2, "quota: %s is not a ticket type", tostring(kind)) end
-        names[#names + 1], most[kind] = kind, common.need("quota", kind, "count", n)
+        names[#names + 1], limit[kind] = kind, common.need("quota", kind, "count", n)
     end
     table.sort(names)
     return rule {
         name = "quota", code = "LIMIT", exempt = common.read("quota", spec, {}).exempt,
         check = function(tx, ask)
-            if not has_any(ask.seats, most) then return true end
+            if not has_any_type(ask.seats, limit) then return true end
             for _, kind in ipairs(names) do
-                local more = tickets(ask.seats, ask.event, kind)
+                local more = count_tickets(ask.seats, ask.event, kind)
                 if more > 0 and ask.order and ask.verb ~= "take" then
                     -- A swap is evaluated after it has been applied, so the counts already include its tickets.
-                    more = ask.exchange and tickets(ask.gains, ask.event, kind) - tickets(ask.leaves, ask.event, kind)
-                        or more - tickets(ask.order.seats, ask.event, kind)
+                    more = ask.exchange
+                        and count_tickets(ask.gains, ask.event, kind) - count_tickets(ask.leaves, ask.event, kind)
+                        or more - count_tickets(ask.order.seats, ask.event, kind)
                 end
                 if more > 0 then
                     local held, booked = tx:tickets(ask.event, kind)
                     local taken = held + booked - (ask.exchange and more or 0)
-                    if taken + more > most[kind] then
-                        local left = math.max(most[kind] - taken, 0)
+                    if taken + more > limit[kind] then
+                        local left = math.max(limit[kind] - taken, 0)
                         return nil, {
-                            message = ("this event is limited to %d %s tickets, and %s taken"):format(most[kind],
-                                kind, is(taken)),
+                            message = ("this event is limited to %d %s tickets, and %s taken"):format(limit[kind],
+                                kind, count_with_is(taken)),
                             hint = left > 0 and ("you can take %d more"):format(left) or "choose another ticket type",
                         }
                     end
@@ -193,15 +194,15 @@ function M.hold_cap(n, spec)
             local wants = ask.size
             if held + wants <= n then return true end
             return nil, {
-                message = ("at most %d places may be held at a time: %s held and %s requested"):format(n, is(held),
-                    was(wants)),
+                message = ("at most %d places may be held at a time: %s held and %s requested")
+                    :format(n, count_with_is(held), count_with_was(wants)),
                 hint = held > 0 and "confirm or release a hold first" or ("hold at most %d"):format(n),
             }
         end,
     }
 end
 
-local function refuse_exempt(roles)
+local function reject_exempt(roles)
     if type(roles) == "table" then -- A number would be the percentage for an area named "exempt".
         common.misuse(3, "overbook does not accept exempt, because an exempt role would have no limit at all")
     end
@@ -219,7 +220,7 @@ local function check_percentages(areas)
 end
 
 -- Returns a map from each category to an area of that category.
-local function by_category(event)
+local function areas_by_category(event)
     local out = {}
     for _, area in ipairs(event:areas()) do out[area.category] = area end
     return out
@@ -227,7 +228,7 @@ end
 
 -- Returns the net number of places that the request adds to each area, as a list of { area =, count = }. A numbered
 -- seat counts toward the area that `of` gives for its category.
-local function added(ask, of)
+local function added_per_area(ask, of)
     local list, known = {}, {}
     local function add(places, sign)
         for _, place in ipairs(places) do
@@ -266,23 +267,24 @@ end
 --- category. Use this for airline cabins, so that a place is not sold again when its passenger is assigned a seat.
 ---@return Rule rule A rule that rejects with `LIMIT`.
 function M.overbook(areas, spec)
-    refuse_exempt(type(areas) == "table" and areas.exempt)
+    reject_exempt(type(areas) == "table" and areas.exempt)
     check_percentages(areas)
     local given = common.read("overbook", spec, { seats = "boolean" })
-    refuse_exempt(given.exempt)
+    reject_exempt(given.exempt)
     local made = rule {
         name = "overbook", code = "LIMIT",
         check = function(_, ask)
             if ask.exchange then return true end
-            for _, sum in ipairs(added(ask, given.seats and by_category(ask.event) or {})) do
+            for _, sum in ipairs(added_per_area(ask, given.seats and areas_by_category(ask.event) or {})) do
                 local area = sum.area
-                local most = math.floor(area.capacity * (areas[area.name] or areas.default or 100) / 100)
+                local limit = math.floor(area.capacity * (areas[area.name] or areas.default or 100) / 100)
                 local taken = area.held + area.booked
                 if sum.count > 0 and given.seats then taken = taken + seats_taken(ask.event, area.category) end
-                if sum.count > 0 and taken + sum.count > most then
+                if sum.count > 0 and taken + sum.count > limit then
                     return nil, { seat = area,
-                        message = ("%s is limited to %d places, and %s taken"):format(area.name, most, is(taken)),
-                        hint = taken < most and ("you can take %d more"):format(most - taken) or nil,
+                        message = ("%s is limited to %d places, and %s taken")
+                            :format(area.name, limit, count_with_is(taken)),
+                        hint = taken < limit and ("you can take %d more"):format(limit - taken) or nil,
                     }
                 end
             end

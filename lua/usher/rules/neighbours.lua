@@ -7,14 +7,14 @@ local M = {}
 --- Groups seats into blocks of adjacent seats. A block never crosses an aisle, and its seats are in physical order.
 ---@param seats Seat[]
 ---@return Seat[][]
-local function blocks_of(seats)
-    local mine, blocks = {}, {}
-    for _, seat in ipairs(seats) do mine[seat] = true end
+local function adjacent_blocks(seats)
+    local in_party, blocks = {}, {}
+    for _, seat in ipairs(seats) do in_party[seat] = true end
     for _, seat in ipairs(seats) do
         local before = seat:next(-1)
-        if not (before and mine[before]) then
+        if not (before and in_party[before]) then
             local block = {}
-            while seat and mine[seat] do
+            while seat and in_party[seat] do
                 block[#block + 1] = seat
                 seat = seat:next(1)
             end
@@ -34,7 +34,7 @@ function M.adjacent(spec)
     return rule {
         name = "adjacent", exempt = given.exempt, on = common.PARTY,
         check = function(_, ask)
-            local blocks = blocks_of(common.seats(ask.seats))
+            local blocks = adjacent_blocks(common.seats(ask.seats))
             if #blocks <= split then return true end
             return nil, {
                 message = split == 1 and "the seats are not next to each other: SEAT is separate"
@@ -45,7 +45,7 @@ function M.adjacent(spec)
     }
 end
 
-local function gives_up(ask, seat)
+local function vacates(ask, seat)
     for _, place in ipairs(ask.leaves) do
         if place.seat == seat then return true end
     end
@@ -83,7 +83,7 @@ function M.no_orphans(spec)
             if ask.verb ~= "take" and ask.exchange then return true end
             local orphan = tx:single(ask, aisles)
             if not orphan or not avoidable(tx, ask) then return true end
-            local word = gives_up(ask, orphan) and "keep %s, or sit elsewhere" or "take %s too, or sit elsewhere"
+            local word = vacates(ask, orphan) and "keep %s, or sit elsewhere" or "take %s too, or sit elsewhere"
             return nil, { message = "this would leave SEAT alone", seat = orphan, singles = singles,
                 otherwise = word:format(orphan.label) }
         end,

@@ -39,7 +39,7 @@ function M.accessible(spec)
     return rule {
         name = "accessible", exempt = given.exempt, on = common.PARTY,
         check = function(tx, ask)
-            local users, company, last = 0, 0, nil
+            local users, companion_seats, last = 0, 0, nil
             for _, place in ipairs(ask.seats) do
                 local seat = place.seat
                 if seat and seat.accessible then
@@ -50,10 +50,10 @@ function M.accessible(spec)
                             hint = ("for a wheelchair user, request %s=%s"):format(seat.label, kind) }
                     end
                 elseif seat and seat.companion then
-                    company, last = company + 1, seat
+                    companion_seats, last = companion_seats + 1, seat
                 end
             end
-            if company <= users * companions or open(tx, ask, "companion") then return true end
+            if companion_seats <= users * companions or open(tx, ask, "companion") then return true end
             return nil, { seat = last, message = "SEAT is reserved for companions of wheelchair users",
                 hint = companions == 0 and "choose another seat"
                     or ("each %s ticket in the order allows up to %d"):format(kind, companions) }
@@ -64,7 +64,7 @@ end
 -- ---- Channels -----------------------------------------------------------------------
 
 -- Returns whether an entry of a channel's `seats` covers the seat. The entry is a label, or a range such as "A1..A8".
-local function named(seat, word)
+local function covers_seat(seat, word)
     local from, to = word:match("^(.-)%.%.(.+)$")
     if not from then return seat.label == word end
     local a, b = seat.event:seat(from), seat.event:seat(to)
@@ -73,7 +73,7 @@ local function named(seat, word)
     return seat.position >= low and seat.position <= high
 end
 
-local function channel_of(number, spec)
+local function parse_channel(number, spec)
     local what = ("channels: channel %d"):format(number)
     local out = common.read(what, spec, { keys = "texts", seats = "texts", sections = "texts",
         categories = "texts", roles = "texts", release = "moment" }, 4)
@@ -99,7 +99,7 @@ local function check_channels(list)
     if fault then common.misuse(3, "channels%s", fault) end
 end
 
-local function has_key(channel, ask)
+local function has_access(channel, ask)
     for _, key in ipairs(channel.keys or {}) do
         if ask.codes[key] then return true end
     end
@@ -112,7 +112,7 @@ end
 local function has_seat(channel, seat)
     if channel.in_section[seat.section] or channel.in_category[seat.category] then return true end
     for _, word in ipairs(channel.seats or {}) do
-        if named(seat, word) then return true end
+        if covers_seat(seat, word) then return true end
     end
     return false
 end
@@ -141,13 +141,13 @@ end
 function M.channels(list)
     check_channels(list)
     local channels, exempt = {}, common.read("channels", { exempt = list.exempt }, {}).exempt
-    for i, spec in ipairs(list) do channels[i] = channel_of(i, spec) end
+    for i, spec in ipairs(list) do channels[i] = parse_channel(i, spec) end
     -- Returns whether the request may take the seat or area. `has(channel, place)` tests whether a channel contains it.
     local function open(tx, ask, place, has)
         local kept = false
         for _, channel in ipairs(channels) do
             if has(channel, place) then
-                if has_key(channel, ask) or (channel.release and tx.now >= channel.release(place.event)) then
+                if has_access(channel, ask) or (channel.release and tx.now >= channel.release(place.event)) then
                     return true
                 end
                 kept = true
@@ -182,18 +182,18 @@ function M.whole_tables(spec)
     return rule {
         name = "whole_tables", exempt = given.exempt, on = common.PARTY,
         check = function(_, ask)
-            local mine, order = {}, {}
+            local seat_counts, order = {}, {}
             for _, place in ipairs(ask.seats) do
                 local seat = place.seat
                 local name = seat and seat.table
                 if name and not shared[name] then
-                    if not mine[name] then mine[name], order[#order + 1] = 0, name end
-                    mine[name] = mine[name] + 1
+                    if not seat_counts[name] then seat_counts[name], order[#order + 1] = 0, name end
+                    seat_counts[name] = seat_counts[name] + 1
                 end
             end
             for _, name in ipairs(order) do
                 local seats_at = ask.event:table(name)
-                if mine[name] < #seats_at then
+                if seat_counts[name] < #seats_at then
                     return nil, {
                         message = ("table %s can only be booked whole, with all %d seats"):format(name, #seats_at),
                         otherwise = common.party_hint(ask, "take all of them, or choose another table"),

@@ -7,7 +7,7 @@ local M = {}
 
 -- Parses the parameter `codes` into a map from each code to true, or to a function that returns when it becomes valid.
 -- The parameter is a list such as { "FAN", "CLUB" }, or a table such as { FAN = time }.
-local function codes_of(codes)
+local function parse_codes(codes)
     if codes == nil then return nil end
     local out, any, list = {}, false, {}
     if type(codes) == "table" then
@@ -44,7 +44,7 @@ end
 ---@param spec WindowSpec The rule's parameters.
 ---@return Rule rule A rule that rejects with `DENIED`.
 function M.window(spec)
-    local codes, copy = codes_of(spec and spec.codes), {}
+    local codes, copy = parse_codes(spec and spec.codes), {}
     for key, value in pairs(spec or {}) do
         if key ~= "codes" then copy[key] = value end
     end

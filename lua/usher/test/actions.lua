@@ -6,7 +6,7 @@ local M = {}
 -- ---- Places -----------------------------------------------------------------------------
 
 -- Picks a random seat. It tries a few times to find a free one, because real customers mostly request free seats.
-local function start_of(crowd, event)
+local function pick_seat(crowd, event)
     local random, seats = crowd.random, event.seats
     local seat
     for _ = 1, 6 do
@@ -31,7 +31,7 @@ local function neighbours(seat, count)
 end
 
 -- Returns the command argument for a seat or area. It has the prefix "EVENT:" if there are several events.
-local function named(crowd, event, label) return #crowd.events > 1 and event .. ":" .. label or label end
+local function place_argument(crowd, event, label) return #crowd.events > 1 and event .. ":" .. label or label end
 
 local function with_type(crowd, word)
     if crowd.types and crowd.random:chance(50) then return word .. "=" .. crowd.random:pick(crowd.types) end
@@ -44,19 +44,19 @@ local function add_places(crowd, line, event)
     local count = random:int(1, crowd.party)
     if #event.areas > 0 and (#event.seats == 0 or random:chance(30)) then
         line[#line + 1] = with_type(crowd,
-            ("%s*%d"):format(named(crowd, event.id, random:pick(event.areas).label), count))
+            ("%s*%d"):format(place_argument(crowd, event.id, random:pick(event.areas).label), count))
         return
     end
     local taken = {}
     if random:chance(12) then
-        for _ = 1, count do taken[start_of(crowd, event)] = true end
+        for _ = 1, count do taken[pick_seat(crowd, event)] = true end
     else
-        for _, seat in ipairs(neighbours(start_of(crowd, event), count)) do
+        for _, seat in ipairs(neighbours(pick_seat(crowd, event), count)) do
             if seat.status == "free" or random:chance(10) then taken[seat] = true end
         end
     end
     for _, seat in ipairs(event.seats) do
-        if taken[seat] then line[#line + 1] = with_type(crowd, named(crowd, event.id, seat.label)) end
+        if taken[seat] then line[#line + 1] = with_type(crowd, place_argument(crowd, event.id, seat.label)) end
     end
 end
 
@@ -76,7 +76,7 @@ local function other_event(crowd, event)
 end
 
 -- Picks an occupied seat whose order was made by a random customer. Returns nil if a few tries find none.
-local function known_seat(crowd, event)
+local function pick_occupied_seat(crowd, event)
     for _ = 1, #event.seats > 0 and 8 or 0 do
         local seat = crowd.random:pick(event.seats)
         if seat.order and crowd.ref_of[seat.order] then return seat end
@@ -89,14 +89,14 @@ local function in_area(crowd, place)
 end
 
 -- Returns the command argument for a place of an order. `count` applies only to standing places.
-local function word_of(crowd, place, count, kind)
-    local word = named(crowd, place.event, place.seat)
+local function order_place_argument(crowd, place, count, kind)
+    local word = place_argument(crowd, place.event, place.seat)
     if in_area(crowd, place) then word = ("%s*%d"):format(word, count) end
     return kind and word .. "=" .. kind or word
 end
 
 -- Picks an earlier order and returns its reference and its places. Returns nil if there is none or it has no places.
-local function some_order(crowd)
+local function pick_order(crowd)
     local ref = crowd:order()
     local order = ref and crowd.house:order(ref:sub(2))
     if not order or #order.seats == 0 then return nil end
@@ -104,8 +104,8 @@ local function some_order(crowd)
 end
 
 -- Picks a place of an earlier order. Returns the order's reference, the place, and a random count up to its size.
-local function some_place(crowd)
-    local ref, places = some_order(crowd)
+local function pick_place(crowd)
+    local ref, places = pick_order(crowd)
     if not ref then return nil end
     local place = crowd.random:pick(places)
     return ref, place, crowd.random:int(1, place.count or 1)
@@ -165,13 +165,13 @@ end
 -- Returns an action that runs the command `verb` on a random, non-empty subset of an order's places.
 local function on_part(verb)
     return function(crowd)
-        local ref, places = some_order(crowd)
+        local ref, places = pick_order(crowd)
         if not ref then return nil end
         local line, random = { verb, ref }, crowd.random
         local first = random:int(1, #places)
         for i, place in ipairs(places) do
             if i == first or random:chance(30) then
-                line[#line + 1] = word_of(crowd, place, random:int(1, place.count or 1), place.type)
+                line[#line + 1] = order_place_argument(crowd, place, random:int(1, place.count or 1), place.type)
             end
         end
         return line
@@ -180,46 +180,46 @@ end
 
 local function cancel_seat(crowd)
     local event = crowd.random:pick(crowd.events)
-    local seat = known_seat(crowd, event)
+    local seat = pick_occupied_seat(crowd, event)
     return seat and { "cancel-seat", event.id, seat.label, "--customer", seat.customer }
 end
 
 local function move(crowd)
     local event = crowd.random:pick(crowd.events)
-    local from = known_seat(crowd, event)
+    local from = pick_occupied_seat(crowd, event)
     if not from then return nil end
-    local to = start_of(crowd, event)
-    return add_code(crowd, { "move", crowd.ref_of[from.order], named(crowd, event.id, from.label),
-        named(crowd, event.id, to.label) })
+    local to = pick_seat(crowd, event)
+    return add_code(crowd, { "move", crowd.ref_of[from.order], place_argument(crowd, event.id, from.label),
+        place_argument(crowd, event.id, to.label) })
 end
 
 -- Moves a place to any event's seat or area, so that moves between areas, seats and events are all covered.
 local function move_far(crowd)
-    local ref, place, count = some_place(crowd)
+    local ref, place, count = pick_place(crowd)
     if not ref then return nil end
     local event = crowd.random:pick(crowd.events)
     local to
     if #event.areas > 0 and (#event.seats == 0 or count > 1 or crowd.random:chance(60)) then
-        to = ("%s*%d"):format(named(crowd, event.id, crowd.random:pick(event.areas).label), count)
+        to = ("%s*%d"):format(place_argument(crowd, event.id, crowd.random:pick(event.areas).label), count)
     elseif #event.seats > 0 then
-        to, count = named(crowd, event.id, start_of(crowd, event).label), 1
+        to, count = place_argument(crowd, event.id, pick_seat(crowd, event).label), 1
     end
-    return to and add_code(crowd, { "move", ref, word_of(crowd, place, count, place.type), to })
+    return to and add_code(crowd, { "move", ref, order_place_argument(crowd, place, count, place.type), to })
 end
 
 local function change_type(crowd)
     if not crowd.types then return nil end
-    local ref, place, count = some_place(crowd)
-    return ref and { "move", ref, word_of(crowd, place, count, place.type),
-        word_of(crowd, place, count, crowd.random:pick(crowd.types)) }
+    local ref, place, count = pick_place(crowd)
+    return ref and { "move", ref, order_place_argument(crowd, place, count, place.type),
+        order_place_argument(crowd, place, count, crowd.random:pick(crowd.types)) }
 end
 
 local function swap(crowd)
     local event = crowd.random:pick(crowd.events)
-    local one, two = known_seat(crowd, event), known_seat(crowd, event)
+    local one, two = pick_occupied_seat(crowd, event), pick_occupied_seat(crowd, event)
     if not (one and two) or one.order == two.order then return nil end
-    return add_code(crowd, { "swap", crowd.ref_of[one.order], named(crowd, event.id, one.label),
-        crowd.ref_of[two.order], named(crowd, event.id, two.label) })
+    return add_code(crowd, { "swap", crowd.ref_of[one.order], place_argument(crowd, event.id, one.label),
+        crowd.ref_of[two.order], place_argument(crowd, event.id, two.label) })
 end
 
 local function pass(crowd) return { "pass", crowd.random:int(1, 25) * 30 .. "s" } end

@@ -17,12 +17,12 @@ Customers.__index = Customers
 
 local CLIENT = { name = "test", access = "client" }
 
-local function weight_of(list)
+local function total_weight(list)
     local sum = 0
     for _, action in ipairs(list) do sum = sum + action[1] end
     return sum
 end
-local WEIGHT = weight_of(actions.list)
+local WEIGHT = total_weight(actions.list)
 
 --- Creates the random customers for one test fixture.
 ---@param options table The options of test.property.
@@ -48,13 +48,13 @@ end
 function Customers:order() return #self.orders > 0 and self.random:pick(self.orders).ref or nil end
 
 -- Picks the user for a command. It is usually a plain client, and sometimes a client with one of the given roles.
-local function user_of(self)
+local function pick_user(self)
     if self.user then return self.user end
     if not self.roles or not self.random:chance(15) then return CLIENT end
     return { name = "test", access = "client", roles = { self.random:pick(self.roles) } }
 end
 
-local function action_of(self)
+local function pick_action(self)
     local at = self.random:int(1, WEIGHT)
     for _, action in ipairs(actions.list) do
         at = at - action[1]
@@ -75,20 +75,20 @@ function Customers:step()
                 words.fail(("test.property: an action returned a %s, not a command line"):format(type(line)))
             end
         end
-        line = line or action_of(self)
+        line = line or pick_action(self)
     until line
-    return line, user_of(self)
+    return line, pick_user(self)
 end
 
 -- Returns whether the order has ended. An order that has lost only some of its places is still live.
-local function ended(self, id)
+local function has_ended(self, id)
     local order = self.house:order(id)
     return not order or (order.status ~= "held" and order.status ~= "booked")
 end
 
-local function drop(self, ref)
+local function forget_if_ended(self, ref)
     for i, one in ipairs(self.orders) do
-        if one.ref == ref and ended(self, one.id) then
+        if one.ref == ref and has_ended(self, one.id) then
             table.remove(self.orders, i)
             return
         end
@@ -105,7 +105,7 @@ function Customers:done(number, line, ok, order)
         self.orders[#self.orders + 1] = { ref = ref, id = order }
         if #self.orders > 200 then table.remove(self.orders, 1) end
     end
-    if ok and (verb == "release" or verb == "cancel") then drop(self, line[2]) end
+    if ok and (verb == "release" or verb == "cancel") then forget_if_ended(self, line[2]) end
 end
 
 return M

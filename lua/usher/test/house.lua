@@ -18,20 +18,20 @@ House.__index = House
 
 -- ---- Virtual machines ----------------------------------------------------------------------
 
-local machines = {}
+local vm_cache = {}
 
 --- Returns the VM for a policy bundle, or nil and a message if it does not load. VMs are reused, as on a real node.
 ---@return userdata|nil vm
 ---@return string|nil message
-local function machine(bundle, version)
+local function load_vm(bundle, version)
     local key = (bundle or "") .. "\0" .. version
-    if not machines[key] then
+    if not vm_cache[key] then
         local vm = core.vm()
         local ok, message = vm:load(bundle, version)
         if not ok then return nil, message end
-        machines[key] = vm
+        vm_cache[key] = vm
     end
-    return machines[key]
+    return vm_cache[key]
 end
 
 local function exists(path)
@@ -61,7 +61,7 @@ end
 
 local ADMIN = { name = "test", access = "admin" }
 
-local function must(self, vm, ...)
+local function run_setup(self, vm, ...)
     local ok, code, message = self.store:run(vm, { ... }, self.now, ADMIN)
     if not ok then
         words.fail(("test.house: %s: %s %s"):format(table.concat({ ... }, " "), code, message))
@@ -77,11 +77,11 @@ end
 
 local function add_charts(self, options)
     local text, taken, blocked = plan.chart(options.rows, options.areas, json)
-    if options.rows or options.areas then must(self, self.vm, "add-chart", "house", text) end
+    if options.rows or options.areas then run_setup(self, self.vm, "add-chart", "house", text) end
     for _, id in ipairs(sorted(options.charts or {})) do
         local chart = options.charts[id]
         local of_rows = type(chart) == "table" and type(chart[1]) == "string"
-        must(self, self.vm, "add-chart", id, of_rows and plan.chart(chart, nil, json) or
+        run_setup(self, self.vm, "add-chart", id, of_rows and plan.chart(chart, nil, json) or
             type(chart) == "string" and chart or json.encode(chart))
     end
     return taken, blocked
@@ -98,8 +98,8 @@ local function add_event(self, id, event, options)
     add("attributes", event.attributes)
     add("rules", event.rules)
     add("currency", event.currency)
-    must(self, self.vm, table.unpack(line))
-    if event.closed then must(self, self.vm, "close-event", id) end
+    run_setup(self, self.vm, table.unpack(line))
+    if event.closed then run_setup(self, self.vm, "close-event", id) end
     self.order_of_events[#self.order_of_events + 1] = id
     return chart
 end
@@ -115,11 +115,11 @@ local function add_events(self, options, taken, blocked)
     end
     table.sort(list, function(a, b) return a.id < b.id end)
     -- Initial orders use the default policy, so that the rules under test cannot reject them.
-    local free = machine(nil, 0)
+    local free = load_vm(nil, 0)
     for _, one in ipairs(list) do
         if add_event(self, one.id, one.event, options) == "house" then
-            for _, run in ipairs(taken) do must(self, free, "book", one.id, "taken", table.unpack(run)) end
-            if #blocked > 0 then must(self, self.vm, "block", one.id, table.unpack(blocked)) end
+            for _, run in ipairs(taken) do run_setup(self, free, "book", one.id, "taken", table.unpack(run)) end
+            if #blocked > 0 then run_setup(self, self.vm, "block", one.id, table.unpack(blocked)) end
         end
     end
     for _, line in ipairs(options.orders or {}) do
@@ -132,7 +132,7 @@ local USER = { name = true, access = true, roles = true }
 local ACCESS = { public = true, client = true, operator = true, admin = true }
 
 -- Returns an error message if `user` is not a valid user, so that a typo does not silently select other permissions.
-local function wrong_user(user)
+local function user_error(user)
     if type(user) ~= "table" then return "a user must be a table { access =, roles = { ... }, name = }" end
     for key in pairs(user) do
         if not USER[key] then
@@ -152,7 +152,7 @@ end
 -- Returns the option `user`, or nil if it is absent. Fails the test at the spec's line if it is invalid.
 local function user_of(options)
     local user = options and options.user
-    local wrong = user ~= nil and wrong_user(user)
+    local wrong = user ~= nil and user_error(user)
     if wrong then words.fail(wrong) end
     return user
 end
@@ -176,12 +176,12 @@ function M.fill(self)
     local taken, blocked = add_charts(self, options)
     add_events(self, options, taken, blocked)
     for _, key in ipairs(sorted(options.kv or {})) do
-        must(self, self.vm, "set", key, json.encode(options.kv[key]))
+        run_setup(self, self.vm, "set", key, json.encode(options.kv[key]))
     end
     return self
 end
 
-local function time_of(value)
+local function parse_time(value)
     if type(value) == "number" then return value end
     local time = core.tzdata.parse(value)
     if not time then error(("%q is not a time such as 2026-05-01 10:00"):format(value), 0) end
@@ -220,14 +220,14 @@ function M.new(options)
             error("test.house: one of rows, areas and charts is required", 0)
         end
         self.options = options
-        self.start = time_of(options.now or "2026-01-01")
-        local wrong = options.user ~= nil and wrong_user(options.user)
+        self.start = parse_time(options.now or "2026-01-01")
+        local wrong = options.user ~= nil and user_error(options.user)
         if wrong then error(wrong, 0) end
         self.user = options.user or ADMIN
         self.bundle = bundle_of(options.policy)
         self.policy_version = self.bundle and 1 or 0
         local why
-        self.vm, why = machine(self.bundle, self.policy_version)
+        self.vm, why = load_vm(self.bundle, self.policy_version)
         if not self.vm then error("the policy does not load: " .. why, 0) end
     end)
     if not ok then words.fail(message) end
@@ -267,7 +267,7 @@ function M.made_by(verb, one, two)
     return id ~= "" and id or nil
 end
 
-local function refusal_of(code, message, hint, fields)
+local function decode_rejection(code, message, hint, fields)
     local out = fields ~= "" and json.decode("{" .. fields .. "}") or {}
     out.code, out.message, out.hint = code, message, hint ~= "" and hint or nil
     return out
@@ -282,21 +282,21 @@ function House:run(line, options)
     local list = type(line) == "table" and line or words.split(line)
     local ok, a, b, c, d = self:raw(list, user_of(options))
     if ok then return (json.decode(a)) end
-    local refusal = refusal_of(a, b, c, d)
+    local rejection = decode_rejection(a, b, c, d)
     for _, word in ipairs(list) do
         local lost = self.lost[word:match("^%$(.+)$") or ""]
-        if lost then refusal.hint = lost end
+        if lost then rejection.hint = lost end
     end
-    return nil, refusal
+    return nil, rejection
 end
 
 --- Runs a command with --dry-run. Returns the response, or nil and the rejection. Both have the field `rules`.
-local function dry(self, line, options)
+local function run_dry(self, line, options)
     local list = type(line) == "table" and { table.unpack(line) } or words.split(line)
     list[#list + 1] = "--dry-run"
     local ok, a, b, c, d = self:raw(list, user_of(options))
     if ok then return (json.decode(a)) end
-    return nil, refusal_of(a, b, c, d)
+    return nil, decode_rejection(a, b, c, d)
 end
 
 --- Runs a command as a dry run and reports the result of each rule.
@@ -305,12 +305,12 @@ end
 ---@return table[] results For each rule: `rule`, `event`, `ok`, `code`, `message`, and `exempt`, which is the role
 --- that exempted the user.
 function House:says(line, options)
-    local answer, refusal = dry(self, line, options)
-    return (answer or refusal).rules or {}
+    local response, rejection = run_dry(self, line, options)
+    return (response or rejection).rules or {}
 end
 
 --- Returns the set of seat labels that a command mentions, and their event, so that the seat map can mark them.
-local function asked_of(self, line)
+local function requested_labels(self, line)
     local asked, list = {}, type(line) == "table" and line or words.split(line)
     local event = self:event(list[2]) or self:event()
     for _, word in ipairs(list) do
@@ -329,26 +329,26 @@ local function asked_of(self, line)
     return asked, event
 end
 
-local function rules_text(said)
+local function rules_text(rule_results)
     local lines = {}
-    for _, one in ipairs(said or {}) do
+    for _, one in ipairs(rule_results or {}) do
         lines[#lines + 1] = ("  %-4s %s%s"):format(one.ok and "ok" or "no", one.rule,
             one.message and ": " .. one.message or one.exempt and (": exempt (%s)"):format(one.exempt) or "")
     end
     return #lines > 0 and "\nrules:\n" .. table.concat(lines, "\n") or ""
 end
 
-local function refusal_text(refusal)
-    local out = refusal.code .. " " .. refusal.message
-    if refusal.hint then out = out .. "; " .. refusal.hint end
-    return out .. (refusal.seat and "; seat " .. tostring(refusal.seat) or "")
+local function rejection_text(rejection)
+    local out = rejection.code .. " " .. rejection.message
+    if rejection.hint then out = out .. "; " .. rejection.hint end
+    return out .. (rejection.seat and "; seat " .. tostring(rejection.seat) or "")
 end
 
 --- Returns the message for a failed assertion: the command, its outcome, each rule's result and the seat map.
-local function story(self, line, verdict, said)
-    local asked, event = asked_of(self, line)
+local function failure_report(self, line, verdict, rule_results)
+    local asked, event = requested_labels(self, line)
     local text = type(line) == "table" and table.concat(line, " ") or line
-    return ("%s\n%s%s\nhouse %s:\n%s"):format(text, verdict, rules_text(said),
+    return ("%s\n%s%s\nhouse %s:\n%s"):format(text, verdict, rules_text(rule_results),
         event.id, plan.picture(event, asked))
 end
 
@@ -385,7 +385,7 @@ function show(value) return type(value) == "string" and ("%q"):format(value) or 
 local TEXTS = { message = true, hint = true }
 
 --- Describes the first field of `want` that `got` does not match. Returns nil if all of them match.
-local function difference(want, got)
+local function first_mismatch(want, got)
     for _, key in ipairs(sorted(want)) do
         local value, is = want[key], got[key]
         local ok
@@ -418,13 +418,13 @@ end
 ---@return table response The decoded response.
 function House:grants(line, want)
     want = options_of(want)
-    local answer, refusal = self:run(line, want)
-    if not answer then
-        words.fail(story(self, line, "was rejected: " .. refusal_text(refusal), self:says(line, want)))
+    local response, rejection = self:run(line, want)
+    if not response then
+        words.fail(failure_report(self, line, "was rejected: " .. rejection_text(rejection), self:says(line, want)))
     end
-    local wrong = difference(want, answer)
-    if wrong then words.fail(story(self, line, "succeeded, but " .. wrong)) end
-    return answer
+    local wrong = first_mismatch(want, response)
+    if wrong then words.fail(failure_report(self, line, "succeeded, but " .. wrong)) end
+    return response
 end
 
 --- Asserts that a command is rejected. It runs as a dry run, so the state never changes. An `INTERNAL` error, which is
@@ -435,22 +435,22 @@ end
 ---@return table rejection The rejection.
 function House:refuses(line, want)
     want = options_of(want)
-    local answer, refusal = dry(self, line, want)
-    if answer then
-        local seats = type(answer) == "table" and answer.seats and
-            " with " .. table.concat(labels_of(answer.seats), " ") or ""
-        words.fail(story(self, line, "would succeed" .. seats .. ", but should be rejected",
-            answer.rules))
+    local response, rejection = run_dry(self, line, want)
+    if response then
+        local seats = type(response) == "table" and response.seats and
+            " with " .. table.concat(labels_of(response.seats), " ") or ""
+        words.fail(failure_report(self, line, "would succeed" .. seats .. ", but should be rejected",
+            response.rules))
     end
-    local wrong = difference(want, refusal)
-    if not wrong and refusal.code == "INTERNAL" and want.code ~= "INTERNAL" then
+    local wrong = first_mismatch(want, rejection)
+    if not wrong and rejection.code == "INTERNAL" and want.code ~= "INTERNAL" then
         wrong = "the cause is an error in the policy"
     end
     if wrong then
-        words.fail(story(self, line, ("was rejected, but %s: %s"):format(wrong, refusal_text(refusal)),
-            refusal.rules))
+        words.fail(failure_report(self, line, ("was rejected, but %s: %s"):format(wrong, rejection_text(rejection)),
+            rejection.rules))
     end
-    return refusal
+    return rejection
 end
 
 -- ---- Time -----------------------------------------------------------------------------------
@@ -470,7 +470,7 @@ end
 --- past.
 ---@return integer expired The number of holds that expired.
 function House:at(time)
-    local ok, ms = pcall(time_of, time)
+    local ok, ms = pcall(parse_time, time)
     if not ok then words.fail(ms) end
     if ms < self.now then words.fail("the clock cannot go back: it is already past " .. tostring(time)) end
     self.now = ms
@@ -664,8 +664,8 @@ end
 ---@param key string The key.
 ---@return any value The value, or nil if the key does not exist.
 function House:get(key)
-    local answer = self:run { "get", key }
-    return answer and answer.value
+    local response = self:run { "get", key }
+    return response and response.value
 end
 
 --- Draws an event's seat map as text.
@@ -677,7 +677,7 @@ function House:picture(event) return plan.picture(event_of(self, event)) end
 ---@param user { name?: string, access?: string, roles?: string[] } The user. `access` defaults to `"client"`.
 ---@return House house A view that shares its state with the original.
 function House:as(user)
-    local wrong = wrong_user(user)
+    local wrong = user_error(user)
     if wrong then words.fail(wrong) end
     local who = { name = user.name or "test", access = user.access or "client", roles = user.roles }
     return setmetatable({ user = who }, { __index = function(_, key) return self[key] end,
@@ -690,7 +690,7 @@ end
 function House:deploy(policy)
     local version = self.policy_version + 1
     local bundle = bundle_of(policy)
-    local vm, why = machine(bundle, version)
+    local vm, why = load_vm(bundle, version)
     if not vm then words.fail("the policy does not load: " .. why) end
     self.vm, self.bundle, self.policy_version = vm, bundle, version
     assert(self.store:record(bundle, version, self.now, "test", ("0"):rep(64)))

@@ -17,7 +17,7 @@ local KEYS = { holds = true, steps = true, customers = true, length = true, part
     actions = true, name = true, codes = true, roles = true }
 
 -- Calls `holds`. Returns the reason if the property is violated, and nil otherwise.
-local function broken(holds, house, step)
+local function check_property(holds, house, step)
     local function judge(ok, ...)
         if not ok then return tostring((...)) end
         if select("#", ...) == 0 then return nil end
@@ -61,7 +61,7 @@ local function replay(house, steps, holds, seen)
         if mistake then return mistake end
         if done then
             if done.order and seen then seen(step, done.order) end
-            local why = broken(holds, house, done)
+            local why = check_property(holds, house, done)
             if why then return why end
         end
     end
@@ -93,19 +93,19 @@ end
 local function with_line(step, line) return { number = step.number, line = line, user = step.user } end
 
 -- Removes seats and options from each command, keeping each removal after which `breaks` still returns true.
-local function drop_words(steps, breaks)
+local function drop_arguments(steps, breaks)
     for i, step in ipairs(steps) do
         local k = #step.line
         while k > 3 do
             local line = { table.unpack(step.line) }
-            local words_of_it = line[k - 1]:find("^%-%-") and 2 or 1 -- An option is removed with its value.
-            for _ = 1, words_of_it do table.remove(line, k + 1 - words_of_it) end
+            local width = line[k - 1]:find("^%-%-") and 2 or 1 -- An option is removed with its value.
+            for _ = 1, width do table.remove(line, k + 1 - width) end
             local changed = { table.unpack(steps) }
             changed[i] = with_line(step, line)
             if breaks(changed) then
                 steps, step = changed, changed[i]
             end
-            k = k - words_of_it
+            k = k - width
         end
     end
     return steps
@@ -113,7 +113,7 @@ end
 
 -- Replaces `best` commands with explicit seats: `best 1 ann 2` becomes `hold 1 ann A4 A5`. Otherwise `best` would
 -- choose different seats when an earlier step is removed, and shrinking would get stuck.
-local function name_seats(house, steps, holds, breaks)
+local function replace_best(house, steps, holds, breaks)
     local lines = {}
     replay(house, steps, holds, function(step, order)
         local verb, event, customer, _, option = table.unpack(step.line)
@@ -141,11 +141,11 @@ local function shrink(house, steps, holds, budget)
         return replay(house, candidate, holds) ~= nil
     end
     local before
-    steps = name_seats(house, drop_steps(steps, breaks), holds, breaks)
+    steps = replace_best(house, drop_steps(steps, breaks), holds, breaks)
     repeat
         before = #steps
         steps = drop_steps(steps, breaks)
-        steps = drop_words(steps, breaks)
+        steps = drop_arguments(steps, breaks)
     until #steps == before or budget == 0
     return steps
 end
@@ -160,7 +160,7 @@ end
 
 -- Formats the steps as a script for House:play. Orders are named a, b, c, and an `as` line marks each change of user.
 local function script_of(steps)
-    local used, names, lines, asks = {}, {}, {}, nil
+    local used, names, lines, previous_user = {}, {}, {}, nil
     for _, step in ipairs(steps) do
         for _, word in ipairs(step.line) do used[word] = true end
     end
@@ -176,8 +176,8 @@ local function script_of(steps)
             text = names[ref] .. " = " .. text
         end
         local who = user_text(step.user)
-        if who ~= asks then lines[#lines + 1] = who end
-        asks = who
+        if who ~= previous_user then lines[#lines + 1] = who end
+        previous_user = who
         lines[#lines + 1] = "    " .. text
     end
     return table.concat(lines, "\n")
@@ -203,7 +203,7 @@ local function copy_without(options, keys)
     return out
 end
 
-local function crowded(house)
+local function almost_full(house)
     local free, all = 0, 0
     for _, id in ipairs(house.order_of_events) do
         local event = house:event(id)
@@ -217,7 +217,7 @@ end
 
 -- Runs random steps on a new house until it is full or the step limit is reached. If the property is violated, returns
 -- the reason and the steps.
-local function play_house(house, options, random, total, most)
+local function run_once(house, options, random, total, most)
     house_of.fill(house)
     local crowd = customers.new(house, random, options)
     local steps, full = {}, 0
@@ -229,14 +229,14 @@ local function play_house(house, options, random, total, most)
         total.steps = total.steps + 1
         if done then
             total.granted = total.granted + 1
-            why = broken(options.holds, house, done)
+            why = check_property(options.holds, house, done)
         elseif not why then
             total.refused = total.refused + 1
         end
         crowd:done(number, line, done ~= nil, done and done.order)
         if why then return why, steps end
         if number % 16 == 0 then
-            full = crowded(house) and full + 1 or 0
+            full = almost_full(house) and full + 1 or 0
             if full == 2 then break end -- Run a few more steps after the house has filled up.
         end
     end
@@ -249,19 +249,19 @@ local LISTS = { "roles", "types", "codes", "actions" }
 local NUMBERS = { "steps", "customers", "length", "party", "seed" }
 
 -- Returns an error message if one of the named options is not of the Lua type `kind`, and nil otherwise.
-local function wrong_kind(options, names, kind, what)
+local function type_error(options, names, kind, what)
     for _, name in ipairs(names) do
         local is = type(options[name])
         if is ~= kind and is ~= "nil" then return ("test.property: %s is a %s, not a %s"):format(name, is, what) end
     end
 end
 
-local function say_mistake(options)
+local function options_error(options)
     if type(options) ~= "table" then return "test.property expects a table" end
     if type(options.holds) ~= "function" then
         return "test.property: holds = function(house) ... end is required"
     end
-    local wrong = wrong_kind(options, LISTS, "table", "list") or wrong_kind(options, NUMBERS, "number", "number")
+    local wrong = type_error(options, LISTS, "table", "list") or type_error(options, NUMBERS, "number", "number")
     if wrong then return wrong end
     for key in pairs(options.actions or {}) do
         if math.type(key) ~= "integer" then
@@ -278,7 +278,7 @@ local function with_overrides(options)
     return out
 end
 
-local function tell(total, options)
+local function print_summary(total, options)
     print(("\n%s: %d customers in %d houses, seed %d: %d commands succeeded, %d rejected; the property holds"):format(
         options.name or "property", total.customers, total.houses, options.seed or 1, total.granted, total.refused))
 end
@@ -311,7 +311,7 @@ end
 ---@return { steps: integer, customers: integer, granted: integer, refused: integer, houses: integer } totals The
 --- numbers of steps, customers, successful and rejected commands, and fixtures used.
 function M.run(options)
-    local mistake = say_mistake(options)
+    local mistake = options_error(options)
     if mistake then words.fail(mistake) end
     options = with_overrides(options)
     local house = house_of.new(copy_without(options, KEYS))
@@ -321,7 +321,7 @@ function M.run(options)
     local most = options.steps or (options.customers and math.huge or 20000)
     while total.steps < most and total.customers < (options.customers or math.huge) do
         total.houses = total.houses + 1
-        local why, steps = play_house(house, run, random, total, most)
+        local why, steps = run_once(house, run, random, total, most)
         if why then
             local small = shrink(house, steps, options.holds, 2000)
             local again = replay(house, small, options.holds) or why
@@ -329,7 +329,7 @@ function M.run(options)
                 total.steps))
         end
     end
-    if M.run_with.customers then tell(total, options) end
+    if M.run_with.customers then print_summary(total, options) end
     return total
 end
 

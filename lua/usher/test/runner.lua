@@ -9,8 +9,8 @@ end
 
 -- If a spec called os.exit, the run could look successful. Only busted keeps the real function; it is disabled below.
 local exit = os.exit
-local there, compatibility = pcall(require, "busted.compatibility")
-if there then compatibility.exit = function(code) exit(code == 0, true) end end
+local has_compatibility, compatibility = pcall(require, "busted.compatibility")
+if has_compatibility then compatibility.exit = function(code) exit(code == 0, true) end end
 
 local ok, runner = pcall(require, "busted.runner")
 if not ok then
