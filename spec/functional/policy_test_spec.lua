@@ -194,8 +194,8 @@ describe("usher policy check", function()
         assert.equal(0, status)
         assert.truthy(out:find('policy.lua:2: hold = 600 means 600 milliseconds: add a unit, such as "10m"', 1, true),
             out)
-        assert.truthy(out:find("policy.lua:3: hold_ttl = 600000 is 600000 seconds", 1, true), out)
-        assert.truthy(out:find("policy.lua:3: hold_max = 700000 is 700000 seconds", 1, true), out)
+        assert.truthy(out:find("policy.lua:3: hold_ttl = 600000 means 600000 seconds", 1, true), out)
+        assert.truthy(out:find("policy.lua:3: hold_max = 700000 means 700000 seconds", 1, true), out)
         assert.equal(4, select(2, out:gsub("\n", "")), out)
     end)
 
