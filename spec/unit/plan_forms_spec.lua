@@ -159,6 +159,8 @@ cases("a file from another program", {
     { "may have a footer", "row,seat\nA,1-2\nPrinted 2026-01-01\n", "A: A1 A2", "line 3, column 1" },
     { "is reported if it lists aisles", "row,seat,type\nA,1,aisle\n", "A: <aisle> A1", "line 2, column 3" },
     { "is reported if its seats are shuffled", "1A\n1C\n1B\n", "1: 1A 1C 1B", "line 1: the seats of row '1'" },
+    { "may have one known column and one mapped by number", "flight,seat\nL5,A1\nL6,A1\nL6,A2\n", "A: A1 A2", "",
+        { columns = "hall=1", hall = "L6" } },
     { "may be a bare list of labels", "1A,\n1B,\n", "1: 1A 1B", "" },
     { "does not get a section from its title", "Annual report\nA,1,2,3\n", "A: A1 A2 A3", "line 1: 'Annual report'" },
     { "is rejected if a first seat is not a number", "Row,From,To\nA,NaN,12\n", false, "line 2, column 2" },

@@ -313,9 +313,8 @@ function M.of_mapping(lines, mapping)
     local widest = lines[1]
     for index = 1, math.min(#lines, M.HEADER_LINES) do
         local layout, missing = M.of_header(lines[index], mapping, index)
-        if not missing and layout.score > 0 and has_seats(layout) and type(mapping[1].column) == "string" then
-            return layout
-        end
+        local is_header = type(mapping[1].column) == "string" or not table.concat(lines[index]):find "%d"
+        if not missing and layout.score > 0 and has_seats(layout) and is_header then return layout end
         if #lines[index] > #widest then widest = lines[index] end
     end
     local layout, missing = M.of_header({}, mapping, 0)
