@@ -1,5 +1,5 @@
-/* See access.h. Comparisons take the same time whatever differs, and an unknown user costs
- * what a wrong password costs. */
+/* Stores user accounts and checks their passwords. Comparisons take constant time, and checking an
+ * unknown user takes as long as checking a wrong password. */
 #include "net/access.h"
 
 #include <openssl/crypto.h>
@@ -25,7 +25,7 @@ struct account {
     char *name;
     char **roles;
     int level;
-    bool quick; /* `digest` is the HMAC of the right password */
+    bool quick; /* True if `digest` holds the HMAC of the correct password. */
     bool hashed;
     uint64_t resends_ms;
     unsigned iterations;
@@ -36,7 +36,8 @@ struct account {
 struct access {
     struct account *accounts;
     size_t count;
-    unsigned slowest; /* rounds of the slowest hash; 0: no password is hashed */
+    /* Iteration count of the slowest password hash, or 0 if no password is hashed. */
+    unsigned slowest;
     unsigned char key[DIGEST_BYTES];
 };
 
@@ -79,7 +80,8 @@ static void digest_of(const struct access *a, struct span password, unsigned cha
     ASSERT(ok != NULL && len == DIGEST_BYTES);
 }
 
-/* Bytes written, or 0 when malformed or too long. */
+/* Decodes hexadecimal text into `out`. Returns the number of bytes written, or 0 if the text is
+ * malformed or too long. */
 static size_t read_hex(const char *p, size_t len, unsigned char *out, size_t cap)
 {
     if (len % 2 != 0 || len / 2 > cap) {
@@ -220,7 +222,8 @@ enum access_verdict access_check(const struct access *a, struct span name, struc
         *user = user_of(u);
         return ACCESS_RIGHT;
     }
-    /* An unknown name takes as long as a known one, or it would tell who has an account. */
+    /* An unknown name must take as long as a known one. Otherwise the timing would reveal which
+     * accounts exist. */
     return (u != NULL ? u->hashed : a->slowest > 0) ? ACCESS_SLOW : ACCESS_WRONG;
 }
 

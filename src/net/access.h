@@ -1,13 +1,14 @@
-/* Users of the profile: who may do what (docs/reference/commands.md).
+/* The user accounts defined in the profile, with their passwords, access levels and roles (see
+ * docs/guides/configure.md).
  *
- * A password is given as plain text in config.lua (from the environment, usually) or as
- * `pbkdf2-sha256$ITERATIONS$SALT_HEX$HASH_HEX`. Plain text is not kept: at load it becomes
- * an HMAC under a key of this process, so checking it costs a microsecond and a flood of
- * AUTH cannot stop the loop. The slow hash is checked on a worker, one at a time, and its
- * password is remembered in the same way once it was right.
+ * config.lua gives a password either as plain text (usually from an environment variable) or as
+ * `pbkdf2-sha256$ITERATIONS$SALT_HEX$HASH_HEX`. Plain text is not kept. It is replaced at load time
+ * by an HMAC under a per-process key, so a check takes a microsecond and a flood of AUTH requests
+ * cannot block the event loop. PBKDF2 hashes are checked on a background thread, one at a time.
+ * After a successful check, the password is cached as an HMAC too.
  *
- * Without users everybody is admin (on loopback only: listener_options.loopback_only).
- * With users, nobody who has not authenticated may do more than `public`. */
+ * If the profile has no users, every client has admin access (see listener_options.loopback_only).
+ * If it has users, an unauthenticated client has only `public` access. */
 #ifndef USHER_NET_ACCESS_H
 #define USHER_NET_ACCESS_H
 
@@ -17,33 +18,36 @@
 
 struct access;
 
-/* `usher config password` makes hashes with so many rounds: about a quarter of a second. */
+/* The PBKDF2 iteration count that `usher config password` uses. A check takes about a quarter of a
+ * second. */
 #define ACCESS_ITERATIONS 600000
 #define ACCESS_HASH_BYTES 160
 
-/* The hash of a password for config.lua, with a fresh salt. 0, or ERR_BADARG (empty, or more
- * than PASSWORD_BYTES_MAX) or ERR_INTERNAL. */
+/* Hashes a password with a new salt, in the format that config.lua accepts. Returns 0, ERR_BADARG
+ * if the password is empty or longer than PASSWORD_BYTES_MAX, or ERR_INTERNAL. */
 int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_BYTES],
                 struct error *e);
 
-struct access *access_new(void); /* NULL: out of memory */
+struct access *access_new(void); /* Returns NULL if out of memory. */
 void access_free(struct access *a);
-/* Copies everything. roles: NULL-ended, may be NULL. ERR_BADARG: a hash that does not
- * parse, an empty password, a name twice. */
+/* Adds a user and copies all arguments. `roles` is a NULL-terminated list, or NULL. Returns
+ * ERR_BADARG for a malformed hash, an empty password or a duplicate name. */
 int access_add(struct access *a, const char *name, const char *password, int level,
                const char *const *roles, struct error *e);
-/* Of a user that was added: within `ms`, equal words on a new connection are one request
- * (service/requests/resend.h). 0, as at first: never. */
+/* Sets the resend window of an existing user. If the user repeats a write on a new connection
+ * within `ms`, it is treated as the same request (see service/requests/resend.h). The default, 0,
+ * disables this. */
 void access_set_resends(struct access *a, const char *name, uint64_t ms);
 uint64_t access_resends_ms(const struct access *a, struct span name);
-size_t access_count(const struct access *a); /* 0 for NULL */
+size_t access_count(const struct access *a); /* Returns the number of users, or 0 if `a` is NULL. */
 
-/* What a connection is before it says who it is. */
+/* Returns the identity of a connection that has not authenticated. */
 struct policy_user access_anonymous(const struct access *a);
 
 enum access_verdict { ACCESS_WRONG, ACCESS_RIGHT, ACCESS_SLOW };
-/* name may be empty: then "default". RIGHT fills user (it points into `a`). SLOW: call
- * access_check_slow on a worker thread and, if it was right, access_learn on the loop. */
+/* Checks a password without blocking. An empty name means the user "default". On ACCESS_GRANTED,
+ * fills `user` with pointers into `a`. On ACCESS_SLOW, the caller must run access_check_slow() on a
+ * background thread and, if that succeeds, call access_cache_password() on the event loop. */
 enum access_verdict access_check(const struct access *a, struct span name, struct span password,
                                  struct policy_user *user);
 bool access_check_slow(const struct access *a, struct span name, struct span password);

@@ -1,21 +1,26 @@
-/* The addresses of a node: accept, peek, decide, hand over.
+/* Accepts connections on the node's addresses, detects their protocol and passes them to the
+ * matching server.
  *
- *   accept4 -> may it talk to us? -> poll for its first bytes (SO_RCVLOWAT: as many as could
- *   decide) -> peek -> peer link | RESP | HTTP | TLS, and the same again inside | closed
+ *   accept4 -> check the source address -> wait for the first bytes (SO_RCVLOWAT) -> peek
+ *           -> peer link | RESP | HTTP | TLS (detection repeats inside it) | close
  *
- * Sockets are accepted raw and only polled, so that the descriptor can be given to whoever
- * speaks its protocol with nothing consumed. A silent connection costs one small struct and
- * is closed after SILENT_MS by a sweep each second, or earlier when SILENT_MAX others have come
- * after it: whoever has something to say says it in the next turn, so a flood of silent ones
- * only pushes out itself.
+ * A new socket is only polled, never read, so its descriptor can be passed on with no bytes
+ * consumed. Until its protocol is known, a connection is "pending" and costs one small struct. A
+ * pending connection is closed after SILENT_MS, or earlier if SILENT_MAX newer ones arrive. Real
+ * clients send their first bytes immediately, so a flood of idle connections only evicts other idle
+ * connections.
  *
- * How it fails: few descriptors left -> clients are told so and closed, the silent ones go
- * oldest first, peers are taken: log and snapshots need files to go on. None left -> the spare
- * one is closed, the connection accepted and closed at once, so that the listening socket does
- * not report the same one for ever. Too many connections, or a peer from elsewhere on a
- * loopback node -> one clear line, closed.
+ * Failure handling:
+ * - When file descriptors run low, new clients get an error and pending connections are closed,
+ *   oldest first. Peers are still accepted. The remaining descriptors are reserved for the log and
+ *   snapshots.
+ * - When no descriptor is left, the listener closes its spare descriptor, then accepts and closes
+ *   the connection. Otherwise the listening socket would report that connection forever.
+ * - When there are too many connections, or a remote client connects to a loopback-only node, the
+ *   client gets a one-line error and is disconnected.
  *
- * Invariant: 1. `oldest` to `newest` is every silent connection in the order they came. */
+ * Invariant 1: the list from `oldest` to `newest` holds every pending connection in arrival
+ * order. */
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -28,7 +33,8 @@
 #include "net/listener_impl.h"
 
 #define SWEEP_MS       1000
-#define ACCEPT_AT_ONCE 64 /* per turn, so that a flood does not hold up the loop */
+/* Per event loop iteration, so that a flood of connections cannot stall the loop. */
+#define ACCEPT_AT_ONCE 64
 
 void listener_free_when_closed(struct listener *l)
 {
@@ -89,11 +95,11 @@ static void on_bytes(uv_poll_t *h, int status, int events)
     }
     enum sniff verdict = sniff(bytes, (size_t)n, &need);
     if (x->web && verdict != SNIFF_TLS) {
-        verdict = SNIFF_HTTP; /* which says itself what it cannot read */
+        verdict = SNIFF_HTTP; /* The HTTP server reports malformed input itself. */
     }
     if (verdict == SNIFF_MORE) {
         int low = (int)need;
-        /* The other side has closed: more will never come, and poll would spin. */
+        /* If the client has closed its side, no more bytes will arrive and polling would spin. */
         bool ended = (events & UV_DISCONNECT) != 0;
         if (ended || setsockopt(x->fd, SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low) != 0) {
             listener_end_silence(x, SNIFF_RESP);
@@ -131,7 +137,8 @@ static struct http_peer peer_of(const struct sockaddr_storage *a)
     return peer;
 }
 
-/* Whether fd may be watched: the oldest silent one makes room for it. */
+/* Closes the oldest pending connection if there are too many of them or descriptors are low.
+ * Returns false if space is needed but there is no connection to close. */
 static bool make_room(struct listener *l, bool few)
 {
     if (few) {
@@ -146,7 +153,8 @@ static bool make_room(struct listener *l, bool few)
     return true;
 }
 
-/* A machine's own address leads to itself. */
+/* Returns true if the client is on this machine: it uses a loopback address, or its source address
+ * equals the address it connected to. */
 static bool is_from_here(int fd, const struct http_peer *from)
 {
     struct sockaddr_storage own = { 0 };
@@ -200,8 +208,8 @@ static void no_descriptor(struct listener *l, int listening)
     }
 }
 
-/* A client that vanished without a word is known after two minutes, not after the two hours that
- * are usual: it holds a connection, and a hold may wait for it. */
+/* Enables TCP keepalive, so that a vanished client is detected after two minutes instead of the
+ * default two hours. Such a client occupies a connection, and a hold may be waiting for it. */
 static void keep_alive(int fd)
 {
     int on = 1, idle_s = 60, pause_s = 15, times = 4;
@@ -211,7 +219,9 @@ static void keep_alive(int fd)
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
 
-/* False: the next one is for the next turn, in which closed descriptors are free again. */
+/* Starts protocol detection for a new connection, or rejects it. Returns false if the caller should
+ * stop accepting until the next event loop iteration, when closed descriptors are available
+ * again. */
 static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage *from, bool web)
 {
     static const char foreign[] = "this node talks to its own machine only; give its profile "
@@ -265,7 +275,7 @@ static void on_sweep(uv_timer_t *t)
     }
 }
 
-/* ---- Life ---------------------------------------------------------------------------------- */
+/* ---- Startup and shutdown ---- */
 
 static void on_closed(uv_handle_t *h)
 {
@@ -330,7 +340,8 @@ void listener_drain(struct listener *l, void (*cb)(void *arg), void *arg)
     if (l->http != NULL) {
         http_drain(l->http, on_drained, l);
     }
-    resp_drain(l->resp, on_drained, l); /* cb may come from inside, and close the listener */
+    /* This may call cb immediately, and cb may close the listener. */
+    resp_drain(l->resp, on_drained, l);
 }
 
 void listener_close(struct listener *l, void (*cb)(void *arg), void *arg)
@@ -402,7 +413,7 @@ int listener_start(const struct listener_options *o, struct listener **out, stru
         rc = start_http(l, e);
     }
     if (rc != 0) {
-        listener_close(l, NULL, NULL); /* the loop frees it in its next turns */
+        listener_close(l, NULL, NULL); /* The event loop frees the listener later. */
         return rc;
     }
     (void)uv_timer_start(&l->sweep, on_sweep, SWEEP_MS, SWEEP_MS);

@@ -1,6 +1,7 @@
-/* The addresses of a node. On its own it peeks at the first bytes of a connection with a deadline,
- * decides once who speaks, and hands the connection over: TRANSPORT_MAGIC -> peer link, a RESP type
- * byte or a word -> RESP; HTTP is told the web address, where nothing else is spoken. */
+/* Listens on the node's addresses. On the main address, the listener peeks at the first bytes of
+ * each connection to detect its protocol. TRANSPORT_MAGIC starts a peer link, and a RESP type byte
+ * or an inline command starts a RESP connection. An HTTP client gets an error that names the web
+ * address, which serves only HTTP. */
 #ifndef USHER_NET_LISTENER_H
 #define USHER_NET_LISTENER_H
 
@@ -18,32 +19,34 @@ struct tls;
 
 struct listener_options {
     uv_loop_t *loop;
-    struct env *env;                                   /* env_uv of the same loop */
-    const char *address;                               /* "localhost:6000" */
-    const char *web_address;                           /* "localhost:8000", or NULL: no HTTP */
-    const char *const *web_names, *const *web_origins; /* net/http/http.h */
-    const char *const *web_others;                     /* the same */
-    const struct config_web *web;                      /* the same */
-    bool loopback_only;                                /* no users and no secret in the profile */
+    struct env *env;         /* An env_uv that runs on `loop`. */
+    const char *address;     /* For example "localhost:6000". */
+    const char *web_address; /* For example "localhost:8000". NULL disables HTTP. */
+    const char *const *web_names, *const *web_origins; /* See struct http_options. */
+    const char *const *web_others;                     /* See struct http_options. */
+    const struct config_web *web;                      /* See struct http_options. */
+    bool loopback_only; /* True if the profile has neither users nor a secret. */
     struct service *service;
     struct scripts *scripts;
-    const struct metrics *metrics; /* what /metrics tells; may be NULL */
-    struct cluster *cluster;       /* peer connections; may be set later */
-    struct tls *tls; /* net/tls/tls.h; NULL: the profile has none. Outlives the listener */
+    const struct metrics *metrics; /* The values that /metrics reports. May be NULL. */
+    /* Receives peer connections. May be set later with listener_set_cluster(). */
+    struct cluster *cluster;
+    struct tls *tls; /* NULL if the profile has no TLS. Must outlive the listener. */
     enum plain_from plain;
-    struct access *access; /* users of the profile (net/access.h), NULL: everybody is admin */
+    struct access *access; /* The profile's users. If NULL, every client has admin access. */
 };
-/* Binds and listens at once, on every address of the host's name (localhost: both families), or on
- * all of the machine where its own name means loopback and others are served:
- * ERR_CONFLICT when the port is in use, ERR_BADARG for an address that cannot be used. */
+/* Starts listening on every address that the host name resolves to (for localhost, both IPv4 and
+ * IPv6). If the machine's own name resolves only to loopback and the node serves other machines, it
+ * listens on all interfaces. Returns ERR_CONFLICT if the port is in use, or ERR_BADARG if the
+ * address is unusable. */
 int listener_start(const struct listener_options *o, struct listener **out, struct error *e);
 void listener_set_cluster(struct listener *l, struct cluster *c);
-/* Accepts nobody any more; the connections that are there go on. */
+/* Stops accepting connections. Established connections stay open. */
 void listener_refuse(struct listener *l);
-/* What was read is answered, nothing more is read; cb, maybe from inside, when no client's
- * connection is left. listener_close() may come before: then cb does not. */
+/* Stops reading requests and finishes those already read. Calls cb, possibly before returning, when
+ * no client connection is left. If listener_close() is called first, cb is never called. */
 void listener_drain(struct listener *l, void (*cb)(void *arg), void *arg);
-/* Ends every connection (requests are canceled), then cb. */
+/* Closes every connection, cancels its requests, frees the listener and then calls cb. */
 void listener_close(struct listener *l, void (*cb)(void *arg), void *arg);
 
 #endif

@@ -1,4 +1,4 @@
-/* The sockets of a node's addresses: one for each address that the name has. */
+/* Opens one listening socket for each IP address that a host name resolves to. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
@@ -42,13 +42,14 @@ static int bind_one(struct listener *l, const struct addrinfo *ai, bool web)
     return uv != 0 ? -uv : 0;
 }
 
-/* An address family that this machine does not have is not an error as long as one works. */
+/* Returns true if the error only means that this machine lacks the address family. That is
+ * acceptable as long as another address works. */
 static bool ignorable(int rc)
 {
     return rc == EAFNOSUPPORT || rc == EADDRNOTAVAIL || rc == EPROTONOSUPPORT;
 }
 
-/* What to bind for a host, `*` being every address of this machine. */
+/* Resolves the addresses to bind for a host. The host `*` means every address of this machine. */
 static int look_up(const char *host, const char *port, struct addrinfo **list)
 {
     struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE };
@@ -57,8 +58,9 @@ static int look_up(const char *host, const char *port, struct addrinfo **list)
     return rc != 0 && other != NULL ? getaddrinfo(other, port, &hints, list) : rc;
 }
 
-/* A machine's own name that leads to loopback, as Debian writes it into /etc/hosts (127.0.1.1):
- * the others know the name by another address, and would wait for this node for ever. */
+/* Returns true if `host` is a name, other than localhost, that resolves only to loopback addresses.
+ * Debian maps the machine's own name to 127.0.1.1 in /etc/hosts. Other nodes resolve that name to a
+ * different address and could never connect. */
 static bool name_hides_address(const char *host, const struct addrinfo *list)
 {
     struct in6_addr literal;

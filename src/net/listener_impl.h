@@ -1,4 +1,4 @@
-/* Shared by listener.c, listener_bind.c and listener_pass.c only. */
+/* Private declarations shared by listener.c and listener_dispatch.c. */
 #ifndef USHER_NET_LISTENER_IMPL_H
 #define USHER_NET_LISTENER_IMPL_H
 
@@ -16,7 +16,7 @@
 
 #define SOCKETS_MAX 8
 
-/* Accepted, not yet known. */
+/* An accepted connection whose protocol is not known yet. */
 struct silent {
     struct silent *older, *newer;
     struct listener *l;
@@ -24,8 +24,8 @@ struct silent {
     int fd;
     uint64_t since_ms;
     enum sniff verdict;
-    bool web;  /* on the web address */
-    bool here; /* from this machine, by whatever address */
+    bool web;  /* True if it arrived on the web address. */
+    bool here; /* True if the client is on this machine, whichever address it used. */
     struct http_peer peer;
     bool closing;
 };
@@ -40,16 +40,16 @@ struct socket {
 struct listener {
     struct listener_options o;
     struct resp *resp;
-    struct http *http; /* NULL: there is no web address */
+    struct http *http; /* NULL if the node has no web address. */
     struct socket sockets[SOCKETS_MAX];
     size_t sockets_count;
     struct silent *oldest, *newest;
     size_t silent_count;
     uv_timer_t sweep;
     int spare_fd;
-    unsigned handles; /* uv handles not closed yet */
+    unsigned handles; /* Number of libuv handles that are not closed yet. */
     bool closing, resp_closed, http_closed, tls_closed;
-    unsigned draining; /* servers that have connections left */
+    unsigned draining; /* Number of servers (RESP, HTTP) that are still draining. */
     void (*drained)(void *arg);
     void *drain_arg;
     void (*cb)(void *arg);
@@ -61,20 +61,21 @@ struct listener {
 bool listener_is_loopback(const struct sockaddr_storage *a);
 void listener_free_when_closed(struct listener *l);
 void listener_on_connection(uv_poll_t *h, int status, int events);
-/* Its descriptor goes on (or is closed, for SNIFF_MORE) once uv has let go of it. */
+/* Ends protocol detection for a connection. Once libuv has released the descriptor, it is
+ * dispatched according to `protocol`, or closed if that is SNIFF_MORE. */
 void listener_end_silence(struct silent *x, enum sniff verdict);
 
-/* listener_bind.c: listens on every address of a name. */
+/* Listens on every IP address that the host in `address` resolves to. */
 int listener_bind(struct listener *l, const char *address, bool web, struct error *e);
 
-/* listener_pass.c */
-/* Gives the connection to whoever speaks its protocol, or says no and closes it. */
+/* listener_dispatch.c */
+/* Passes the connection to the server for its protocol, or rejects and closes it. */
 void listener_pass(struct listener *l, const struct silent *x);
 void listener_refuse_peer(int fd, bool web, const char *text);
 void listener_refuse_few(int fd);
 void listener_log_few(struct listener *l);
-/* How many descriptors are left at least, since the system gives the lowest free one, and how
- * many of them are kept for what is not a client. fd: any open one. */
+/* Estimates the number of free file descriptors from the lowest unused descriptor number. Sets
+ * `*reserved` to the number that clients may not use. `fd` is any open descriptor. */
 size_t listener_descriptors(int fd, size_t *kept);
 
 #endif

@@ -1,6 +1,7 @@
-/* Where a connection goes once its first bytes have told who speaks: plain ones as descriptors,
- * those with TLS as streams whose first bytes were looked at in the same way. Or it is told no, in
- * the words of its protocol, and closed. */
+/* Passes a connection to the RESP server, the HTTP server or the cluster once its protocol is
+ * known. A plain connection is passed as a descriptor. A TLS connection is passed as a stream,
+ * after protocol detection on its first decrypted bytes. A rejected client gets an error in its own
+ * protocol and is disconnected. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,18 +12,18 @@
 #include "net/listener_impl.h"
 #include "raftio/env_uv/env_uv.h"
 
-/* Somebody who may be let in. */
+/* A client connection that is about to be accepted or rejected. */
 struct visitor {
-    int fd;                 /* plain */
-    struct env_stream *tls; /* or over TLS; NULL: it is plain */
+    int fd;                 /* The socket of a plain connection. */
+    struct env_stream *tls; /* The stream of a TLS connection, or NULL for a plain one. */
     bool web;
     struct http_peer peer;
 };
 
-/* ---- Saying no ---------------------------------------------------------------- */
+/* ---- Rejecting connections ---- */
 
-/* One line to a connection that is closed: what it has sent is read away first, or the
- * kernel would answer with a reset and the line would be lost. */
+/* Sends `text` and closes the connection. Unread input is discarded first, because otherwise the
+ * kernel would send a TCP reset and the client would lose the text. */
 static void say_and_close(const struct visitor *v, const char *text)
 {
     if (v->tls != NULL) {
@@ -38,7 +39,7 @@ static void say_and_close(const struct visitor *v, const char *text)
     (void)close(v->fd);
 }
 
-/* The same to a browser or another HTTP client. */
+/* Sends a plain-text HTTP error response and closes the connection. */
 static void say_by_http(const struct visitor *v, const char *status, const char *text)
 {
     char answer[1024];
@@ -108,7 +109,8 @@ size_t listener_descriptors(int fd, size_t *kept)
     return all > (size_t)next ? all - (size_t)next : 0;
 }
 
-/* Silent ones give way to a client. */
+/* Returns true if enough file descriptors are left for another client. Closes a pending connection
+ * if that is needed to free one. */
 static bool room_for_client(struct listener *l, const struct visitor *v)
 {
     int any = v->tls != NULL ? l->spare_fd : v->fd;
@@ -123,7 +125,7 @@ static bool room_for_client(struct listener *l, const struct visitor *v)
     return true;
 }
 
-/* ---- Handing over --------------------------------------------------------------- */
+/* ---- Dispatching ---- */
 
 static void pass_to_cluster(struct listener *l, int fd)
 {
@@ -230,7 +232,7 @@ static void pass_to_tls(struct listener *l, const struct silent *x)
     }
 }
 
-/* Whether a client may do without TLS. */
+/* Returns true if this client may connect without TLS. */
 static bool may_be_plain(const struct listener *l, const struct silent *x)
 {
     return l->o.tls == NULL || l->o.plain == PLAIN_FROM_ALL ||

@@ -1,11 +1,12 @@
-/* See sniff.h. RESP is everything that is nothing else: a wrong guess gets a RESP error. */
+/* Detects a connection's protocol from its first bytes. Anything unrecognized is treated as RESP,
+ * so such a client gets a RESP error. */
 #include "net/sniff.h"
 
 #include <string.h>
 
 #include "raftio/transport/transport.h"
 
-/* HTTP requests begin with one of these; `GET KEY` is also a command of ours, but keys
+/* An HTTP request begins with one of these prefixes. `GET KEY` is also an Usher command, but keys
  * never begin with a slash. */
 static const char *const http[] = { "GET /",   "POST /",   "PUT /",   "HEAD /",
                                     "PATCH /", "OPTIONS ", "DELETE /" };
@@ -22,7 +23,7 @@ enum sniff sniff(const void *bytes, size_t len, size_t *need)
         *need = TRANSPORT_MAGIC_BYTES;
         return n == TRANSPORT_MAGIC_BYTES ? SNIFF_PEER : SNIFF_MORE;
     }
-    if (p[0] == 0x16) { /* a TLS handshake record */
+    if (p[0] == 0x16) { /* This byte starts a TLS handshake record. */
         return SNIFF_TLS;
     }
     for (size_t i = 0; i < sizeof http / sizeof http[0]; i++) {

@@ -1,4 +1,5 @@
-/* Who speaks, from the first bytes of a connection (peeked, not consumed). */
+/* Detects a connection's protocol from its first bytes, which the caller has peeked at but not
+ * consumed. */
 #ifndef USHER_NET_SNIFF_H
 #define USHER_NET_SNIFF_H
 
@@ -6,7 +7,8 @@
 
 enum sniff { SNIFF_PEER, SNIFF_RESP, SNIFF_HTTP, SNIFF_TLS, SNIFF_MORE };
 
-/* MORE sets *need to the number of bytes (over len) that could decide. */
+/* Returns the detected protocol. If more bytes are required, returns SNIFF_MORE and sets *need to
+ * the total number to wait for, which is greater than `len`. */
 enum sniff sniff(const void *bytes, size_t len, size_t *need);
 #define SNIFF_BYTES_MAX 10
 

@@ -1,16 +1,16 @@
-/* A client connection: reading, writing, flow, death.
+/* Manages RESP connections: reading, writing, flow control and closing.
  *
- * Bytes come and go by a stream. What comes is parsed at once. Answers gather in conn->out
- * during a loop turn and leave in one write at its end (env's defer). Reading stops while too many
- * requests or bytes wait (N3) and goes on when they have left.
+ * Input is parsed as soon as it arrives. Responses accumulate in conn->out and are sent in one
+ * write at the end of the event loop iteration. Reading pauses while too many requests or bytes are
+ * pending (invariant N3 in conn.h) and resumes when they have been sent.
  *
- * How it fails: protocol errors and a request that never ends (PARTIAL_MS) end the connection
- * after one error line. A client that does not take its answers is cut off (OUT_BYTES_MAX,
- * STALLED_MS). When the connection dies, its requests are canceled, its subscriptions and its
- * session freed.
+ * After a protocol error, or a request that stays incomplete for PARTIAL_MS, the client gets one
+ * error and is disconnected. A client that does not read its responses is disconnected too
+ * (OUT_BYTES_MAX, STALLED_MS). When a connection closes, its requests are canceled, and its
+ * subscriptions and console session are freed.
  *
- *   states: open -> ending (parses nothing) -> written, lingering (drain.c) -> closing -> freed
- *           open -> eof (reads nothing, closes when everything is answered) */
+ *   open -> ending (parses nothing) -> all sent, lingering -> closing -> freed
+ *   open -> eof (reads nothing, closes when every request has its response) */
 #include "net/resp/conn.h"
 
 #include <string.h>
@@ -46,7 +46,7 @@ static void on_closed(void *arg, int status)
     struct resp *r = c->server;
     (void)status;
     c->stream = NULL;
-    resp_conn_kill(c); /* unless that is why */
+    resp_conn_kill(c); /* Does nothing if the connection is already closing. */
     r->o.env->ops->undefer(r->o.env, &c->flush);
     drop_requests(c);
     *(c->prev != NULL ? &c->prev->next : &r->conns) = c->next;
@@ -70,7 +70,8 @@ static size_t in_stream(const struct resp_conn *c)
 
 size_t resp_conn_unsent(const struct resp_conn *c) { return in_stream(c) + c->out.len; }
 
-/* After each change of what waits to be written. */
+/* Updates the server's total of unsent bytes. Call it whenever the connection's unsent output
+ * changes. */
 static void count_untaken(struct resp_conn *c)
 {
     size_t now = c->writing && !c->closing ? resp_conn_unsent(c) : 0;
@@ -97,7 +98,8 @@ void resp_conn_kill(struct resp_conn *c)
     if (c->stream != NULL) {
         c->stream_ops->stream_close(c->stream);
     }
-    /* The requests go in a turn of their own: we may be inside the answer of one. */
+    /* The requests are freed later, because the caller may be inside the callback of one of
+     * them. */
     c->server->o.env->ops->defer(c->server->o.env, &c->flush);
 }
 
@@ -126,12 +128,13 @@ static void cut_off(struct resp_conn *c)
     resp_conn_kill(c);
 }
 
-/* Many clients that leave a little each would take as much memory as one that leaves all. */
+/* Disconnects the client with the most unsent output if the total for all clients is over the
+ * limit. Without this, many clients that each stay below their own limit could exhaust memory. */
 static void cut_off_largest(struct resp_conn *most)
 {
     struct resp *r = most->server;
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
-        if (c->waiting > 0) { /* what was written in this turn may leave at once */
+        if (c->waiting > 0) { /* Output from this event loop iteration may be sendable right now. */
             c->stream_ops->stream_push(c->stream);
             count_untaken(c);
         }
@@ -175,7 +178,8 @@ static void on_drained(void *arg)
     resp_conn_touch(c);
 }
 
-/* End of a turn in which something happened to the connection. */
+/* Sends output and resumes paused work. Runs at the end of each event loop iteration in which the
+ * connection was active. */
 static void on_flush(void *arg)
 {
     struct resp_conn *c = arg;
@@ -203,7 +207,8 @@ static void on_flush(void *arg)
     if (!c->reading && resp_conn_has_room(c)) {
         resume_reading(c);
     }
-    /* At the end of the stream all that could be parsed was parsed, as long as there is room. */
+    /* After end of file, all remaining input has been parsed unless flow control stopped the
+     * parser. */
     bool last = c->ending || (c->eof && resp_conn_has_room(c));
     if (!c->closing && last && c->owed == 0 && idle(c) && !drain_linger(c)) {
         resp_conn_kill(c);
@@ -227,7 +232,8 @@ static void on_ended(void *arg)
         resp_conn_kill(c);
         return;
     }
-    /* A half-closed pipe still wants its answers; a console or a subscriber is gone. */
+    /* A half-closed client still gets its responses. A console or a subscriber that half-closes is
+     * treated as gone. */
     repeats_lose(c);
     c->eof = true;
     resp_conn_read(c, false);
@@ -241,7 +247,7 @@ static void on_ended(void *arg)
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
     struct resp_conn *c = arg;
-    if (c->linger_ms != 0) { /* it was told that nothing more comes */
+    if (c->linger_ms != 0) { /* The server has already sent its FIN, so the input is discarded. */
         c->linger_ms = uv_now(c->server->o.loop) + CLIENT_LINGER_MS;
         return;
     }
@@ -254,7 +260,7 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     }
 }
 
-/* First what was read before but not parsed, then more. */
+/* Parses the buffered input first, then resumes reading from the socket. */
 static void resume_reading(struct resp_conn *c)
 {
     parse_rest(c);
@@ -307,7 +313,8 @@ void resp_accept(struct resp *r, struct env *env, struct env_stream *stream)
 
 size_t resp_connections(const struct resp *r) { return r->count; }
 
-/* A long answer to a slow client is written piece by piece: each piece that is taken counts. */
+/* Returns true if the client has read none of its pending output for STALLED_MS. Any progress
+ * restarts the timeout, so a slow client can still receive a long response. */
 static bool stalled(struct resp_conn *c, uint64_t now)
 {
     size_t untaken = in_stream(c);
@@ -318,7 +325,8 @@ static bool stalled(struct resp_conn *c, uint64_t now)
     return c->stalled_ms != 0 && now >= c->stalled_ms + STALLED_MS;
 }
 
-/* Nobody has logged in, and nothing was asked for a while, nor is anything being told. */
+/* Returns true if an unauthenticated connection has been idle for UNAUTHENTICATED_MS and has no
+ * subscriptions or pending requests. */
 static bool unused(const struct resp_conn *c, uint64_t now)
 {
     bool open = c->authenticated || access_count(c->server->o.access) == 0 || c->subs != NULL ||
@@ -331,7 +339,8 @@ static bool overdue(struct resp_conn *c, uint64_t now)
     return stalled(c, now) || unused(c, now) || (c->linger_ms != 0 && now >= c->linger_ms);
 }
 
-/* A node that is starting is not cut off: its subscribers get all changes once it catches up. */
+/* Returns true if this node has lost contact with the cluster. A node that is still starting does
+ * not count, because its subscribers get all changes once it catches up. */
 static bool is_cut_off(const struct resp *r)
 {
     struct cluster *c = service_cluster(r->o.service);

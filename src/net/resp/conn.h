@@ -1,15 +1,15 @@
-/* Shared by the files of the RESP server; nobody else but their tests includes it.
+/* Private declarations of the RESP server. Only its own files and their tests include this header.
  *
- * A connection holds its requests in the order of their arrival, each with its answer. The
- * requests are answered in any order and written in theirs: the answer of the first one goes
- * straight into conn->out, the others are kept until it is their turn.
+ * A connection keeps its requests in arrival order. They may complete in any order, but their
+ * responses are sent in arrival order. The first request writes its response directly to conn->out.
+ * Later requests buffer theirs until all earlier ones are complete.
  *
- * Invariants
- *   N1 answers leave in the order of the requests
- *   N2 a request is freed when its answer is complete and written, or when the connection dies;
- *      before that it is canceled with the service
- *   N3 nothing is parsed while the connection owes or waits for more than its limits
- *   N4 a connection that was told of a protocol error parses nothing more */
+ * Invariants:
+ *   N1 Responses are sent in the order of the requests.
+ *   N2 A request is freed when its complete response has moved to conn->out, or when the
+ *      connection closes. In the second case, it is canceled in the service first.
+ *   N3 Nothing is parsed while the connection's pending requests or output exceed their limits.
+ *   N4 Nothing is parsed after a protocol error. */
 #ifndef USHER_NET_CONN_H
 #define USHER_NET_CONN_H
 
@@ -22,12 +22,12 @@
 #include "service/requests/transaction.h"
 
 enum request_state {
-    REQUEST_DONE,    /* its answer is complete */
-    REQUEST_SERVICE, /* with the service */
-    REQUEST_AUTH,    /* its password is checked by a worker; nothing is parsed meanwhile */
-    REQUEST_WAITING, /* a console statement whose turn has not come */
-    REQUEST_RUNNING, /* the console statement that runs, or a backup */
-    REQUEST_HELD,    /* a part of an EXEC or BATCH whose turn has not come */
+    REQUEST_DONE,    /* The response is complete. */
+    REQUEST_SERVICE, /* The service is processing the request. */
+    REQUEST_AUTH,    /* A background thread is checking the password. Parsing is paused. */
+    REQUEST_WAITING, /* A console statement that is waiting for an earlier one. */
+    REQUEST_RUNNING, /* A console statement or a backup that is running. */
+    REQUEST_HELD,    /* A part of an EXEC or BATCH that has not started yet. */
 };
 
 struct resp_request {
@@ -36,137 +36,147 @@ struct resp_request {
     struct request request;
     struct span *argv;
     size_t argc, argv_cap;
-    struct buf words;  /* the bytes of argv */
-    struct buf answer; /* while others are in front of it */
-    size_t counted;    /* what conn->owed_bytes has of it */
+    struct buf words;  /* Storage for the bytes that argv points to. */
+    struct buf answer; /* Buffers the response while earlier requests are pending. */
+    size_t counted;    /* Bytes that this request adds to conn->pending_bytes. */
     enum request_state state;
-    bool part;      /* its answer is an element of an array that has begun in front of it */
-    bool write;     /* its answer settles what was sent before it (repeats.c) */
-    bool at_leader; /* a part of an EXEC after WATCH that is in the transaction */
-    bool push;      /* it is none: an answer that nobody asked for */
+    bool part;      /* True if the response is an element of an EXEC or BATCH array. */
+    bool write;     /* True for a write that resend detection tracks (see repeats.c). */
+    bool at_leader; /* True for a part of a watched EXEC that runs in the leader's transaction. */
+    bool push;      /* True if this is a queued push message, not a client's request. */
 };
 
-/* What is known of the request that is being read (parse.c). */
+/* Parser state for the request that is being read (see parse.c). */
 struct resp_input {
-    struct buf rest; /* read and not parsed yet */
+    struct buf rest; /* Input that was read but not parsed yet. */
     size_t rest_at;
-    struct resp_request *building; /* NULL: none has begun, or it is being passed over */
-    size_t words;                  /* still to come */
-    size_t word_bytes;             /* still to come of the present word, with its CR LF */
-    bool in_word, passing;         /* too large: refused, the rest of it is thrown away */
+    struct resp_request *building; /* NULL between requests and while a request is being skipped. */
+    size_t words;                  /* Number of arguments still to read. */
+    size_t word_bytes; /* Bytes still to read of the current argument, including CR LF. */
+    /* `skipping` is true while the rest of an oversized request is discarded. */
+    bool in_word, passing;
 };
 
 struct subscription {
     struct subscription *next;
     struct resp_conn *conn;
-    struct watch *watch;         /* event:ID */
-    struct event_reader *reader; /* event:ID:INDEX; both NULL: nothing happens on the channel */
-    uint64_t after;              /* number of the request that is answered before the first push */
+    struct watch *watch; /* Set for a channel of the form event:ID. */
+    /* Set for event:ID:INDEX. For a Sentinel channel, both pointers are NULL. */
+    struct event_reader *reader;
+    /* Sequence number of the SUBSCRIBE request, whose response must precede the first push. */
+    uint64_t after;
     char channel[ID_BYTES_MAX + 32];
 };
 
-/* An event that an EXEC depends on. */
+/* An event named in WATCH. EXEC runs only if the event has not changed. */
 struct guard {
     struct guard *next;
     struct event_guard known;
-    bool fresh; /* its WATCH waits for the leader */
+    bool fresh; /* True while the WATCH that added it is waiting for the leader. */
     size_t event_len;
     char event[];
 };
 
-/* Between MULTI and EXEC. */
+/* The state of a connection's WATCH and MULTI. */
 struct multi {
-    struct resp_request *first, **end; /* queued */
+    struct resp_request *first, **end; /* The queued requests. */
     size_t count, bytes;
-    bool open, failed; /* one could not be queued */
-    bool waiting;      /* WATCH or EXEC waits for the leader; nothing is parsed meanwhile */
+    bool open, failed; /* `failed` is true if a request could not be queued. */
+    bool waiting;      /* True while WATCH or EXEC waits for the leader. Parsing is paused. */
     struct guard *guards;
 };
 
 struct auth_job;
 struct conn_backup;
 
-/* Of one connection, for libraries that send writes again by themselves (repeats.c). */
+/* Per-connection state for detecting writes that a client library resends automatically (see
+ * repeats.c). */
 struct repeats {
-    uint64_t window_ms; /* `resends` of its user */
-    uint64_t *writes;   /* hashes of those sent before one was answered */
+    uint64_t window_ms; /* The user's `resends` setting. */
+    uint64_t *writes;   /* Hashes of the writes received before the first response to a write. */
     size_t count, cap;
-    bool settled; /* one was answered: what comes now is new */
+    bool settled; /* True once a write has completed. Later writes cannot be resends. */
 };
 
 #define LOST_WRITES 64
 
-/* Writes whose clients went away before the answer, for a warning when they come again. */
+/* Recent writes whose clients disconnected before the response. The node logs a warning if one of
+ * them is sent again. */
 struct lost_writes {
     struct {
         uint64_t hash, at_ms;
     } list[LOST_WRITES];
-    size_t count;     /* ever; the newest LOST_WRITES are there */
-    uint64_t told_ms; /* when the log was told of one */
+    size_t count;     /* Total number recorded. Only the newest LOST_WRITES are kept. */
+    uint64_t told_ms; /* Time of the last warning, or 0 if none. */
 };
 
 struct resp_conn {
     struct resp_conn *next, *prev;
     struct resp *server;
-    struct env_stream *stream; /* plain or with TLS */
+    struct env_stream *stream; /* A plain or TLS stream. */
     const struct env_ops *stream_ops;
     struct env_defer flush;
     struct resp_input in;
 
     struct resp_request *head, *tail;
-    size_t owed;                  /* requests among them */
-    size_t owed_bytes;            /* of their words */
-    uint64_t appended, collected; /* requests since the beginning */
-    struct resp_request *held;    /* the next part of an EXEC or BATCH to run */
-    size_t parts_open;            /* parts that run */
-    bool parts_write;             /* they are writes */
-    size_t lone_head; /* bytes of `out` that only begin their array: not worth a write */
+    size_t owed;                  /* Number of requests in the list. */
+    size_t owed_bytes;            /* Total size of their arguments. */
+    uint64_t appended, collected; /* Total number of requests added to and removed from the list. */
+    struct resp_request *held;    /* The next part of an EXEC or BATCH to run. */
+    size_t parts_open;            /* Number of parts that are running. */
+    bool parts_write;             /* True if the running parts are writes. */
+    /* Length of `out` when it holds only an array header, which is not worth a separate write. */
+    size_t lone_head;
     struct multi multi;
 
-    struct buf out; /* to be written */
-    /* Bytes of pushes in `out` and in the stream, at most, and among the requests. */
+    struct buf out; /* Output that has not been passed to the stream yet. */
+    /* Bytes of push messages in `out`, in the stream (an upper bound) and in the request list. */
     size_t pushed_out, pushed_sending, pushed_behind;
-    bool writing;   /* the stream has bytes: answers gather in `out` until it is drained */
-    size_t waiting; /* what of both the server has counted in `untaken` */
+    /* True while the stream has unsent bytes. Responses accumulate in `out` until it drains. */
+    bool writing;
+    size_t waiting; /* This connection's share of server->unsent. */
 
     struct policy_user user;
-    uint64_t seen_index; /* request.h: a connection reads its own writes */
+    /* Newest log index seen, so that the connection reads its own writes (see request.h). */
+    uint64_t seen_index;
     struct repeats repeats;
-    bool authenticated, resp3, reading, eof, ending /* close when written */, closing;
+    bool authenticated, resp3, reading, eof, ending /* closes after all output is sent */, closing;
     unsigned failures;
-    uint64_t id, accepted_ms, asked_ms /* last, or accepted */, partial_ms, stalled_ms;
-    size_t untaken;  /* when stalled_ms was set */
-    struct buf name; /* CLIENT SETNAME */
+    uint64_t id, accepted_ms, asked_ms /* initially accepted_ms */, partial_ms, stalled_ms;
+    size_t untaken;  /* Bytes queued in the stream when stalled_ms was last set. */
+    struct buf name; /* The name set by CLIENT SETNAME. */
     struct auth_job *auth;
 
     struct subscription *subs;
     size_t subs_count;
-    bool pushes_wait; /* for room */
+    bool pushes_wait; /* True if push messages are waiting for output to drain. */
 
     struct session *session;
     struct task *task;
     struct resp_request *running;
     bool task_paused, starting;
     struct conn_backup *backup;
-    uint64_t linger_ms; /* told that nothing more comes; until then what it sends is thrown away */
+    /* Time at which a lingering connection is closed, or 0. Its input is discarded until then. */
+    uint64_t linger_ms;
 };
 
 struct resp {
     struct resp_options o;
     struct resp_conn *conns;
     size_t count;
-    size_t untaken; /* bytes that wait until clients read */
+    size_t untaken; /* Total output of all connections that clients have not read yet. */
     struct resp_request *spare;
     size_t spare_count;
     uv_timer_t sweep;
     uint64_t next_id;
-    size_t others_up; /* nodes, as sentinel_sweep() saw them last */
+    size_t others_up; /* Number of other reachable nodes at the last sentinel_sweep(). */
     struct lost_writes lost;
-    uint64_t unique;  /* of the next request id that is made here */
-    char no_verb[16]; /* the last first word that was none, of so many bytes */
+    uint64_t unique;  /* Counter that makes generated request IDs unique. */
+    char no_verb[16]; /* Cache of the last command name that was not in the verb table. */
     size_t no_verb_len;
     uint64_t started_ms, commands, commands_counted, commands_last_s;
-    struct auth_job *auth_first, *auth_last; /* the first is with a worker */
+    /* Queued password checks. The first one is running on a background thread. */
+    struct auth_job *auth_first, *auth_last;
     bool closing, sweep_closed, draining;
     void (*drained)(void *arg);
     void *drain_arg;
@@ -175,87 +185,102 @@ struct resp {
 };
 
 /* conn.c */
-void resp_conn_end(struct resp_conn *c);   /* close when everything has been written */
-void resp_conn_kill(struct resp_conn *c);  /* close now */
-void resp_conn_touch(struct resp_conn *c); /* something was written or done: flush this turn */
+void resp_conn_end(struct resp_conn *c);   /* Closes after all output has been sent. */
+void resp_conn_kill(struct resp_conn *c);  /* Closes immediately. */
+void resp_conn_touch(struct resp_conn *c); /* Flushes at the end of this event loop iteration. */
 void resp_finish(struct resp *r);
 void resp_conn_read(struct resp_conn *c, bool on);
-size_t resp_conn_unsent(const struct resp_conn *c); /* bytes in `out` and in the stream */
+/* Returns the bytes in `out` and in the stream. */
+size_t resp_conn_unsent(const struct resp_conn *c);
 
 /* pipeline.c */
-struct resp_request *request_new(struct resp *r); /* NULL: out of memory */
+struct resp_request *request_new(struct resp *r); /* Returns NULL if out of memory. */
 void request_free(struct resp *r, struct resp_request *x);
 void requests_free(struct resp *r, struct resp_request *list);
 void request_swap_words(struct resp_request *a, struct resp_request *b);
 void request_append(struct resp_conn *c, struct resp_request *x);
-struct buf *answer_out(struct resp_request *x); /* where its answer goes now */
-void answer_done(struct resp_request *x);       /* its answer is complete */
-void answers_collect(struct resp_conn *c);      /* moves what is complete to conn->out */
+struct buf *answer_out(struct resp_request *x); /* Returns the buffer to write the response to. */
+void answer_done(struct resp_request *x);       /* Marks the response as complete. May free `x`. */
+void answers_collect(struct resp_conn *c); /* Moves completed responses to conn->out, in order. */
 
 /* parse.c */
-/* Parses bytes that were read, as far as the limits allow, and keeps the rest. */
+/* Parses input until a flow control limit is reached, and buffers the rest. */
 void parse_feed(struct resp_conn *c, const char *bytes, size_t len);
-void parse_rest(struct resp_conn *c); /* goes on with what was kept */
-void parse_late(struct resp_conn *c); /* a request did not end in time: says so and ends */
+void parse_rest(struct resp_conn *c); /* Continues parsing the buffered input. */
+/* Reports that a request timed out and closes the connection. */
+void parse_late(struct resp_conn *c);
 void parse_free(struct resp_conn *c);
 bool resp_conn_has_room(const struct resp_conn *c);
-/* Splits a line at blanks into the words of x; "..." and '...' keep them. False: the quotes do
- * not match, or there are too many words. The words' data is set by request_words(). */
+/* Splits a line at spaces and tabs into the arguments of `x`. Single or double quotes protect
+ * spaces. Returns false if the quotes are unbalanced or there are too many arguments. Call
+ * request_resolve_args() afterwards to set the argument pointers. */
 bool parse_line(struct resp_request *x, const char *p, const char *end);
-bool request_add_word(struct resp_request *x, struct span word); /* the same for one word */
+/* Appends one argument. Call request_resolve_args() after the last one. */
+bool request_add_word(struct resp_request *x, struct span word);
 void request_words(struct resp_request *x);
 
-/* verbs.c; verbs.h has the verbs themselves */
-void verb_dispatch(struct resp_conn *c, struct resp_request *x); /* one parsed request */
-void verb_error(struct resp_request *x, const struct error *e);  /* answers it with the error */
+/* verbs.c (the individual verbs are declared in verbs.h) */
+/* Runs one parsed request, or queues it inside MULTI. */
+void verb_dispatch(struct resp_conn *c, struct resp_request *x);
+/* Completes the request with an error response. */
+void verb_error(struct resp_request *x, const struct error *e);
 void verb_ok(struct resp_request *x);
 void verb_fail(struct resp_request *x, int code, const char *hint, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* batch_verb.c: x is answered with the requests of `list` as an array. */
+/* batch_verb.c: runs the requests in `list` and responds to `x` with an array of their
+ * responses. */
 void parts_begin(struct resp_conn *c, struct resp_request *x, struct resp_request *list,
                  size_t count);
-void parts_run(struct resp_conn *c); /* those whose turn has come */
+void parts_run(struct resp_conn *c); /* Starts the parts that are ready to run. */
 
-void multi_free(struct resp_conn *c); /* multi_verbs.c: as if there had been none */
+void multi_free(struct resp_conn *c); /* multi_verbs.c: discards all MULTI and WATCH state. */
 
 /* auth_verbs.c */
-void auth_reset(struct resp_conn *c);  /* nobody again */
-void auth_forget(struct resp_conn *c); /* it dies while a password of it is being checked */
+void auth_reset(struct resp_conn *c); /* Makes the connection unauthenticated again. */
+/* Detaches a closing connection from its pending password check. */
+void auth_forget(struct resp_conn *c);
 
 /* push.c */
-void push_free(struct resp_conn *c);   /* ends every subscription */
-void push_resume(struct resp_conn *c); /* once a second: what had to wait may go on */
+void push_free(struct resp_conn *c); /* Ends all subscriptions. */
+/* Sends push messages that had to wait. Called at least once per second. */
+void push_resume(struct resp_conn *c);
 bool push_follows_event(const struct resp_conn *c);
-void push_publish(struct resp *r, const char *channel, struct span text); /* to its subscribers */
-bool push_event(struct span channel, struct span *event);                 /* of `event:ID` */
+/* Sends `text` to all subscribers of the channel. */
+void push_publish(struct resp *r, const char *channel, struct span text);
+/* Extracts the ID from `event:ID`. Returns false for any other channel name. */
+bool push_event(struct span channel, struct span *event);
 
 /* sentinel_verbs.c */
-void sentinel_sweep(struct resp *r); /* once a second: tells of a node that has gone */
+/* Notifies Sentinel clients when a node has become unreachable. Called once per second. */
+void sentinel_sweep(struct resp *r);
 
 /* repeats.c */
-/* Gives a request for the service that may come twice an id, when its user wants that. */
+/* Adds a generated request ID to a write that has none, if the user has `resends` configured. */
 void repeats_mark(struct resp_conn *c, struct resp_request *x, size_t skip);
-void repeats_lose(struct resp_conn *c); /* its client has gone */
+/* Records the pending writes of a client that has disconnected. */
+void repeats_lose(struct resp_conn *c);
 void repeats_free(struct resp_conn *c);
 
 /* console_verbs.c */
-void console_pump(struct resp_conn *c); /* starts the next statement, resumes a paused one */
+void console_pump(struct resp_conn *c); /* Starts the next statement, or resumes a paused one. */
 void console_free(struct resp_conn *c);
-/* Something runs for it that ends with its client: a statement, a script, a node command that
- * streams. */
+/* Returns true if the connection is running something that must stop when the client disconnects: a
+ * statement, a script or a node command that streams output. */
 bool console_streams(const struct resp_conn *c);
 
 /* backup_verb.c */
-void backup_pump(struct resp_conn *c); /* asks for the next piece when there is room */
+void backup_pump(struct resp_conn *c); /* Requests the next chunk if the output buffer has space. */
 void backup_free(struct resp_conn *c);
-void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes); /* JSON */
+/* Appends a JSON object that describes the backup. */
+void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes);
 
-/* drain.c: the end of a connection. True while it may stay open although it is done. */
+/* Starts or continues the lingering close of a finished connection. Returns false if the connection
+ * can be closed immediately. */
 bool drain_linger(struct resp_conn *c);
 void drain_check(struct resp *r);
 
-/* out.c: RESP values */
+/* out.c: these functions append RESP values to a buffer. */
 void put_simple(struct buf *b, const char *text);
 void put_error(struct buf *b, const struct error *e);
 void put_int(struct buf *b, int64_t v);

@@ -1,17 +1,16 @@
-/* The orderly end of a connection, and of a server that stops.
+/* Graceful close of a connection, and of all connections when the server stops.
  *
- *   nothing more is parsed -> what was read is answered -> FIN -> what the client had already
- *   sent on is read away until it closes, or has been silent for CLIENT_LINGER_MS -> closed
+ * The connection stops parsing, responds to the requests it has already read, and sends a FIN. It
+ * then discards input until the client closes or has been silent for CLIENT_LINGER_MS.
  *
- * Closing at once would reset connections whose clients go on sending, and a reset throws
- * away answers that the client has not read yet: the refusal of a request that is still on its
- * way among them. A request that was not read any more was not begun: its client sees the end of
- * the stream and asks another node.
+ * Closing immediately would send a TCP reset to a client that is still sending. A reset discards
+ * responses that the client has not read yet, such as the error for the request it is sending. A
+ * request that was not read was never started, so the client can safely retry it on another node.
  *
- * How it fails: a client that neither reads nor closes, a statement that does not end: the
- * caller's deadline cuts it off (resp_close).
+ * If a client neither reads nor closes, or a statement never finishes, the caller's deadline ends
+ * the wait with resp_close().
  *
- * Invariant: resp_drain's callback comes once, when no connection is left. */
+ * Invariant: the callback of resp_drain() is called once, when no connection is left. */
 #include "net/resp/conn.h"
 
 bool drain_linger(struct resp_conn *c)

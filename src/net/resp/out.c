@@ -1,5 +1,5 @@
-/* RESP values as bytes. An error is one line whatever is in it: CR and LF in a text that
- * came from elsewhere would be read as the end of the answer. */
+/* Encodes RESP values. Control characters in an error are replaced, because a CR or LF in the
+ * message would end the response early. */
 #include <string.h>
 
 #include "net/resp/conn.h"

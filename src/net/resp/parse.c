@@ -1,22 +1,22 @@
-/* Bytes -> requests: the part of RESP that clients send.
+/* Parses the requests that RESP clients send.
  *
  *   request = "*" COUNT CR LF, then COUNT times "$" LENGTH CR LF bytes CR LF
- *           | a line of words (an inline command), as people type it
+ *           | an inline command: one line of arguments, as typed by a person
  *
- * Words are copied into their request as they come, so no more than a line or what was read
- * at once is ever kept beside them. A count or length that lies costs nothing: room is made
- * for bytes that have come.
+ * Arguments are copied into their request as they arrive, so the parser itself buffers at most one
+ * line or one read. Memory is allocated only for bytes that have arrived, so a false count or
+ * length costs nothing.
  *
- * How it fails. A request that is only too large is refused (TOOBIG) and passed over; the
- * connection goes on behind it, for a library that met a closed connection would send the same
- * again. What is no RESP gets one error line, and the connection ends (N4). */
+ * An oversized request is rejected with TOOBIG and skipped. The connection stays open, because a
+ * client library would resend the request if it were closed. Input that is not valid RESP gets one
+ * error, and the connection is closed (invariant N4 in conn.h). */
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
 #include "net/resp/conn.h"
 
-/* Beyond what Redis itself takes a number is nonsense, not a large request. */
+/* These are Redis's own limits. A larger number is a protocol error, not an oversized request. */
 #define COUNT_MAX  (1024 * 1024)
 #define LENGTH_MAX (512 * 1024 * 1024)
 #define DIGITS_MAX 10
@@ -26,9 +26,9 @@ struct input {
 };
 
 enum parsed {
-    PARSED,     /* go on */
-    PARSE_MORE, /* the rest has not come yet */
-    PARSE_BAD,  /* the client was told; nothing more is parsed */
+    PARSED,     /* Parsing can continue. */
+    PARSE_MORE, /* More input is needed. */
+    PARSE_BAD,  /* An error was sent, and nothing more is parsed. */
 };
 
 bool resp_conn_has_room(const struct resp_conn *c)
@@ -57,9 +57,9 @@ static enum parsed protocol_error(struct resp_conn *c, const char *text)
     return PARSE_BAD;
 }
 
-/* ---- Words ---------------------------------------------------------------------- */
+/* ---- Arguments ---- */
 
-/* Of bytes that come behind it. */
+/* Adds an argument of `len` bytes to argv. The caller appends the bytes to x->arg_bytes. */
 static bool add_word(struct resp_request *x, size_t len)
 {
     if (x->argc == x->argv_cap) {
@@ -71,7 +71,8 @@ static bool add_word(struct resp_request *x, size_t len)
         x->argv = argv;
         x->argv_cap = cap;
     }
-    x->argv[x->argc++] = span_make("", len); /* request_words() says where: the buffer moves */
+    /* The buffer may still move, so request_resolve_args() sets the pointer later. */
+    x->argv[x->argc++] = span_make("", len);
     return true;
 }
 
@@ -105,7 +106,7 @@ static void take(struct resp_conn *c, struct resp_request *x)
 
 /* ---- Arrays ---------------------------------------------------------------------- */
 
-/* Reads `TYPE number CR LF`; *bad says what is wrong with it. */
+/* Reads a header of the form `TYPE number CR LF`. On PARSE_BAD, *bad describes the problem. */
 static enum parsed read_header(struct input *in, char type, int64_t *out, const char **bad)
 {
     const char *p = in->p, *end = in->end;
@@ -134,7 +135,7 @@ static enum parsed read_header(struct input *in, char type, int64_t *out, const 
     return PARSED;
 }
 
-/* Answers the request at once and throws away what is still to come of it. */
+/* Rejects the current request with TOOBIG and makes the parser discard the rest of it. */
 static enum parsed pass_over(struct resp_conn *c, const char *hint, const char *text)
 {
     struct resp_input *r = &c->in;
@@ -159,7 +160,7 @@ static enum parsed begin_array(struct resp_conn *c, struct input *in)
     if (count > COUNT_MAX) {
         return protocol_error(c, "a request has at most 4096 words");
     }
-    if (count <= 0) { /* an empty request is nothing, as with Redis */
+    if (count <= 0) { /* An empty request is ignored, as in Redis. */
         c->partial_ms = 0;
         return PARSED;
     }
@@ -260,7 +261,7 @@ bool parse_line(struct resp_request *x, const char *p, const char *end)
         while (p < end && (quote != 0 ? *p != quote : *p != ' ' && *p != '\t')) {
             if (quote == '"' && *p == '\\' && p + 1 < end) {
                 buf_put(&x->words, plain, (size_t)(p - plain));
-                plain = ++p; /* what follows stands for itself */
+                plain = ++p; /* The character after the backslash is taken literally. */
             }
             p++;
         }
@@ -294,7 +295,7 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
         }
         return protocol_error(c, "the line has unbalanced quotes, a NUL or too many words");
     }
-    if (x->argc == 0) { /* an empty line is nothing, as with Redis */
+    if (x->argc == 0) { /* An empty line is ignored, as in Redis. */
         request_free(c->server, x);
         c->partial_ms = 0;
     } else {
@@ -303,7 +304,7 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
     return PARSED;
 }
 
-/* ---- The loop ---------------------------------------------------------------------- */
+/* ---- Main loop ---- */
 
 static enum parsed step(struct resp_conn *c, struct input *in)
 {
@@ -331,7 +332,8 @@ static void parse(struct resp_conn *c, struct input *in)
     }
 }
 
-/* A client that was told to wait is not late with its request. */
+/* Starts the timeout for an incomplete request. It does not start while flow control has paused the
+ * connection, because that delay is not the client's fault. */
 static void watch_the_clock(struct resp_conn *c)
 {
     if (resp_conn_has_room(c) && !between_requests(c) && c->partial_ms == 0) {
@@ -376,7 +378,8 @@ void parse_feed(struct resp_conn *c, const char *bytes, size_t len)
         parse_rest(c);
         return;
     }
-    struct input in = { bytes, bytes + len }; /* the usual case: whole requests, no copy */
+    /* Usually the input holds only complete requests and is parsed without a copy. */
+    struct input in = { bytes, bytes + len };
     parse(c, &in);
     if (in.p < in.end) {
         keep_rest(c, in.p, (size_t)(in.end - in.p));

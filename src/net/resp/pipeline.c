@@ -1,5 +1,6 @@
-/* The requests of a connection in order, their answers in the same order (N1). Freed requests are
- * kept with their buffers, so that a busy node allocates nothing for each. */
+/* Keeps a connection's requests in order, so that their responses are sent in the same order
+ * (invariant N1 in conn.h). Freed requests are pooled together with their buffers, so a busy node
+ * does not allocate for each request. */
 #include <string.h>
 
 #include "base/assert.h"
@@ -7,7 +8,7 @@
 #include "net/resp/conn.h"
 
 #define SPARE_MAX       8192
-#define SPARE_BYTES_MAX 4096 /* a buffer that one large request made bigger is not kept */
+#define SPARE_BYTES_MAX 4096 /* Larger buffers are freed instead of pooled. */
 
 struct resp_request *request_new(struct resp *r)
 {
@@ -105,7 +106,7 @@ void answer_done(struct resp_request *x)
         c->parts_open--;
     }
     if (c->head == x) {
-        answers_collect(c); /* x is free now */
+        answers_collect(c); /* This frees x. */
     }
     resp_conn_touch(c);
 }

@@ -1,14 +1,15 @@
-/* Client libraries that lose their connection send what was not answered again by themselves.
- * Without a request id that is a second booking, for a node cannot tell an answer that was lost
- * from one that was read.
+/* Detects writes that a client library resends automatically after it loses its connection. Without
+ * a request ID, a resent write would book twice, because a node cannot know whether the client
+ * received the first response.
  *
- * Writes of a user whose profile has `resends` get an id here (service/requests/resend.h). It tells
- * the leader whether the write may be a repetition: it came on a new connection, before a write was
- * answered on it. A program that has read an answer goes on with new wishes, so whoever sells the
- * same again and again on one connection has each sold.
+ * If the user has `resends` in the profile, each write gets a generated ID (see
+ * service/requests/resend.h). The ID tells the leader whether the write may be a resend, which is
+ * the case if it arrives on a new connection before any write on that connection has completed. A
+ * client that has received a response is sending new requests, so identical writes after that point
+ * are each executed.
  *
- * Where there is no `resends`, a write that comes again after its client went away unanswered is
- * told in the log and by `doctor`, with what helps. */
+ * If the user has no `resends`, a write that arrives again after its client disconnected without a
+ * response is reported in the log and by `doctor`, with advice. */
 #include <string.h>
 
 #include "base/hash.h"
@@ -41,7 +42,8 @@ static bool is_write(const struct resp_conn *c, const struct resp_request *x, si
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
-/* How many equal writes were sent on this connection before one was answered, this one included. */
+/* Records a write's hash. Returns how many identical writes, including this one, the connection has
+ * sent before its first write completed. */
 static unsigned count_equal(struct repeats *r, uint64_t hash)
 {
     unsigned n = 1;

@@ -1,4 +1,4 @@
-/* The RESP server: connections that speak RESP2 or RESP3 (docs/protocol.md). */
+/* The RESP server, which supports RESP2 and RESP3 (see docs/reference/resp.md). */
 #ifndef USHER_NET_RESP_H
 #define USHER_NET_RESP_H
 
@@ -12,20 +12,22 @@ struct resp;
 
 struct resp_options {
     uv_loop_t *loop;
-    struct env *env; /* env_uv of the same loop */
+    struct env *env; /* An env_uv that runs on `loop`. */
     struct service *service;
-    struct scripts *scripts; /* NULL: no console sessions */
-    struct access *access;   /* NULL: everybody is admin */
-    size_t untaken_max;      /* bytes that wait for all clients; 0: OUT_BYTES_ALL_MAX */
+    struct scripts *scripts; /* If NULL, console sessions are unavailable. */
+    struct access *access;   /* If NULL, every client has admin access. */
+    /* Limit on the unsent output of all clients together. 0 means OUT_BYTES_ALL_MAX. */
+    size_t untaken_max;
 };
 int resp_new(const struct resp_options *o, struct resp **out, struct error *e);
-/* Takes a stream of `env` that nobody has started; when memory fails it is closed. */
+/* Takes ownership of a stream of `env` that has not been started. Closes it if out of memory. */
 void resp_accept(struct resp *r, struct env *env, struct env_stream *stream);
 size_t resp_connections(const struct resp *r);
-/* No more requests are read; what was read is answered, then connections end. cb, maybe from
- * inside, when none is left: resp_close() may come before. */
+/* Stops reading requests, finishes those already read and then closes each connection. Calls cb,
+ * possibly before returning, when no connection is left. If resp_close() is called first, cb is
+ * never called. */
 void resp_drain(struct resp *r, void (*cb)(void *arg), void *arg);
-/* Ends every connection, frees, then cb. */
+/* Closes every connection, frees the server and then calls cb. */
 void resp_close(struct resp *r, void (*cb)(void *arg), void *arg);
 
 #endif

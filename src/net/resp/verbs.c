@@ -1,5 +1,6 @@
-/* The verbs of this protocol, and what happens to one parsed request: a verb of the table, or a
- * command of the registry, which goes to the service. */
+/* Dispatches parsed requests. A verb is a protocol-level command, such as PING or MULTI, that the
+ * RESP server handles itself. Any other request is a command in the registry and goes to the
+ * service. */
 #include "net/resp/verbs.h"
 
 #include <stdio.h>
@@ -132,8 +133,8 @@ const struct resp_verb *verb_at(size_t i)
     return i < sizeof verbs / sizeof verbs[0] ? &verbs[i] : NULL;
 }
 
-/* A user may have had a command of this name before there was such a verb, and the console has a
- * command `watch ID`. */
+/* Returns true if the request means a registry command with the same name as the verb `v`. A user's
+ * command may be older than the verb, and the console has its own `watch ID` command. */
 static bool is_command(const struct resp_conn *c, const struct resp_request *x,
                        const struct resp_verb *v)
 {
@@ -148,7 +149,8 @@ static bool is_command(const struct resp_conn *c, const struct resp_request *x,
 const struct resp_verb *verb_named(struct span name)
 {
     for (size_t i = 0; name.len > 0 && i < sizeof verbs / sizeof verbs[0]; i++) {
-        /* The first letter decides nearly always: this runs for every booking. */
+        /* This runs for every booking, so the first letter is compared first. It rules out most
+         * verbs. */
         if ((name.data[0] & 0x5f) == verbs[i].name[0] && text_ieq(name, span_of(verbs[i].name))) {
             return &verbs[i];
         }
@@ -156,7 +158,8 @@ const struct resp_verb *verb_named(struct span name)
     return NULL;
 }
 
-/* Clients mostly say the same again, and the table of verbs is long. */
+/* Finds a verb by name. The last name that was not a verb is cached, because clients usually repeat
+ * the same command and the table is long. */
 static const struct resp_verb *look_up(struct resp *r, struct span name)
 {
     if (span_eq(name, span_make(r->no_verb, r->no_verb_len))) {
@@ -199,7 +202,7 @@ int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struc
         for (; v->name[n] != 0 && n + 1 < sizeof name; n++) {
             name[n] = (char)(v->name[n] == '.' ? '.' : v->name[n] | 0x20);
         }
-        name[n] = 0; /* libraries look for these words, the name in small letters */
+        name[n] = 0; /* Client libraries match the following text, with the name in lower case. */
         (void)error_set(e, ERR_BADARG, "wrong number of arguments for '%s' command", name);
         error_hint(e, "usage: %s", v->usage);
         return e->code;
@@ -207,7 +210,8 @@ int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struc
     return 0;
 }
 
-/* RESP has one line for an error: code, message, hint. */
+/* Writes the service's response: JSON as a bulk string, or an error as one line with its code,
+ * message and hint. */
 static void on_answer(struct request *r, const struct answer *a)
 {
     struct resp_request *x = r->arg;

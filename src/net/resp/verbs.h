@@ -1,37 +1,41 @@
-/* Every verb of the protocol as data, and the functions behind it. */
+/* The table of verbs and their handlers. A verb is a protocol-level command, such as PING or MULTI,
+ * that the RESP server handles itself. */
 #ifndef USHER_NET_VERBS_H
 #define USHER_NET_VERBS_H
 
 #include "net/resp/conn.h"
 
 enum verb_flags {
-    VERB_QUEUED = 1,     /* may stand between MULTI and EXEC, and in a BATCH: one answer, at once */
-    VERB_AT_ONCE = 2,    /* is not queued between MULTI and EXEC */
-    VERB_SUBSCRIBED = 4, /* works in RESP2 while subscribed */
-    VERB_YIELDS = 8,     /* a command of the policy with this name goes before it */
-    VERB_EVENTS = 16,    /* is meant only with `event:ID` behind it */
+    /* Allowed inside MULTI and BATCH, because it returns one immediate response. */
+    VERB_QUEUED = 1,
+    VERB_AT_ONCE = 2,    /* Runs immediately inside MULTI instead of being queued. */
+    VERB_SUBSCRIBED = 4, /* Allowed on a RESP2 connection that has subscriptions. */
+    VERB_YIELDS = 8,     /* A policy command with the same name takes precedence. */
+    VERB_EVENTS = 16,    /* Counts as this verb only if its first argument is `event:ID`. */
 };
 
 struct resp_verb {
     const char *name;
-    size_t words_min, words_max; /* its name among them; 0: any number */
-    int access;                  /* enum access_level */
+    /* These counts include the verb's name. A maximum of 0 means no limit. */
+    size_t words_min, words_max;
+    int access; /* The required enum access_level. */
     unsigned flags;
     void (*run)(struct resp_conn *c, struct resp_request *x);
     const char *usage;
 };
 
-const struct resp_verb *verb_at(size_t i); /* NULL after the last */
+const struct resp_verb *verb_at(size_t i); /* Returns NULL if `i` is past the last verb. */
 const struct resp_verb *verb_named(struct span name);
-/* The verb that x asks for. NULL: none of ours; the service looks for a command. */
+/* Returns the verb that `x` names, or NULL if the request should go to the service as a command. */
 const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *x);
 int verb_check_access(const struct resp_conn *c, const char *name, int access, struct error *e);
-/* Access and number of words. */
+/* Checks the user's access level and the number of arguments. Returns 0 or an error code. */
 int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struct resp_request *x,
                struct error *e);
-/* v as verb_find() gives it. */
+/* Runs the verb `v`, which is the result of verb_find(). If `v` is NULL, submits the request to the
+ * service. */
 void verb_run(struct resp_conn *c, struct resp_request *x, const struct resp_verb *v);
-/* Makes x->request of its words after the first `skip`; service_submit() takes it. */
+/* Fills x->request for service_submit(), leaving out the first `skip` arguments. */
 void verb_prepare(struct resp_conn *c, struct resp_request *x, size_t skip);
 
 /* auth_verbs.c */

@@ -1,11 +1,10 @@
-/* See authority.h.
+/* Derives the cluster's certificate authority (CA) from the cluster secret.
  *
- * scrypt stretches the secret to a seed; the private key is a number made of it. OpenSSL signs
- * with a random number, which would give another certificate each time, and programs that
- * keep certificates take two of one name and number for a forgery. So the authority's own
- * signature, the only one that has to be the same everywhere, is made with a number from the seed
- * and what is signed (the idea of RFC 6979), and OpenSSL checks it. Members' certificates are
- * signed as usual. */
+ * scrypt stretches the secret into a seed, and the private key is derived from the seed. OpenSSL
+ * signs with a random nonce, which would produce a different CA certificate each time. Clients that
+ * store certificates treat two different ones with the same name and serial number as a forgery.
+ * The CA's self-signature therefore uses a nonce derived from the seed and the signed data (as in
+ * RFC 6979), and OpenSSL verifies the result. Node certificates are signed in the usual way. */
 #include "net/tls/authority.h"
 
 #include <openssl/bn.h>
@@ -20,12 +19,12 @@
 #include "base/mem.h"
 #include "net/tls/certificate.h"
 
-#define SEED_BYTES   48 /* more than the key has, so that each key is as likely */
+#define SEED_BYTES   48 /* Longer than the key, so that all keys are about equally likely. */
 #define POINT_BYTES  65
 #define SCRYPT_N     16384
 #define SCRYPT_BYTES (64ull << 20)
 
-/* 1 to order - 1. */
+/* Converts `bytes` to a number in the range 1 to order - 1. */
 static bool to_scalar(const uint8_t *bytes, int len, const BIGNUM *order, BIGNUM *out, BN_CTX *ctx)
 {
     BIGNUM *most = BN_CTX_get(ctx);
@@ -60,7 +59,8 @@ static EVP_PKEY *make_key(const EC_GROUP *group, const BIGNUM *number, BN_CTX *c
     return key;
 }
 
-/* ECDSA over what the certificate says (FIPS 186-5, 6.4.1), with a number of our own. */
+/* Replaces the certificate's signature with a deterministic ECDSA signature (FIPS 186-5, 6.4.1)
+ * whose nonce is derived from the seed. */
 static bool sign_again(X509 *x, const uint8_t seed[SEED_BYTES], const EC_GROUP *group,
                        const BIGNUM *key, BN_CTX *ctx)
 {
@@ -96,7 +96,8 @@ static bool sign_again(X509 *x, const uint8_t seed[SEED_BYTES], const EC_GROUP *
     return ok;
 }
 
-/* "Usher cluster 1f3a..." in all of them: two clusters' authorities have different names. */
+/* Fills in the CA certificate's name, validity period and extensions. The name contains a hash of
+ * the public key ("Usher cluster 1f3a..."), so each cluster's CA has a different name. */
 static bool describe(X509 *x, EVP_PKEY *key)
 {
     uint8_t *public = NULL, digest[32];
@@ -109,7 +110,7 @@ static bool describe(X509 *x, EVP_PKEY *key)
     }
     (void)snprintf(name, sizeof name, "Usher cluster %02x%02x%02x%02x", digest[0], digest[1],
                    digest[2], digest[3]);
-    digest[0] &= 0x7f; /* a serial number is positive, and has 20 bytes at most */
+    digest[0] &= 0x7f; /* A serial number must be positive and at most 20 bytes long. */
     digest[0] |= 0x40;
     return certificate_name(x, name, digest) &&
            ASN1_TIME_set_string_X509(X509_getm_notBefore(x), "20250101000000Z") == 1 &&

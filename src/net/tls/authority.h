@@ -1,10 +1,10 @@
-/* The cluster's own certificate authority, made from its secret.
+/* The cluster's own certificate authority (CA), derived from the cluster secret.
  *
- * The same secret gives the same key and the same certificate, byte by byte, on every machine and
- * at any time: nothing is stored, copied or agreed upon. Whoever has the secret can make
- * certificates of this authority for any name; whoever has only the authority's certificate, or one
- * that it signed, could try guesses of the secret at home. So a short secret is refused, and each
- * guess costs what authority_new() does (some 30 ms and 16 MiB). */
+ * The same secret always produces the same key and a byte-identical certificate, so nodes do not
+ * need to store or exchange them. Anyone who has the secret can issue certificates for any name.
+ * Anyone who has the CA certificate, or a certificate it signed, can brute-force the secret
+ * offline. Short secrets are therefore rejected, and each guess costs as much as authority_new()
+ * (about 30 ms and 16 MiB). */
 #ifndef USHER_NET_AUTHORITY_H
 #define USHER_NET_AUTHORITY_H
 
@@ -13,7 +13,8 @@
 #include "base/buf.h"
 #include "base/error.h"
 
-/* A guess per nanosecond would not find 24 letters and digits. */
+/* A secret of 24 random letters and digits withstands a brute-force attack at one guess per
+ * nanosecond. */
 #define AUTHORITY_SECRET_BYTES_MIN 24
 
 struct authority {
@@ -21,10 +22,11 @@ struct authority {
     X509 *certificate;
 };
 
-/* ERR_BADARG: the secret is too short. On 0 the caller frees it. */
+/* Derives the CA from `secret`. Returns ERR_BADARG if the secret is too short. On success, the
+ * caller must free *out with authority_free(). */
 int authority_new(struct span secret, struct authority **out, struct error *e);
-void authority_free(struct authority *a); /* NULL is nothing */
-/* Its certificate as PEM. */
+void authority_free(struct authority *a); /* Does nothing if `a` is NULL. */
+/* Appends the CA certificate to `out` in PEM format. */
 int authority_print(const struct authority *a, struct buf *out, struct error *e);
 
 #endif

@@ -1,4 +1,5 @@
-/* See certificate.h. */
+/* Loads a certificate and its key from PEM files, or issues them from the cluster's certificate
+ * authority. */
 #include "net/tls/certificate.h"
 
 #include <arpa/inet.h>
@@ -28,9 +29,10 @@ static int64_t unix_time(const ASN1_TIME *t)
     return ASN1_TIME_to_tm(t, &tm) == 1 ? (int64_t)timegm(&tm) : 0;
 }
 
-/* ---- From files ---------------------------------------------------------------------------- */
+/* ---- Loading from files ---- */
 
-/* Nobody is there who could type one. */
+/* OpenSSL passphrase callback. A server cannot prompt for a passphrase, so this records in `arg`
+ * that one was required, and fails. */
 static int no_passphrase(char *out, int cap, int writing, void *arg)
 {
     (void)out, (void)cap, (void)writing;
@@ -65,7 +67,8 @@ static int read_chain(const char *path, struct certificate *out, struct error *e
             break;
         }
     }
-    /* The end of the file, and no damaged certificate? */
+    /* OpenSSL reports "no start line" at the end of the file. Any other error means that a
+     * certificate is corrupt. */
     bool whole = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
     BIO_free(bio);
     if (out->own == NULL) {
@@ -115,7 +118,7 @@ int certificate_read(const char *certificate, const char *key, struct certificat
     return 0;
 }
 
-/* ---- Made here ----------------------------------------------------------------------------- */
+/* ---- Issuing certificates ---- */
 
 bool certificate_name(X509 *x, const char *name, const uint8_t serial[16])
 {
@@ -138,7 +141,7 @@ bool certificate_extend(X509 *x, X509 *issuer, int nid, const char *value)
     return ok;
 }
 
-/* "DNS:localhost,IP:127.0.0.1,..." */
+/* Writes the subject alternative names in OpenSSL's syntax: "DNS:localhost,IP:127.0.0.1,...". */
 static void put_names(struct buf *b, const char *const *names)
 {
     struct in6_addr ip;
@@ -164,7 +167,7 @@ int certificate_make(const struct authority *a, const char *const *names, int64_
     bool ok = !all.failed && out->own != NULL && out->key != NULL &&
               RAND_bytes(serial, sizeof serial) == 1;
     serial[0] = (uint8_t)((serial[0] & 0x7f) | 0x40);
-    /* Clocks differ: it is good since yesterday. */
+    /* The certificate is valid from one day ago, to tolerate clock skew. */
     ok = ok && certificate_name(out->own, "Usher node", serial) &&
          ASN1_TIME_set(X509_getm_notBefore(out->own), now_s - DAY_S) != NULL &&
          ASN1_TIME_set(X509_getm_notAfter(out->own), now_s + CERTIFICATE_DAYS * DAY_S) != NULL &&

@@ -1,4 +1,5 @@
-/* A certificate with its key: read from PEM files, or made under the cluster's authority. */
+/* A certificate and its private key, either read from PEM files or issued by the cluster's
+ * certificate authority. */
 #ifndef USHER_NET_CERTIFICATE_H
 #define USHER_NET_CERTIFICATE_H
 
@@ -10,19 +11,21 @@
 struct certificate {
     X509 *own;
     EVP_PKEY *key;
-    STACK_OF(X509) * chain; /* between `own` and an authority; may be NULL */
-    int64_t ends_s;         /* Unix time */
+    STACK_OF(X509) * chain; /* Intermediate certificates. May be NULL. */
+    int64_t ends_s;         /* Expiry time, in Unix seconds. */
 };
 
-/* Both files may be one. Blocking. ERR_BADARG names the file and what is wrong with it. */
+/* Reads a certificate chain and its key, which may be in the same file. This call blocks. On
+ * ERR_BADARG, the message names the file and the problem. */
 int certificate_read(const char *certificate, const char *key, struct certificate *out,
                      struct error *e);
-/* A new key and a certificate for these hosts and addresses, good for CERTIFICATE_DAYS. */
+/* Generates a key and issues a certificate for the given host names and IP addresses. It is valid
+ * for CERTIFICATE_DAYS. */
 int certificate_make(const struct authority *a, const char *const *names, int64_t now_s,
                      struct certificate *out, struct error *e);
 void certificate_free(struct certificate *c);
 
-/* For whoever makes one. False: out of memory. */
+/* Helpers for building a certificate. They return false if out of memory. */
 bool certificate_name(X509 *x, const char *name, const uint8_t serial[16]);
 bool certificate_extend(X509 *x, X509 *issuer, int nid, const char *value);
 

@@ -1,11 +1,10 @@
-/* What all TLS connections of a node share: the context with its certificate, and how that is
- * renewed (tls.h).
+/* Manages the OpenSSL context and certificate that all of a node's TLS connections share.
  *
- * A certificate of the cluster's authority is made anew CERTIFICATE_RENEW_DAYS before it ends.
- * Files are somebody else's to renew: they are read anew when the node is told so, and the log
- * warns when the end comes near. Either way a worker does it, a new context takes the place of the
- * old one, and open connections keep theirs. The keys of session tickets go along, so that clients
- * resume their sessions as before. */
+ * A certificate issued by the cluster's CA is renewed CERTIFICATE_RENEW_DAYS before it expires. A
+ * certificate from files must be renewed by the operator: the node logs a warning before it
+ * expires, and reloads the files on request. In both cases a background thread does the work, and
+ * then a new context replaces the old one. Open connections keep the old context. Session ticket
+ * keys are copied to the new context, so that clients can still resume their sessions. */
 #include <openssl/err.h>
 #include <stdio.h>
 #include <time.h>
@@ -19,7 +18,7 @@
 
 #define DAY_S        (24 * 3600)
 #define CHECK_MS     (3600 * 1000)
-#define TICKET_BYTES 80 /* OpenSSL's: name and keys of session tickets */
+#define TICKET_BYTES 80 /* Size of OpenSSL's session ticket key name and keys. */
 
 struct renewal {
     struct env_job job;
@@ -40,7 +39,8 @@ static SSL_CTX *context_new(const struct certificate *c, SSL_CTX *before)
         return NULL;
     }
     (void)SSL_CTX_set_options(x, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
-    /* No buffers for connections that are silent; no copies of sessions that tickets hold. */
+    /* Save memory: idle connections release their buffers, and sessions are stored only in
+     * tickets. */
     (void)SSL_CTX_set_mode(x, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                   SSL_MODE_ENABLE_PARTIAL_WRITE);
     (void)SSL_CTX_set_session_cache_mode(x, SSL_SESS_CACHE_OFF);
@@ -59,7 +59,7 @@ static SSL_CTX *context_new(const struct certificate *c, SSL_CTX *before)
     return x;
 }
 
-/* "2026-12-24" */
+/* Formats a Unix time as a date such as "2026-12-24" and returns `out`. */
 static const char *day_of(int64_t time_s, char out[32])
 {
     time_t t = (time_t)time_s;
@@ -136,7 +136,7 @@ void tls_renew(struct tls *t)
     }
     struct renewal *r = mem_zalloc(sizeof *r);
     if (r == NULL) {
-        return; /* on_check() comes again */
+        return; /* The next on_check() tries again. */
     }
     r->tls = t;
     r->now_s = now_s(t);
@@ -169,7 +169,7 @@ static void on_check(void *arg)
     t->below->ops->timer_start(t->check, t->authority != NULL ? CHECK_MS : 24 * CHECK_MS);
 }
 
-/* ---- Life ---------------------------------------------------------------------------------- */
+/* ---- Startup and shutdown ---- */
 
 static bool copy_options(struct tls *t, const struct tls_options *o)
 {
@@ -191,7 +191,8 @@ static bool copy_options(struct tls *t, const struct tls_options *o)
     return ok;
 }
 
-/* All that needs no loop. */
+/* Performs the part of initialization that needs no event loop: loads or issues the certificate and
+ * creates the context. */
 static int prepare(struct tls *t, const struct tls_options *o, int64_t now, struct certificate *c,
                    struct error *e)
 {

@@ -1,14 +1,16 @@
-/* TLS for clients: streams (base/env.h) over other streams, and the certificate they show.
+/* TLS for client connections, implemented as streams (base/env.h) that wrap other streams.
  *
- *     listener -> tls_accept(raw stream) -> handshake -> the client's first bytes are there
- *              -> tls_first_cb looks at them and gives the stream to whoever speaks their protocol
+ *     listener -> tls_accept(raw stream) -> handshake -> first decrypted bytes
+ *              -> tls_first_cb detects the protocol and passes the stream to its server
  *
- * Whoever gets such a stream uses it through tls_env(), which is the env below in all but its
- * streams. A plain stream goes through it as well (tls_plain): so one server has both kinds.
+ * The server uses such a stream through tls_env(), which differs from the underlying env only in
+ * its stream operations. tls_plain() wraps an unencrypted stream for the same env, so one server
+ * can handle both kinds.
  *
- * The certificate comes from PEM files, or is made here under the cluster's own authority
- * (net/tls/authority.h). It is changed under open connections: those keep the one they began with.
- * Everything runs on the loop; files are read by a worker. */
+ * The certificate is read from PEM files or issued by the cluster's own certificate authority
+ * (net/tls/authority.h). It can be replaced at run time, and open connections keep the one they
+ * started with. Everything runs on the event loop, except that a background thread reloads the
+ * files. */
 #ifndef USHER_NET_TLS_H
 #define USHER_NET_TLS_H
 
@@ -17,50 +19,57 @@
 struct tls;
 
 struct tls_options {
-    struct env *env;               /* of the streams below */
-    const char *certificate, *key; /* PEM files; NULL: made under the authority of `secret` */
-    struct span secret;            /* of the cluster */
-    const char *const *names;      /* hosts and addresses the made one is for; NULL-ended */
+    struct env *env; /* The env of the underlying streams. */
+    /* Paths of PEM files. If NULL, the CA derived from `secret` issues a certificate. */
+    const char *certificate, *key;
+    struct span secret; /* The cluster secret. */
+    /* NULL-terminated host names and IP addresses for an issued certificate. */
+    const char *const *names;
 };
-/* Copies everything. Blocking, for a start. ERR_BADARG names the file and its cause; a certificate
- * that has ended is no error, since the cluster's members are worth more than their clients. */
+/* Creates the TLS state and copies all options. This call blocks, so use it only at startup. On
+ * ERR_BADARG, the message names the file and the problem. An expired certificate is not an error,
+ * because the node must still take part in the cluster even if clients cannot connect. */
 int tls_new(const struct tls_options *o, struct tls **out, struct error *e);
-/* Whether tls_new() would do it, and its certificate has not ended. Needs no env. */
+/* Checks that tls_new() would succeed with these options and that the certificate has not expired.
+ * Does not use `o->env`. */
 int tls_try(const struct tls_options *o, struct error *e);
-/* After tls_close(), or before anything was accepted; NULL is nothing. */
+/* Frees the TLS state. Call it after tls_close(), or before any connection was accepted. Does
+ * nothing if `t` is NULL. */
 void tls_free(struct tls *t);
 
-/* Reads the files anew, or makes a new certificate, in the background. When that fails the old one
- * stays; the log says either. */
+/* Reloads the certificate files, or issues a new certificate, on a background thread, and logs the
+ * result. On failure, the old certificate stays in use. */
 void tls_renew(struct tls *t);
 
 /* ---- Streams -------------------------------------------------------------------------------- */
 
-/* Where a connection came in: the listener's own, given back to it. */
+/* Describes where a connection came from. It is passed back unchanged to tls_first_cb. */
 struct tls_origin {
     bool web, local;
     uint8_t address[16];
 };
 
-/* What the client says first: `len` bytes at least, not consumed. True: the stream is taken (or
- * closed). False: they do not decide yet; called again when there are more. */
+/* Receives the first `len` decrypted bytes of a connection, without consuming them. Returns true if
+ * it has taken over or closed the stream. Returns false to be called again when more bytes have
+ * arrived. */
 typedef bool (*tls_first_cb)(void *arg, struct env_stream *s, struct tls_origin from,
                              const uint8_t *bytes, size_t len);
 
 struct env *tls_env(struct tls *t);
-/* Takes a connected stream of the env below, which closes when the handshake fails or takes longer
- * than TLS_HANDSHAKE_MS, when the client then says nothing for SILENT_MS, or when TLS_WAITING_MAX
- * others have come after it. */
+/* Takes ownership of a connected stream of the underlying env and starts the handshake. The stream
+ * is closed if the handshake fails or exceeds TLS_HANDSHAKE_MS, if the client then sends nothing
+ * for SILENT_MS, or if TLS_WAITING_MAX newer connections are waiting. */
 void tls_accept(struct tls *t, struct env_stream *below, struct tls_origin from, tls_first_cb first,
                 void *arg);
-/* The same stream for tls_env(), without TLS. NULL: out of memory, it was closed. */
+/* Wraps an unencrypted stream for use with tls_env(). If out of memory, closes the stream and
+ * returns NULL. */
 struct env_stream *tls_plain(struct tls *t, struct env_stream *below);
-/* For a stream that was given to tls_first_cb: says this text, then ends it. */
+/* Sends `text` on a stream that was passed to tls_first_cb, then closes the stream. */
 void tls_refuse(struct env_stream *s, const char *text);
-/* Ends all streams and timers; cb, maybe from inside, when no stream is left. Nothing may be
- * accepted after it. */
+/* Closes all streams and stops the timers. Calls cb, possibly before returning, when no stream is
+ * left. Do not accept connections afterwards. */
 void tls_close(struct tls *t, void (*cb)(void *arg), void *arg);
-/* Ends the oldest that nobody has taken yet; false: there is none. */
+/* Closes the oldest stream that no server has taken over yet. Returns false if there is none. */
 bool tls_drop_oldest(struct tls *t);
 
 #endif

@@ -1,6 +1,7 @@
-/* The env that servers with TLS are given: clock, files, timers and jobs are those of the env
- * below, streams are ours (tls_stream.c). What takes a timer or a file of the env below is taken
- * over as it is; what takes the env itself needs a step down. */
+/* The env for servers that use TLS. Its stream operations are implemented in tls_stream.c, and all
+ * other operations go to the underlying env. Operations on a timer or a file are copied unchanged.
+ * Operations that take the env as an argument need a wrapper that substitutes the underlying
+ * env. */
 #include "net/tls/tls_room.h"
 
 static struct env *below(const struct env *env) { return ((const struct tls *)env)->below; }
@@ -69,7 +70,7 @@ static int free_bytes(struct env *env, const char *path, uint64_t *bytes, struct
     return below(env)->ops->free_bytes(below(env), path, bytes, e);
 }
 
-/* What a server dials itself is no client of ours. */
+/* An outgoing connection in progress. Outgoing connections do not use this module's TLS. */
 struct dialling {
     struct tls *t;
     env_connect_cb cb;

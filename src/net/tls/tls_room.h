@@ -1,4 +1,4 @@
-/* Shared by the files of this folder; nobody else but their tests includes it. */
+/* Private declarations of net/tls. Only this folder and its tests may include this header. */
 #ifndef USHER_NET_TLS_ROOM_H
 #define USHER_NET_TLS_ROOM_H
 
@@ -14,35 +14,37 @@ struct authority;
 struct renewal;
 struct tls_stream;
 
-/* The text of the largest record. */
+/* Maximum plaintext size of a TLS record. */
 #define RECORD_BYTES 16384
 
 struct tls {
-    struct env env; /* first: tls_env.c goes from it to the struct */
+    struct env env; /* Must be the first member, because tls_env.c casts it to struct tls. */
     struct env_ops ops;
     struct env *below;
     SSL_CTX *context;
     BIO_METHOD *bio;
 
-    /* Streams that nobody has taken yet, in the order they came. */
+    /* Streams that no server has taken over yet, in arrival order. */
     struct tls_stream *oldest, *newest;
     size_t waiting;
-    struct tls_stream *streams; /* all there are */
+    struct tls_stream *streams; /* All streams. */
     void (*closed)(void *arg);
     void *closed_arg;
-    /* Of them, those with a step of their handshake to take. */
+    /* Streams that have received handshake data and are waiting for it to be processed. */
     QUEUE(struct tls_stream) shaking;
     struct env_defer shake;
-    struct env_timer *rest, *sweep; /* rest: the loop does other work before the next steps */
+    /* `backoff` delays further handshakes so that the event loop can do other work. */
+    struct env_timer *rest, *sweep;
     bool resting;
     struct log_limit failed;
-    uint8_t record[RECORD_BYTES]; /* every read of every stream; consumed at once */
+    /* Read buffer shared by all streams. Its contents are consumed immediately. */
+    uint8_t record[RECORD_BYTES];
 
-    /* Where the certificate comes from (tls.c). */
+    /* The source of the certificate (see tls.c). */
     char *certificate, *key, **names;
     struct authority *authority;
     int64_t ends_s;
-    struct renewal *renewal; /* under way */
+    struct renewal *renewal; /* The renewal in progress, or NULL. */
     struct env_timer *check;
 };
 
@@ -50,7 +52,7 @@ struct tls {
 void tls_env_init(struct tls *t);
 
 /* tls_stream.c */
-bool tls_streams_init(struct tls *t); /* false: out of memory */
+bool tls_streams_init(struct tls *t); /* Returns false if out of memory. */
 void tls_streams_free(struct tls *t);
 void tls_stream_start(struct env_stream *s, const struct env_stream_events *events, void *arg);
 void tls_stream_write(struct env_stream *s, struct buf *b);

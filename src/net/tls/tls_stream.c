@@ -1,27 +1,29 @@
-/* A stream over another one: text above, TLS records below.
+/* A TLS stream. Its owner reads and writes plaintext, and the underlying stream carries TLS
+ * records.
  *
- *   SHAKING --> SILENT --> OPEN        what was read goes to the owner's events
- *      |          |  `---> REFUSED     one line was said; what comes is thrown away
- *      `----------+------> closed
+ *   HANDSHAKE --> DETECTING --> OPEN       plaintext is delivered to the owner's callbacks
+ *       |             |  `----> REJECTED   an error was sent, and input is discarded
+ *       `-------------+-------> closed
  *
- * OpenSSL works on our memory: a BIO reads `wire`, the bytes that have just come, and writes to
- * `sealed`, which goes below after every call, because any call may have something to say (an
- * alert, the answer to a KeyUpdate). Bytes that were not taken, since the owner has paused, wait in
- * `rest`. Text is sealed as the stream below drains, so that a large answer is neither held twice
- * nor encrypted in one go; what OpenSSL would not take yet stays in `text` and is tried again after
- * the next bytes from the client.
+ * OpenSSL does no I/O here. A custom BIO reads from `wire`, the bytes just received, and writes to
+ * `encrypted`. That buffer is sent after every OpenSSL call, because any call can produce output
+ * (such as an alert or a reply to a KeyUpdate). Input that arrives while the owner has paused the
+ * stream waits in `unread`. Plaintext is encrypted only as fast as the underlying stream drains, so
+ * a large response is neither stored twice nor encrypted all at once. Plaintext that OpenSSL does
+ * not accept yet stays in `plaintext` and is retried when more input arrives.
  *
- * A full handshake costs some 0.2 ms. They are taken one by one from a queue, for TLS_SHAKE_NS, and
- * then the loop does other work for as long: a flood of them makes each other wait, not bookings.
+ * A full handshake takes about 0.2 ms. Handshakes are processed from a queue for up to
+ * TLS_SHAKE_NS, and then the event loop gets time for other work. A flood of handshakes therefore
+ * delays other handshakes, but not bookings.
  *
- * How it fails: whatever is wrong ends the stream with ERR_IO, after the alert that says why. A
- * connection that ends without the client's word (close_notify) was cut, and is no end of stream.
+ * Any TLS error sends an alert and closes the stream with ERR_IO. A connection that closes without
+ * close_notify is treated as truncated, not as a normal end of stream.
  *
- * Always true:
- *   1 `oldest` to `newest` is every stream that is not OPEN, in the order they came
- *   2 `wire` is empty outside of take_bytes()
- *   3 after the stream below was closed nothing is called back but `closed`
- *   4 the owner's bytes that the client has not taken are all in tls_stream_queued() */
+ * Invariants:
+ *   1 The list from `oldest` to `newest` holds every stream that is not OPEN, in arrival order.
+ *   2 `wire` is empty outside process_input().
+ *   3 After the underlying stream is closed, only the `closed` callback is called.
+ *   4 tls_stream_queued() counts all of the owner's bytes that have not been sent yet. */
 #include <openssl/err.h>
 
 #include "base/assert.h"
@@ -32,20 +34,20 @@
 #define SWEEP_MS      1000
 #define SHAKE_REST_MS 1
 #define REPEAT_MS     10000
-/* What a record adds to its text, at most. */
+/* Maximum number of bytes that encryption adds to a record. */
 #define RECORD_EXTRA  64
 
 enum stream_phase { STREAM_SHAKING, STREAM_SILENT, STREAM_REFUSED, STREAM_OPEN };
 
 struct tls_stream {
-    struct tls_stream *prev, *next; /* of tls->streams */
+    struct tls_stream *prev, *next; /* Links in tls->streams. */
     struct tls *tls;
     struct env_stream *below;
-    SSL *ssl; /* NULL: plain, all passes through */
+    SSL *ssl; /* NULL for an unencrypted stream, which passes all data through. */
     enum stream_phase phase;
 
     struct tls_stream *older, *newer, *shake_next;
-    bool shakes; /* is in tls->shaking */
+    bool shakes; /* True while the stream is in tls->handshakes. */
     uint64_t since_ms;
     tls_first_cb first;
     void *first_arg;
@@ -56,11 +58,11 @@ struct tls_stream {
     struct env_defer read_on;
     struct span wire;
     struct buf rest, sealed;
-    struct buf early; /* text that was read before the stream had an owner */
-    struct buf text;  /* to be sealed, from text_at on */
+    struct buf early; /* Plaintext that was read before the stream had an owner. */
+    struct buf text;  /* Output that waits for encryption, starting at plaintext_at. */
     size_t text_at;
     bool started, paused, ended, finishing, closing;
-    bool broken; /* OpenSSL may not be asked for anything more */
+    bool broken; /* True after a fatal error. OpenSSL must not be called again. */
     int status;
 };
 
@@ -117,7 +119,7 @@ static void stream_free(struct tls_stream *s)
     }
 }
 
-/* ---- Ending -------------------------------------------------------------------------------- */
+/* ---- Closing ---- */
 
 static void send_sealed(struct tls_stream *s)
 {
@@ -126,7 +128,8 @@ static void send_sealed(struct tls_stream *s)
     }
 }
 
-/* The stream has an owner, or is gone. */
+/* Removes the stream from the handshake queue and from the list of streams without an owner. Called
+ * when the stream gets an owner or is closed. */
 static void stop_waiting(struct tls_stream *s)
 {
     struct tls *t = s->tls;
@@ -160,7 +163,8 @@ static const char *ssl_reason(void)
     return reason != NULL ? reason : "the connection was cut";
 }
 
-/* After a call of OpenSSL that did not do it. False: the stream is closed now. */
+/* Handles an OpenSSL call that did not succeed. Returns true if the call only needs more I/O and
+ * can be retried. Otherwise closes the stream and returns false. */
 static bool may_go_on(struct tls_stream *s)
 {
     int why = SSL_get_error(s->ssl, 0);
@@ -178,7 +182,7 @@ static bool may_go_on(struct tls_stream *s)
 
 /* ---- Writing ------------------------------------------------------------------------------- */
 
-/* All text is sealed. */
+/* Sends close_notify and shuts down the sending side. All plaintext must already be encrypted. */
 static void tell_end(struct tls_stream *s)
 {
     ERR_clear_error();
@@ -268,7 +272,8 @@ void tls_stream_close(struct env_stream *stream)
 {
     struct tls_stream *s = of(stream);
     if (s->ssl == NULL && !s->started) {
-        ops_of(s)->stream_close(s->below); /* which calls nobody back */
+        /* A stream that was never started has no close callback, so it is freed here. */
+        ops_of(s)->stream_close(s->below);
         stream_free(s);
         return;
     }
@@ -281,7 +286,8 @@ void tls_stream_close(struct env_stream *stream)
 
 /* ---- Reading ------------------------------------------------------------------------------- */
 
-/* Lets `use` read what has come; what it leaves is there the next time. */
+/* Makes the buffered input and the new bytes available to OpenSSL, then calls `use`. Input that
+ * `use` does not consume is kept for the next call. */
 static void take_bytes(struct tls_stream *s, const uint8_t *bytes, size_t len,
                        void (*use)(struct tls_stream *s))
 {
@@ -302,7 +308,8 @@ static void take_bytes(struct tls_stream *s, const uint8_t *bytes, size_t len,
     buf_free(&kept);
 }
 
-/* The next text into tls->record; 0: there is none now. */
+/* Decrypts the next plaintext into tls->record and returns its length, or 0 if none is
+ * available. */
 static size_t read_record(struct tls_stream *s)
 {
     size_t len = 0;
@@ -321,7 +328,8 @@ static size_t read_record(struct tls_stream *s)
     return 0;
 }
 
-/* Asking OpenSSL to no end would cost each request a buffer and a trip through its layers. */
+/* Returns true if there is input to decrypt. This check avoids a useless SSL_read, which would cost
+ * a buffer allocation on every request. */
 static bool has_unread(const struct tls_stream *s)
 {
     return s->wire.len > 0 || SSL_has_pending(s->ssl) == 1;
@@ -338,11 +346,11 @@ static void read_text(struct tls_stream *s)
     }
     if (!s->closing) {
         send_sealed(s);
-        seal_text(s); /* which may have waited for what was read now */
+        seal_text(s); /* A write may have been waiting for this input. */
     }
 }
 
-/* What came while the owner did not want it, or before there was one. */
+/* Delivers input that arrived while the stream was paused or had no owner. */
 static void read_on(void *arg)
 {
     struct tls_stream *s = arg;
@@ -358,7 +366,7 @@ static void read_on(void *arg)
     take_bytes(s, NULL, 0, read_text);
 }
 
-/* Who speaks? */
+/* Decrypts the client's first bytes and passes them to the protocol detection callback. */
 static void read_first(struct tls_stream *s)
 {
     size_t len = 1;
@@ -421,7 +429,8 @@ static void shake(struct tls_stream *s)
     }
 }
 
-/* At the end of a turn, or when the loop has had time for other work. */
+/* Processes queued handshakes for up to TLS_SHAKE_NS. Runs at the end of an event loop iteration,
+ * or when the backoff timer fires. */
 static void shake_some(void *arg)
 {
     struct tls *t = arg;
@@ -460,7 +469,7 @@ static void wait_for_turn(struct tls_stream *s, const uint8_t *bytes, size_t len
     }
 }
 
-/* ---- The stream below ---------------------------------------------------------------------- */
+/* ---- Events of the underlying stream ---- */
 
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
@@ -474,7 +483,8 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     } else if (s->phase == STREAM_SILENT) {
         take_bytes(s, bytes, len, read_first);
     } else if (s->early.len > 0) {
-        buf_put(&s->rest, bytes, len); /* read_on() is to come */
+        /* deliver_buffered() is already scheduled and will process these bytes. */
+        buf_put(&s->rest, bytes, len);
     } else {
         take_bytes(s, bytes, len, read_text);
     }
@@ -499,7 +509,7 @@ static void on_ended(void *arg)
     struct tls_stream *s = arg;
     if (s->ssl == NULL && s->events.ended != NULL) {
         s->events.ended(s->arg);
-    } else if (!s->ended) { /* cut, and no end, unless the client has said so */
+    } else if (!s->ended) { /* Without close_notify, the connection counts as truncated. */
         close_below(s, s->ssl == NULL || s->phase != STREAM_OPEN ? 0 : ERR_IO);
     }
 }
@@ -526,7 +536,7 @@ static const struct env_stream_events below_events = {
     .ended = on_ended,
 };
 
-/* ---- Beginning ----------------------------------------------------------------------------- */
+/* ---- Creating streams ---- */
 
 static struct tls_stream *stream_new(struct tls *t, struct env_stream *below)
 {
@@ -619,7 +629,7 @@ void tls_close(struct tls *t, void (*cb)(void *arg), void *arg)
     t->closed = cb;
     t->closed_arg = arg;
     for (struct tls_stream *s = t->streams, *next; s != NULL; s = next) {
-        next = s->next; /* one that nobody has started goes at once */
+        next = s->next; /* Closing a stream that was never started frees it immediately. */
         tls_stream_close((struct env_stream *)s);
     }
 }

@@ -1,4 +1,4 @@
-/* What client libraries ask of a server before they begin: CLIENT, COMMAND. */
+/* Implements CLIENT and COMMAND, which client libraries send when they connect. */
 #include <string.h>
 
 #include "base/text.h"
@@ -27,7 +27,7 @@ void admin_client(struct resp_conn *c, struct resp_request *x)
         put_int(answer_out(x), (int64_t)c->id);
         answer_done(x);
     } else if (text_ieq(sub, span_of("SETINFO")) && x->argc == 4) {
-        verb_ok(x); /* library name and version: nothing of ours depends on them */
+        verb_ok(x); /* The library's name and version are accepted and ignored. */
     } else {
         verb_fail(x, ERR_BADARG, "CLIENT SETNAME NAME | GETNAME | SETINFO KEY VALUE | ID",
                   "this CLIENT subcommand is not known");
@@ -36,7 +36,8 @@ void admin_client(struct resp_conn *c, struct resp_request *x)
 
 /* ---- COMMAND --------------------------------------------------------------------- */
 
-/* What COMMAND tells of: verbs that clients of Redis know, and the registry. */
+/* Returns true if COMMAND lists this verb. It lists Redis verbs and registry commands, but not the
+ * USHER.* verbs. */
 static bool is_told(const struct resp_verb *v) { return strchr(v->name, '.') == NULL; }
 
 static size_t command_count(const struct registry *r)
@@ -48,7 +49,8 @@ static size_t command_count(const struct registry *r)
     return n;
 }
 
-/* Redis' arity: exact when positive, "at least" when negative, the name included. */
+/* Returns the command's arity as Redis defines it. A positive value is the exact number of
+ * arguments, and a negative value is the minimum. Both include the command name. */
 static int64_t arity(const struct command_def *def)
 {
     int64_t need = 1;
@@ -65,7 +67,7 @@ static int64_t arity(const struct command_def *def)
     return open ? -need : need;
 }
 
-/* The ten fields of Redis 7. */
+/* Writes one COMMAND entry with the ten fields of Redis 7. */
 static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int64_t n, bool reads)
 {
     char lower[ID_BYTES_MAX + 1];
@@ -78,12 +80,13 @@ static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int6
     put_int(b, n);
     put_set(b, c->resp3, 1);
     put_simple(b, reads ? "readonly" : "write");
-    put_int(b, 0); /* no keys: nothing to route by */
+    /* First key, last key and key step are 0, because commands have no keys to route by. */
+    put_int(b, 0);
     put_int(b, 0);
     put_int(b, 0);
     put_set(b, c->resp3, 1);
     put_simple(b, reads ? "@read" : "@write");
-    put_array(b, 0); /* tips, key specifications, subcommands */
+    put_array(b, 0); /* Tips, key specifications and subcommands are empty. */
     put_array(b, 0);
     put_array(b, 0);
 }

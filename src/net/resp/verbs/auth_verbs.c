@@ -1,7 +1,8 @@
-/* AUTH and HELLO. A password in plain text in the profile is checked at once; a slow hash by
- * a worker, one at a time, so that a flood of logins neither stops the loop nor takes the
- * workers away from the disk. While its password is checked, a connection is not parsed
- * further. AUTH_FAILURES_MAX wrong ones end it. */
+/* Implements AUTH and HELLO. A password that the profile gives as plain text is checked
+ * immediately. Hashed passwords are checked on a background thread, one at a time, so that a flood
+ * of logins neither blocks the event loop nor takes threads away from disk I/O. A connection parses
+ * nothing while its password is being checked, and it is closed after AUTH_FAILURES_MAX wrong
+ * passwords. */
 #include <openssl/crypto.h>
 #include <string.h>
 
@@ -10,19 +11,19 @@
 #include "base/text.h"
 #include "net/resp/verbs.h"
 
-/* What a right password brings with it; nothing of it happens after a wrong one. */
+/* A login attempt. Its HELLO options take effect only if the password is correct. */
 struct login {
     struct resp_request *request;
     struct span name, password;
     bool hello, resp3;
-    struct span label; /* SETNAME; of the request's words */
+    struct span label; /* The SETNAME value. It points into the request's arguments. */
 };
 
 struct auth_job {
     struct auth_job *next;
     uv_work_t work;
     struct resp *server;
-    struct resp_conn *conn; /* NULL: it has died */
+    struct resp_conn *conn; /* NULL if the connection has closed. */
     struct login login;
     bool right;
     struct buf name, password;
@@ -56,7 +57,7 @@ static void put_hello(struct resp_conn *c, struct resp_request *x)
     put_text(b, "id");
     put_int(b, (int64_t)c->id);
     put_text(b, "mode");
-    put_text(b, "standalone"); /* for clients: any node answers, none redirects */
+    put_text(b, "standalone"); /* Any node serves any request, so clients are never redirected. */
     put_text(b, "role");
     put_text(b, "master");
     put_text(b, "modules");
@@ -96,7 +97,7 @@ static void wrong(struct resp_conn *c, struct resp_request *x)
     }
 }
 
-/* ---- Slow passwords ----------------------------------------------------------- */
+/* ---- Hashed passwords ---- */
 
 static void job_run(uv_work_t *w)
 {
@@ -121,7 +122,7 @@ static void job_finish(struct auth_job *j, struct policy_user *user)
         } else {
             wrong(c, j->login.request);
         }
-        resp_conn_touch(c); /* goes on parsing */
+        resp_conn_touch(c); /* Parsing resumes at the next flush. */
     }
     job_free(j);
 }
@@ -140,7 +141,8 @@ static void job_done(uv_work_t *w, int status)
     resp_finish(r);
 }
 
-/* What was learned meanwhile may make the next ones quick. */
+/* Starts the next queued password check. A job whose password has been cached in the meantime
+ * completes immediately. */
 static void job_next(struct resp *r)
 {
     while (r->auth_first != NULL) {
@@ -223,20 +225,21 @@ void auth_verb(struct resp_conn *c, struct resp_request *x)
     if (access_count(c->server->o.access) > 0) {
         check(c, &l);
     } else if (x->argc == 3 && span_is(l.name, "default")) {
-        verb_ok(x); /* as with Redis, whose user `default` then has any password */
-    } else {        /* libraries look for Redis' words and go on without */
+        verb_ok(x); /* Redis also accepts any password for `default` when none is configured. */
+    } else {        /* Client libraries match Redis's text and continue without authentication. */
         verb_fail(x, ERR_BADARG, "this node has no users: everybody on this machine is admin",
                   "AUTH <password> called without any password configured for the default user");
     }
 }
 
-/* Reads the options into l. False: the request was answered. */
+/* Parses the options of HELLO into `l`. If they are invalid, responds with an error and returns
+ * false. */
 static bool read_hello(struct resp_request *x, struct login *l)
 {
     size_t i = 1;
     if (x->argc > 1) {
         if (!span_is(x->argv[1], "2") && !span_is(x->argv[1], "3")) {
-            /* Clients look for this very word and fall back to RESP2. */
+            /* Clients match the code NOPROTO and fall back to RESP2. */
             buf_put_str(answer_out(x),
                         "-NOPROTO BADARG protocol versions 2 and 3 are spoken here\r\n");
             answer_done(x);
@@ -276,7 +279,8 @@ void auth_hello(struct resp_conn *c, struct resp_request *x)
     }
 }
 
-/* Wrong passwords are not forgiven: RESET would give anybody as many as he likes. */
+/* The count of wrong passwords is deliberately kept. Otherwise RESET would allow unlimited
+ * guesses. */
 void auth_reset(struct resp_conn *c)
 {
     c->user = access_anonymous(c->server->o.access);

@@ -1,12 +1,13 @@
-/* USHER.BACKUP [--stale]: a backup as a stream, for the program that writes it into a file on
- * the operator's machine (docs/protocol.md).
+/* Implements USHER.BACKUP [--stale], which streams a backup to a client that writes it to a file
+ * (see docs/reference/resp.md).
  *
- *   ["data", bytes] ...   the file, piece by piece
+ *   ["data", bytes] ...   the file, in chunks
  *   ["done", status, error, facts]
  *
- * The next piece is made when the client has taken most of what is out, so a slow one holds
- * no more than two pieces in memory. A client that goes away ends it; answers of requests
- * behind it wait for their turn as always. One backup at a time on a connection. */
+ * The next chunk is produced only when the client has read most of the pending output, so a slow
+ * client keeps at most two chunks in memory. The backup is canceled if the client disconnects.
+ * Responses to later requests wait until it is complete. A connection can run one backup at a
+ * time. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,7 +22,7 @@ struct conn_backup {
     struct resp_conn *conn;
     struct resp_request *request;
     struct cluster_backup *backup;
-    bool asked; /* a piece is being made */
+    bool asked; /* True while a chunk is being produced. */
 };
 
 void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes)
@@ -76,7 +77,7 @@ static void on_piece(void *arg, int status, const struct error *e, struct buf *b
     if (status != 0 || last) {
         end_backup(x, status != 0 ? e : NULL);
     } else {
-        resp_conn_touch(x->conn); /* the pump goes on when this was written */
+        resp_conn_touch(x->conn); /* The flush calls backup_pump() for the next chunk. */
     }
 }
 

@@ -1,12 +1,14 @@
-/* Many requests whose answers are the elements of one array: of an EXEC, and of
+/* Runs a list of requests ("parts") and returns their responses as one array. It is used by EXEC
+ * and by BATCH:
  *
- *   BATCH REQUEST...    each a line as people type it, or a JSON list of words
+ *   BATCH REQUEST...    each REQUEST is an inline command or a JSON array of arguments
  *
- * The array's head is the answer of the EXEC or BATCH itself; each part is a request of its own
- * behind it, so its answer comes to its place by itself, an error among them.
+ * The response of the EXEC or BATCH itself is only the array header. Each part is queued after it
+ * as a separate request, so its response or error automatically becomes the next array element.
  *
- * Parts run in order. Writes are handed over together, for the service keeps their order;
- * whatever else there is waits for the answers of those before it, and those behind wait for it. */
+ * Parts run in order. Consecutive writes are submitted together, because the service preserves
+ * their order. Any other part waits for all earlier parts to complete, and later parts wait for
+ * it. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -24,7 +26,8 @@ void parts_begin(struct resp_conn *c, struct resp_request *x, struct resp_reques
         struct resp_request *part = list;
         list = part->next;
         part->part = true;
-        part->state = part->argc > 0 ? REQUEST_HELD : REQUEST_DONE; /* answered already */
+        /* A part without arguments failed to parse and already has its error response. */
+        part->state = part->argc > 0 ? REQUEST_HELD : REQUEST_DONE;
         request_append(c, part);
         if (c->held == NULL && part->state == REQUEST_HELD) {
             c->held = part;
@@ -34,7 +37,8 @@ void parts_begin(struct resp_conn *c, struct resp_request *x, struct resp_reques
     resp_conn_touch(c);
 }
 
-/* Only verbs with one answer that comes at once have a place in an array. */
+/* Returns true if the request may be part of an EXEC or BATCH, and otherwise responds with an
+ * error. A verb qualifies only if it returns one immediate response. */
 static bool may_be_part(struct resp_request *x, const struct resp_verb *v)
 {
     if (v == NULL || (v->flags & VERB_QUEUED) != 0) {
@@ -59,7 +63,7 @@ void parts_run(struct resp_conn *c)
         const struct resp_verb *v = verb_find(c, x);
         bool write = is_write(c, x, v);
         if (c->parts_open > 0 && !(write && c->parts_write)) {
-            return; /* the answer of those before it leads here again */
+            return; /* This function runs again when the earlier parts complete. */
         }
         do {
             c->held = c->held->next;
@@ -67,7 +71,7 @@ void parts_run(struct resp_conn *c)
         c->parts_open++;
         c->parts_write = write;
         if (may_be_part(x, v)) {
-            verb_run(c, x, v); /* x may be free behind this */
+            verb_run(c, x, v); /* This may free x. */
         }
     }
 }
@@ -90,13 +94,14 @@ static int add_value(struct resp_request *x, struct json_scan *s, enum json_toke
                : error_set(e, ERR_TOOBIG, "a request has at most %d words", REQUEST_ARGS_MAX);
 }
 
-/* `["hold","1","ann","A1"]`: no word needs quotes of ours. */
+/* Parses a request given as a JSON array, such as `["hold","1","ann","A1"]`. This form needs no
+ * inline quoting. */
 static int parse_list(struct resp_request *x, struct span text, struct error *e)
 {
     struct json_scan s;
     int rc = 0;
     json_scan_init(&s, text);
-    (void)json_next(&s); /* the list begins: its first byte is known */
+    (void)json_next(&s); /* Skip the opening bracket, which the caller has already checked. */
     for (enum json_token t = json_next(&s); rc == 0 && t != JSON_LIST_END; t = json_next(&s)) {
         rc = t == JSON_FAILED ? s.error.code : add_value(x, &s, t, e);
         if (t == JSON_FAILED) {
@@ -137,7 +142,7 @@ void batch_verb(struct resp_conn *c, struct resp_request *x)
             return;
         }
     }
-    /* The words are of x, which may go with the array's head. */
+    /* Parse all parts now. Their text belongs to x, which parts_begin() may free. */
     struct error e;
     const struct span *text = x->argv + 1;
     for (struct resp_request *part = list; part != NULL; part = part->next, text++) {

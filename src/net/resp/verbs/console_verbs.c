@@ -1,20 +1,21 @@
-/* The console protocol (docs/protocol.md): Lua statements and scripts over a connection.
+/* Implements the console protocol, which runs Lua statements and scripts over a connection (see
+ * docs/reference/resp.md).
  *
- *   USHER.SESSION                 +OK: a session with its own globals begins
- *   USHER.LINE text [id [again]]  one console line; a command gets the request id
- *   USHER.RUN name text arg...    a whole script
- *   USHER.COMPLETE text           what may stand at the end of a line
- *   USHER.KILL                    no answer: ends what runs (its `done` follows)
- *   USHER.PROMPT                  what a prompt says of this node
- *   USHER.CALL word...            a command that may say what it does while it runs
- *   USHER.AGAIN word...           the same, sent before on a connection that broke
+ *   USHER.SESSION                 starts a session with its own globals and returns +OK
+ *   USHER.LINE text [id [again]]  runs one console line; a command uses `id` as its request ID
+ *   USHER.RUN name text arg...    runs a whole script
+ *   USHER.COMPLETE text           lists the completions for the end of a line
+ *   USHER.KILL                    stops the running statement; has no response of its own
+ *   USHER.PROMPT                  returns the node information shown in the prompt
+ *   USHER.CALL arg...             runs a command that may stream progress output
+ *   USHER.AGAIN arg...            like CALL, for a command resent after a lost connection
  *
- * LINE, RUN and COMPLETE answer with a stream of arrays, the last of them ["done", ...]. Statements
- * of one connection run one after the other; requests behind them wait for their answers'
- * turn as always. A script whose console does not read is paused (flow control); one whose
- * console goes away is killed with its session.
+ * LINE, RUN and COMPLETE respond with a sequence of arrays that ends with ["done", ...]. A
+ * connection runs one statement at a time, and responses to later requests wait for it. A script is
+ * paused while its console is not reading, and is killed with its session if the console
+ * disconnects.
  *
- *   state of a statement: WAITING -> RUNNING -> DONE */
+ * A statement's request moves through the states WAITING, RUNNING and DONE. */
 #include <string.h>
 
 #include "base/assert.h"
@@ -48,7 +49,8 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
     resp_conn_touch(c);
 }
 
-/* A connection and its session have seen the same. */
+/* Sets the last seen log index of the connection and of its session to the newer of the two, so
+ * that each reads the other's writes. */
 static void share_seen(struct resp_conn *c)
 {
     uint64_t *seen = scripts_session_seen(c->session);
@@ -105,7 +107,7 @@ static void start(struct resp_conn *c, struct resp_request *x)
         on_done(c, 1, &e, span_of(""));
     }
     c->starting = false;
-    if (c->running == x) { /* it may have ended already */
+    if (c->running == x) { /* The statement may have finished already. */
         c->task = t;
         if (c->task_paused) {
             scripts_pause(t, true);
@@ -119,11 +121,13 @@ void console_pump(struct resp_conn *c)
         c->task_paused = false;
         scripts_pause(c->task, false);
     }
-    struct resp_request *x = c->session != NULL ? c->head : NULL; /* without one none waits */
+    /* Without a session, no statement can be waiting. */
+    struct resp_request *x = c->session != NULL ? c->head : NULL;
     while (c->running == NULL && !c->starting && !c->closing && x != NULL) {
         if (x->state == REQUEST_WAITING) {
             start(c, x);
-            x = c->head; /* it may have ended and been written */
+            /* The statement may have finished and been freed, so start again from the head. */
+            x = c->head;
         } else {
             x = x->next;
         }
@@ -169,7 +173,8 @@ void console_kill(struct resp_conn *c, struct resp_request *x)
     if (c->task != NULL) {
         scripts_kill(c->task, "interrupted");
     }
-    answer_done(x); /* without an answer, which would land behind the statement's */
+    /* KILL sends no response, because it could only arrive after the statement's own. */
+    answer_done(x);
 }
 
 void console_prompt(struct resp_conn *c, struct resp_request *x)
@@ -184,7 +189,7 @@ void console_prompt(struct resp_conn *c, struct resp_request *x)
     answer_done(x);
 }
 
-/* ---- Commands that say what they do ----------------------------------------------- */
+/* ---- Commands with progress output ---- */
 
 static void on_frame(struct request *r, const char *kind, struct span text)
 {
@@ -202,8 +207,8 @@ static bool has_room(struct request *r)
     return stream_bytes(x->conn) + x->answer.len <= STREAM_BYTES_SOFT;
 }
 
-/* The command itself, its output as arrays in front of its answer; a part of an array has one
- * answer and no more. */
+/* Runs a command. A node command streams its output as arrays before its response, except inside
+ * EXEC or BATCH, where each part must have exactly one response. */
 void console_call(struct resp_conn *c, struct resp_request *x)
 {
     const struct command_def *def =
@@ -216,7 +221,8 @@ void console_call(struct resp_conn *c, struct resp_request *x)
     }
     verb_prepare(c, x, 1);
     if (node && !x->part) {
-        on_frame(&x->request, "node", span_of("")); /* it is one: what it answers is final */
+        /* This frame tells the client that it is a node command, whose response is final. */
+        on_frame(&x->request, "node", span_of(""));
         x->request.output = on_frame;
         x->request.room = has_room;
     }
@@ -234,7 +240,8 @@ bool console_streams(const struct resp_conn *c)
     return false;
 }
 
-/* Statements that had not ended get no answer: the connection dies or is reset. */
+/* Frees the session when the connection closes or is reset. After a reset, unfinished statements
+ * fail with ERR_CANCELED. */
 void console_free(struct resp_conn *c)
 {
     if (c->session == NULL) {
@@ -253,7 +260,8 @@ void console_free(struct resp_conn *c)
     for (struct resp_request *x = c->head; x != NULL && !c->closing;) {
         if (x->state == REQUEST_WAITING) {
             verb_fail(x, ERR_CANCELED, "", "the session has ended");
-            x = c->head; /* it is written and free, and so may those behind it be */
+            /* This request and later ones may have been freed, so start again from the head. */
+            x = c->head;
         } else {
             x = x->next;
         }

@@ -1,8 +1,9 @@
-/* INFO [SECTION...]: sections of `field:value` lines, as Redis has them, for client libraries,
- * `redis-cli --stat` and exporters. Fields of Redis that have no meaning here are left out.
+/* Implements INFO [SECTION...], which returns `field:value` lines in Redis's format for client
+ * libraries, `redis-cli --stat` and exporters. Redis fields that have no meaning in Usher are
+ * omitted.
  *
- * The replication section stands last: where all sections are read into one table, `role` is the
- * one that clients of Redis look for (any node takes writes), not this node's in the cluster. */
+ * The replication section must come last. Clients that merge all sections into one table then see
+ * its `role:master` (any node accepts writes) instead of the node's Raft role. */
 #include <inttypes.h>
 #include <unistd.h>
 
@@ -31,7 +32,7 @@ static void put_server(struct resp_conn *c, struct buf *b)
     const struct resp *r = c->server;
     struct cluster *cluster = service_cluster(r->o.service);
     uint64_t up_s = (uv_now(r->o.loop) - r->started_ms) / 1000;
-    /* redis_version is what libraries look at to know what they may send. */
+    /* Client libraries use redis_version to decide which commands they may send. */
     buf_printf(b,
                "server:usher\r\nusher_version:%s\r\nredis_version:7.0.0\r\n"
                "redis_mode:standalone\r\nos:Linux\r\n",
@@ -63,7 +64,7 @@ static void put_memory(struct resp_conn *c, struct buf *b)
     put_field(b, "used_memory_rss", bytes);
 }
 
-/* Libraries wait while a server is loading. */
+/* Writes the `loading` field. Client libraries wait while it is 1. */
 static void put_persistence(struct resp_conn *c, struct buf *b)
 {
     struct error e;
@@ -108,10 +109,12 @@ static void put_cluster(struct resp_conn *c, struct buf *b)
     put_field(b, "applied", st.applied);
     put_field(b, "members", st.members_count);
     put_field(b, "entries_in_flight", st.entries_in_flight);
-    put_field(b, "cluster_enabled", 0); /* in Redis' sense: no node sends clients to another */
+    /* This is not a Redis Cluster: nodes never redirect clients. */
+    put_field(b, "cluster_enabled", 0);
 }
 
-/* Orders are what a node keeps; those that have ended go by themselves after a time. */
+/* Writes the keyspace section. Orders are reported as keys, and ended orders as expiring keys,
+ * because they are deleted automatically after some time. */
 static void put_keyspace(struct resp_conn *c, struct buf *b)
 {
     struct store_stats n;
@@ -133,7 +136,8 @@ static void put_replication(struct resp_conn *c, struct buf *b)
     put_field(b, "master_repl_offset", st.commit);
 }
 
-/* What was measured since the last asking; each asking begins anew. */
+/* Writes the time spent in each processing stage since the previous call, and starts a new
+ * measurement. */
 static void put_stages(struct resp_conn *c, struct buf *b)
 {
     enum { MEASURED_MS = 5 * 60 * 1000 };
@@ -170,8 +174,8 @@ static void put_role(struct resp_conn *c, struct buf *b)
 
 static const struct {
     const char *name, *title;
-    int access;   /* as `status` and `nodes` */
-    bool cluster; /* needs one */
+    int access;   /* The required access level, the same as for `status` and `nodes`. */
+    bool cluster; /* True if the section needs a running cluster. */
     section_fn put;
 } sections[] = {
     { "server", "Server", ACCESS_PUBLIC, false, put_server },
@@ -185,7 +189,8 @@ static const struct {
     { "replication", "Replication", ACCESS_OPERATOR, true, put_replication },
 };
 
-/* Only for who asks by name: it costs something from then on. */
+/* Returns true if an operator requested the `stages` section by name. It is never included by
+ * default, because it turns on measurements that cost CPU time. */
 static bool wants_stages(const struct resp_conn *c, const struct resp_request *x)
 {
     return c->user.access >= ACCESS_OPERATOR && x->argc == 2 &&

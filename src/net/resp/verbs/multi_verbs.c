@@ -1,18 +1,17 @@
-/* MULTI, EXEC, DISCARD, WATCH, as Redis has them: libraries wrap their pipelines in these.
+/* Implements Redis's MULTI, EXEC, DISCARD and WATCH. Many client libraries wrap their pipelines in
+ * MULTI and EXEC.
  *
- *   MULTI -> +OK; each request -> +QUEUED, or its error; EXEC -> an array of their answers
+ *   MULTI -> +OK; each request -> +QUEUED or an error; EXEC -> an array of their responses
  *
  * EXEC runs the requests in order, and each has its own result. Without WATCH, other clients'
- * requests may come between them. When one could not be queued none is run (EXECABORT).
+ * requests may run between them. If any request could not be queued, none is run (EXECABORT). That
+ * includes exceeding MULTI_REQUESTS_MAX or REQUEST_BYTES_MAX.
  *
  * WATCH asks the leader for its log index. EXEC then sends the cluster commands to the leader as
  * one transaction (service/requests/transaction.h), and returns null if an event has changed since
  * that index. Verbs and node commands run afterwards, on this node. The connection parses nothing
  * while WATCH or EXEC waits for the leader. If the leader is too old for transactions, this node
- * checks the events against its own state.
- *
- * How it fails: more than MULTI_REQUESTS_MAX or REQUEST_BYTES_MAX is refused as any request that
- * cannot be queued is. */
+ * checks the events against its own state. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -30,7 +29,8 @@ static void unwatch(struct resp_conn *c)
     }
 }
 
-/* Ends the MULTI and gives what was queued, to be freed or run. */
+/* Resets the MULTI and WATCH state and returns the queued requests. The caller must run or free
+ * them. */
 static struct resp_request *take_queue(struct resp_conn *c)
 {
     struct resp_request *list = c->multi.first;
@@ -150,7 +150,7 @@ static const struct store *local_store(const struct resp_conn *c)
     return cluster_store(service_cluster(c->server->o.service));
 }
 
-/* Replaces the words of x with the transaction and submits it. Frees `encoded`. */
+/* Replaces the arguments of `x` with the encoded transaction and submits it. Frees `encoded`. */
 static void submit(struct resp_conn *c, struct resp_request *x, struct buf *encoded, request_cb cb)
 {
     x->argc = 0;
@@ -169,8 +169,9 @@ static void submit(struct resp_conn *c, struct resp_request *x, struct buf *enco
     service_submit_transaction(c->server->o.service, &x->request);
 }
 
-/* The guards of this WATCH are the first in the list. After an error they stay broken, so that a
- * client that ignores it does not run its transaction unguarded. */
+/* Handles the leader's response to WATCH. The guards that this WATCH added are first in the list.
+ * After an error they stay in a failing state, so a client that ignores the error cannot run its
+ * transaction unguarded. */
 static void on_watched(struct request *r, const struct answer *a)
 {
     struct resp_request *x = r->arg;
@@ -261,7 +262,7 @@ static bool guards_hold_here(const struct resp_conn *c)
     return g == NULL;
 }
 
-/* Gives each part that the leader ran its result. */
+/* Copies the leader's results into the responses of the parts that it ran. */
 static void take_results(struct resp_request *x, struct span results)
 {
     struct reader r;
@@ -282,7 +283,8 @@ static void take_results(struct resp_request *x, struct span results)
     }
 }
 
-/* All parts after x are its own, because nothing was parsed while it waited. */
+/* Handles the leader's response to a watched EXEC. All parts queued after the EXEC belong to it,
+ * because parsing was paused while it waited. */
 static void on_executed(struct request *r, const struct answer *a)
 {
     struct resp_request *x = r->arg;
@@ -298,7 +300,7 @@ static void on_executed(struct request *r, const struct answer *a)
     for (struct resp_request *part = x->next; part != NULL; part = part->next) {
         count += part->part;
         if (part->part && !runs) {
-            part->state = REQUEST_DONE; /* without any output */
+            part->state = REQUEST_DONE; /* The part is dropped without a response. */
         } else if (part->state == REQUEST_HELD && c->held == NULL) {
             c->held = part;
         }

@@ -1,17 +1,17 @@
-/* SUBSCRIBE event:ID: committed changes of an event's seats as they commit.
+/* Implements SUBSCRIBE event:ID, which pushes an event's seat changes as they are committed.
  *
- * RESP2 has the arrays of Redis' SUBSCRIBE, which a client tells from an answer by its place alone:
- * a push stands behind every answer that was owed when it came, as if somebody had asked for it.
- * RESP3 marks pushes, so they wait for no answer, only for the confirmation of their SUBSCRIBE and
- * for the end of an array that has begun.
+ * In RESP2, a push message is an ordinary array, and a client can recognize it only by its
+ * position. It is therefore queued after all responses that were pending when it was created. RESP3
+ * marks push messages, so they wait only for the confirmation of their SUBSCRIBE and for the end of
+ * a partly sent array.
  *
- * With event:ID:INDEX it goes on behind that log index (service/watching/event_reader.h): nothing
- * is missed and nothing told twice, and who is slow gets the newest state.
+ * The channel event:ID:INDEX resumes after that log index (see service/watching/event_reader.h). No
+ * change is missed or delivered twice, and a slow client gets the newest state.
  *
- * How it fails: another subscriber that does not read is cut off at PUSH_BYTES_MAX: it must come
- * back and read `seats` anew. So is everybody whose node took over a snapshot, for then changes
- * went by that nobody here has seen. A node that is cut off disconnects its subscribers, so that
- * they do not take its silence for the absence of changes. */
+ * A subscriber without an index is disconnected if it has more than PUSH_BYTES_MAX of unread
+ * messages, or if the node installs a snapshot and so skips changes. It must then reconnect and
+ * read `seats` again. A node that has lost contact with the cluster disconnects its subscribers, so
+ * that they do not mistake its silence for an absence of changes. */
 #include <stdio.h>
 #include <string.h>
 
@@ -23,7 +23,8 @@
 
 #define PREFIX "event:"
 
-/* Whether a push of s may be written before the answers that are owed. */
+/* Returns true if a push message for this subscription may be sent ahead of the pending
+ * responses. */
 static bool goes_first(const struct subscription *s)
 {
     const struct resp_conn *c = s->conn;
@@ -67,7 +68,8 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     if (c->closing) {
         return;
     }
-    if (index == 0) { /* a snapshot replaced the state: it missed changes and begins anew */
+    /* A snapshot replaced the state. The subscriber has missed changes and must reconnect. */
+    if (index == 0) {
         resp_conn_kill(c);
         return;
     }
@@ -92,11 +94,13 @@ static void on_news(void *arg)
     while (!c->closing && pushed(c) < EVENT_BACKLOG_BYTES_MAX) {
         enum event_news news = event_reader_take(s->reader, &item);
         if (news == NEWS_FAILED && item.error->code != ERR_NOTFOUND) {
-            resp_conn_kill(c); /* a push cannot be an error */
+            resp_conn_kill(c); /* A push message cannot carry an error. */
             return;
         }
         if (news <= NEWS_LATER || news == NEWS_FAILED) {
-            return; /* an event that is not there may come */
+            /* Keep the subscription even if the event does not exist, because it may be created
+             * later. */
+            return;
         }
         push(s, item.json);
         resp_conn_touch(c);
@@ -111,7 +115,7 @@ void push_resume(struct resp_conn *c)
         if (s->reader != NULL) {
             on_news(s);
             if (c->closing) {
-                return; /* the subscriptions are gone */
+                return; /* Closing the connection has freed its subscriptions. */
             }
         }
     }
@@ -177,7 +181,8 @@ bool push_event(struct span channel, struct span *event)
     return text_is_id(*event);
 }
 
-/* event:ID:INDEX; an id has no colon. */
+/* Parses a channel name of the form event:ID:INDEX. Returns false for any other form. An event ID
+ * never contains a colon. */
 static bool is_continued(struct span channel, struct span *event, uint64_t *after)
 {
     const char *colon = memrchr(channel.data, ':', channel.len);
@@ -191,8 +196,8 @@ static bool is_continued(struct span channel, struct span *event, uint64_t *afte
     return channel.len < ID_BYTES_MAX + 32 && push_event(span_make(channel.data, n), event);
 }
 
-/* Clients of Sentinel listen for `+switch-master` and its like. All of these channels exist; see
- * push_publish(). */
+/* Returns true for a Sentinel channel such as `+switch-master`. Clients may subscribe to any name
+ * that starts with + or -. See push_publish(). */
 static bool is_sentinels(struct span channel)
 {
     return channel.len > 1 && channel.len <= ID_BYTES_MAX &&

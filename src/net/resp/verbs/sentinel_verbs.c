@@ -1,9 +1,9 @@
-/* What clients of Redis Sentinel ask, so that their libraries find a node that is up by
- * themselves: give them the nodes as sentinels and `usher` as the name of the master.
+/* Emulates Redis Sentinel, so that client libraries automatically find a node that is up. Configure
+ * the client with the nodes as sentinels and `usher` as the master name.
  *
- * Every node takes writes, so the node that is asked is the master as long as it serves; the
- * others that it can reach are replicas and sentinels. A node that cannot serve names the leader,
- * or nobody: then a library asks the next one.
+ * Every node accepts writes, so a node reports itself as the master while it can serve requests. It
+ * reports the other reachable nodes as replicas and sentinels. A node that cannot serve requests
+ * reports the leader, or no master, in which case the library tries the next node.
  *
  *   https://redis.io/docs/latest/develop/reference/sentinel-clients/ */
 #include <inttypes.h>
@@ -29,7 +29,7 @@ static bool serves(struct cluster *cluster, const struct cluster_status *st)
            !cluster_draining(cluster);
 }
 
-/* The address that clients are to use; "" when no node serves. */
+/* Returns the address that clients should use, or "" if no node is known to serve requests. */
 static const char *master(struct cluster *cluster, const struct cluster_status *st)
 {
     if (serves(cluster, st)) {
@@ -144,14 +144,16 @@ void sentinel_verb(struct resp_conn *c, struct resp_request *x)
     if (cluster != NULL) {
         cluster_status(cluster, &st);
         address = master(cluster, &st);
-        size_t up = count_others(&st, st.address); /* one may go before the first sweep */
+        /* Record the count now, because a node may fail before the first sweep. */
+        size_t up = count_others(&st, st.address);
         c->server->others_up = up > c->server->others_up ? up : c->server->others_up;
     }
     answer(c, x, &st, address);
 }
 
-/* Jedis asks once, and stays with that node until it hears of a switch. Nobody knows whose master
- * the node was that has gone, so each one that is left offers itself. */
+/* Publishes +switch-master when a node becomes unreachable. Jedis looks up the master once and
+ * keeps it until it receives that message. It is unknown which clients used the failed node, so
+ * every remaining node announces itself as the new master. */
 void sentinel_sweep(struct resp *r)
 {
     struct cluster *cluster = service_cluster(r->o.service);
@@ -163,9 +165,10 @@ void sentinel_sweep(struct resp *r)
     cluster_status(cluster, &st);
     size_t up = count_others(&st, st.address);
     if (up < r->others_up && !serves(cluster, &st)) {
-        return; /* told after the election */
+        return; /* Wait until a leader has been elected. */
     }
-    const char *gone = st.address; /* where it is no member any more */
+    /* This default is used if the missing node was removed from the cluster. */
+    const char *gone = st.address;
     for (size_t i = 0; i < st.members_count; i++) {
         gone = is_other(&st.members[i], "") ? gone : st.members[i].address;
     }
