@@ -1,4 +1,4 @@
-/* The HTTP server: connections that speak HTTP/1.1 with JSON (docs/http.md). */
+/* The HTTP/1.1 server, which serves the JSON API and the web pages (see docs/guides/http.md). */
 #ifndef USHER_NET_HTTP_H
 #define USHER_NET_HTTP_H
 
@@ -14,29 +14,33 @@ struct resp;
 struct http_options {
     struct env *env;
     struct service *service;
-    struct access *access;   /* NULL: no users */
-    struct scripts *scripts; /* these three only for /metrics; may be NULL */
+    struct access *access;   /* NULL if the profile has no users. */
+    struct scripts *scripts; /* This and the next two are used only by /metrics and may be NULL. */
     const struct metrics *metrics;
     const struct resp *resp;
-    const char *const *names;     /* hosts that requests may name besides addresses and localhost;
-                                     NULL-ended; may be NULL, as the next */
-    const char *const *origins;   /* "https://shop.example": pages that may use the API */
-    const char *const *others;    /* "localhost:8001": where other nodes serve HTTP */
-    const struct config_web *web; /* the page and its shop; may be NULL: as if nothing was given */
+    /* Host names that are accepted in addition to IP addresses and localhost. A NULL-terminated
+     * list, or NULL. */
+    const char *const *names;
+    /* Origins allowed to call the API, such as "https://shop.example". A NULL-terminated list, or
+     * NULL. */
+    const char *const *origins;
+    const char *const *others; /* HTTP addresses of the other nodes, such as "localhost:8001". */
+    /* Settings of the web pages and the shop, or NULL for the defaults. */
+    const struct config_web *web;
 };
 int http_new(const struct http_options *o, struct http **out, struct error *e);
-/* Who is at the other end of a connection. */
+/* The remote end of a connection. */
 struct http_peer {
-    bool local, secure;  /* from this machine; over TLS */
-    uint8_t address[16]; /* IPv6, or IPv4 as ::ffff:a.b.c.d */
+    bool local, secure;  /* Whether the peer is on loopback, and whether it uses TLS. */
+    uint8_t address[16]; /* An IPv6 address, or an IPv4 address as ::ffff:a.b.c.d. */
 };
-/* Takes a connected stream; the peer is copied. */
+/* Takes ownership of a connected stream and starts serving it. Copies `peer`. */
 void http_accept(struct http *h, struct env_stream *stream, const struct http_peer *peer);
 size_t http_connections(const struct http *h);
-/* No more requests are read; what was read is answered, then connections end. cb, maybe from
- * inside, when none is left: http_close() may come before. */
+/* Stops reading requests, finishes those already read and then closes each connection. Calls cb
+ * when no connection is left. If http_close() is called first, cb is never called. */
 void http_drain(struct http *h, void (*cb)(void *arg), void *arg);
-/* Ends every connection, frees, then cb. */
+/* Closes every connection, frees the server and then calls cb. */
 void http_close(struct http *h, void (*cb)(void *arg), void *arg);
 
 #endif

@@ -1,13 +1,14 @@
-/* Addresses and what answers them: one table. A star stands for one part of a path, two for all
- * that is left of it.
+/* The routing table, which maps a method and a path to a handler. In a path pattern, `*` matches
+ * one segment and `**` matches the rest of the path.
  *
- *   POST /v1/COMMAND       any command, with its arguments as a JSON object
- *   POST /v1/batch         many of them
- *   GET  /v1/events/...    what can be read: a command of the registry again
- *   GET  /, /page/...      the page and its files
- *   /shop/...              guests, who have a table of their own (http_shop.c)
+ *   POST /v1/COMMAND       runs any command, with its arguments as a JSON object
+ *   POST /v1/batch         runs several commands
+ *   GET  /v1/events/...    runs a read command
+ *   GET  /, /page/...      serves the web pages and their files
+ *   /shop/...              the guest API, which has its own table (http_shop.c)
  *
- * Whoever answers gets the parts decoded and ends the exchange, at once or later. */
+ * A handler receives the decoded wildcard matches and must complete the exchange, either
+ * immediately or later. */
 #include <string.h>
 
 #include "net/http/connection/http_conn.h"
@@ -20,10 +21,11 @@ typedef void (*route_fn)(struct http_exchange *x, const struct route *r, const s
 struct route {
     const char *method, *path;
     route_fn run;
-    const char *command;                     /* of a read */
-    exchange_answer_fn answered;             /* the same, when its answer is not sent as it is */
-    const char *file;                        /* of the page */
-    void (*answer)(struct http_exchange *x); /* of run_plain */
+    const char *command; /* For run_read: the command to run. */
+    /* For run_read: converts the command's result. If NULL, it is sent unchanged. */
+    exchange_answer_fn answered;
+    const char *file;                        /* For run_page: the file to serve. */
+    void (*answer)(struct http_exchange *x); /* For run_plain: the handler. */
 };
 
 /* ---- Commands ----------------------------------------------------------------------------- */
@@ -46,11 +48,11 @@ static void run_command(struct http_exchange *x, const struct route *r, const st
     (void)r;
     if (request_key(x, key, &key_len) && json_body(x, &body) &&
         words_of_json(x, parts[0], body, span_make(key, key_len))) {
-        exchange_ask(x, command_answered); /* which also knows what to say of an unknown one */
+        exchange_ask(x, command_answered); /* The service also reports an unknown command. */
     }
 }
 
-/* What needs nothing of its path. */
+/* Runs a handler that does not use the path's wildcard matches. */
 static void run_plain(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     (void)parts;
@@ -83,7 +85,7 @@ static void run_page(struct http_exchange *x, const struct route *r, const struc
 
 /* ---- The table ---------------------------------------------------------------------------- */
 
-/* The first that fits answers. */
+/* The first matching route handles the request. */
 static const struct route routes[] = {
     { "GET", "/v1/events", run_read, .command = "events" },
     { "GET", "/v1/events/*", run_read, .command = "event" },

@@ -1,4 +1,4 @@
-/* The HTTP server as a whole: its start, a look at every connection each second, its end. */
+/* Starts and stops the HTTP server, and checks every connection for timeouts once per second. */
 #include "base/assert.h"
 #include "base/mem.h"
 #include "net/http/connection/http_conn.h"
@@ -25,7 +25,7 @@ static void on_sweep(void *arg)
     h->o.env->ops->timer_start(h->sweep, SWEEP_MS);
 }
 
-/* What other files keep with an exchange goes with it. */
+/* Frees the state that the endpoints have attached to an exchange. */
 static void on_exchange_gone(struct http_exchange *x)
 {
     http_batch_free(x);
@@ -53,7 +53,8 @@ static void free_server(struct http *h)
     }
 }
 
-/* Something has ended. Was it the last that http_drain() or http_close() waits for? */
+/* Runs after a connection or a background job has ended. Completes http_drain() or http_close() if
+ * nothing is left to wait for. */
 static void on_end(void *arg)
 {
     struct http *h = arg;
@@ -63,7 +64,7 @@ static void on_end(void *arg)
     if (h->drained != NULL) {
         void (*cb)(void *) = h->drained;
         h->drained = NULL;
-        cb(h->drain_arg); /* maybe http_close(), which comes back here */
+        cb(h->drain_arg); /* cb may call http_close(), which schedules this function again. */
     } else if (h->closing && h->login_first == NULL && h->works == 0) {
         free_server(h);
     }

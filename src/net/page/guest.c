@@ -1,4 +1,4 @@
-/* See guest.h. */
+/* Creates guest tokens, reads them from cookies and derives customer IDs from them. */
 #include "net/page/guest.h"
 
 #include <stdio.h>
@@ -6,7 +6,8 @@
 
 #include "base/hash.h"
 
-/* The hash is of the token alone for nobody else: its beginning says what it is made for. */
+/* Derives the guest's customer ID from its token. The hashed text has a fixed prefix, so that the
+ * hash differs from any other hash of the token. */
 static void name_customer(struct guest *g)
 {
     char text[sizeof "usher guest " + GUEST_TOKEN_DIGITS], digest[SHA256_HEX_BYTES];

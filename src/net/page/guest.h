@@ -1,8 +1,8 @@
-/* Guests: people who buy on the page without an account.
+/* A guest is a person who buys in the shop without an account.
  *
- * A guest is whoever knows its token, which lies in a cookie. Its customer id is made from the
- * token's hash: every node knows it again without a common secret, and nobody who reads orders can
- * be it. */
+ * A guest is identified by a secret token in a cookie. The customer ID is derived from the token's
+ * hash. Every node can therefore recognize the guest without a shared secret, and seeing the
+ * customer ID in an order is not enough to impersonate the guest. */
 #ifndef USHER_NET_GUEST_H
 #define USHER_NET_GUEST_H
 
@@ -20,20 +20,22 @@
 #define EARLIER_GUESTS_MAX    4
 
 struct guest {
-    char token[GUEST_TOKEN_DIGITS + 1]; /* a secret */
-    char customer[6 + 32 + 1];          /* "guest-" and hex digits */
+    char token[GUEST_TOKEN_DIGITS + 1]; /* The secret token. */
+    char customer[6 + 32 + 1];          /* "guest-" followed by 32 hexadecimal digits. */
 };
 
 void guest_new(struct env *env, struct guest *out);
-/* False: it has not the form of a token. */
+/* Fills `out` from a token. Returns false if the token is malformed. */
 bool guest_read(struct span token, struct guest *out);
-/* From the value of a Cookie header. */
+/* Reads the guest from the value of a Cookie header. Returns false if it has no valid guest
+ * cookie. */
 bool guest_of_cookies(struct span cookies, struct guest *out);
 /* Reads EARLIER_GUESTS_COOKIE from the value of a Cookie header. Returns the number of guests. */
 size_t guest_earlier_of_cookies(struct span cookies, struct guest out[EARLIER_GUESTS_MAX]);
 
-/* What a buyer tells before booking: {"name":,"email":,"consent":true,"language":}. Appends the
- * metadata of the order, or says what is missing or wrong (BADARG). */
+/* Validates a buyer's contact details, a JSON object with `name`, `email`, `consent` and optionally
+ * `language`, and appends them to `metadata` for the order. Returns ERR_BADARG if a field is
+ * missing or invalid. */
 int guest_contact(struct span json, struct buf *metadata, struct error *e);
 
 #endif

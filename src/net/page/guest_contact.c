@@ -1,5 +1,5 @@
-/* What a buyer tells before booking, checked. It stands on tickets and lists, and letters go to the
- * address, so nothing is taken that could be something else there. */
+/* Validates the contact details that a buyer enters before booking. They are printed on tickets and
+ * lists and used to send email, so characters with a special meaning there are rejected. */
 #include <string.h>
 
 #include "base/json.h"
@@ -12,7 +12,8 @@ struct contact {
     bool consent;
 };
 
-/* More than blanks, and nothing that would begin a line of its own in a list or a letter. */
+/* Returns true if the name is not blank, is not too long and has no control characters, which could
+ * start a new line in a list or an email. */
 static bool is_name(struct span s)
 {
     bool blank = true;
@@ -25,7 +26,8 @@ static bool is_name(struct span s)
     return !blank && s.len <= CONTACT_NAME_BYTES_MAX;
 }
 
-/* Letters, digits, hyphens inside, and what is not ASCII: labels between dots, two at least. */
+/* Returns true if `s` has at least two dot-separated labels. A label consists of letters, digits,
+ * non-ASCII characters and inner hyphens. */
 static bool is_domain(struct span s)
 {
     size_t dots = 0;
@@ -44,7 +46,8 @@ static bool is_domain(struct span s)
     return dots > 0 && before != '.' && before != '-';
 }
 
-/* As browsers take it for <input type="email">, with a dot in the domain. */
+/* Returns true for an email address like those that <input type="email"> accepts. The domain must
+ * contain a dot. */
 static bool is_email(struct span s)
 {
     const char *at = s.len > 0 ? memrchr(s.data, '@', s.len) : NULL;
@@ -63,7 +66,8 @@ static bool is_email(struct span s)
 
 static bool is_language(struct span s)
 {
-    bool well = s.len >= 2 && s.len <= 35; /* RFC 5646: buffers of so many take any */
+    /* RFC 5646 recommends supporting language tags of 35 characters. */
+    bool well = s.len >= 2 && s.len <= 35;
     for (size_t i = 0; i < s.len; i++) {
         char low = (char)(s.data[i] | 0x20);
         well = well && ((low >= 'a' && low <= 'z') ||

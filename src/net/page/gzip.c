@@ -1,9 +1,10 @@
-/* See gzip.h. */
+/* Compresses text with zlib in the gzip format. */
 #include "net/page/gzip.h"
 
 #include <zlib.h>
 
-#define GZIP_WINDOW (15 + 16) /* zlib: the largest window, and gzip's header */
+/* 15 selects the largest window, and adding 16 selects the gzip header. */
+#define GZIP_WINDOW (15 + 16)
 
 void gzip_put(struct buf *out, struct span text)
 {

@@ -1,11 +1,11 @@
-/* Texts in gzip's format, for answers that are sent again and again. */
+/* gzip compression for responses that are sent many times. */
 #ifndef USHER_NET_PAGE_GZIP_H
 #define USHER_NET_PAGE_GZIP_H
 
 #include "base/buf.h"
 
-/* Appends the packed text; a megabyte takes some 20 ms, so large ones are for a worker. Out of
- * memory: out->failed. */
+/* Appends `text` compressed with gzip. A megabyte takes about 20 ms, so compress large texts on a
+ * background thread. Sets out->failed if out of memory. */
 void gzip_put(struct buf *out, struct span text);
 
 #endif

@@ -1,5 +1,5 @@
-/* See house_layout.h. Plans come with their own units, pixels or metres: here a seat is one wide,
- * as far as most neighbours are from each other. */
+/* Writes a seating chart's layout as JSON. Seating plans use arbitrary units, such as pixels or
+ * meters, so coordinates are scaled to make the typical distance between adjacent seats 1. */
 #include "net/page/house_layout.h"
 
 #include <math.h>
@@ -15,7 +15,8 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* The distance that is in the middle of all between neighbours. */
+/* Returns the median distance between adjacent seats in a row, or 1 if the chart has no
+ * coordinates. */
 static float seat_width(const struct chart *c)
 {
     float samples[SAMPLES_MAX];

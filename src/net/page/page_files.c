@@ -1,4 +1,5 @@
-/* See page_files.h. */
+/* Finds the built-in files of the web pages, determines their content types and reads files that
+ * override them. */
 #include "net/page/page_files.h"
 
 #include <string.h>
@@ -15,7 +16,8 @@ int page_file_find(struct span name)
     return -1;
 }
 
-/* Parts of letters, digits, - _ and dots, which none begins with. */
+/* Returns true if `name` is a safe relative path. Its segments may contain only letters, digits,
+ * hyphens, underscores and dots, and may not start with a dot. */
 static bool is_plain(struct span name)
 {
     char before = '/';

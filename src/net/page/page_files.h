@@ -1,5 +1,5 @@
-/* The page's files (src/page): HTML, styles, modules. All are compiled in; a folder that the
- * profile names (web.files) stands in front of them. */
+/* The files of the web pages (src/page): HTML, style sheets and JavaScript modules. They are
+ * compiled into the binary. Files in the profile's `web.files` folder override them. */
 #ifndef USHER_NET_PAGE_FILES_H
 #define USHER_NET_PAGE_FILES_H
 
@@ -10,19 +10,20 @@
 #include "base/env.h"
 
 struct page_file {
-    const char *name; /* "shared/api.js" */
+    const char *name; /* For example "shared/api.js". */
     const unsigned char *bytes;
     size_t len;
 };
 
-extern const struct page_file page_files[]; /* ends with name == NULL */
+extern const struct page_file page_files[]; /* The last element has a NULL name. */
 
-/* Its place in page_files, or -1. */
+/* Returns the index of a file in page_files, or -1 if it is not built in. */
 int page_file_find(struct span name);
-/* What a file is, by its ending; NULL: nothing that is served. Also NULL for a name that could lead
- * out of a folder or to a hidden file. */
+/* Returns the content type for a file's extension. Returns NULL if the file must not be served: its
+ * extension is unknown, it is hidden, or its name could escape the folder. */
 const char *page_file_type(struct span name);
-/* Reads one of a folder. On a worker. ERR_NOTFOUND, ERR_TOOBIG (PAGE_FILE_BYTES_MAX), ERR_IO. */
+/* Reads a file from `folder`. This call blocks, so run it on a background thread. Returns 0,
+ * ERR_NOTFOUND, ERR_TOOBIG (over PAGE_FILE_BYTES_MAX) or ERR_IO. */
 int page_file_read(struct env *env, struct span folder, struct span name, struct buf *out,
                    struct error *e);
 

@@ -1,4 +1,5 @@
-/* See shown_order.h. What strangers see is a list of members: one that is new stays hidden. */
+/* Extracts order details for the shop and filters an order for display. Anyone other than the buyer
+ * sees only an allowlist of fields, so a new field is hidden by default. */
 #include "net/page/shown_order.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
-/* An order as commands answer it (docs/reference/responses.md): what the shop needs to know of it,
- * and what it shows to whom. */
+/* The shop's view of an order that a command returned (see docs/reference/responses.md): the fields
+ * that the shop needs, and a filter for showing the order to guests. */
 #ifndef USHER_NET_SHOWN_ORDER_H
 #define USHER_NET_SHOWN_ORDER_H
 
@@ -12,13 +12,14 @@
 struct shown_order {
     char order[ID_BYTES_MAX + 1], customer[ID_BYTES_MAX + 1];
     bool held, booked;
-    uint64_t expires_at; /* ms since 1970, 0: never */
-    unsigned seats;      /* places of areas included */
+    uint64_t expires_at; /* Unix time in milliseconds, or 0 if the order does not expire. */
+    unsigned seats;      /* Number of seats, including standing places. */
 };
 
 /* Fills `out` from the facts of a response. Returns false if the response is not an order. */
 bool shown_order_read(const struct answer *a, struct shown_order *out);
-/* Appends it for its own buyer, with "mine":true; for anybody else without who bought it. */
+/* Appends the order's JSON. If `mine` is true, it is complete and has "mine":true. Otherwise the
+ * buyer's details are left out. */
 void shown_order_put(struct buf *out, struct span json, bool mine);
 
 #endif

@@ -1,9 +1,10 @@
-/* See ticket_code.h. Each run of dark squares in a row is one rectangle of a single path. */
+/* Renders a QR code as SVG. Each horizontal run of dark modules is one rectangle in a single
+ * path. */
 #include "net/page/ticket_code.h"
 
 #include <qrencode.h>
 
-#define QUIET 4 /* squares around it that stay white, as readers need */
+#define QUIET 4 /* Width of the white border that scanners need, in modules. */
 
 static void put_row(struct buf *out, const unsigned char *row, int width, int y)
 {
@@ -22,7 +23,7 @@ static void put_row(struct buf *out, const unsigned char *row, int width, int y)
 
 bool ticket_code_put(struct buf *out, const char *text)
 {
-    /* M: it is still read when a seventh of it is creased or dirty. */
+    /* Error correction level M keeps the code readable when about 15% of it is creased or dirty. */
     QRcode *code = QRcode_encodeString8bit(text, 0, QR_ECLEVEL_M);
     if (code == NULL) {
         return false;

@@ -1,4 +1,4 @@
-/* QR codes as pictures. */
+/* Renders QR codes as images. */
 #ifndef USHER_NET_TICKET_CODE_H
 #define USHER_NET_TICKET_CODE_H
 
@@ -6,8 +6,8 @@
 
 #include "base/buf.h"
 
-/* Appends an SVG of the text's QR code, black on white with its quiet zone, at any size. False: the
- * text is too long for one, or there is no memory. */
+/* Appends a scalable SVG image of the QR code for `text`, black on white and with its quiet zone.
+ * Returns false if the text is too long or memory runs out. */
 bool ticket_code_put(struct buf *out, const char *text);
 
 #endif

@@ -1,5 +1,5 @@
-/* See visitors.h. A table of chains; all visitors also stand in one line, the longest unseen first:
- * that one makes room for a new one. */
+/* Tracks quota usage per guest network in a chained hash table. All entries are also in an LRU
+ * list, and the least recently used one is evicted when the table is full. */
 #include "net/page/visitors.h"
 
 #include <string.h>
@@ -8,12 +8,12 @@
 #include "base/limits.h"
 #include "base/mem.h"
 
-#define CHAINS 4096 /* a power of two */
+#define CHAINS 4096 /* Number of hash buckets. Must be a power of two. */
 
 struct held {
-    uint64_t order; /* its hash */
+    uint64_t order; /* Hash of the order ID. */
     uint64_t ends_ms;
-    unsigned seats; /* 0: this place is free */
+    unsigned seats; /* 0 if this slot is unused. */
 };
 
 struct guest_network {
@@ -21,9 +21,9 @@ struct guest_network {
     uint8_t address[16];
     struct held holds[GUEST_HOLDS_MAX];
     unsigned streams;
-    unsigned counted[QUOTAS_COUNT]; /* since then: */
+    unsigned counted[QUOTAS_COUNT]; /* Usage in the time window that began at since_ms. */
     uint64_t since_ms[QUOTAS_COUNT];
-    uint64_t codes[GUEST_CODES_MAX]; /* hashes of those counted */
+    uint64_t codes[GUEST_CODES_MAX]; /* Hashes of the codes counted in the current window. */
 };
 
 struct visitors {
@@ -34,7 +34,8 @@ struct visitors {
 
 static const struct {
     const char *name;
-    unsigned most, seconds; /* 0: as long as they are under way */
+    /* The limit and its time window. A window of 0 limits concurrent use. */
+    unsigned most, seconds;
 } quotas[QUOTAS_COUNT] = {
     [QUOTA_CHANGES] = { "changes", GUEST_CHANGES_MAX, GUEST_CHANGES_S },
     [QUOTA_HOLDS] = { "holds", GUEST_HOLDS_MAX, 0 },
@@ -46,9 +47,10 @@ static const struct {
 
 struct visitors *visitors_new(void) { return mem_zalloc(sizeof(struct visitors)); }
 
-/* ---- Who is known ------------------------------------------------------------------------- */
+/* ---- The table ---- */
 
-/* An IPv4 address counts as it is, of IPv6 the half that names the network. */
+/* Gets the network that an address is counted under: the whole address for IPv4, and the /64 prefix
+ * for IPv6. */
 static void take_network(const uint8_t address[16], uint8_t out[16])
 {
     static const uint8_t v4[12] = { [10] = 0xff, [11] = 0xff };
@@ -106,7 +108,8 @@ static struct guest_network *find(struct visitors *v, const uint8_t address[16])
     return x;
 }
 
-/* NULL: out of memory; then nothing is counted, and all is possible. */
+/* Returns the entry for an address, creating it if needed. Returns NULL if out of memory, in which
+ * case nothing is counted or limited. */
 static struct guest_network *find_or_add(struct visitors *v, const uint8_t address[16])
 {
     struct guest_network *x = find(v, address);
@@ -130,9 +133,10 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
     return x;
 }
 
-/* ---- What they have ----------------------------------------------------------------------- */
+/* ---- Quotas ---- */
 
-/* How much of a quota is used, and in *frees_ms when some of that is free again (0: not known). */
+/* Returns how much of a quota is in use. Sets *frees_ms to the time at which some of it is
+ * released, or to 0 if that is unknown. */
 static unsigned used(const struct guest_network *x, int quota, uint64_t now_ms, uint64_t *frees_ms)
 {
     unsigned sum = 0;

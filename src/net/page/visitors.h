@@ -1,7 +1,8 @@
-/* What the guests of one address have under way, on this node. A new cookie makes a new guest, so
- * what counts is where they come from: an IPv4 address, or the /64 of IPv6 that a household gets.
+/* Tracks how much of each quota the guests of one address are using on this node. Anyone can become
+ * a new guest by deleting a cookie, so usage is counted per IPv4 address or IPv6 /64 network.
  *
- * Only addresses with something to remember are kept, and at most VISITORS_MAX. */
+ * An address gets an entry only when something is counted for it. At most VISITORS_MAX entries are
+ * kept. */
 #ifndef USHER_NET_VISITORS_H
 #define USHER_NET_VISITORS_H
 
@@ -11,36 +12,38 @@
 #include "base/buf.h"
 
 enum visitor_quota {
-    QUOTA_CHANGES, /* requests that change something, a minute */
-    QUOTA_HOLDS,   /* under way */
-    QUOTA_SEATS,   /* in these holds */
-    QUOTA_CODES,   /* different ones, in ten minutes */
-    QUOTA_STREAMS, /* open */
-    QUOTA_BOOKED,  /* seats, in an hour */
+    QUOTA_CHANGES, /* Write requests per minute. */
+    QUOTA_HOLDS,   /* Active holds. */
+    QUOTA_SEATS,   /* Seats in active holds. */
+    QUOTA_CODES,   /* Distinct codes tried per ten minutes. */
+    QUOTA_STREAMS, /* Open event streams. */
+    QUOTA_BOOKED,  /* Seats booked per hour. */
     QUOTAS_COUNT
 };
 
 struct visitors;
-struct visitors *visitors_new(void); /* NULL: out of memory */
+struct visitors *visitors_new(void); /* Returns NULL if out of memory. */
 void visitors_free(struct visitors *v);
 
-/* Seconds until `count` more are possible, at least 1; 0: they are now. Nothing is counted by it.
- */
+/* Returns 0 if the quota allows `count` more now. Otherwise returns the number of seconds to wait,
+ * which is at least 1. This does not count anything. */
 unsigned visitors_wait(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
                        uint64_t now_ms);
-/* Counts changes, or seats that were booked. */
+/* Adds `count` to a quota that has a time window (QUOTA_CHANGES or QUOTA_BOOKED). */
 void visitors_count(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
                     uint64_t now_ms);
-/* Counts a code, unless it came before; returns as visitors_wait(). What becomes of the request
- * does not matter: also a price or a seat tells whether a code was right. */
+/* Counts a code, unless the address has already tried it. The result is the same as for
+ * visitors_wait(). The code counts whether or not the request succeeds, because even a price or a
+ * seat can reveal that it was valid. */
 unsigned visitors_code(struct visitors *v, const uint8_t address[16], struct span code,
                        uint64_t now_ms);
 void visitors_stream(struct visitors *v, const uint8_t address[16], bool opened);
-/* A hold has so many seats until then; 0 seats: it has ended. `order` names it. */
+/* Records that the hold named `order` has `seats` seats until `ends_ms`. With 0 seats, the hold is
+ * removed. */
 void visitors_hold(struct visitors *v, const uint8_t address[16], struct span order, unsigned seats,
                    uint64_t ends_ms, uint64_t now_ms);
-/* Headers RateLimit-Policy and RateLimit (draft-ietf-httpapi-ratelimit-headers-12) with what this
- * address has left of quotas `from` to `to`. */
+/* Writes the values of the RateLimit-Policy and RateLimit headers
+ * (draft-ietf-httpapi-ratelimit-headers-12) for this address and the quotas `from` to `to`. */
 void visitors_tell(struct visitors *v, const uint8_t address[16], int from, int to, uint64_t now_ms,
                    struct buf *policy, struct buf *left);
 

@@ -1,5 +1,5 @@
-/* Answers as bytes: status line, headers, JSON, and problems as RFC 9457 has them. Text that came
- * from elsewhere stands in bodies only; what goes into a header is checked for control bytes. */
+/* Writes HTTP responses: the status line, headers, JSON bodies and RFC 9457 problem details.
+ * Control bytes in header values are replaced, so untrusted text cannot inject a header. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,7 +51,8 @@ static const char *reason_of(int status)
     return "";
 }
 
-/* The time as RFC 9110 writes it, made once a second. */
+/* Returns the current time in the format of the Date header (RFC 9110). The text is cached for one
+ * second. */
 static const char *date_now(struct http *h)
 {
     uint64_t s = h->o.env->ops->wall_ms(h->o.env) / 1000;
@@ -85,7 +86,7 @@ void answer_header(struct http_exchange *x, const char *name, const char *fmt, .
         (void)vsnprintf((char *)value, (size_t)len + 1, fmt, again);
         for (int i = 0; i < len; i++) {
             if (value[i] < 0x20 || value[i] == 0x7f) {
-                value[i] = ' '; /* a line break would start another header (RFC 9110, 5.5) */
+                value[i] = ' '; /* A line break would start another header (RFC 9110, 5.5). */
             }
         }
         b->len += (size_t)len;
@@ -97,14 +98,15 @@ void answer_header(struct http_exchange *x, const char *name, const char *fmt, .
     va_end(args);
 }
 
-/* A response that lacks one of its headers must not be sent, so the connection fails instead. */
+/* Appends the exchange's extra headers. If one could not be stored, the connection fails instead of
+ * sending an incomplete response. */
 static void put_headers(struct buf *b, struct http_exchange *x)
 {
     x->conn->out.failed = x->conn->out.failed || x->headers.failed;
     buf_put(b, x->headers.data, x->headers.len);
 }
 
-/* Its answer is the last of the connection. */
+/* Returns true if the connection will close after this response. */
 static bool is_last(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
@@ -124,7 +126,8 @@ static const char *cache_control(const struct http_exchange *x, int status)
 void answer_body(struct http_exchange *x, int status, const char *type, struct span body)
 {
     struct buf *b = exchange_out(x);
-    buf_put_str(b, "HTTP/1.1 "); /* in pieces: printf would take longer than all else here */
+    /* The header is built in pieces, because printf would dominate the cost. */
+    buf_put_str(b, "HTTP/1.1 ");
     json_put_int(b, status);
     buf_put_u8(b, ' ');
     buf_put_str(b, reason_of(status));
@@ -144,7 +147,8 @@ void answer_body(struct http_exchange *x, int status, const char *type, struct s
     put_headers(b, x);
     if (is_last(x)) {
         buf_put_str(b, "Connection: close\r\n");
-    } else if (x->in.version_1_0) { /* otherwise the client waits for the connection to close */
+        /* Without this header, an HTTP/1.0 client waits for the connection to close. */
+    } else if (x->in.version_1_0) {
         buf_put_str(b, "Connection: keep-alive\r\n");
     }
     buf_put_str(b, "\r\n");
@@ -168,7 +172,7 @@ void answer_json(struct http_exchange *x, struct span json)
     answer_body(x, 200, "application/json", json);
 }
 
-/* ---- Answers that clients keep -------------------------------------------------------------- */
+/* ---- Caching and compression ---- */
 
 void answer_tag(struct http_exchange *x, uint64_t hash, char tag[ANSWER_TAG_BYTES])
 {
@@ -188,7 +192,8 @@ bool answer_known(struct http_exchange *x, const char *tag)
     return false;
 }
 
-/* "gzip", "br, gzip;q=0.5"; with q=0 it is refused. */
+/* Returns true if Accept-Encoding lists gzip, as in "br, gzip;q=0.5". A weight of q=0 means that
+ * gzip is not acceptable. */
 bool accepts_gzip(const struct http_exchange *x)
 {
     struct span list;
@@ -216,9 +221,9 @@ void answer_continue(struct http_exchange *x)
     http_conn_touch(x->conn);
 }
 
-/* ---- Problems --------------------------------------------------------------------------- */
+/* ---- Error responses ---- */
 
-/* A sentence of ours begins with a capital here, as titles do. */
+/* Writes the problem's `title` field, with the first letter of `text` capitalized. */
 static void put_title(struct buf *b, const char *text)
 {
     char title[64];
@@ -235,7 +240,7 @@ void put_problem(struct buf *b, int status, const struct error *e, struct span f
     json_field_int(b, "status", status);
     json_field_string(b, "detail", span_of(e->message));
     json_field_string(b, "code", span_of(code));
-    if (e->code == ERR_NOAUTH) { /* the hint tells how to log in over RESP */
+    if (e->code == ERR_NOAUTH) { /* The original hint describes RESP's AUTH, so it is replaced. */
         json_field_string(b, "hint", span_of("send a name and password (Basic) or a key (Bearer)"));
     } else if (e->hint[0] != 0) {
         json_field_string(b, "hint", span_of(e->hint));

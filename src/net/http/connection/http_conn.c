@@ -1,16 +1,17 @@
-/* An HTTP connection: reading, writing, flow, death.
+/* Manages HTTP connections: reading, writing, flow control and closing.
  *
- * What arrives is read at once as far as the limits allow; the rest waits in conn->in, and the
- * stream is paused until answers have left. Answers gather in conn->out during a turn of the loop
- * and leave in one write at its end.
+ * Input is parsed as soon as it arrives, up to the flow control limits. The rest waits in conn->in,
+ * and the stream is paused until responses have been sent. Responses accumulate in conn->out and
+ * are sent in one write at the end of the event loop iteration.
  *
- * How it fails: a request that cannot be read is answered with its status, and the connection ends
- * behind it. What the client goes on sending is thrown away until it closes: a close at once would
- * be a reset, and a reset throws answers away. Who sends or reads too slowly is cut off by a sweep
- * each second; when all clients together leave too much, the one that has left most.
+ * A malformed request gets an error response, after which the connection ends. Further input is
+ * discarded until the client closes, because closing immediately would send a TCP reset and the
+ * client could lose responses. A sweep once per second disconnects clients that send or read too
+ * slowly. If the unsent output of all clients exceeds its limit, the client with the most is
+ * disconnected.
  *
- *   states: open -> ending (begins no request, ends when all is written) -> finished (the client
- *           was told the end; what it sends is thrown away) -> closing -> freed */
+ *   open -> ending (starts no new request) -> finished (FIN sent, input is discarded)
+ *        -> closing -> freed */
 #include "net/http/connection/http_conn.h"
 #include "net/http/endpoints/http_stream.h"
 
@@ -30,7 +31,7 @@ void http_conn_kill(struct http_conn *c)
         c->closing = true;
         ops->undefer(c->server->o.env, &c->flush);
         login_forget(c);
-        ops->stream_close(c->stream); /* on_closed follows */
+        ops->stream_close(c->stream); /* The stream calls on_closed() later. */
     }
 }
 
@@ -42,7 +43,7 @@ static bool has_room(const struct http_conn *c)
            c->bytes < PIPELINE_BYTES_MAX && c->out.len + c->queued < OUT_BYTES_SOFT;
 }
 
-/* The request under way cannot be read on: its answer is the last one. */
+/* Rejects the request that is being read and ends the connection after that response. */
 static void refuse_rest(struct http_conn *c, int status, int code, const char *reason)
 {
     struct http_exchange *x = c->reading;
@@ -61,8 +62,8 @@ static void refuse_broken(struct http_conn *c)
     refuse_rest(c, status, status == 503 ? ERR_NOMEM : code, c->reader.reason);
 }
 
-/* An https URL may be served only over TLS or to a trusted gateway that received it over TLS
- * (RFC 9110, 7.4). Returns false if the request was rejected. */
+/* Checks that an https URL was requested over TLS, or through a trusted gateway that received it
+ * over TLS (RFC 9110, 7.4). Otherwise rejects the request and returns false. */
 static bool scheme_fits(struct http_exchange *x)
 {
     if (!x->in.https || proxy_secure(x)) {
@@ -74,7 +75,8 @@ static bool scheme_fits(struct http_exchange *x)
     return false;
 }
 
-/* Before the body is read: may it be asked here, and who asks? */
+/* Handles a complete request head. It authenticates the request and decides whether to accept it
+ * before the body is read. */
 static void head_read(struct http_conn *c)
 {
     struct http_exchange *x = c->reading;
@@ -110,7 +112,7 @@ static bool begin_request(struct http_conn *c)
     return true;
 }
 
-/* Reads what the limits allow; returns how many bytes that were. */
+/* Parses input up to the flow control limits and returns the number of bytes consumed. */
 static size_t read_some(struct http_conn *c, const uint8_t *bytes, size_t len)
 {
     size_t at = 0, used;
@@ -146,11 +148,11 @@ static void pause_stream(struct http_conn *c, bool paused)
     }
 }
 
-/* What had to wait, then more. */
+/* Parses the buffered input, then resumes reading from the socket. */
 static void resume(struct http_conn *c)
 {
     if (c->ending) {
-        buf_free(&c->in); /* to be thrown away, as all that comes now */
+        buf_free(&c->in); /* An ending connection discards all input. */
     } else if (c->in.len > 0 || c->reading != NULL) {
         size_t used = read_some(c, c->in.data, c->in.len);
         if (used > 0) {
@@ -203,7 +205,8 @@ static void cut_off(struct http_conn *c)
     count_queued(c);
 }
 
-/* Many clients that leave a little each would take as much memory as one that leaves all. */
+/* Disconnects the client with the most unsent output. Without this, many clients that each stay
+ * below their own limit could exhaust memory. */
 static void cut_off_largest(struct http_conn *most)
 {
     for (struct http_conn *c = most->server->conns; c != NULL; c = c->next) {
@@ -230,7 +233,8 @@ static void write_out(struct http_conn *c)
     }
 }
 
-/* Nothing more will be answered. */
+/* Sends a FIN after the last response, or closes the connection if the client has already closed
+ * its side. */
 static void finish_stream(struct http_conn *c)
 {
     if (c->eof && c->queued == 0) {
@@ -243,7 +247,8 @@ static void finish_stream(struct http_conn *c)
     }
 }
 
-/* End of a turn in which something happened to the connection. */
+/* Sends output and resumes paused reading. Runs at the end of each event loop iteration in which
+ * the connection was active. */
 static void on_flush(void *arg)
 {
     struct http_conn *c = arg;
@@ -275,7 +280,7 @@ static void on_drained(void *arg)
     http_conn_touch(c);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Opening and closing ---- */
 
 static void on_closed(void *arg, int status)
 {
@@ -334,14 +339,15 @@ void http_accept(struct http *h, struct env_stream *stream, const struct http_pe
     h->o.env->ops->stream_start(stream, &events, c);
 }
 
-/* ---- Its end ---------------------------------------------------------------------------- */
+/* ---- Timeouts and shutdown ---- */
 
 static bool streams(const struct http_conn *c)
 {
     return c->tail != NULL && c->tail->stream != NULL;
 }
 
-/* A long answer to a slow client is written piece by piece: each piece that is taken counts. */
+/* Returns true if the client has read none of its pending output for STALLED_MS. Any progress
+ * restarts the timeout, so a slow client can still receive a long response. */
 static bool stalled(struct http_conn *c, uint64_t now)
 {
     count_queued(c);
@@ -358,7 +364,7 @@ void http_conn_sweep(struct http_conn *c, uint64_t now)
     bool idle = c->head == NULL && c->reading == NULL;
     bool late = c->begun_ms != 0 && now >= c->begun_ms + PARTIAL_MS;
     late = late || (c->begun_ms != 0 && c->head_ms != 0 && now >= c->head_ms + HTTP_HEAD_MS);
-    bool abandoned = streams(c) && c->eof; /* nobody takes what has no end */
+    bool abandoned = streams(c) && c->eof; /* The client closed its side of an endless stream. */
     if (stalled(c, now) || abandoned ||
         (idle && now >= c->idle_ms + (c->finished ? HTTP_END_MS : HTTP_IDLE_MS))) {
         http_conn_kill(c);

@@ -1,5 +1,6 @@
-/* Exchanges: requests in order, their answers in the same order. Freed ones are kept with their
- * buffers, so that a busy node allocates nothing per request. */
+/* Keeps a connection's exchanges in order, so that responses are sent in the order of the requests.
+ * Freed exchanges are pooled together with their buffers, so a busy node does not allocate for each
+ * request. */
 #include <string.h>
 
 #include "base/assert.h"
@@ -7,7 +8,7 @@
 #include "net/http/connection/http_conn.h"
 
 #define SPARE_MAX       1024
-#define SPARE_BYTES_MAX 4096 /* a buffer that one large request made bigger is not kept */
+#define SPARE_BYTES_MAX 4096 /* Larger buffers are freed instead of pooled. */
 
 void http_conn_touch(struct http_conn *c)
 {
@@ -116,7 +117,7 @@ void exchange_done(struct http_exchange *x)
     struct http_conn *c = x->conn;
     x->done = true;
     if (c->head == x) {
-        exchanges_written(c); /* x is free now */
+        exchanges_written(c); /* This frees x. */
     }
     http_conn_touch(c);
 }

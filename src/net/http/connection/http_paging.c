@@ -1,11 +1,14 @@
-/* Long lists, page by page, all of one state.
+/* Sends the results of reads, with ETags, and paginates long lists so that all pages show the same
+ * state.
  *
- * The store keeps no old states. So when a first page is answered, the following ones are read at
- * once, each asked for from the answer of the last: the loop reads no socket in between, so nothing
- * commits. They are kept for a while, and stand for what the command answers later.
+ * The store keeps no old versions of the state. When the first page is served, the following pages
+ * are therefore prefetched immediately, one after the other. The event loop reads no socket in
+ * between, so nothing can be committed. The prefetched pages are cached for a while and replace the
+ * command's result when the client requests them.
  *
- * A cursor names the first page's index, the last page's, and the id behind which the list goes on.
- * So any node can go on without the kept pages, from its own state: it says so if that is newer. */
+ * A cursor contains the log index of the first page, the log index of the previous page and the ID
+ * after which the list continues. A node without the cached pages can therefore continue from its
+ * own state, and it tells the client if that state is newer. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,11 +17,13 @@
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
 
-/* The one list that has an address and may be long. It is the same for all who may read it. */
+/* The only list that has a URL and can be long. Its content is the same for every user who may read
+ * it. */
 #define LIST_COMMAND "events"
 
 struct list_cursor {
-    uint64_t began, index; /* of the first page, and of the one that gave the cursor */
+    /* Log indices of the first page and of the page that returned this cursor. */
+    uint64_t began, index;
     size_t after_len;
     char after[ID_BYTES_MAX];
 };
@@ -26,13 +31,13 @@ struct list_cursor {
 struct kept_page {
     struct kept_page *older;
     struct http *server;
-    struct list_cursor cursor; /* that leads to it */
-    unsigned number;           /* the list's second page has 2 */
+    struct list_cursor cursor; /* The cursor that requests this page. */
+    unsigned number;           /* Page number, starting at 1. */
     uint64_t until_ms;
-    struct buf json; /* empty: it is not there, or not yet */
+    struct buf json; /* Empty if the page could not be read or has not been read yet. */
     struct buf facts;
     struct span words[4];
-    struct request request; /* with the service while `asked` */
+    struct request request; /* In use by the service while `submitted` is true. */
     bool asked;
 };
 
@@ -41,7 +46,7 @@ static struct span after_of(const struct list_cursor *c)
     return span_make(c->after, c->after_len);
 }
 
-/* ---- Cursors: the bytes of two indices and an id, in hexadecimal ---- */
+/* ---- Cursors: two log indices and an ID, encoded in hexadecimal ---- */
 
 static bool read_hex(const char *text, size_t digits, uint64_t *out)
 {
@@ -100,7 +105,8 @@ bool paging_put_words(struct http_exchange *x, const char *command)
     return true;
 }
 
-/* Sets where the list continues. Returns false if the list is complete or has no cursors. */
+/* Stores in `c` the ID after which the list continues. Returns false if the list is complete or
+ * does not support cursors. */
 static bool read_mark(const struct answer *a, struct list_cursor *c)
 {
     static const char words[] = LIST_COMMAND " --after ";
@@ -114,7 +120,7 @@ static bool read_mark(const struct answer *a, struct list_cursor *c)
     return true;
 }
 
-/* ---- Kept pages ---- */
+/* ---- Prefetched pages ---- */
 
 static struct kept_page *find_page(const struct http *h, const struct list_cursor *c)
 {
@@ -191,19 +197,21 @@ static void keep_list(struct http *h, const struct list_cursor *c)
     uint64_t now = h->o.env->ops->mono_ms(h->o.env);
     for (struct kept_page *p = h->kept_pages; p != NULL; p = p->older) {
         if (p->cursor.index == c->index) {
-            p->until_ms = now + HTTP_PAGES_MS; /* it has one more reader */
+            /* Another client is reading this list, so keep its pages longer. */
+            p->until_ms = now + HTTP_PAGES_MS;
         }
     }
     paging_drop(h, now);
     read_ahead(h, c, 2);
 }
 
-/* ---- Answers ---- */
+/* ---- Responses ---- */
 
 struct answer paging_answer(const struct http_exchange *x, const struct answer *a)
 {
     struct list_cursor c;
-    /* NOTFOUND: the event that the cursor names was removed meanwhile. */
+    /* NOTFOUND means that the event named in the cursor has been removed since. The cached page is
+     * still valid. */
     bool allowed = a->code == 0 || a->code == ERR_NOTFOUND;
     const struct kept_page *p =
         allowed && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
@@ -215,7 +223,8 @@ struct answer paging_answer(const struct http_exchange *x, const struct answer *
                             .facts = buf_span(&p->facts) };
 }
 
-/* With `after`: such a client takes no cursor, and would have the rest read for each page. */
+/* Returns true if the client paginates with `after` instead of cursors. Prefetching for such a
+ * client would read the rest of the list again for every page. */
 static bool pages_by_itself(struct span query)
 {
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;

@@ -1,4 +1,4 @@
-/* Answers to reads: their tag, and whether the client has them already. */
+/* Sends the results of reads with an ETag, or 304 if the client's cached copy is current. */
 #include "base/hash.h"
 #include "net/http/connection/http_conn.h"
 

@@ -1,5 +1,6 @@
-/* Work for an answer that the loop must not wait for: reading a file, packing a large text. It runs
- * on a worker; its exchange may be gone when it comes back, and the server waits for it to end. */
+/* Runs slow work for a response, such as reading a file or compressing a large text, on a
+ * background thread. The exchange may be freed before the job finishes. The server waits for all
+ * jobs before it closes. */
 #include "base/mem.h"
 #include "net/http/connection/http_conn.h"
 

@@ -1,11 +1,11 @@
-/* POST /v1/batch: many requests at once. Each is judged, answered and idempotent by itself; all are
- * handed to the service in one turn, so that they share a log entry where they can.
+/* Implements POST /v1/batch, which runs several commands. Each has its own result and its own
+ * idempotency key. All are submitted in one event loop iteration, so that they can share a log
+ * entry.
  *
  *   [{"command":"hold","arguments":{"event":"1",...},"key":"k1"}, ...]
  *   [{"status":200,"answer":{...}}, {"status":409,"problem":{...}}, ...]   in the same order
  *
- * How it fails: a list that cannot be read, or is too long, is refused whole, before anything was
- * begun. */
+ * A list that is malformed or too long is rejected as a whole, before any command starts. */
 #include <stdio.h>
 #include <string.h>
 
@@ -18,16 +18,16 @@
 
 struct batch_part {
     struct batch_job *job;
-    struct request request; /* with the service while `asked` */
+    struct request request; /* In use by the service while `submitted` is true. */
     struct word_list words;
     struct buf answer;
-    struct error wrong; /* code 0: it can be asked */
+    struct error wrong; /* The error in the part's arguments. Its code is 0 if they are valid. */
     bool asked, has_key;
 };
 
 struct batch_job {
     struct http_exchange *exchange;
-    struct buf parts; /* struct batch_part */
+    struct buf parts; /* An array of struct batch_part. */
     size_t count, left;
 };
 
@@ -54,7 +54,7 @@ void http_batch_free(struct http_exchange *x)
     }
 }
 
-/* ---- Answers ------------------------------------------------------------------------------ */
+/* ---- Responses ---- */
 
 static void part_done(struct batch_job *j)
 {
@@ -75,7 +75,7 @@ static void part_done(struct batch_job *j)
     if (all.failed) {
         x->conn->out.failed = true;
     }
-    answer_json(x, buf_span(&all)); /* x is free now, and so is the job */
+    answer_json(x, buf_span(&all)); /* This may free x and the job. */
     buf_free(&all);
 }
 
@@ -103,7 +103,7 @@ static void on_answer(struct request *r, const struct answer *a)
 static void ask_all(struct batch_job *j)
 {
     struct http_conn *c = j->exchange->conn;
-    j->left = j->count + 1; /* none of them is the last before all are asked */
+    j->left = j->count + 1; /* The extra count keeps the batch from completing inside this loop. */
     for (size_t i = 0; i < j->count; i++) {
         struct batch_part *p = part_at(j, i);
         const struct span *argv = word_list_spans(&p->words);
@@ -139,7 +139,7 @@ struct part_text {
     struct span arguments;
 };
 
-/* One {"command":,"arguments":,"key":}. */
+/* Parses the members of one {"command", "arguments", "key"} object. */
 static int read_members(struct json_scan *s, struct part_text *t, struct error *e)
 {
     while (true) {
@@ -171,7 +171,8 @@ static int read_members(struct json_scan *s, struct part_text *t, struct error *
                      "a request is {\"command\": text, \"arguments\": {...}, \"key\": text}");
 }
 
-/* What is wrong with one request is its own answer. */
+/* Adds one request to the batch. An error in its arguments becomes that request's own response and
+ * does not fail the batch. */
 static void take_part(struct batch_job *j, struct part_text *t, struct span batch_key)
 {
     struct registry *registry = service_registry(j->exchange->conn->server->o.service);

@@ -1,10 +1,11 @@
-/* For monitoring systems:
+/* Implements the endpoints for monitoring systems:
  *
- *   /livez    the loop turns, else nobody would answer
- *   /readyz   may this node be sent requests, and if not, why
- *   /metrics  Prometheus' text format 0.0.4: names with their unit, counters end with _total
+ *   /livez    succeeds while the event loop is running
+ *   /readyz   reports whether this node can serve requests, and if not, why
+ *   /metrics  exports metrics in the Prometheus text format 0.0.4
  *
- * Everything is read off the state as it is; nothing is kept for it but the counts of metrics.h. */
+ * Metric names include their unit, and counters end in _total. Except for the counters in
+ * metrics.h, all values are read from the current state on each request. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -79,7 +80,7 @@ static void put_one(struct buf *b, const char *name, const char *type, const cha
     buf_printf(b, "%s %.17g\n", name, v);
 }
 
-/* A label's value: backslash, quote and line feed are escaped. */
+/* Writes a label value, escaping backslashes and double quotes. */
 static void put_label(struct buf *b, struct span s)
 {
     for (size_t i = 0; i < s.len; i++) {

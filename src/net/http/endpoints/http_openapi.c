@@ -1,8 +1,8 @@
 /* Serves /openapi.json and its plain-text summary, /llms.txt. Both describe the commands of this
  * node, including those of its policy and its scripts.
  *
- * A worker builds the OpenAPI document, and the server caches it until the registry changes. The
- * default is OpenAPI 3.1, because few tools read 3.2 yet. */
+ * A background thread builds the OpenAPI document, and the server caches it until the registry
+ * changes. The default is OpenAPI 3.1, because few tools read 3.2 yet. */
 #include <string.h>
 
 #include "command/command_openapi.h"
@@ -25,7 +25,7 @@ static void build_document(struct http_work *w)
     (void)command_openapi_build(input, &w->out, &w->error);
 }
 
-/* `x` is NULL if the client has disconnected. */
+/* Sends the finished document and caches it. `x` is NULL if the client has disconnected. */
 static void document_built(struct http_work *w, struct http_exchange *x)
 {
     if (w->error.code != 0) {

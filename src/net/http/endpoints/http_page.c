@@ -1,8 +1,10 @@
-/* The page: HTML, styles and modules. They come from the program, packed once, or from the folder
- * that the profile names, read anew at each request; what that folder lacks comes from the program.
+/* Serves the files of the web pages: HTML, style sheets and JavaScript modules. Built-in files are
+ * compressed once and cached. If the profile names a folder (`web.files`), a file in that folder
+ * overrides the built-in one and is read again on every request.
  *
- * A page runs nothing but its own modules, sends its address to no other site, and stands in frames
- * of those sites only that `web.embed` names; the staff's stands in none. */
+ * Security headers restrict a page to its own scripts and keep its URL from being sent to other
+ * sites. Only the sites in `web.embed` may show the shop in a frame, and no site may frame the
+ * staff page. */
 #include <string.h>
 
 #include "base/hash.h"
@@ -11,10 +13,10 @@
 #include "net/page/gzip.h"
 #include "net/page/page_files.h"
 
-/* A file of the program as it is sent. */
+/* The cached hash and compressed form of a built-in file. */
 struct ready_file {
     uint64_t hash;
-    struct buf packed; /* empty: not made yet, or not worth it */
+    struct buf packed; /* Empty if not computed yet or if compression saves nothing. */
     bool made;
 };
 
@@ -43,7 +45,8 @@ static bool is_html(struct span name)
     return name.len > 5 && memcmp(name.data + name.len - 5, ".html", 5) == 0;
 }
 
-/* The address of an order is its ticket: it goes to no other site and into no cache. */
+/* Adds the security and caching headers. An order's URL serves as its ticket, so that page is never
+ * cached and its URL is never sent as a referrer. */
 static void put_headers(struct http_exchange *x, struct span name)
 {
     bool order = x->in.path.len > 8 && memcmp(x->in.path.data, "/orders/", 8) == 0;
@@ -82,7 +85,8 @@ void page_redirect(struct http_exchange *x)
     answer_body(x, 303, NULL, SPAN_EMPTY);
 }
 
-/* Copies HTML and makes each attribute that starts with /page/ point below the node's root. */
+/* Copies HTML and prefixes each attribute value that starts with /page/ with the URL of the node's
+ * root. */
 static void put_html(const struct http_exchange *x, struct span html, struct buf *out)
 {
     static const char link[] = "=\"/page/";
@@ -115,7 +119,8 @@ static void send_text(struct http_exchange *x, struct span name, struct span tex
     answer_body(x, 200, page_file_type(name), text);
 }
 
-/* HTML depends on the request, so its precomputed hash and compressed form do not apply. */
+/* Sends a file. HTML is rewritten for each request, so its precomputed hash and compressed form are
+ * not used. */
 static void send_file(struct http_exchange *x, struct span name, struct span text, uint64_t hash,
                       struct span packed)
 {
@@ -134,7 +139,7 @@ static void send_file(struct http_exchange *x, struct span name, struct span tex
     buf_free(&html);
 }
 
-/* ---- Of the program ------------------------------------------------------------------------- */
+/* ---- Built-in files ---- */
 
 static struct ready_file *ready_file(struct http *h, int at)
 {
@@ -181,7 +186,7 @@ static void send_own(struct http_exchange *x, struct span name)
     }
 }
 
-/* ---- Of a folder ---------------------------------------------------------------------------- */
+/* ---- Files from `web.files` ---- */
 
 static void read_file(struct http_work *w)
 {

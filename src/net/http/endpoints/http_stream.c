@@ -1,21 +1,24 @@
-/* GET /v1/events/ID/stream: the changes of an event as server-sent events (WHATWG HTML, 9.2).
+/* Implements GET /v1/events/ID/stream, which sends an event's changes as server-sent events (WHATWG
+ * HTML, 9.2).
  *
  *   retry: 1650
  *
  *   id: 42
  *   data: {"event":"1","index":42,"changes":[{"seat":"A1","status":"held"}]}
  *
- * Who sends Last-Event-ID, or `after` in the address, is told what came behind that index; anybody
- * else begins with the answer of `seats`. A browser that gets an error gives up for good, so only
- * what will not pass is answered with one. A node that is starting or cut off sends no data. It
- * ends the stream instead, so that the browser reconnects, possibly to another node.
+ * A client that sends Last-Event-ID, or `after` in the query, gets the changes after that log
+ * index. Other clients first get the response of `seats`. Browsers do not reconnect after an HTTP
+ * error, so only permanent failures return one. A node that is starting or has lost contact with
+ * the cluster sends no data. It ends the stream instead, so that the browser reconnects, possibly
+ * to another node.
  *
- * A change makes streams ready. They are written to a few per turn of the loop, so that ten
- * thousand of them do not hold up a booking; what changes meanwhile leaves with the same write. One
- * that still has bytes to take is left out until it has taken them.
+ * A change puts the affected streams on a ready list. Only a few streams are served per event loop
+ * iteration, so that ten thousand of them do not delay a booking. Changes that accumulate in the
+ * meantime are sent in the same write. A stream whose output buffer is full is skipped until it
+ * drains.
  *
- * How it ends: with the event, the node, or the client; then the connection is closed, and the
- * client comes back by itself with the last id. */
+ * The stream and its connection end when the event is removed, the node stops or the client
+ * disconnects. A browser then reconnects automatically with the last ID it received. */
 #include "net/http/endpoints/http_stream.h"
 
 #include <string.h>
@@ -25,27 +28,28 @@
 #include "base/text.h"
 #include "service/watching/event_reader.h"
 
-/* The state of an event is there within milliseconds; when it is not, the client is told that the
- * stream is open. */
+/* An event's state is normally available within milliseconds. If it is not available after this
+ * time, the response headers are sent without it, so the client knows that the stream is open. */
 #define BEGIN_MS     2000
-/* Interval of heartbeat events. A page can take a few missing ones as a dead stream. */
+/* Interval between heartbeat events. A page can treat the stream as dead after it has missed a
+ * few. */
 #define HEARTBEAT_MS 5000
 
 struct http_stream {
-    struct http_stream *next, *prev; /* while ready */
+    struct http_stream *next, *prev; /* Links in the ready list. */
     struct http_exchange *exchange;
     struct event_reader *reader;
-    uint64_t said_ms; /* when something was written */
-    bool heartbeat;   /* the client wants events instead of comments: scripts cannot see those */
-    bool full;        /* it had no room for all there may be */
-    bool ready, begun /* its head is written */;
+    uint64_t said_ms; /* Time of the last write. */
+    bool heartbeat; /* True to send heartbeats as events, because JavaScript cannot see comments. */
+    bool full;      /* True if serving stopped because the output buffer was full. */
+    bool ready, begun /* headers were written */;
 };
 
 struct http_streams {
     struct http *server;
-    struct http_stream *first, *last; /* ready: something may be there for them */
+    struct http_stream *first, *last; /* The ready list: streams that may have something to send. */
     struct env_timer *turn;
-    size_t turn_bytes; /* written in this one */
+    size_t turn_bytes; /* Bytes written in the current round. */
     bool scheduled;
 };
 
@@ -96,8 +100,8 @@ static void wrote(struct http_stream *s)
 
 static bool is_head(const struct http_exchange *x) { return span_is(x->in.method, "HEAD"); }
 
-/* EventSource never reconnects after an error status, so it must not get a 503. It is recognized by
- * its Accept header. */
+/* Returns true if the client may be sent a 503. EventSource, which is recognized by its Accept
+ * header, never reconnects after an error status. */
 static bool tolerates_503(const struct http_exchange *x)
 {
     static const char type[] = "text/event-stream";
@@ -106,14 +110,16 @@ static bool tolerates_503(const struct http_exchange *x)
            memmem(accept.data, accept.len, type, sizeof type - 1) == NULL;
 }
 
-/* Each client waits a time of its own, or all would come back at once after a restart. */
+/* Writes the response headers and the reconnection delay, unless already done. The delay differs
+ * between clients, so that they do not all reconnect at once after a restart. */
 static void begin_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
     if (!s->begun) {
         s->begun = true;
         answer_header(x, "Cache-Control", "no-store");
-        answer_header(x, "X-Accel-Buffering", "no"); /* nginx would hold the events back */
+        /* Without this, nginx would buffer the events. */
+        answer_header(x, "X-Accel-Buffering", "no");
         answer_stream(x, "text/event-stream");
         if (!is_head(x)) {
             buf_printf(exchange_out(x), "retry: %u\n\n",
@@ -123,7 +129,7 @@ static void begin_stream(struct http_stream *s)
     }
 }
 
-/* A line break in the text begins another line of data. */
+/* Writes `text` as the data of an event, with one `data:` field for each line. */
 static void put_data(struct buf *b, struct span text)
 {
     while (text.len > 0) {
@@ -158,7 +164,8 @@ static void end_stream(struct http_exchange *x)
     exchange_done(x);
 }
 
-/* The error is the reader's: it is used before the reader goes. */
+/* Ends the stream, with an error response if no headers have been sent yet. `e` may belong to the
+ * event reader, so it is copied before the reader is closed. */
 static void fail(struct http_stream *s, const struct error *e)
 {
     struct http_exchange *x = s->exchange;
@@ -189,7 +196,7 @@ static bool has_room(const struct http_exchange *x)
     return !c->closing && c->queued + c->out.len + x->answer.len < HTTP_STREAM_BYTES;
 }
 
-/* Writes what is there. Returns whether it wrote; s may be gone. */
+/* Writes the available changes to one stream. Returns true if it did any work. May free `s`. */
 static bool serve(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
@@ -200,7 +207,7 @@ static bool serve(struct http_stream *s)
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
         if (s->begun || tolerates_503(x)) {
             fail(s, &e);
-        } /* else the node has BEGIN_MS to catch up */
+        } /* Otherwise the node has BEGIN_MS to catch up. */
         return true;
     }
     while (has_room(x) && (news = event_reader_take(s->reader, &item)) > NEWS_LATER) {
@@ -263,7 +270,7 @@ void http_stream_tick(struct http_exchange *x, uint64_t now)
     make_ready(s);
 }
 
-/* ---- Life ----------------------------------------------------------------------------------- */
+/* ---- Opening and closing ---- */
 
 static struct http_streams *streams_of(struct http *h)
 {
@@ -292,8 +299,8 @@ void http_streams_free(struct http *h)
     }
 }
 
-/* Reads the query. Last-Event-ID is newer than `after` and replaces it. Returns false after it has
- * responded with an error. */
+/* Parses the query parameters. Last-Event-ID is more recent than `after` and overrides it. Returns
+ * false after responding with an error. */
 static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *heartbeat)
 {
     struct span word = http_request_field(&x->in, "last-event-id", 0), query = x->in.query;
@@ -308,7 +315,7 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
             has_index = true;
         } else if (span_is(pair, "heartbeat=true") || span_is(pair, "heartbeat=false")) {
             *heartbeat = span_is(pair, "heartbeat=true");
-        } else if (!resumes) { /* an error would make a browser that reconnects give up */
+        } else if (!resumes) { /* A reconnecting browser would give up after an error. */
             answer_fail(x, 0, ERR_BADARG, "use after=INDEX and heartbeat=true",
                         "a stream does not support the parameter '%.*s'",
                         SPAN_ARG(text_beginning(pair, 60)));
@@ -356,7 +363,7 @@ void http_stream_open(struct http_exchange *x, struct span event)
     s->heartbeat = heartbeat;
     s->said_ms = now_ms(h);
     x->stream = s;
-    x->conn->ending = true; /* it is the last answer of its connection */
+    x->conn->ending = true; /* The stream is the last response on this connection. */
     make_ready(s);
 }
 

@@ -1,7 +1,7 @@
 /* Decides whether a request is accepted, and as which user, before its body is read.
  *
- * On a node without users, local clients are admin. A local browser also opens other sites' pages,
- * and a local reverse proxy forwards strangers, so these rules apply:
+ * On a node without users, local clients have admin access. But a local browser also runs pages
+ * from other sites, and a local reverse proxy forwards remote clients, so these rules apply:
  *
  *   - Host must be an IP address, localhost or a name of this node. This defeats DNS rebinding.
  *   - A request that changes something must be JSON, which an HTML form cannot send. It must come
@@ -36,7 +36,8 @@ static struct span without_port(struct span host)
     return span_make(host.data, (size_t)(end - host.data) + (*end == ']'));
 }
 
-/* Digits and dots, or in brackets: it names no one but itself. */
+/* Returns true if `host` looks like an IP address: digits and dots, or text in brackets. DNS
+ * rebinding cannot affect such a host. */
 static bool is_address(struct span host)
 {
     bool digits = host.len > 0;
@@ -52,7 +53,8 @@ static bool knows_host(const struct http_exchange *x)
     if (host.len == 0 || is_address(host) || text_ieq(host, span_of("localhost"))) {
         return true;
     }
-    /* A proxy may send the name of its upstream group. Public DNS has no names without a dot. */
+    /* A proxy may send the name of its upstream group as the host. A name without a dot is safe,
+     * because public DNS has none. */
     if (proxy_expected(x->conn->server) && memchr(host.data, '.', host.len) == NULL) {
         return true;
     }
@@ -68,7 +70,7 @@ static bool knows_host(const struct http_exchange *x)
     return false;
 }
 
-/* ---- The page that asks ------------------------------------------------------------------- */
+/* ---- The origin ---- */
 
 static bool origin_named(const struct http_exchange *x, struct span origin)
 {
@@ -81,7 +83,8 @@ static bool origin_named(const struct http_exchange *x, struct span origin)
     return false;
 }
 
-/* "http://localhost:8000" is a page of Host "localhost:8000". */
+/* Returns true if the origin matches the request's host. For example, "http://localhost:8000"
+ * matches the host "localhost:8000". */
 static bool origin_is_own(const struct http_exchange *x, struct span origin)
 {
     const char *host = memmem(origin.data, origin.len, "://", 3);
@@ -92,7 +95,8 @@ static bool origin_is_own(const struct http_exchange *x, struct span origin)
     return text_ieq(name, x->in.host) || text_ieq(name, proxy_host(x));
 }
 
-/* A page asks that is neither of this node nor unknown to the browser (typed, a bookmark). */
+/* Returns true if a page of another origin made the request. A typed URL or a bookmark does not
+ * count. */
 static bool is_foreign(const struct http_exchange *x)
 {
     struct span site = field(x, "sec-fetch-site"), origin = field(x, "origin");
@@ -110,7 +114,7 @@ static void put_cors(struct http_exchange *x, struct span origin)
                   "Usher-Changed-Since");
 }
 
-/* A browser asks whether a page may ask: nobody is logged in for that. */
+/* Responds to a CORS preflight request, which never carries credentials. */
 static void answer_preflight(struct http_exchange *x)
 {
     answer_header(x, "Access-Control-Allow-Methods", "GET, HEAD, POST");
@@ -139,7 +143,8 @@ static bool is_at(const struct http_exchange *x, const char *form)
     return path_fits(form, x->in.path, parts);
 }
 
-/* A POST to a page of the shop only redirects (page_redirect()). */
+/* Returns true if the request can change state. A POST to a shop page cannot, because it only
+ * redirects (see page_redirect()). */
 static bool changes_things(const struct http_exchange *x)
 {
     if (is_at(x, "/") || is_at(x, "/events/*") || is_at(x, "/orders/*")) {
@@ -149,7 +154,7 @@ static bool changes_things(const struct http_exchange *x)
            !span_is(x->in.method, "OPTIONS");
 }
 
-/* ---- All of it ---------------------------------------------------------------------------- */
+/* ---- The decision ---- */
 
 bool guard_trusts_local(const struct http *h)
 {
@@ -158,7 +163,8 @@ bool guard_trusts_local(const struct http *h)
     return access_count(h->o.access) == 0 && !named && !proxy_expected(h);
 }
 
-/* An Origin that differs from Host on a same-origin request shows that a proxy rewrote Host. */
+/* Returns true if the request comes directly from a trusted local client. If Origin differs from
+ * Host on a same-origin request, a proxy has rewritten Host. */
 static bool is_local_admin(const struct http_exchange *x)
 {
     struct span origin = field(x, "origin");
@@ -166,7 +172,8 @@ static bool is_local_admin(const struct http_exchange *x)
            (origin.data == NULL || origin_is_own(x, origin));
 }
 
-/* All other paths are public. They ignore Authorization, which may be meant for a proxy. */
+/* Returns true if the path uses authentication. All other paths are public and ignore
+ * Authorization, which may be meant for a proxy. */
 static bool needs_login(const struct http_exchange *x)
 {
     return is_at(x, "/v1/**") || is_at(x, "/metrics");

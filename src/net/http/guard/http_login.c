@@ -1,12 +1,14 @@
-/* Who asks: a user of the profile (Basic) or a key (Bearer). A password in plain text in the
- * profile is checked at once; a slow hash by a worker, one at a time, so that a flood of logins
- * neither stops the loop nor takes the workers away from the disk. Meanwhile the connection is not
- * read. AUTH_FAILURES_MAX wrong ones end it. Failures are also logged, and throttled by the
- * client's address (login_throttle.h).
+/* Authenticates requests with a user's password (Basic) or an API key (Bearer).
  *
- * Keys are values of the store (lua/commands/key.lua), found by the hash of what the client sends:
- * a revoked one is refused by every node that has applied that. Before a node rejects a key, it
- * catches up with the leader, because the key may be new. If it cannot, it responds with 503. */
+ * A password that the profile gives as plain text is checked immediately. Hashed passwords are
+ * checked on a background thread, one at a time, so that a flood of logins neither blocks the event
+ * loop nor takes threads away from disk I/O. The connection is not read during the check, and it is
+ * closed after AUTH_FAILURES_MAX failures. Failures are also logged, and throttled by client
+ * address (login_throttle.h).
+ *
+ * API keys are stored under their hash (lua/commands/key.lua). A node rejects a revoked key as soon
+ * as it has applied the revocation. Before a node rejects an unknown key, it catches up with the
+ * leader, because the key may be new. If it cannot, it responds with 503. */
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <stdio.h>
@@ -22,16 +24,17 @@
 #define LOG_MODULE "http"
 #include "base/log.h"
 
-#define LOGGED_PER_SECOND 50 /* failed logins; many addresses together must not fill the disk */
+/* Limits log lines for failed logins, so that many addresses together cannot fill the disk. */
+#define LOGGED_PER_SECOND 50
 #define KEY_PREFIX        "\1key:"
 
 struct login_job {
     struct login_job *next;
     struct env_job work;
     struct http *server;
-    struct http_conn *conn; /* NULL: it has died */
+    struct http_conn *conn; /* NULL if the connection has closed. */
     bool right;
-    struct buf name, password; /* for an API key, `name` is its place in the store */
+    struct buf name, password; /* For an API key, `name` is its key in the store. */
 };
 
 static struct span view(const struct buf *b)
@@ -63,7 +66,8 @@ static unsigned seconds_blocked(const struct http_conn *c)
     return throttle_wait(c->server->throttle, &c->attempt, now_ms(c->server));
 }
 
-/* The name is left out, because people type passwords into that field by mistake. */
+/* Logs a failed login. The user name is left out, because people type passwords into that field by
+ * mistake. */
 static void log_failure(const struct http_conn *c)
 {
     struct http *h = c->server;
@@ -107,8 +111,8 @@ static void logged_in(struct http_exchange *x, const struct policy_user *user)
     }
 }
 
-/* Continues a connection whose login had to wait. Without a user, the request fails: with `e` if
- * that is given, else as a wrong login. */
+/* Resumes a request after its deferred login check. If `e` is given, the request fails with that
+ * error. Otherwise a NULL `user` means that the credentials were wrong. */
 static void resume_request(struct http_conn *c, const struct policy_user *user,
                            const struct error *e)
 {
@@ -131,7 +135,7 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
     http_conn_touch(c);
 }
 
-/* ---- Slow passwords ----------------------------------------------------------------------- */
+/* ---- Hashed passwords ---- */
 
 static void job_run(struct env_job *work)
 {
@@ -168,7 +172,8 @@ static void job_done(struct env_job *work)
     h->o.env->ops->defer(h->o.env, &h->end);
 }
 
-/* What was learned meanwhile may make the next ones quick. */
+/* Starts the next queued password check. A job whose password has been cached in the meantime
+ * completes immediately. */
 static void job_next(struct http *h)
 {
     while (h->login_first != NULL) {
@@ -227,9 +232,10 @@ void login_forget(struct http_conn *c)
     }
 }
 
-/* ---- The header --------------------------------------------------------------------------- */
+/* ---- The Authorization header ---- */
 
-/* "user:password" in base64; the password may hold colons. */
+/* Decodes Basic credentials, which are "user:password" in base64. The password may contain colons.
+ * Returns false if the text is malformed. */
 static bool read_basic(struct span text, struct buf *name, struct buf *password)
 {
     struct buf plain = BUF_INIT;
@@ -281,7 +287,8 @@ static bool check_basic(struct http_exchange *x, struct span text)
     return verdict == ACCESS_RIGHT;
 }
 
-/* {"name":,"access":,...} as key.lua keeps it. */
+/* Sets the request's user from an API key's record, {"name": ..., "access": ...}, as key.lua stores
+ * it. Returns false if the record is invalid. */
 static bool read_key_value(struct http_exchange *x, struct span value)
 {
     struct json_scan s;
@@ -308,7 +315,8 @@ static bool read_key_value(struct http_exchange *x, struct span value)
     return len > 0 && access >= 0;
 }
 
-/* Makes the owner of the key at `place` the request's user, if the local store has that key. */
+/* Looks up an API key in the local store and makes its owner the request's user. Returns false if
+ * the key is not found. */
 static bool find_key(struct http_exchange *x, struct span place)
 {
     const struct http_options *o = &x->conn->server->o;
@@ -327,7 +335,7 @@ static void on_caught_up(void *arg, int status, uint64_t index)
                                             .message = "this node cannot check the key now",
                                             .hint = "try again, or use another node" };
     struct login_job *j = arg;
-    struct http_conn *c = j->conn; /* without it, the server may be gone too */
+    struct http_conn *c = j->conn; /* If this is NULL, the server may have been freed too. */
     (void)index;
     if (c != NULL && status != 0) {
         resume_request(c, NULL, &no_leader);
@@ -364,7 +372,8 @@ static bool check_bearer(struct http_exchange *x, struct span key)
     return false;
 }
 
-/* The word behind "SCHEME "; data NULL: it is another scheme. */
+/* Returns the credentials that follow "SCHEME " in an Authorization value. The span's data is NULL
+ * if the header uses another scheme. */
 static struct span credentials(struct span value, const char *scheme)
 {
     size_t n = strlen(scheme);
@@ -378,7 +387,8 @@ static struct span credentials(struct span value, const char *scheme)
     return span_make(value.data + n, value.len - n);
 }
 
-/* Returns false when out of memory. */
+/* Initializes conn->attempt for this request, and creates the throttle on first use. Returns false
+ * if out of memory. */
 static bool begin_attempt(struct http_exchange *x)
 {
     struct http *h = x->conn->server;

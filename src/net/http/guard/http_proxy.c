@@ -21,7 +21,7 @@
 /* ---- The profile ---------------------------------------------------------------------------- */
 
 struct proxies {
-    struct span origin, host, prefix; /* parts of `web.url`; empty without it */
+    struct span origin, host, prefix; /* The parts of `web.url`, or empty if it is not set. */
     struct log_limit untrusted_warning;
     size_t count;
     struct ip_range trusted[];
@@ -136,7 +136,7 @@ static struct span pop_item(struct span *list, char separator)
 struct hops {
     const struct http_request *request;
     const char *name;
-    size_t lines; /* not read yet */
+    size_t lines; /* Number of header lines not read yet. */
     struct span line;
 };
 
@@ -176,15 +176,17 @@ static struct span parameter(struct span element, const char *name)
     return SPAN_EMPTY;
 }
 
-/* What the trusted proxies report about the client. */
+/* Information about the client, as reported by trusted proxies. */
 struct proxy_chain {
     uint8_t address[16];
-    size_t proxies;      /* trusted proxies that the request has passed */
-    struct span element; /* the outermost one's element of Forwarded, if that header is in use */
+    size_t proxies; /* Number of trusted proxies that the request has passed. */
+    /* The outermost trusted proxy's element of Forwarded, if that header is used. */
+    struct span element;
 };
 
-/* Only one header names the client. A proxy that sets X-Forwarded-For usually passes on the
- * client's own Forwarded and X-Real-IP unchanged, so those count only in its absence. */
+/* Follows the chain of trusted proxies back to the client. Only one header is used. A proxy that
+ * sets X-Forwarded-For usually passes on the client's own Forwarded and X-Real-IP unchanged, so
+ * those count only if X-Forwarded-For is absent. */
 static struct proxy_chain follow_hops(const struct http_exchange *x)
 {
     const struct proxies *p = x->conn->server->proxies;
@@ -201,7 +203,7 @@ static struct proxy_chain follow_hops(const struct http_exchange *x)
         f.proxies++;
         f.element = standard ? item : SPAN_EMPTY;
         if (!ip_parse(standard ? parameter(item, "for=") : item, hop)) {
-            break; /* The hop is "unknown", so the proxy that reported it stands in for it. */
+            break; /* The hop is "unknown", so use the address of the proxy that reported it. */
         }
         memcpy(f.address, hop, 16);
     }
@@ -225,7 +227,8 @@ static struct span forwarded_value(const struct http_exchange *x, const char *he
     return value;
 }
 
-/* These values end up in HTML, cookies and links, so only plain characters are accepted. */
+/* Returns true if `text` has 1 to 255 characters, all of them letters, digits or in `punctuation`.
+ * Forwarded values must pass this check, because they end up in HTML, cookies and links. */
 static bool is_plain(struct span text, const char *punctuation)
 {
     for (size_t i = 0; i < text.len; i++) {
@@ -277,8 +280,9 @@ static bool is_below(struct span path, struct span prefix)
            (path.len == prefix.len || path.data[prefix.len] == '/');
 }
 
-/* Under a prefix such as /shop, the path /shop/events/1 could be the page or the API. The node
- * leaves such a prefix alone, and the proxy has to remove it. */
+/* Returns true if the prefix collides with one of the node's own paths. Under the prefix /shop, for
+ * example, /shop/events/1 could be the page or the API. The node does not strip such a prefix, so
+ * the proxy has to. */
 static bool is_ambiguous(struct span prefix)
 {
     static const char *const own[] = { "/v1", "/shop", "/events", "/orders", "/staff", "/page" };

@@ -1,4 +1,4 @@
-/* See ip_address.h. */
+/* Parses, formats and matches IP addresses and CIDR ranges. */
 #include "net/http/guard/ip_address.h"
 
 #include <string.h>
@@ -13,7 +13,8 @@ bool ip_is_v4(const uint8_t address[16])
     return memcmp(address, v4_prefix, V4_PREFIX_BYTES) == 0;
 }
 
-/* Returns the number of bits of the form that was written: 32 or 128, or 0 for a malformed one. */
+/* Parses an address without brackets or a port. Returns its width in bits (32 for IPv4, 128 for
+ * IPv6), or 0 if it is malformed. */
 static unsigned parse_bare(struct span text, uint8_t out[16])
 {
     char host[INET6_ADDRSTRLEN];

@@ -11,7 +11,7 @@
 
 struct ip_range {
     uint8_t address[16];
-    unsigned bits; /* length of the prefix, 0 to 128 */
+    unsigned bits; /* Prefix length, from 0 to 128. */
 };
 
 /* Parses "10.0.0.7", "10.0.0.7:4711", "fd00::7" or "[fd00::7]:4711". The port is ignored. Returns
@@ -24,7 +24,8 @@ bool ip_is_v4(const uint8_t address[16]);
 /* Parses one address or a range such as "10.0.0.0/8" or "fd00::/8". Returns false for other text.
  */
 bool ip_range_parse(struct span text, struct ip_range *out);
-/* An IPv6 range such as ::/0 contains no IPv4 address unless it lies within ::ffff:0:0/96. */
+/* Returns true if the range contains the address. An IPv6 range such as ::/0 contains no IPv4
+ * address unless it lies within ::ffff:0:0/96. */
 bool ip_range_contains(const struct ip_range *range, const uint8_t address[16]);
 
 #endif

@@ -1,4 +1,4 @@
-/* See login_throttle.h. The table is a set-associative cache. */
+/* Counts failed logins per client network in a fixed-size, set-associative cache. */
 #include "net/http/guard/login_throttle.h"
 
 #include "base/hash.h"
@@ -9,9 +9,9 @@
 #define WAYS 4
 
 struct counter {
-    uint64_t id;         /* hash of the network and, for a known user, of the name */
-    uint64_t expires_ms; /* the entry is unused from then on */
-    uint64_t resets_ms;  /* `failures` is 0 from then on */
+    uint64_t id;         /* Hash of the network and, for a known user, of the user name. */
+    uint64_t expires_ms; /* Time at which this entry expires. */
+    uint64_t resets_ms;  /* Time at which `failures` resets to 0. */
     uint64_t last_key;
     unsigned failures;
 };
@@ -35,8 +35,8 @@ static uint64_t id_of(const struct login_throttle *t, const uint8_t address[16],
     return hash64_seed(address, ip_is_v4(address) ? 16 : 8, t->seed ^ user);
 }
 
-/* Returns the live entry with this ID. If there is none, returns a new one with `add`, else NULL.
- */
+/* Returns the unexpired entry with this ID. If there is none, creates one if `add` is true, and
+ * otherwise returns NULL. */
 static struct counter *find(struct login_throttle *t, uint64_t id, bool add, uint64_t now_ms)
 {
     struct counter *set = t->sets[id % (AUTH_COUNTERS_MAX / WAYS)], *victim = set;

@@ -15,14 +15,15 @@
 
 struct login_attempt {
     uint8_t address[16];
-    uint64_t user; /* hash of the user name; 0 if there is none */
-    uint64_t key;  /* hash of the API key; 0 if there is none */
+    uint64_t user; /* Hash of the user name, or 0 if there is none. */
+    uint64_t key;  /* Hash of the API key, or 0 if there is none. */
 };
 
 struct login_throttle;
 
-/* `seed` must be random, so that clients cannot choose addresses that replace each other. The
- * caller frees the result with mem_free(). Returns NULL when out of memory. */
+/* Creates a throttle, or returns NULL if out of memory. `seed` must be random, so that clients
+ * cannot choose addresses that evict each other's entries. The caller frees the result with
+ * mem_free(). */
 struct login_throttle *throttle_new(uint64_t seed);
 /* Returns the seconds until the attempt may be checked, or 0 if it may be checked now. */
 unsigned throttle_wait(struct login_throttle *t, const struct login_attempt *a, uint64_t now_ms);

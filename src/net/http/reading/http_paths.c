@@ -1,4 +1,5 @@
-/* Forms of addresses, as the tables of routes have them, and what is said where none fits. */
+/* Matches request paths against the patterns in the routing tables, and responds when no route
+ * matches. */
 #include <string.h>
 
 #include "net/http/connection/http_conn.h"

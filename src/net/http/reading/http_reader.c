@@ -1,14 +1,14 @@
-/* See http_reader.h. One table leads from state to state by the class of each byte; what has to
- * be done stands at the changes between two states. Lengths and framing are judged once, when the
- * head is complete.
+/* A table-driven HTTP request parser. The table maps the current state and the class of the next
+ * byte to the next state, and actions run on state changes. Lengths and framing are validated once,
+ * when the request head is complete.
  *
- * How it fails: the first byte without a way on in the table, a limit, or a head that says two
- * things ends the reader with an HTTP status. It never goes on behind an error.
+ * A byte with no valid transition, an exceeded limit or an ambiguous head stops the parser with an
+ * HTTP error status. It never continues after an error.
  *
- * Invariants
- *   1. a request is framed by one Content-Length, by one "chunked", or has no body.
- *   2. spans of a request point into its head, which does not grow once they are set, or to
- * constants. */
+ * Invariants:
+ *   1. A request has one Content-Length, one "chunked" transfer coding, or no body.
+ *   2. A request's spans point to constants or into its head, which no longer grows once they
+ *      are set. */
 #include "net/http/reading/http_reader.h"
 
 #include <string.h>
@@ -16,24 +16,24 @@
 #include "base/assert.h"
 #include "base/text.h"
 
-/* ---- The table ------------------------------------------------------------------------ */
+/* ---- The transition table ---- */
 
 enum byte_class {
-    C_BAD, /* control bytes */
+    C_BAD, /* Control bytes. */
     C_CR,
     C_LF,
     C_SP,
     C_TAB,
-    C_HEX,   /* hexadecimal digits: in names, targets and sizes */
-    C_WORD,  /* in names and in targets */
-    C_MARK,  /* in names only */
-    C_PATH,  /* in targets only */
-    C_COLON, /* in targets; ends a name */
-    C_SEMI,  /* in targets; ends a size */
-    C_EQUAL, /* in targets; ends the name of an extension */
+    C_HEX,   /* Hexadecimal digits, allowed in names, targets and chunk sizes. */
+    C_WORD,  /* Allowed in names and targets. */
+    C_MARK,  /* Allowed in names but not in targets. */
+    C_PATH,  /* Allowed in targets but not in names. */
+    C_COLON, /* Allowed in targets. Ends a header name. */
+    C_SEMI,  /* Allowed in targets. Ends a chunk size. */
+    C_EQUAL, /* Allowed in targets. Ends the name of a chunk extension. */
     C_QUOTE,
     C_ESCAPE,
-    C_TEXT, /* in values only, as every byte over 0x7f */
+    C_TEXT, /* Allowed only in header values. Includes every byte above 0x7f. */
     C_COUNT
 };
 
@@ -62,9 +62,9 @@ static const uint8_t classes[256] = {
 };
 
 enum reader_state {
-    S_BROKEN, /* 0: where the table has no way on */
+    S_BROKEN, /* Must be 0, so that every missing table entry is an error. */
     S_START,
-    S_START_LF, /* an empty line in front of a request is passed over, once */
+    S_START_LF, /* One empty line before a request is skipped. */
     S_FIRST,
     S_METHOD,
     S_TARGET_FIRST,
@@ -79,7 +79,7 @@ enum reader_state {
     S_HEAD_LF,
     S_SIZE,
     S_DIGITS,
-    S_EXTENSION, /* ;name, ;name=value or ;name="value", as often as it likes */
+    S_EXTENSION, /* Any number of chunk extensions: ;name, ;name=value or ;name="value". */
     S_EXTENSION_NAME,
     S_EXTENSION_EQUAL,
     S_EXTENSION_VALUE,
@@ -88,7 +88,7 @@ enum reader_state {
     S_SIZE_LF,
     S_DATA_CR,
     S_DATA_LF,
-    S_TABLE_END, /* the states below are no rows of the table */
+    S_TABLE_END, /* The following states have no row in the table. */
     S_BODY,
     S_CHUNK,
     S_DONE,
@@ -135,7 +135,7 @@ static const uint8_t ways[S_TABLE_END][C_COUNT] = {
     [S_DATA_LF] = { [C_LF] = S_SIZE },
 };
 
-/* What is wrong where the table ends. */
+/* The error message for an invalid byte in each state. */
 static const char *const reasons[S_TABLE_END] = {
     [S_START] = "this is no HTTP request",
     [S_START_LF] = "a CR without LF",
@@ -172,7 +172,7 @@ static enum http_step broken(struct http_reader *r, int status, const char *reas
     return HTTP_BROKEN;
 }
 
-/* ---- The head, once it is complete ------------------------------------------------------ */
+/* ---- Validating the complete head ---- */
 
 static struct span part(const struct http_request *q, uint16_t at, uint16_t len)
 {
@@ -218,7 +218,8 @@ static bool version_known(struct http_reader *r, struct span version)
     return false;
 }
 
-/* A name or an address, and maybe a port. */
+/* Returns true if `host` is not empty and contains only characters that are valid in a host name or
+ * IP address with an optional port. */
 static bool host_makes_sense(struct span host)
 {
     for (size_t i = 0; i < host.len; i++) {
@@ -242,8 +243,8 @@ static bool skip_prefix(struct span *text, const char *prefix)
     return true;
 }
 
-/* Reads "/path?query", "http[s]://host[/path][?query]" or, for OPTIONS, "*". A host in the target
- * replaces the Host header (RFC 9112, 3.2.2). */
+/* Parses the request target: "/path?query", "http[s]://host[/path][?query]" or, for OPTIONS, "*". A
+ * host in the target replaces the Host header (RFC 9112, 3.2.2). */
 static bool split_target(struct http_reader *r, struct span target)
 {
     struct http_request *q = r->request;
@@ -267,7 +268,8 @@ static bool split_target(struct http_reader *r, struct span target)
     size_t path_len = mark != NULL ? (size_t)(mark - target.data) : target.len;
     q->path = path_len > 0 ? span_make(target.data, path_len) : span_of("/");
     q->query = mark != NULL ? span_make(mark + 1, target.len - path_len - 1) : span_make("", 0);
-    /* Browsers turn it into a slash, and some proxies do too, so they would see another path. */
+    /* Browsers and some proxies convert a backslash to a slash, so they would see a different path
+     * than this node. */
     if (memchr(q->path.data, '\\', q->path.len) != NULL) {
         (void)broken(r, 400, "a backslash in the path must be percent-encoded");
         return false;
@@ -292,7 +294,7 @@ static bool take_host(struct http_reader *r)
     return true;
 }
 
-/* Whether the comma-separated fields `name` hold `word`. */
+/* Returns true if a header called `name` contains `word` in its comma-separated list. */
 static bool list_has(const struct http_request *q, const char *name, const char *word)
 {
     struct span list;
@@ -317,7 +319,8 @@ static bool list_has(const struct http_request *q, const char *name, const char 
     return false;
 }
 
-/* Digits alone; at most 18 of them, so that it fits. */
+/* Parses a Content-Length value. It may contain only digits, and at most 18 of them, so that it
+ * cannot overflow. */
 static bool read_length(struct span text, uint64_t *out)
 {
     uint64_t n = 0;
@@ -334,7 +337,8 @@ static bool read_length(struct span text, uint64_t *out)
     return true;
 }
 
-/* A tab behind a value is allowed, but some readers take it for a part of the value. */
+/* Returns true if a tab follows the header value. That is valid HTTP, but some parsers treat the
+ * tab as part of the value. */
 static bool tab_behind(struct span value)
 {
     const char *p = value.data + value.len;
@@ -401,7 +405,7 @@ static enum http_step head_complete(struct http_reader *r)
     return HTTP_HEAD;
 }
 
-/* ---- From state to state ---------------------------------------------------------------- */
+/* ---- State transitions ---- */
 
 static bool field_begin(struct http_reader *r, uint16_t at)
 {
@@ -417,7 +421,8 @@ static bool field_begin(struct http_reader *r, uint16_t at)
     return true;
 }
 
-/* The byte at `at` of the head leads from r->state to `next`. False: broken. */
+/* Records the positions of the head's parts when the byte at offset `at` moves the parser from
+ * r->state to `next`. Returns false on error. */
 static bool change(struct http_reader *r, uint8_t next, uint16_t at)
 {
     struct http_request *q = r->request;
@@ -455,7 +460,7 @@ static bool change(struct http_reader *r, uint8_t next, uint16_t at)
 
 static bool in_line(uint8_t state) { return state <= S_VERSION; }
 
-/* The head up to its end. The bytes are kept, so that spans can point to them. */
+/* Parses bytes of the request head and stores them, so that spans can point into them. */
 static enum http_step read_head(struct http_reader *r, const uint8_t *p, size_t len, size_t *used)
 {
     struct http_request *q = r->request;
@@ -494,7 +499,7 @@ static enum http_step too_large(struct http_reader *r)
     return broken(r, 413, "the body is larger than what is taken here");
 }
 
-/* Up to body_left bytes. */
+/* Appends up to body_left bytes to the body and returns how many it consumed. */
 static size_t read_data(struct http_reader *r, const uint8_t *p, size_t len)
 {
     size_t n = r->body_left < len ? (size_t)r->body_left : len;
@@ -507,7 +512,8 @@ static bool in_extension(uint8_t state) { return state >= S_EXTENSION && state <
 
 static int hex_digit(uint8_t c) { return c <= '9' ? c - '0' : (c | 0x20) - 'a' + 10; }
 
-/* A byte of sizes, extensions, line ends and trailers: none of them is kept. */
+/* Parses one byte of chunked framing: a chunk size, an extension, a line ending or a trailer. These
+ * bytes are not stored. */
 static enum http_step read_frame(struct http_reader *r, uint8_t c)
 {
     uint8_t next = ways[r->state][classes[c]];
@@ -560,7 +566,7 @@ static enum http_step read_body(struct http_reader *r, const uint8_t *p, size_t 
     return step == HTTP_MORE && r->state == S_DONE ? HTTP_REQUEST : step;
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Public functions ---- */
 
 enum http_step http_reader_feed(struct http_reader *r, const void *bytes, size_t len, size_t *used)
 {

@@ -1,12 +1,13 @@
-/* What a request brings for a command: its key, and arguments in the body or the address, which
- * become the command's words. */
+/* Builds a command's argument list from an HTTP request's body or URL, and reads its
+ * Idempotency-Key. */
 #include <string.h>
 
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
 #include "net/http/reading/named_arguments.h"
 
-/* "abc" with its quotes, as a structured field has it (RFC 8941), or bare. */
+/* Parses an Idempotency-Key value, which is either a quoted string (RFC 8941) or bare text. Returns
+ * false if it is not a valid ID. */
 static bool read_key(struct span value, char out[ID_BYTES_MAX + 1], size_t *len)
 {
     bool quoted = value.len >= 2 && value.data[0] == '"' && value.data[value.len - 1] == '"';
@@ -46,7 +47,7 @@ bool json_body(struct http_exchange *x, struct span *json)
     *json = buf_span(&x->in.body);
     const char *p = json->data;
     if (json->len >= 3 &&
-        memcmp(p, "\xef\xbb\xbf", 3) == 0) { /* some editors put this mark first */
+        memcmp(p, "\xef\xbb\xbf", 3) == 0) { /* Some editors write a byte order mark. */
         *json = span_make(p + 3, json->len - 3);
     }
     bool utf16 = json->len >= 2 && (memcmp(p, "\xff\xfe", 2) == 0 ||
@@ -58,7 +59,8 @@ bool json_body(struct http_exchange *x, struct span *json)
     return !utf16;
 }
 
-/* Of an unknown command the name alone: the service says what is wrong with it. */
+/* Starts the argument list with the command name and returns the command's definition. For an
+ * unknown command it returns NULL, and the service reports the error later. */
 static const struct command_def *begin_words(struct http_exchange *x, struct span command)
 {
     word_list_clear(&x->words);

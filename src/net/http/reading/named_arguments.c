@@ -1,5 +1,5 @@
-/* See named_arguments.h. What was named is gathered first, then put in the order of the
- * definition: options, then positionals. */
+/* Converts named arguments into a command's argument list. The values are collected first and then
+ * written in the order of the command's definition: options, then positional arguments. */
 #include "net/http/reading/named_arguments.h"
 
 #include <stdio.h>
@@ -12,7 +12,7 @@
 
 #define SHOWN(s) (int)((s).len < 60 ? (s).len : 60), (s).data != NULL ? (s).data : ""
 
-/* Options of every command, as arguments like any other. */
+/* The options that every command accepts. */
 static const struct arg_def common[] = {
     { .name = "request", .type = ARG_STRING, .option = true },
     { .name = "dry-run", .type = ARG_BOOL, .option = true },
@@ -24,7 +24,7 @@ static const struct arg_def common[] = {
 
 struct given {
     const struct arg_def *def;
-    size_t at, len; /* in `text` */
+    size_t at, len; /* Position of the value in the collector's `text`. */
 };
 
 struct gathering {
@@ -103,7 +103,7 @@ static int put_flag(struct gathering *g, const struct arg_def *def, bool on)
     return on ? put(g, def, span_of("true")) : 0;
 }
 
-/* ---- Into words --------------------------------------------------------------------------- */
+/* ---- Writing the argument list ---- */
 
 static bool begins_with_dashes(struct span s)
 {
@@ -129,7 +129,8 @@ static void put_words(const struct gathering *g, const struct arg_def *def, stru
     }
 }
 
-/* A positional that looks like an option stands behind "--", and so do all then. */
+/* Returns true if a positional argument starts with "--". The positional arguments must then follow
+ * a "--" separator, so that it is not parsed as an option. */
 static bool needs_dashes(const struct gathering *g)
 {
     const struct given *all = (const struct given *)(const void *)g->given.data;
@@ -168,7 +169,8 @@ static int finish_words(struct gathering *g, int rc, struct word_list *out)
 
 /* ---- JSON --------------------------------------------------------------------------------- */
 
-/* One value that is no list of several. from: where its text begins, blanks included. */
+/* Collects one JSON value, starting at `token`, as a value of the argument `def`. `from` points to
+ * the start of its source text, including leading whitespace. */
 static int take_value(struct gathering *g, const struct arg_def *def, struct json_scan *s,
                       enum json_token token, const char *from)
 {
@@ -193,13 +195,15 @@ static int take_value(struct gathering *g, const struct arg_def *def, struct jso
     return put(g, def, raw);
 }
 
-/* Whether the argument takes several values in one word, as its usage "NAME[,NAME...]" shows. */
+/* Returns true if the argument accepts several comma-separated values, which its usage shows as
+ * "NAME[,NAME...]". */
 static bool takes_commas(const struct arg_def *def)
 {
     return def->type == ARG_STRING && def->meta != NULL && strstr(def->meta, "[,") != NULL;
 }
 
-/* Joins the elements of the list that `s` is in with commas. */
+/* Reads the rest of a JSON array from `s` and collects its elements as one comma-separated
+ * value. */
 static int take_comma_list(struct gathering *g, const struct arg_def *def, struct json_scan *s)
 {
     struct buf word = BUF_INIT;
@@ -234,7 +238,7 @@ static int take_member(struct gathering *g, const struct arg_def *def, struct js
     const char *from = s->p;
     enum json_token token = json_next(s);
     if (token == JSON_NULL && def->type != ARG_JSON) {
-        return 0; /* as if it were not there */
+        return 0; /* A null value is treated as absent. */
     }
     if (token == JSON_LIST && !def->many && takes_commas(def)) {
         return take_comma_list(g, def, s);
@@ -254,7 +258,7 @@ static int take_member(struct gathering *g, const struct arg_def *def, struct js
             return g->e->code;
         }
         while (*from == ' ' || *from == '\t' || *from == '\n' || *from == '\r' || *from == ',') {
-            from++; /* the comma in front of it is not its own */
+            from++; /* Skip the separator before the element. */
         }
         int rc = take_value(g, def, s, token, from);
         if (rc != 0) {
@@ -306,7 +310,7 @@ int named_arguments_json(const struct command_def *def, struct span json, struct
     return finish_words(&g, rc, out);
 }
 
-/* ---- Addresses ---------------------------------------------------------------------------- */
+/* ---- URLs ---- */
 
 bool percent_decode(struct span text, bool plus_is_blank, struct buf *out)
 {

@@ -1,5 +1,5 @@
-/* Named arguments, as a JSON object or in the query of an address, become the words of a command:
- * the same that a console line or a RESP client gives. */
+/* Converts named arguments, from a JSON object or a URL query, into the same argument list that a
+ * console line or a RESP client would send. */
 #ifndef USHER_NET_HTTP_NAMED_ARGUMENTS_H
 #define USHER_NET_HTTP_NAMED_ARGUMENTS_H
 
@@ -7,18 +7,20 @@
 #include "command/command.h"
 #include "net/http/reading/word_list.h"
 
-/* Appends the words behind the command's name. Empty text is an object without members.
- *   request  an id that is given beside them, or empty
- * Every option of the command may be named, `request`, `dry_run`, `min_index`, `local` and
- * `linearizable` included, with - or _. BADARG names the member that is wrong; whether all that
- * is needed is there the command's grammar says later. */
+/* Appends the arguments in the JSON object `json` to `out`, which already holds the command name.
+ * Empty text counts as an empty object. `request` is a separately supplied request ID, or empty.
+ *
+ * Any option may be given, including `request`, `dry_run`, `min_index`, `local` and `linearizable`.
+ * In names, - and _ are equivalent. On ERR_BADARG, the message names the invalid member. Missing
+ * arguments are reported later, by the command parser. */
 int named_arguments_json(const struct command_def *def, struct span json, struct span request,
                          struct word_list *out, struct error *e);
-/* The same of "after=7&full"; `positionals` go before what stands there. */
+/* Like named_arguments_json(), but for a query such as "after=7&full". `positionals` holds the
+ * command's first `count` arguments. */
 int named_arguments_query(const struct command_def *def, const struct span *positionals,
                           size_t count, struct span query, struct word_list *out, struct error *e);
-/* Appends `text` with %41 and the like decoded. A percent sign without two hexadecimal digits
- * stands for itself, as in the WHATWG URL standard. Returns false if memory ran out. */
+/* Appends `text` with escapes such as %41 decoded. A percent sign without two hexadecimal digits is
+ * copied unchanged, as in the WHATWG URL standard. Returns false if out of memory. */
 bool percent_decode(struct span text, bool plus_is_blank, struct buf *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* The words of a command, gathered one by one. */
+/* A growable list of a command's name and arguments. */
 #ifndef USHER_NET_HTTP_WORD_LIST_H
 #define USHER_NET_HTTP_WORD_LIST_H
 
@@ -11,13 +11,15 @@ struct word_list {
 
 static inline void word_put(struct word_list *w, struct span word)
 {
-    struct span place = { NULL, word.len }; /* its bytes may still move */
+    /* The buffer may still move, so the pointer is set later. */
+    struct span place = { NULL, word.len };
     buf_put(&w->bytes, word.data, word.len);
     buf_put(&w->spans, &place, sizeof place);
     w->count++;
 }
 
-/* The words, or NULL: out of memory. They are valid until the next word_put(). */
+/* Returns the arguments as an array of spans, or NULL if out of memory. The array is valid until
+ * the next arg_list_add(). */
 static inline const struct span *word_list_spans(struct word_list *w)
 {
     struct span *spans = (struct span *)(void *)w->spans.data;

@@ -1,9 +1,9 @@
-/* The door for guests: /shop/... One table says what a stranger may do, and with which arguments;
- * all else is refused. Whoever comes here is a guest, also the operator's own browser: a password,
- * a key or the address of this machine change nothing.
+/* Routes the guest API under /shop/. One table lists what an anonymous guest may do and with which
+ * arguments, and everything else is rejected. Every client is treated as a guest here, even one
+ * with a password, an API key or a local address.
  *
- * A request runs as the guest with the access that its command needs, so each row of the table is a
- * promise: that its arguments let a stranger touch nothing but what is the guest's. */
+ * A request runs with the access level that its command requires. Each route must therefore allow
+ * only arguments with which a guest cannot affect anything that belongs to others. */
 #include "net/http/shop/http_shop.h"
 
 #include <string.h>
@@ -77,11 +77,13 @@ void shop_answer(struct http_exchange *x)
     }
     const struct shop_row *row = shop_begin(x) ? find_row(x) : NULL;
     struct error e;
-    /* The settings stay available: they name the other nodes, and do not depend on the state. */
+    /* The settings stay available on a node that is not current, because they list the other nodes
+     * and do not depend on the state. */
     if (row != NULL && row->run != shop_settings &&
         service_check_current(x->conn->server->o.service, &e) != 0) {
         answer_problem(x, 0, &e, SPAN_EMPTY);
-    } else if (row != NULL) { /* else it was answered, and x is gone */
+        /* If it is NULL, an error was already sent and x may have been freed. */
+    } else if (row != NULL) {
         x->shop->row = row;
         x->user = (struct policy_user){ .name = span_of("guest"), .access = ACCESS_PUBLIC };
         x->shop->row->run(x);

@@ -1,4 +1,4 @@
-/* Shared by the files of the shop, the door for guests (docs/http.md, "The shop"). */
+/* Private declarations of the shop, which is the HTTP API for guests (see docs/guides/http.md). */
 #ifndef USHER_NET_HTTP_SHOP_H
 #define USHER_NET_HTTP_SHOP_H
 
@@ -7,72 +7,82 @@
 #include "net/page/shown_order.h"
 #include "net/page/visitors.h"
 
-/* What a row of the table asks for. */
+/* Flags of a shop route. */
 enum {
-    SHOP_CUSTOMER = 1, /* the guest is the command's `customer` */
-    SHOP_OWN = 2,      /* its `order` has to be the guest's */
-    SHOP_CONTACT = 4,  /* it takes `contact`, which becomes the command's `metadata` */
-    SHOP_SELLS = 8,    /* refused where buyers pay elsewhere */
-    SHOP_SEATS = 16    /* it takes seats, which count for the guest's address */
+    SHOP_CUSTOMER = 1, /* The guest is passed as the command's `customer`. */
+    SHOP_OWN = 2,      /* The `order` argument must belong to the guest. */
+    SHOP_CONTACT = 4,  /* The request needs `contact`, which becomes the command's `metadata`. */
+    SHOP_SELLS = 8,    /* The request completes a sale. It is rejected if `web.checkout` is set. */
+    /* The request reserves seats, which count toward the quota of the guest's address. */
+    SHOP_SEATS = 16
 };
 
 struct shop_row {
     const char *method, *path;
     void (*run)(struct http_exchange *x);
-    const char *command;   /* of the registry */
-    const char *arguments; /* all that a guest may name, between blanks */
-    int access;            /* of the command: the guest has it for this request alone */
+    const char *command;   /* The name of the command to run. */
+    const char *arguments; /* The arguments that a guest may pass, each surrounded by spaces. */
+    int access;            /* The access level that the guest gets for this request only. */
     int flags;
 };
 
-/* A request of a guest; with its exchange. */
+/* The state of one guest request. It is freed with its exchange. */
 struct shop_visit {
     const struct shop_row *row;
     struct guest guest;
-    struct guest earlier[EARLIER_GUESTS_MAX]; /* of the same browser, the most recent first */
+    /* Earlier guests of the same browser, most recent first. */
+    struct guest earlier[EARLIER_GUESTS_MAX];
     size_t earlier_count;
-    size_t unlisted; /* earlier guests whose orders shop_orders() has yet to read */
+    size_t unlisted; /* Number of earlier guests whose orders shop_orders() still has to read. */
 
-    bool known;          /* it came with its token */
-    uint8_t address[16]; /* where the guest is, not a proxy */
-    struct buf part;     /* the id in the address, decoded */
-    struct buf body;     /* arguments of the command, or an answer that waits for a second one */
-    uint64_t index;      /* of that answer */
+    bool known;          /* True if the request had a valid guest cookie. */
+    uint8_t address[16]; /* The guest's own IP address, not that of a proxy. */
+    struct buf part;     /* The decoded ID from the URL path. */
+    /* The command's JSON arguments, or a response that is built from several commands. */
+    struct buf body;
+    uint64_t index; /* Log index of the first command's response. */
     char key[ID_BYTES_MAX + 1];
     size_t key_len;
-    char order[ID_BYTES_MAX + 1]; /* that the body names */
-    struct shown_order own;       /* that order, once it was asked for */
-    char hold[24];                /* under this name places are counted until the answer is there */
-    uint64_t event_hash;          /* of the event that the body names, as it is written there */
+    char order[ID_BYTES_MAX + 1]; /* The order ID in the request body. */
+    struct shown_order own;       /* That order, after it has been read. */
+    /* Name of the provisional hold that counts toward the quotas until the response. */
+    char hold[24];
+    uint64_t event_hash; /* Hash of the raw `event` value in the request body. */
     unsigned places;
     bool has_code, streams;
 };
 
 /* http_shop_visit.c */
 bool shop_is_open(const struct http *h);
-bool shop_begin(struct http_exchange *x); /* makes x->shop. False: it was answered */
+/* Creates x->shop. Returns false after responding with an error. */
+bool shop_begin(struct http_exchange *x);
 bool shop_may_name(const struct shop_row *row, struct span argument);
-void shop_put_cookies(struct http_exchange *x); /* sets or renews them */
+void shop_put_cookies(struct http_exchange *x); /* Sets or renews the guest cookies. */
 /* Returns the current or earlier guest of this browser that has this customer ID, or NULL. */
 const struct guest *shop_find_guest(const struct shop_visit *v, const char *customer);
 /* Makes `g` the browser's guest, keeps the current one as an earlier guest, and sets the cookies.
  */
 void shop_switch_guest(struct http_exchange *x, struct guest g);
-void shop_ask(struct http_exchange *x, exchange_answer_fn answered); /* x->words, as this guest */
+/* Submits x->args with the route's access level. */
+void shop_ask(struct http_exchange *x, exchange_answer_fn answered);
 void shop_ask_order(struct http_exchange *x, struct span order, exchange_answer_fn answered);
 
-/* http_shop_change.c: what changes something */
+/* http_shop_change.c */
 void shop_change(struct http_exchange *x);
 
-/* http_shop_limits.c: what one address may have under way. False: it was answered. */
+/* http_shop_limits.c: quotas per client address. If a quota would be exceeded, these functions
+ * respond with an error and return false. */
 bool shop_within(struct http_exchange *x, int quota, unsigned count, const char *what);
-bool shop_count_codes(struct http_exchange *x); /* that x->words have */
+bool shop_count_codes(struct http_exchange *x); /* Counts the codes in x->args. */
 bool shop_may_book(struct http_exchange *x,
-                   unsigned seats);         /* also when it asks for no such thing */
-bool shop_reserve(struct http_exchange *x); /* the places that x->words ask for */
-/* What the guest has after an answer: `order`, if it is one, else a place in a line or nothing. */
+                   unsigned seats); /* Always succeeds for a route that does not book. */
+/* Provisionally counts the seats that x->args requests. */
+bool shop_reserve(struct http_exchange *x);
+/* Replaces the provisional count with the command's result. `order` is the resulting order, if any.
+ * Otherwise `granted` means that the guest joined or left a waiting list. */
 void shop_settle(struct http_exchange *x, const struct shown_order *order, bool granted);
-void shop_tell_limits(struct http_exchange *x, int from, int to); /* as headers */
+/* Adds RateLimit headers for the quotas `from` to `to`. */
+void shop_tell_limits(struct http_exchange *x, int from, int to);
 
 /* http_shop_read.c */
 void shop_settings(struct http_exchange *x);

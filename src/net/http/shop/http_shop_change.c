@@ -1,11 +1,13 @@
-/* What guests change: hold, best, extend, release, confirm, book, contact, wait, leave.
+/* Handles the guest requests that change state: hold, best, book, set-seats, extend, release,
+ * confirm, contact, wait and leave.
  *
- *   body -> only named arguments, `customer` and `metadata` are the server's
- *        -> limits of the address -> is it the guest's order? -> the command
- *        -> what it has now, for the limits -> answer
+ * 1. Check the body against the route's allowed arguments. The server sets `customer` and
+ *    `metadata` itself.
+ * 2. Check the quotas of the guest's address, and that the order belongs to the guest.
+ * 3. Run the command, update the quotas and respond.
  *
- * An order is looked at before its command runs: a request that is under way while staff give the
- * order to somebody else still counts as its owner's. */
+ * Ownership is checked before the command runs. If staff transfer the order to another customer in
+ * between, the request still runs on behalf of the previous owner. */
 #include <stdio.h>
 #include <string.h>
 
@@ -30,7 +32,8 @@ static int refuse_name(const struct shop_row *row, struct span name, struct erro
     return e->code;
 }
 
-/* One member of the body; what the command gets goes to v->body. */
+/* Validates one member of the request body and copies it to the command's arguments in v->body. A
+ * `contact` member is converted into `metadata` instead. */
 static int take_member(struct shop_visit *v, struct json_scan *s, struct buf *metadata,
                        struct error *e)
 {
@@ -88,7 +91,7 @@ static int read_members(struct shop_visit *v, struct span json, struct buf *meta
     return rc;
 }
 
-/* Makes the command's arguments of the body. */
+/* Builds the command's JSON arguments in v->body from the request body. */
 static int read_body(struct shop_visit *v, struct span json, struct error *e)
 {
     struct buf metadata = BUF_INIT;
@@ -115,7 +118,8 @@ static int read_body(struct shop_visit *v, struct span json, struct error *e)
     return rc;
 }
 
-/* A guest's key is nobody else's: the ids of requests are one for all clients of the cluster. */
+/* Derives the request ID from the Idempotency-Key and the guest's customer ID. Request IDs are
+ * shared by all clients of the cluster, so this keeps one guest from using another client's ID. */
 static bool take_key(struct http_exchange *x)
 {
     struct shop_visit *v = x->shop;
@@ -167,7 +171,8 @@ static void run_command(struct http_exchange *x)
     }
 }
 
-/* Anybody who has its address sees an order; only its guest changes it. */
+/* Runs the command if the order in `a` belongs to the guest. Anyone who has an order's URL can view
+ * it, but only its owner can change it. */
 static void owner_answered(struct http_exchange *x, const struct answer *a)
 {
     struct shop_visit *v = x->shop;

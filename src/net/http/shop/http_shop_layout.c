@@ -1,5 +1,6 @@
-/* The house of an event, without its states: made and packed by a worker, and kept by the hash of
- * its chart, which all events of a house share. */
+/* Serves an event's seating layout, without seat statuses. A background thread builds and
+ * compresses it. The result is cached by the hash of the seating chart, so events with the same
+ * chart share it. */
 #include <string.h>
 
 #include "base/hash.h"
@@ -8,11 +9,11 @@
 #include "net/page/gzip.h"
 #include "net/page/house_layout.h"
 
-#define LAYOUT_FORM 1 /* goes into the tag: another form of the text is another text */
+#define LAYOUT_FORM 1 /* Part of the ETag. Increment it when the layout's format changes. */
 
 struct ready_layout {
     uint64_t hash;
-    uint64_t used; /* the higher, the later */
+    uint64_t used; /* Value of the use counter at the last access, for LRU eviction. */
     struct buf packed;
 };
 
@@ -46,7 +47,7 @@ static struct ready_layout *find_layout(struct http *h, uint64_t hash)
     return NULL;
 }
 
-/* In place of the one that nobody has asked for longest. */
+/* Moves a compressed layout into the cache, evicting the least recently used one. */
 static void keep_layout(struct http *h, uint64_t hash, struct buf *packed)
 {
     if (h->layouts == NULL) {
@@ -109,7 +110,8 @@ static void event_found(struct http_exchange *x, const struct answer *a)
         return;
     }
     if (c == NULL || store_index(cluster_store(c)) < a->index) {
-        exchange_ask(x, event_found); /* the leader responded; this read waits for its index */
+        /* The leader responded and this node is behind. Reading again waits for that log index. */
+        exchange_ask(x, event_found);
         return;
     }
     const struct event *event = store_event(cluster_store(c), id);
@@ -137,7 +139,8 @@ static void event_found(struct http_exchange *x, const struct answer *a)
     }
 }
 
-/* The `event` command runs first, so that a layout is as fresh as any other read. */
+/* Serves the layout. The `event` command runs first, so that a layout is as current as any other
+ * read. */
 void shop_layout(struct http_exchange *x)
 {
     word_put(&x->words, span_of("event"));

@@ -1,6 +1,6 @@
-/* What the guests of one address may have under way (net/page/visitors.h). Seats are counted before
- * they are asked for, so that many requests at once do not pass together, and again as the answer
- * tells them. */
+/* Enforces the quotas for the guests of one IP address (see net/page/visitors.h). Seats are counted
+ * provisionally before the command runs, so that concurrent requests cannot all pass the check. The
+ * count is corrected when the result is known. */
 #include <stdio.h>
 #include <string.h>
 
@@ -8,8 +8,9 @@
 #include "base/text.h"
 #include "net/http/shop/http_shop.h"
 
-#define LINE_MS 3600000 /* a place in a line counts as a hold for so long */
-#define HOLD_MS 600000  /* so does a hold whose answer nobody waited for */
+#define LINE_MS 3600000 /* How long a waiting list entry counts as a hold. */
+/* How long a provisional hold counts if its client disconnects before the response. */
+#define HOLD_MS 600000
 
 static uint64_t now_ms(const struct http_exchange *x)
 {
@@ -27,7 +28,8 @@ void shop_tell_limits(struct http_exchange *x, int from, int to)
     buf_free(&left);
 }
 
-/* False: it was answered that there are too many. */
+/* Returns true if `wait` is 0. Otherwise responds that the quota is exceeded for `wait` seconds and
+ * returns false. */
 static bool has_room(struct http_exchange *x, int quota, unsigned wait, const char *what)
 {
     if (wait == 0) {
@@ -46,7 +48,8 @@ bool shop_within(struct http_exchange *x, int quota, unsigned count, const char 
         visitors_wait(x->conn->server->visitors, x->shop->address, quota, count, now_ms(x)), what);
 }
 
-/* Whatever stands behind "--code", also where that is the value of another option: none escapes. */
+/* Counts every argument that follows "--code", even if that is itself the value of another option,
+ * so that no code goes uncounted. */
 bool shop_count_codes(struct http_exchange *x)
 {
     const struct span *words = word_list_spans(&x->words);
@@ -59,7 +62,8 @@ bool shop_count_codes(struct http_exchange *x)
     return has_room(x, QUOTA_CODES, wait, "too many codes were tried");
 }
 
-/* Whatever a stranger writes, sums of it stay in range and none makes another one smaller. */
+/* Clamps an untrusted count, so that sums cannot overflow and a negative count cannot offset
+ * another one. */
 static int64_t within_reason(int64_t n)
 {
     if (n < 0) {
@@ -68,7 +72,7 @@ static int64_t within_reason(int64_t n)
     return n > GUEST_SEATS_MAX ? GUEST_SEATS_MAX + 1 : n;
 }
 
-/* "2=child" */
+/* Returns the count in a ticket argument such as "2=child", or 0 if it is malformed. */
 static int64_t tickets_of(struct span word)
 {
     const char *equal = word.len > 0 ? memchr(word.data, '=', word.len) : NULL;
@@ -77,7 +81,8 @@ static int64_t tickets_of(struct span word)
                                                                                               : 0;
 }
 
-/* A range could be a whole house. */
+/* Adds the number of seats in one seat argument to *sum. A range is rejected, because it could
+ * cover the whole venue. */
 static int count_seats(struct span text, int64_t *sum, struct error *e)
 {
     struct buf scratch = BUF_INIT;
@@ -91,7 +96,8 @@ static int count_seats(struct span text, int64_t *sum, struct error *e)
     return rc;
 }
 
-/* Places that the request asks for, at most one more than there may be. */
+/* Counts the seats and standing places that the request asks for. The result is capped at
+ * GUEST_SEATS_MAX + 1. */
 static int count_places(struct http_exchange *x, unsigned *places, struct error *e)
 {
     struct call call = { 0 };
@@ -120,7 +126,8 @@ static int count_places(struct http_exchange *x, unsigned *places, struct error 
     return rc;
 }
 
-/* An order that has ended, or is booked, counts no more. */
+/* Counts a held order toward the quotas until it expires. A booked or ended order no longer
+ * counts. */
 static void count_order(struct http_exchange *x, const struct shown_order *order)
 {
     struct http *h = x->conn->server;
@@ -151,7 +158,7 @@ bool shop_reserve(struct http_exchange *x)
         answer_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
-    /* Of an order that gets other seats only those count that it has not yet. */
+    /* When the seats of a hold are replaced, only the additional seats count. */
     unsigned had = v->own.held ? v->own.seats : 0;
     unsigned more = v->places > had ? v->places - had : 0;
     if (!shop_within(x, QUOTA_HOLDS, had == 0, "too many holds are under way") ||
@@ -174,7 +181,7 @@ void shop_settle(struct http_exchange *x, const struct shown_order *order, bool 
     }
     if (order != NULL) {
         count_order(x, order);
-    } else if (granted) { /* a place in a line, or none any more */
+    } else if (granted) { /* The guest joined or left a waiting list. */
         char line[24];
         uint64_t hash = hash64_seed(v->guest.customer, strlen(v->guest.customer), v->event_hash);
         (void)snprintf(line, sizeof line, "line-%llx", (unsigned long long)hash);

@@ -1,4 +1,5 @@
-/* What guests read: the shop's settings, events, seats, their orders. */
+/* Handles the guest requests that only read: the shop's settings, events, seats and the guest's own
+ * orders. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -23,7 +24,7 @@ static void put_text(struct buf *b, const char *name, const char *text, const ch
     }
 }
 
-/* The zone of this machine, as /etc/localtime names it. */
+/* Returns this machine's time zone name, from TZ or /etc/localtime. The default is "UTC". */
 static const char *own_zone(char out[256])
 {
     static const char folder[] = "/zoneinfo/";
@@ -37,7 +38,8 @@ static const char *own_zone(char out[256])
     return at != NULL && strcmp(at, "/zoneinfo/Etc/UTC") != 0 ? at + sizeof folder - 1 : "UTC";
 }
 
-/* Where the shop goes on when this node dies; behind a proxy that is the proxy's business. */
+/* Writes the URLs of the other nodes, to which the shop page fails over. Behind a proxy the list is
+ * empty, because the proxy handles failover. */
 static void put_others(struct buf *b, struct http_exchange *x)
 {
     const struct http *h = x->conn->server;
@@ -89,7 +91,8 @@ void shop_settings(struct http_exchange *x)
 
 /* ---- Commands ------------------------------------------------------------------------------- */
 
-/* Only what the row lets a guest name. */
+/* Checks that the query has only parameters that the route allows. Otherwise responds with an error
+ * and returns false. */
 static bool query_allowed(struct http_exchange *x)
 {
     struct span query = paging_has_cursor(x) ? SPAN_EMPTY : x->in.query;
@@ -127,8 +130,8 @@ void shop_read(struct http_exchange *x) { ask_row(x, read_answered); }
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
 
-/* Returns whether an element of a list has one of these states. With `paged`, the marker of a
- * truncated list also counts. */
+/* Returns true if a list element's status is one of `states`. If `paged` is true, the marker at the
+ * end of a truncated list also counts. */
 static bool is_offered(struct span element, const char *const *states, bool paged)
 {
     struct json_scan s;
@@ -153,7 +156,7 @@ static bool is_offered(struct span element, const char *const *states, bool page
     return offered;
 }
 
-/* Appends the offered elements of `list` to the open JSON array in `out`. */
+/* Appends the elements of `list` that is_visible() accepts to the open JSON array in `out`. */
 static void put_offered(struct buf *out, struct span list, const char *const *states, bool paged)
 {
     struct json_scan s;
@@ -205,7 +208,8 @@ void shop_events(struct http_exchange *x)
     ask_row(x, events_answered);
 }
 
-/* A member with an object of another answer, whose index says nothing here. */
+/* Writes the `prices` member: the response of the `prices` command without its index, or null if
+ * that failed. */
 static void put_prices(struct buf *b, const struct answer *a)
 {
     struct span text = a->code == 0 ? without_index(a) : span_of("null");
@@ -236,7 +240,8 @@ static void event_answered(struct http_exchange *x, const struct answer *a)
         return;
     }
     struct span event = without_index(a);
-    buf_put(&v->body, event.data, event.len - (event.len == a->json.len)); /* prices follow */
+    /* Leave the object open, because `prices` is added later. */
+    buf_put(&v->body, event.data, event.len - (event.len == a->json.len));
     v->index = a->index;
     word_list_clear(&x->words);
     word_put(&x->words, span_of("prices"));
@@ -317,7 +322,8 @@ static void list_next_guest(struct http_exchange *x)
     shop_ask(x, earlier_orders_answered);
 }
 
-/* A request without a query is for the first page, which begins with the earlier guests' orders. */
+/* Lists the guest's orders. A request without a query is for the first page, which starts with the
+ * orders of the browser's earlier guests. */
 void shop_orders(struct http_exchange *x)
 {
     x->shop->unlisted = x->in.query.len == 0 ? x->shop->earlier_count : 0;
@@ -327,8 +333,8 @@ void shop_orders(struct http_exchange *x)
 
 void shop_order(struct http_exchange *x) { ask_row(x, order_answered); }
 
-/* The code leads to the page of the order and holds no key: a photographed ticket changes nothing.
- */
+/* The QR code contains the URL of the order's page but not the guest's key, so a photo of a ticket
+ * cannot be used to change the order. */
 void ticket_answered(struct http_exchange *x, const struct answer *a)
 {
     struct shown_order order;
@@ -369,7 +375,8 @@ void shop_tell_key(struct http_exchange *x)
 
 static bool comes(struct json_scan *s, enum json_token token) { return json_next(s) == token; }
 
-/* Another device of the same buyer. */
+/* Makes this browser the guest whose key is in the request body. This lets a buyer use a second
+ * device. */
 void shop_take_key(struct http_exchange *x)
 {
     struct span body;

@@ -1,4 +1,5 @@
-/* A guest's request: who it is, and how it asks for its row's command. */
+/* Identifies the guest who made a shop request, manages the guest cookies and submits commands for
+ * the guest. */
 #include "net/http/shop/http_shop.h"
 
 #include <string.h>
@@ -6,7 +7,8 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-#define COOKIE_S 31536000 /* a year: a ticket that is bought early is still the buyer's */
+/* One year, so that a buyer keeps access to a ticket bought long in advance. */
+#define COOKIE_S 31536000
 
 /* ---- The guest ------------------------------------------------------------------------------ */
 
@@ -16,7 +18,8 @@ bool shop_is_open(const struct http *h)
     return state == SHOP_OPEN || (state == SHOP_UNSAID && access_count(h->o.access) == 0);
 }
 
-/* In a frame of another site, browsers keep only a partitioned cookie, which has to be Secure. */
+/* Adds a Set-Cookie header. If the page is in another site's frame, browsers keep only a
+ * partitioned cookie, which must be Secure. */
 static void put_cookie(struct http_exchange *x, const char *name, const char *value, bool framed)
 {
     struct span prefix = proxy_prefix(x);
@@ -81,8 +84,9 @@ static bool has_cookie(const struct http_exchange *x, struct guest *out)
     return false;
 }
 
-/* The cookie comes with the page, so that two concurrent requests do not create two guests. Only
- * this request shows that the page is in another site's frame, so that cookie is renewed here. */
+/* The cookie is set with the page, so that two concurrent API requests do not create two guests.
+ * Only the page request reveals that it is in another site's frame, so the partitioned cookie is
+ * renewed here. */
 void shop_welcome(struct http_exchange *x)
 {
     struct guest g;
@@ -100,7 +104,7 @@ void shop_welcome(struct http_exchange *x)
     }
 }
 
-/* ---- A visit -------------------------------------------------------------------------------- */
+/* ---- Request state ---- */
 
 bool shop_begin(struct http_exchange *x)
 {
@@ -143,7 +147,7 @@ void shop_free(struct http_exchange *x)
     x->shop = NULL;
 }
 
-/* ---- Asking --------------------------------------------------------------------------------- */
+/* ---- Running commands ---- */
 
 void shop_ask(struct http_exchange *x, exchange_answer_fn answered)
 {
