@@ -1,13 +1,12 @@
-/* What the cluster alone costs: three nodes, each a process of its own, over real TCP on
- * loopback and a real disk; requests of a given size, a given number of them in flight. No
- * RESP, no Lua: the counterpart of bench_raft_uv.
+/* Measures the cluster layer without RESP or Lua, for comparison with bench_raft_uv. It runs three
+ * node processes over loopback TCP on a real disk.
  *
  *     bench_cluster DIR [BYTES] [SECONDS] [IN_FLIGHT...]
  *
- * A request is one transaction that writes one value of BYTES. Those that wait when an entry
- * can be proposed go into it together, as the service does it; each is answered, and replaced
- * by a new one, when that entry has committed. Whoever is elected proposes, one figure after the
- * other, and prints commits per second and latency percentiles as JSON. */
+ * A request is a transaction that writes one value of BYTES. As in the service, all waiting
+ * requests share the next log entry. When the entry commits, each of them is replaced by a new
+ * request. The elected leader runs one measurement per IN_FLIGHT value, and prints commits per
+ * second and latency percentiles as JSON. */
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -29,7 +28,7 @@
 #define IN_FLIGHT_MAX 1024
 #define WARM_NS       300000000ull
 
-/* Requests that went into one entry. */
+/* The requests that share one log entry. */
 struct group {
     uint64_t index;
     size_t count;
@@ -50,7 +49,7 @@ struct bench {
     size_t bytes;
     unsigned targets[8], targets_count, phase;
     uint64_t serial, phase_ns, warm_ns, stop_ns;
-    uint64_t waiting_ns[IN_FLIGHT_MAX]; /* when each waiting request began */
+    uint64_t waiting_ns[IN_FLIGHT_MAX]; /* The start time of each waiting request. */
     size_t waiting, in_flight;
     struct group groups[8];
     uint64_t *latency_ns;
@@ -115,7 +114,7 @@ static void add_request(struct bench *b, struct store *s, struct buf *entry)
     mem_free(value);
 }
 
-/* All that wait, as one entry. False while the pipeline has no place. */
+/* Proposes all waiting requests as one entry. Returns false if the pipeline is full. */
 static bool propose(struct node *n)
 {
     struct bench *b = n->b;
@@ -166,7 +165,7 @@ static void report(struct bench *b)
     (void)fflush(stdout);
 }
 
-/* Starts the next figure when the one before has drained. */
+/* Reports the finished measurement and starts the next one. */
 static void next_phase(struct bench *b)
 {
     if (b->warm_ns != 0) {
@@ -174,7 +173,7 @@ static void next_phase(struct bench *b)
         b->phase++;
     }
     if (b->phase == b->targets_count) {
-        _exit(0); /* the parent ends the others */
+        _exit(0); /* The parent process stops the other nodes. */
     }
     b->count = 0;
     b->draining = false;
@@ -219,7 +218,7 @@ static void on_committed(void *arg, uint64_t index, uint64_t term, struct span e
     g->index = 0;
     if (now >= b->stop_ns) {
         b->draining = true;
-        b->waiting = 0; /* was never proposed */
+        b->waiting = 0; /* These requests were never proposed. */
     }
     fill(n);
 }
@@ -232,7 +231,7 @@ static void on_fatal(void *arg, const struct error *e, bool stop)
     exit(1);
 }
 
-/* One node; returns only when something is wrong. */
+/* Runs one node. It returns only after an error. */
 static int run_node(struct bench *b, const char *root, unsigned i)
 {
     struct error e = { 0 };
@@ -292,7 +291,7 @@ int main(int argc, char **argv)
         }
     }
     int status = 1;
-    (void)waitpid(-1, &status, 0); /* whoever led is through, or something is wrong */
+    (void)waitpid(-1, &status, 0); /* The first child to exit is the leader, or one that failed. */
     for (unsigned i = 0; i < NODES; i++) {
         (void)kill(pids[i], SIGKILL);
         (void)waitpid(pids[i], NULL, 0);

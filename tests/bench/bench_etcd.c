@@ -1,11 +1,11 @@
-/* The same job on etcd: book one seat if nobody has it, one durable transaction each.
+/* Measures etcd on the same job as Usher: book a seat if it is free, with one durable transaction.
  *
- * N clients, each with one keep-alive connection and one request at a time, send
- * "if the key is absent, put it" to the JSON gateway of etcd's v3 interface, at the
- * leader (the address etcd answers fastest from). Every answer must say that it
- * succeeded. One JSON line per number of clients. bench_etcd.sh starts the nodes.
+ *     bench_etcd PORT,PORT,... [--seconds S] [--clients N]...
  *
- *   bench_etcd PORT,PORT,... [--seconds S] [--clients N]... */
+ * Each client has one keep-alive connection to the JSON gateway on etcd's leader, which is the
+ * fastest address. It sends one "put the key if it is absent" transaction at a time, and every one
+ * must succeed. The program prints one JSON line per number of clients. bench_etcd.sh starts the
+ * etcd nodes. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -35,10 +35,10 @@ struct client {
 
 struct run {
     uint64_t warm_until, end;
-    uint32_t *samples; /* ns / 16 */
+    uint32_t *samples; /* Latencies in units of 16 ns. */
     uint32_t samples_count;
     uint64_t next_seat;
-    unsigned waiting; /* requests not answered yet */
+    unsigned waiting; /* The number of requests in flight. */
 };
 
 static _Noreturn void die(const char *what)
@@ -71,7 +71,7 @@ static int dial(int port)
     return fd;
 }
 
-/* ---- HTTP, as much as the gateway needs --------------------------------------- */
+/* ---- A minimal HTTP client ------------------------------------------------------------------- */
 
 static bool send_request(int fd, const char *path, const char *body)
 {
@@ -83,7 +83,7 @@ static bool send_request(int fd, const char *path, const char *body)
     return n > 0 && (size_t)n < sizeof text && send(fd, text, (size_t)n, MSG_NOSIGNAL) == n;
 }
 
-/* Whole answer in c->answer? It is NUL-terminated. */
+/* Returns true if c->answer, which is NUL-terminated, holds a complete response. */
 static bool complete(const struct client *c)
 {
     const char *body = strstr(c->answer, "\r\n\r\n");
@@ -95,10 +95,11 @@ static bool complete(const struct client *c)
     if (length != NULL && length < body) {
         return c->len >= (size_t)(body - c->answer) + strtoul(length + 15, NULL, 10);
     }
-    return strstr(body, "0\r\n\r\n") != NULL; /* chunked */
+    return strstr(body, "0\r\n\r\n") != NULL; /* The response uses chunked encoding. */
 }
 
-/* Reads what there is. Returns 1 when the answer is whole, 0 for more, -1 on failure. */
+/* Reads the available data. Returns 1 if the response is complete, 0 if it is not, and -1 on
+ * error. */
 static int receive(struct client *c)
 {
     ssize_t n = recv(c->fd, c->answer + c->len, ANSWER_MAX - 1 - c->len, 0);
@@ -110,7 +111,7 @@ static int receive(struct client *c)
     return complete(c) ? 1 : c->len == ANSWER_MAX - 1 ? -1 : 0;
 }
 
-/* Copies the text value of "key" (":" and quotes follow) from the answer. */
+/* Copies the string value of the member `key` from a JSON response. */
 static bool text_field(const char *answer, const char *key, char out[32])
 {
     char quoted[40];

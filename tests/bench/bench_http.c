@@ -1,10 +1,10 @@
-/* What `usher bench` does over RESP, over HTTP: connections that stay open, each with one booking
- * on its way, every seat once.
+/* Runs the load of `usher bench` over HTTP. Each keep-alive connection has one booking in flight,
+ * and every seat is booked once.
  *
  *     bench_http PORT [CLIENTS] [SECONDS] [tls]
  *
- * Makes events of its own at that port of this machine, books until the time is over, and prints
- * rate and latency as JSON. The events stay. */
+ * It creates its own events on the local node at PORT, books for the given time, and prints the
+ * rate and latency as JSON. It does not remove the events. */
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <openssl/ssl.h>
@@ -27,7 +27,7 @@
 
 struct booker {
     int fd;
-    SSL *tls; /* NULL: plain */
+    SSL *tls; /* NULL without TLS. */
     struct buf in;
     uint64_t started_ns;
 };
@@ -35,7 +35,7 @@ struct booker {
 static struct {
     unsigned port, run;
     uint64_t booked, refused;
-    struct buf out; /* a request that is made */
+    struct buf out; /* The request that is being built. */
     uint64_t *latency_ns;
 } b;
 
@@ -64,7 +64,8 @@ static int dial(void)
     return fd;
 }
 
-/* The node is the benchmark's own, so its certificate is not looked at. */
+/* Performs the TLS handshake. The benchmark started the node itself, so it does not verify the
+ * certificate. */
 static SSL *shake_hands(int fd)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
@@ -95,7 +96,8 @@ static void post(struct booker *c, const char *command, const char *body, size_t
     }
 }
 
-/* Reads what is there. Returns the status once the whole answer has come, else 0. */
+/* Reads the available data. Returns the HTTP status once the response is complete, and 0 before
+ * that. */
 static int take_answer(struct booker *c)
 {
     static const char length[] = "Content-Length: ";
@@ -169,7 +171,7 @@ static int by_value(const void *x, const void *y)
     return one < other ? -1 : one > other;
 }
 
-/* Returns how long it took. */
+/* Runs the load and returns its duration in seconds. */
 static double run(struct booker *clients, unsigned count, unsigned seconds)
 {
     int epoll = epoll_create1(EPOLL_CLOEXEC);

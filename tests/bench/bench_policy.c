@@ -1,10 +1,9 @@
-/* What the policy VM costs: microseconds per call, evaluated over a real store, in batches of
- * 64 as on a busy leader; parsing and encoding of entries are not in it.
+/* Measures the microseconds per call of the policy VM over a real store, in batches of 64 as on a
+ * busy leader. Parsing requests and encoding entries are not included.
  *
- *   build/release/bench_policy [ROUNDS [book]]     book: only the bookings, for a profiler
+ *     build/release/bench_policy [ROUNDS [book]]
  *
- * The aims are in docs/speed.md: about 3 us for a booking by the default policy, at most
- * 200 us for `best 4` on a 20,000-seat event that is half sold. */
+ * With `book`, it runs only the bookings, which is useful for profiling. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +22,7 @@ struct bench {
     bool open;
 };
 
-/* CPU time: the machine may be busy with other things. */
+/* Returns the thread's CPU time, which other load on the machine does not affect. */
 static double now_us(void)
 {
     struct timespec t;
@@ -70,7 +69,8 @@ static void evaluate(struct bench *b, const struct call *c)
     store_tx_end(b->store);
 }
 
-/* One line in a group of its own; dies when it is refused. Returns the time it took. */
+/* Evaluates one command line in its own group and returns the time that it took. Exits if the
+ * command is rejected. */
 static double call(struct bench *b, const char *line)
 {
     struct call c = { 0 };
@@ -86,10 +86,10 @@ static double call(struct bench *b, const char *line)
     return took;
 }
 
-/* BATCH lines in one group; returns the time of all evaluations together. */
+/* A group of BATCH commands that are evaluated together. */
 struct batch {
     struct call calls[BATCH];
-    char order[BATCH][20]; /* ids of the answers */
+    char order[BATCH][20]; /* The order IDs from the responses. */
 };
 
 static void look_ahead(struct bench *b, const struct call *first)
@@ -121,7 +121,7 @@ __attribute__((noinline)) static double run_batch(struct bench *b, struct batch 
     return now_us() - start;
 }
 
-/* Cancels what the batch has booked. */
+/* Cancels the orders that the batch booked. */
 static void cancel_batch(struct bench *b, struct batch *batch)
 {
     char line[40];
@@ -165,7 +165,8 @@ static void report(const char *what, double us, int n)
                  n, us / n);
 }
 
-/* Every second seat, chosen as sales go: whole blocks in front, singles further back. */
+/* Sells half of the seats in a realistic pattern: blocks at the front, and single seats further
+ * back. */
 static void sell_half(struct bench *b, const char *event, int rows, int seats)
 {
     char line[200];
@@ -193,7 +194,8 @@ static void load(struct bench *b, const char *text)
     buf_free(&bundle);
 }
 
-/* `between` stands between the two seats: a blank, or the dots of a range. */
+/* Measures bookings of two seats. `between` separates the two labels, and is either a space or the
+ * dots of a range. */
 static void bookings(struct bench *b, const char *what, const char *between, int batches)
 {
     static struct batch batch;

@@ -1,14 +1,13 @@
-/* The yardstick: what bare libraft with its own disk and network back end commits.
+/* Measures the commit rate of libraft with its own disk and network back end, as a baseline.
  *
- * Three processes on loopback, each with its own directory on the disk given. Whoever
- * is elected proposes entries by itself: first one at a time, then with 64 and 256 in
- * flight, each for some seconds, and prints one JSON line per phase. No client, no
- * state machine, no answer over a socket: the floor that a real node is compared with.
+ *     bench_raft_uv [--dir DIR] [--size BYTES] [--seconds S]
  *
- *   bench_raft_uv [--dir DIR] [--size BYTES] [--seconds S]
+ * Three processes run on loopback, each with its own directory. The leader proposes entries with 1,
+ * 64 and 256 in flight, and prints one JSON line per phase. There is no client, state machine or
+ * response.
  *
- * The parent ends its own children (they also die with it), removes what they wrote,
- * and gives up by itself when a phase hangs. Exit status 1 when a figure is missing. */
+ * The parent process stops its children, removes their files, and gives up if a phase hangs. The
+ * exit status is 1 if a result is missing. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -54,8 +53,8 @@ struct node {
     size_t phase;
     unsigned in_flight;
     bool running;
-    uint64_t warm_until, end; /* ns */
-    uint32_t *samples;        /* latencies in ns / 16, so that a minute fits */
+    uint64_t warm_until, end; /* In nanoseconds. */
+    uint32_t *samples;        /* Latencies in units of 16 ns, so that a minute fits. */
     uint32_t samples_count;
 };
 
@@ -149,7 +148,7 @@ static void committed(struct raft_apply *req, int status, void *result)
         n->running = false;
         report(n);
         if (++n->phase == PHASES) {
-            _exit(0); /* the parent ends the others and removes the files */
+            _exit(0); /* The parent stops the other nodes and removes the files. */
         }
     }
 }
@@ -173,7 +172,7 @@ static void propose(struct node *n)
     }
 }
 
-/* Starts the next phase as soon as this node leads. */
+/* Starts the next phase once this node is the leader. */
 static void tick(uv_timer_t *timer)
 {
     struct node *n = timer->data;
@@ -230,12 +229,12 @@ static void run_node(const struct options *o, unsigned i, const char *dir)
     if (raft_init(&n->raft, &n->io, &n->fsm, i + 1, n->address) != 0) {
         die("raft_init", raft_errmsg(&n->raft));
     }
-    n->raft.tracer = NULL; /* formatting every trace is not what is measured */
+    n->raft.tracer = NULL; /* Do not measure the formatting of trace messages. */
     configure(n);
     raft_set_election_timeout(&n->raft, 500);
     raft_set_heartbeat_timeout(&n->raft, 50);
     raft_set_pre_vote(&n->raft, true);
-    raft_set_snapshot_threshold(&n->raft, 1u << 30); /* no snapshot while measuring */
+    raft_set_snapshot_threshold(&n->raft, 1u << 30); /* Take no snapshots during the measurement. */
     if (raft_start(&n->raft) != 0) {
         die("raft_start", raft_errmsg(&n->raft));
     }
@@ -290,7 +289,7 @@ static void on_signal(int signo)
     stop_asked = 1;
 }
 
-/* Waits for the first child to end; the others are only followers by then. */
+/* Waits for the first child to exit, which is the leader. */
 static bool wait_first(pid_t pids[NODES], double deadline)
 {
     while (now_s() < deadline && !stop_asked) {

@@ -1,5 +1,5 @@
-/* The load of `usher bench` for a Redis on this machine, whose function `book` does the job
- * (redis_peer.lua). Prints rate and latency as JSON.
+/* Runs the load of `usher bench` against a local Redis, using the `book` function from
+ * redis_peer.lua. Prints the rate and latency as JSON.
  *
  *     bench_redis PORT CLIENTS PIPELINE SECONDS */
 #include <stdio.h>

@@ -1,9 +1,10 @@
-/* What the store costs: time per effect, memory per seat and per order, snapshots.
+/* Measures the store: the time per effect, the memory per seat and per order, and snapshots.
  *
- *   bench_store [--seats N]      default 1,000,000 seats in events of 20,000
+ *     bench_store [--seats N]
  *
- * One JSON line per figure. Takes some seconds and up to a few hundred megabytes.
- * Memory is told twice: as the store counts it, and as the allocator sees it. */
+ * By default it uses 1,000,000 seats in events of 20,000, which takes a few seconds and a few
+ * hundred megabytes. It prints one JSON line per result. Memory is reported both by the store's own
+ * count and by the allocator's. */
 #include <malloc.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -15,7 +16,7 @@
 
 #define EVENT_SEATS 20000u
 #define ROW_SEATS   50u
-#define BATCH       64u /* transactions per group */
+#define BATCH       64u /* Transactions per group. */
 #define SLICE_BYTES (64u * 1024)
 
 static uint64_t clock_ns(clockid_t clock)
@@ -27,7 +28,7 @@ static uint64_t clock_ns(clockid_t clock)
 
 static uint64_t now_ns(void) { return clock_ns(CLOCK_MONOTONIC); }
 
-/* On a busy machine the second number is the one to trust. */
+/* Returns the process's CPU time, which is more reliable than wall time on a busy machine. */
 static uint64_t cpu_ns(void) { return clock_ns(CLOCK_PROCESS_CPUTIME_ID); }
 
 static _Noreturn void die(const char *what, const struct error *e)
@@ -45,7 +46,7 @@ static size_t heap_bytes(void)
 struct bench {
     struct store *s;
     uint32_t events;
-    uint32_t customers; /* orders go round them; 0: one per order */
+    uint32_t customers; /* Orders cycle through this many customers. 0 gives each order its own. */
     uint64_t index, now;
 };
 
@@ -74,7 +75,7 @@ static void one(struct bench *b, const struct effect *f)
     group_end(b);
 }
 
-/* ---- Houses ------------------------------------------------------------------- */
+/* ---- Charts and events ----------------------------------------------------------------------- */
 
 static struct buf stadium(void)
 {
@@ -103,7 +104,8 @@ static struct buf stadium(void)
     return out;
 }
 
-/* own_charts: a chart per event, which is the most a seat can cost. */
+/* Creates a store with `events` events. With `own_charts`, each has its own chart, which is the
+ * worst case for memory per seat. */
 static struct bench fill(uint32_t events, bool own_charts)
 {
     struct bench b = { store_new(), events, 0, 0, 1700000000000ull };
@@ -146,7 +148,8 @@ static void seat_memory(uint32_t events, bool own_charts)
 
 /* ---- Orders ------------------------------------------------------------------- */
 
-/* The i-th order takes the i-th pair of seats, event after event. */
+/* Sets the seats of order `i`. Orders take consecutive pairs of seats, filling one event after
+ * another. */
 static void order_place(uint32_t i, struct place seats[2])
 {
     uint32_t per_event = EVENT_SEATS / 2;
@@ -239,7 +242,7 @@ static void orders(struct bench *b, uint32_t count)
     measure(b, "cancel", STEP_CANCEL, count - count / 4, count);
 }
 
-/* A batch as a follower gets it: decode, check, apply, commit. */
+/* Measures how a follower processes an entry: decoding, checking, applying and committing it. */
 static void apply_entries(void)
 {
     struct bench leader = fill(2, false), follower = fill(2, false);
@@ -290,7 +293,8 @@ static void snapshot(struct bench *b, double seats)
     struct snapshot *snap;
     struct buf out = BUF_INIT;
     bool done = false;
-    if (!buf_reserve(&out, (size_t)(seats * 100) + (1u << 20))) { /* no growing in a slice */
+    /* Reserve the space now, so that no slice has to grow the buffer. */
+    if (!buf_reserve(&out, (size_t)(seats * 100) + (1u << 20))) {
         die("out of memory", NULL);
     }
     memset(out.data, 0, out.cap);
@@ -353,7 +357,7 @@ int main(int argc, char **argv)
     seat_memory(events, true);
     apply_entries();
     struct bench b = fill(events, false);
-    orders(&b, events * EVENT_SEATS / 4); /* half of the seats */
+    orders(&b, events * EVENT_SEATS / 4); /* Sell half of the seats. */
     snapshot(&b, (double)events * EVENT_SEATS);
     store_free(b.s);
     return 0;

@@ -1,11 +1,11 @@
-/* Many who watch the event that is on sale: opens STREAMS streams of server-sent events at a node
- * of this machine, then lets CLIENTS book SEATS seats of it. Prints the rate of the bookings, and
- * how long it took from a commit until the last stream knew of it, as JSON. A subscriber over RESP
- * is told in the commit's own turn: that stands for its time.
+/* Measures a sale with many watchers. It opens STREAMS event streams on a local node, and then
+ * CLIENTS book SEATS seats of the event.
  *
- *   bench_streams WEB_PORT PORT RUN STREAMS CLIENTS SEATS
+ *     bench_streams WEB_PORT PORT RUN STREAMS CLIENTS SEATS
  *
- * The event is bench-RUN-1, with the seats that `usher bench` gives its own. */
+ * It prints the booking rate and the delay from a commit to the last stream, as JSON. The commit
+ * time is taken from a RESP subscriber, which is notified in the same event loop iteration. The
+ * event is bench-RUN-1, with the same seats as the events of `usher bench`. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <pthread.h>
@@ -25,9 +25,9 @@
 
 struct stream {
     int fd;
-    char line[32]; /* the beginning of the one that is being read */
+    char line[32]; /* The start of the line that is being read. */
     size_t line_len;
-    uint64_t id, known; /* of the message that is being read, and of the last whole one */
+    uint64_t id, known; /* The IDs of the current message and of the last complete one. */
 };
 
 static struct {
@@ -36,9 +36,10 @@ static struct {
     struct stream *streams;
     struct bench_load load;
     uint64_t bytes;
-    uint64_t first;        /* the newest index before the sale; 0: it has not begun */
-    _Atomic uint64_t last; /* of the last booking; 0: it has not come */
-    uint64_t committed_ns[ENTRIES_MAX], told_ns[ENTRIES_MAX]; /* by index - first */
+    uint64_t first;        /* The last log index before the sale, or 0 until the sale starts. */
+    _Atomic uint64_t last; /* The index of the last booking, or 0 until it has committed. */
+    /* Indexed by the log index minus `first`. */
+    uint64_t committed_ns[ENTRIES_MAX], told_ns[ENTRIES_MAX];
 } all;
 
 static _Noreturn void die(const char *what)
@@ -79,7 +80,8 @@ static void open_stream(struct stream *s, const char *port)
     }
 }
 
-/* A message may be the whole state: it tells of all entries up to its id. */
+/* Handles a complete line. A message may contain the whole state, so it counts as delivering all
+ * entries up to its ID. */
 static void end_line(struct stream *s, uint64_t now)
 {
     s->line[s->line_len] = 0;

@@ -1,10 +1,9 @@
---- Two programs under the same load by turns, for machines that are never quiet:
+--- Compares two Usher binaries by alternating the same load between them, which works on a busy machine.
 ---
 ---     lua5.4 tests/bench/compare.lua OLD NEW [--rounds N] [--seconds N] [--pin] [--case CLIENTSxPIPELINE]...
 ---
---- Each has a cluster of three nodes. What counts is the ratio of the nodes' CPU time per booking
---- within a round: others on the machine change it less than they change the rate.
---- With --pin the leader's loop has the first core to itself, as on a machine with cores to spare.
+--- Each binary runs a cluster of three nodes. The main result is the ratio of CPU time per booking within a round,
+--- because other load affects that less than the rate. With --pin, the leader's event loop gets its own core.
 package.path = "./?.lua;" .. package.path
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
@@ -42,7 +41,7 @@ do
 end
 if #cases == 0 then cases = { "1x1", "64x1", "8x64" } end
 
---- Binds a process's first thread, and what that starts from now on, to these cores.
+--- Restricts a process's main thread, and the threads that it starts later, to the given cores.
 local function pin(pid, cores)
     local status, _, err = process.run { "taskset", "-pc", cores, ("%d"):format(pid) }
     assert(status == 0, err)
@@ -84,7 +83,7 @@ for _, case in ipairs(cases) do
     for _ = 1, 2 do load_once(clusters[1], programs[1], case); load_once(clusters[2], programs[2], case) end
     for round = 1, options.rounds do
         local r = {}
-        for turn = 0, 1 do -- by turns, who comes first
+        for turn = 0, 1 do -- Alternate which binary runs first.
             local i = (round + turn) % 2 + 1
             r[i] = load_once(clusters[i], programs[i], case)
         end

@@ -1,7 +1,7 @@
---- CPU time of a cluster's nodes, from /proc.
+--- Reads the CPU time of a cluster's nodes from /proc.
 local M = {}
 
---- Seconds that the running nodes have used so far: in the program, and in the kernel for it.
+--- Returns the user and system CPU time, in seconds, that the running nodes have used.
 ---@return number own, number kernel
 function M.seconds(cluster)
     local own, kernel = 0, 0
@@ -17,7 +17,7 @@ function M.seconds(cluster)
     return own, kernel
 end
 
---- Seconds that the loop thread of node i has run so far: what more cores do not shorten.
+--- Returns the CPU time, in seconds, of node i's event loop thread. More cores cannot reduce this part.
 ---@return number
 function M.loop_seconds(cluster, i)
     local file <close> = assert(io.open(("/proc/%d/schedstat"):format(cluster.nodes[i].process.pid)))

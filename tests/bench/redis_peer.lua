@@ -1,4 +1,4 @@
---- One Redis without replicas that syncs before each answer. Its rule is Lua, as ours is.
+--- Runs one Redis without replicas, which syncs before each response. Like Usher, it books seats with a Lua function.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local resp = require "spec.support.resp"
@@ -11,8 +11,8 @@ end)]]
 
 local M = {}
 
---- Starts it, with its files on the disk of the clusters.
----@return { port: integer } redis ends when its `<close>` variable does
+--- Starts Redis, with its files on the same disk as the clusters.
+---@return { port: integer } redis Closing this value stops the server.
 function M.start()
     local dir, port = cluster.directory(), cluster.free_port()
     local server = process.start({ "redis-server", "--bind", "127.0.0.1", "--port", tostring(port), "--dir", dir,

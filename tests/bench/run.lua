@@ -1,7 +1,8 @@
---- `./dev bench`: a release cluster of three nodes on this machine's disk, loaded by `usher bench`,
---- beside bare libraft, etcd and Redis doing the same job in the same run. Prints JSON lines as they come and
---- ratios at the end, each of two figures of one round. Options: --seconds N (per figure, default 4),
---- --rounds N (default 3, the median counts), --quick (one short round, no etcd), --no-etcd.
+--- Implements `./dev bench`. It measures a three-node release cluster, and libraft, etcd and Redis doing the same job
+--- on the same disk. It prints JSON lines as it goes, and finally the ratios between results of the same round.
+---
+--- Options: --seconds N (per measurement, default 4), --rounds N (default 3; the median is reported), --quick (one
+--- short round without etcd) and --no-etcd.
 package.path = "./?.lua;" .. package.path
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
@@ -48,7 +49,7 @@ local function middle(list)
 end
 local function median(name) return samples[name] and middle { table.unpack(samples[name]) } end
 
---- Runs a program that prints JSON lines; calls `each` with every line.
+--- Runs a program that prints JSON lines, and calls `each` with every decoded line.
 local function lines_of(argv, each, allowed)
     local status, out, err = process.run(argv, { seconds = 300 })
     if status == allowed then
@@ -98,7 +99,7 @@ local function load_cluster(c, case, suffix)
     end)
 end
 
---- The folder of a policy with these members.
+--- Writes a policy with the given fields, and returns its folder.
 local function write_policy(c, name, members)
     local dir = c.dir .. "/" .. name
     os.execute("mkdir -p '" .. dir .. "'")
@@ -107,7 +108,8 @@ local function write_policy(c, name, members)
     return dir
 end
 
---- The default policy runs no Lua for a booking, a venue's does; and each order keeps its fee.
+--- Measures a realistic policy with a limit, a price and a fee. Unlike the default policy, it runs Lua for each
+--- booking.
 local function venue_round(c)
     local status, out, err = c:run("policy", "deploy", write_policy(c, "venue", [[
         rules = { rules.max_per_customer(6) }, price = rules.price_zones { default = 2500 },
@@ -117,7 +119,7 @@ local function venue_round(c)
     load_cluster(c, CASES[5], ", limit, price and fee")
 end
 
---- Rehearses 100,000 of the recorded bookings until the function that it returns is called.
+--- Starts a rehearsal of 100,000 recorded bookings, and returns a function that stops it.
 local function rehearse(c)
     local dir = write_policy(c, "candidate", "rules = { rules.max_per_customer(4), rules.no_orphans() }")
     local rehearsal = process.start({ cluster.usher, "--at", c:addresses(), "policy", "rehearse", dir, "--last",
@@ -130,9 +132,9 @@ local function rehearse(c)
     end
 end
 
---- What a rehearsal costs those who book: beside the same load right before, on the same store.
+--- Measures how much a rehearsal slows down bookings, compared with the same load on the same store just before.
 local function rehearsal_round(c)
-    -- Enough to rehearse, and so few that no snapshot falls into one load of a pair.
+    -- Record enough bookings to rehearse, but too few to trigger a snapshot during one of the measurements.
     lines_of({ cluster.usher, "bench", "--at", c:addresses(), "--clients", "8", "--pipeline", "64",
         "--requests", "150000", "--seconds", "60", "--json", "--keep" }, function() end)
     for i = 1, 2 do
@@ -143,7 +145,7 @@ local function rehearsal_round(c)
     end
 end
 
---- The same bookings over HTTP, as "64 clients" are over RESP.
+--- Runs the "64 clients" load over HTTP instead of RESP.
 local function load_http(c, port, tls)
     local before, name = cpu_of(c), tls and "64 clients, HTTPS" or "64 clients, HTTP"
     lines_of({ "build/release/bench_http", tostring(port + c:leader() - 1), "64", tostring(options.seconds), tls },
@@ -154,13 +156,13 @@ local function load_http(c, port, tls)
         end)
 end
 
---- Sales of a house of 20,000 seats, as { name, clients, seats }.
+--- The sales of a 20,000-seat event, as { name, clients, seats }.
 local SALES = { { "1 client sells 2,000", 1, 2000 }, { "64 clients sell out", 64, 20000 } }
 local CROWDS = { 1, 1000, 10000 }
 
 local function sale_name(sale, streams) return ("%s, %d streams"):format(sale[1], streams) end
 
---- How soon those who watch a sale at the leader know of it, and what they cost those who book.
+--- Measures how soon watchers on the leader see a sale, and how much they slow it down.
 local function streams_round(c, port)
     local leader, rows = c:leader(), {}
     for i = 1, 200 do rows[i] = { row = ("R%d-"):format(i), seats = 100 } end
@@ -182,7 +184,7 @@ local function streams_round(c, port)
     end
 end
 
---- A Redis of its own under the same load; a BATCH is a pipeline there.
+--- Runs a load against a new Redis. A pipeline takes the place of BATCH.
 local function load_redis(case)
     local name, _, clients, pipeline, batch = table.unpack(case)
     local redis <close> = redis_peer.start()
@@ -190,7 +192,7 @@ local function load_redis(case)
         tostring(options.seconds) }, function(r) record_load("Redis alone, " .. name, r) end)
 end
 
---- Calls `work` with a new cluster and its first web port.
+--- Calls `work` with a new cluster and its first HTTP port.
 local function with_cluster(work)
     local port = cluster.free_port(3)
     local c = cluster.new { profile = ([[web = { listen = "localhost:%d" }, tls = "auto",
@@ -200,7 +202,8 @@ local function with_cluster(work)
     assert(ok, why)
 end
 
---- Both begin each row empty, and within seconds of each other: a shared machine changes its pace.
+--- Measures Usher and Redis for each case. Both start empty and run seconds apart, because the speed of a shared
+--- machine varies.
 local function usher_round()
     for _, case in ipairs(CASES) do
         with_cluster(function(c)
@@ -225,7 +228,7 @@ local function raft_round()
     end)
 end
 
---- The same without RESP and Lua: our journal, transport and cluster against the library's.
+--- Measures Usher's journal, transport and cluster without RESP and Lua, for comparison with libraft's own.
 local function cluster_round()
     local dir = cluster.directory()
     lines_of({ "build/release/bench_cluster", dir, "256", tostring(options.seconds) }, function(r)
@@ -264,7 +267,7 @@ machine()
 for round = 1, options.rounds do
     note("round %d of %d", round, options.rounds)
     local peers = { { "bare libraft", raft_round }, { "our cluster alone", cluster_round } }
-    for i = 1, 2 do -- by turns, who comes first
+    for i = 1, 2 do -- Alternate which system runs first.
         local peer = peers[(round + i) % 2 + 1]
         note("round %d: %s", round, peer[1])
         peer[2]()
@@ -284,7 +287,8 @@ lines_of({ "build/release/bench_policy" }, function(r) record("policy: " .. r.fi
 print(("\nmedians of %d round(s), %s s each"):format(options.rounds, options.seconds))
 for _, name in ipairs(order) do print(("%-56s %12.1f"):format(name, median(name))) end
 
---- Of two figures of the same round, minutes apart: the disk of another round is another disk.
+--- Prints the ratio of two results. It pairs results of the same round, because the disk's speed changes between
+--- rounds.
 local function ratio(text, a, b)
     local list = {}
     for i, x in ipairs(samples[a] or {}) do

@@ -1,8 +1,9 @@
-/* Fuzzes what reaches the store as bytes: effects, entries and charts.
+/* Fuzzes the store's decoders for effects, log entries and charts. The first byte selects the
+ * target.
  *
- * The first byte picks the target. Decoded effects must encode again to no more bytes, a
- * chart must find each of its own seats, and a store that applies an entry of arbitrary
- * effects must stay sound and be undone to where it was. */
+ * A decoded effect must encode to at most as many bytes, and a chart must find each of its own
+ * seats. After applying an entry of arbitrary effects, the store must be consistent, and undoing
+ * the entry must restore it. */
 #include <stdint.h>
 #include <stdlib.h>
 
@@ -73,7 +74,7 @@ static void apply_one(struct store *s, uint64_t index, const void *effects, size
     buf_free(&entry);
 }
 
-/* An event with four seats and an area, one order held, one booked. */
+/* Returns a store with one event of four seats and an area, one held order and one booked order. */
 static struct store *small_store(void)
 {
     struct store *s = store_new();

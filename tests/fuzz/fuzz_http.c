@@ -1,5 +1,5 @@
-/* libFuzzer: any bytes as HTTP, read at once and one by one: both readings must be the same. Bodies
- * and queries become the words of a command, which its grammar then reads. */
+/* Fuzzes the HTTP reader. Reading the input at once and byte by byte must give the same result.
+ * Bodies and queries are then converted to command arguments and parsed. */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,8 +19,8 @@ static struct arg_def arguments[] = {
 };
 static const struct command_def command = { .name = "take", .args = arguments, .args_count = 6 };
 
-/* Every word that named arguments give is an option of the command, its value or a positional: as
- * many as there were, and none of them from outside. */
+/* Converts the request's named arguments. Each resulting word must be an option of the command, an
+ * option's value or a positional argument, so that input cannot inject further options. */
 static void name_arguments(const struct http_request *q)
 {
     struct word_list words = { .bytes = BUF_INIT };
@@ -35,7 +35,8 @@ static void name_arguments(const struct http_request *q)
     word_list_free(&words);
 }
 
-/* Appends what was read: how each step ended, and the parts of every request. */
+/* Reads the input in pieces of `piece` bytes, and appends each step's result and each request's
+ * parts to `out`. */
 static void read_all(const uint8_t *data, size_t size, size_t piece, struct buf *out)
 {
     struct http_request q = { .head = BUF_INIT };

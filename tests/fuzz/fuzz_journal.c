@@ -1,11 +1,10 @@
-/* Fuzzes recovery: whatever the segment files hold, opening either refuses with ERR_CORRUPT
- * or gives a log that stays the same when it is closed and opened again, and that can be
- * appended to.
+/* Fuzzes the opening of a journal. For any segment contents, opening must either fail with
+ * ERR_CORRUPT or return a log that accepts appends and is the same after reopening.
  *
- * Input: byte 0 chooses the mode. 0: the rest is log-1 byte for byte. Else a small program
- * that lays records with good checksums and arbitrary fields into two segments (so that
- * the fuzzer gets past the checksums), then overwrites some bytes. The disk is a handful of
- * memory files; jobs run at once and report when the loop below turns. */
+ * If the first byte is 0, the rest of the input is the first segment. Otherwise the input is a
+ * small program that writes records with valid checksums and arbitrary fields into two segments,
+ * and then overwrites some bytes. This gets the fuzzer past the checksums. Files are kept in
+ * memory, and jobs run immediately and complete in the next iteration of the loop below. */
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,10 +22,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 #define FILES_MAX 16
 #define SEGMENT   4096
 
-/* ---- A disk and a loop of the smallest kind ----------------------------- */
+/* ---- A minimal disk and event loop ----------------------------------------------------------- */
 
-/* The largest file here is two segments and what the last record adds; memory is kept from
- * run to run, since fresh pages cost more than all the parsing. */
+/* The largest file is two segments plus one record. The memory is reused between runs, because
+ * faulting in new pages would cost more than the parsing. */
 #define FILE_BYTES ((size_t)1024 * 1024)
 
 struct file {
@@ -331,7 +330,8 @@ static void put_small_files(uint64_t mark)
     put_file("mark", bytes, SLOT_BYTES);
 }
 
-/* One segment from the program; stops at an op byte of 0 or the end of the input. */
+/* Writes one segment as the input's program describes. It stops at an opcode of 0 or at the end of
+ * the input. */
 static void put_program(struct reader *in, uint64_t number)
 {
     struct buf out = BUF_INIT;
@@ -418,11 +418,12 @@ static void check(void)
     for (size_t i = 0; i < rec.entries_count; i++) {
         terms = terms * 31 + rec.entries[i].term + rec.entries[i].len;
         for (size_t k = 0; k < rec.entries[i].len; k++) {
-            terms += ((const uint8_t *)rec.entries[i].data)[k]; /* every byte is readable */
+            /* Read every byte, so that ASan checks it. */
+            terms += ((const uint8_t *)rec.entries[i].data)[k];
         }
     }
     journal_release_recovery(j, &rec);
-    bool room = next < UINT64_MAX - 2; /* an index that no log ever reaches */
+    bool room = next < UINT64_MAX - 2; /* A real log never reaches such an index. */
     if (room) {
         bool done = false;
         journal_append(j, next, &(struct journal_entry){ 9, 1, "x", 1 }, 1, on_status, &done);

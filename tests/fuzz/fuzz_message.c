@@ -1,5 +1,5 @@
-/* Any bytes into the decoder of raft messages: no crash, no leak, and what it accepts
- * encodes back to the same bytes. */
+/* Fuzzes the decoder of Raft messages. It must not crash or leak, and an accepted message must
+ * encode to the same bytes. */
 #include <string.h>
 
 #include "base/assert.h"

@@ -1,6 +1,5 @@
-/* libFuzzer: any bytes on a RESP connection, in pieces of any size. The server, the service
- * behind it and the loop are the real ones; a node command echoes its words. The first byte
- * of the input chooses the size of the pieces. */
+/* Fuzzes a RESP connection, using the real server, service and event loop with a node command that
+ * echoes its arguments. The first byte sets the size of the pieces in which the input is sent. */
 #include <signal.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -42,7 +41,7 @@ static void start(void)
     struct registry *registry = registry_new();
     struct command_def *def = mem_zalloc(sizeof *def);
     log_set_level(LOG_NONE);
-    (void)signal(SIGPIPE, SIG_IGN); /* as main does */
+    (void)signal(SIGPIPE, SIG_IGN); /* The real program does this too. */
     def->name = text("tell");
     def->group = text("test");
     def->summary = text("Say it again");
@@ -74,8 +73,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size < 2) {
         return 0;
     }
-    /* Short inputs in pieces down to one byte; long ones in eight, since each costs a turn of
-     * the loop and several system calls. */
+    /* Short inputs may be sent byte by byte. Long ones are sent in eight pieces, because each piece
+     * costs a loop iteration and several system calls. */
     size_t piece = data[0] < 250 ? (size_t)data[0] + 1 : size;
     piece = size > 64 && piece < size / 8 ? size / 8 : piece;
     must(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds) == 0);
@@ -85,7 +84,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (size_t at = 1; at < size; at += piece) {
         size_t n = size - at < piece ? size - at : piece;
         if (send(fds[1], data + at, n, MSG_NOSIGNAL) < 0) {
-            break; /* it closed on us, or waits for us to read */
+            break; /* The server closed the connection, or its output is full. */
         }
         (void)uv_run(&loop, UV_RUN_NOWAIT);
         while (read(fds[1], trash, sizeof trash) > 0) {

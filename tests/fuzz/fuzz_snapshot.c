@@ -1,10 +1,9 @@
-/* The snapshot loader on any bytes: it loads a store that passes store_check and can be
- * written and loaded again to the same digest, or it refuses; it never crashes.
+/* Fuzzes the snapshot loader. It must either reject the input or load a store that passes
+ * store_check() and has the same digest after being written and loaded again.
  *
- * The first byte chooses the size of the pieces and whether the checksums are put right
- * first, without which nothing behind the first block would ever be reached. The digest
- * cannot be put right like that; the loader compares it after all else has been linked,
- * so everything before is still exercised. Seeds: what test_snapshot writes with
+ * The first byte selects the size of the pieces, and whether the checksums are corrected first.
+ * Without that, the fuzzer would never get past the first block. The digest cannot be corrected,
+ * but the loader checks it last, so all other code still runs. To get seeds, run test_snapshot with
  * USHER_SNAPSHOT_SEEDS=FOLDER. */
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +16,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* Makes the chain of checksums right, as far as blocks can be followed. */
+/* Corrects the checksums of all blocks that can be found. */
 static void mend(uint8_t *p, size_t len)
 {
     if (len < HEAD_BYTES) {

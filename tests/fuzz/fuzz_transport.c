@@ -1,9 +1,9 @@
-/* Any bytes from the network into a transport, as an accepted connection or as the answer
- * to one that it dialled: no crash, no leak, and nobody is believed. The first byte of the
- * input chooses the side, the second how the rest is cut into pieces.
+/* Fuzzes the peer transport, as the acceptor or the dialer of a connection. It must not crash, leak
+ * or authenticate the fuzzer. The first byte selects the mode, and the second the size of the
+ * pieces.
  *
- * An input of mode 2 is sent behind an honest handshake, made by a second transport and
- * relayed: so the parser of frames is reached too. */
+ * In mode 2, the input follows a real handshake that is relayed from a second transport, so that it
+ * reaches the frame parser. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,7 +21,7 @@ struct fuzz {
     const uint8_t *data;
     size_t size, piece;
     int mode, believed, closed;
-    struct env_stream *near, *far; /* relayed: dialer's and acceptor's side */
+    struct env_stream *near, *far; /* The relay's connections to the dialer and the acceptor. */
     struct buf early;
     size_t relayed;
 };
@@ -41,7 +41,7 @@ static void frame(void *arg, const struct transport_peer *peer, enum transport_c
                   const uint8_t *data, size_t len)
 {
     (void)arg, (void)peer, (void)ch, (void)data, (void)len;
-    abort(); /* a frame without a valid MAC was delivered */
+    abort(); /* A frame without a valid MAC was delivered. */
 }
 
 static void link_changed(void *arg, const char *address, bool up, const struct transport_peer *peer,
@@ -54,7 +54,8 @@ static void closed(void *arg) { ((struct fuzz *)arg)->closed++; }
 
 static void say_all(struct fuzz *f, struct env_stream *s)
 {
-    /* Short inputs down to single bytes, long ones in eight pieces: each is an event. */
+    /* Short inputs may be sent byte by byte. Long ones are sent in eight pieces, because each piece
+     * is an event. */
     size_t piece = f->size > 64 && f->piece < f->size / 8 ? f->size / 8 : f->piece;
     for (size_t at = 0; at < f->size;) {
         size_t n = piece < f->size - at ? piece : f->size - at;
@@ -72,7 +73,7 @@ static void ignore_data(void *arg, const uint8_t *bytes, size_t len)
 static void ignore_closed(void *arg, int status) { (void)arg, (void)status; }
 static const struct env_stream_events ignore = { .data = ignore_data, .closed = ignore_closed };
 
-/* ---- Mode 2: a relay that lets the handshake through, then talks itself ------------ */
+/* ---- Mode 2: relay the handshake, then send the input ---------------------------------------- */
 
 static void near_data(void *arg, const uint8_t *bytes, size_t len)
 {
@@ -110,7 +111,7 @@ static void far_connected(void *arg, int status, struct env_stream *s)
     }
 }
 
-/* ---- The three sides ---------------------------------------------------------------- */
+/* ---- The three modes ------------------------------------------------------------------------- */
 
 static void net_accept(void *arg, struct env_stream *s)
 {
@@ -142,7 +143,7 @@ static struct transport *open_transport(struct env *env, struct fuzz *f, uint64_
     struct transport_options o = { .secret = span_of("secret"),
                                    .node_id = id,
                                    .address = address,
-                                   /* Of half the inputs frames are encrypted. */
+                                   /* Encrypt frames for half of the inputs. */
                                    .feature_level = f->piece % 2 * TRANSPORT_SECRET_LEVEL,
                                    .cluster_id = cluster_id,
                                    .admit = admit,
@@ -178,7 +179,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct sim *sim = sim_new(1);
     f.env = sim_env(sim, "t:1");
     f.net = sim_env(sim, "net:1");
-    /* Behind the relay it must call itself what the honest node dials. */
+    /* Behind the relay, the transport must use the address that the real peer dials. */
     f.t = open_transport(f.env, &f, 1, f.mode == 2 ? "net:1" : "t:1");
     sim_listen(f.net, net_accept, &f);
     struct env *honest = NULL;
@@ -197,7 +198,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         say_all(&f, f.far);
     }
     sim_run(sim, 200);
-    ASSERT(f.believed == (f.mode == 2 ? 2 : 0)); /* both ends of the honest link */
+    /* Only the two ends of the real link authenticate. */
+    ASSERT(f.believed == (f.mode == 2 ? 2 : 0));
     close_transport(sim, &f, f.env, f.t);
     if (honest != NULL) {
         close_transport(sim, &f, honest, f.honest);

@@ -1,6 +1,6 @@
-/* What every fuzzer asks of the sanitizer: short allocation stacks and a small quarantine. With
- * the defaults most of a run's time went into remembering who allocated what; two frames are
- * enough to find the place, and a finding can be run again with longer ones. */
+/* Sets AddressSanitizer's options for all fuzzers: short allocation stacks and a small quarantine.
+ * With the defaults, recording stacks takes most of the run time. Rerun a finding with longer
+ * stacks if you need them. */
 const char *__asan_default_options(void);
 
 const char *__asan_default_options(void)

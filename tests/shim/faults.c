@@ -1,21 +1,20 @@
-/* A library to be preloaded into a node by specs: makes its disk or its resolver fail, or cuts
- * what it sends.
+/* A library that specs preload into a node to inject disk, resolver, clock and network faults.
  *
- * $USHER_FAULTS names a file; each line of it is one fault, in force while it stands there:
+ * $USHER_FAULTS names a file with one fault per line:
  *
- *     OP ERRNO PART      OP: write, sync, allocate or read; ERRNO: EIO or ENOSPC;
- *                        PART: in the path of the file ("log-", "vote", "snapshot", "/")
- *     space BYTES PART   what statvfs() says is free
- *     clock SECONDS wall the time of day is ahead by so much
- *     link EPERM PART    this file can have no second name
- *     resolve NONE NAME  no resolver knows this host
- *     resolve SILENT NAME  the resolver does not answer while this stands there, then NONE
- *     resolve IP NAME    it has this address
- *     send DROP :PORT:   what it writes to connections that it made to this port is lost
- *                        without a word; what comes from there still arrives
+ *     OP ERRNO PART        OP (write, sync, allocate or read) fails with ERRNO (EIO or ENOSPC)
+ *                          on files whose path contains PART, such as "log-" or "/".
+ *     space BYTES PART     statvfs() reports this much free space.
+ *     clock SECONDS wall   The wall clock is ahead by this much.
+ *     link EPERM PART      Creating a hard link to the file fails.
+ *     resolve NONE NAME    The host name is unknown.
+ *     resolve SILENT NAME  The lookup hangs until the line is removed, and then fails.
+ *     resolve IP NAME      The host name has this address.
+ *     send DROP :PORT:     Data sent on outgoing connections to this port is silently lost.
+ *                          Incoming data still arrives.
  *
- * An absent or empty file: everything is as without the library. The file is read at each
- * call, with plain system calls, so a spec switches faults on and off while the node runs. */
+ * The file is read at every call, so a spec can change the faults while the node runs. If the file
+ * is missing or empty, the library has no effect. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -34,7 +33,8 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Declared by no header in this form: the C library has them under both names. */
+/* The C library also exports these functions under their 64-bit names, which the headers do not
+ * declare here. */
 ssize_t pwrite64(int fd, const void *data, size_t len, off_t at);
 ssize_t pread64(int fd, void *data, size_t len, off_t at);
 int posix_fallocate64(int fd, off_t at, off_t len);
@@ -49,7 +49,7 @@ static void *next_of(const char *name)
     return f;
 }
 
-/* Calls the function of the C library; POSIX allows this cast, ISO C does not. */
+/* Declares `f` as the C library's own function. POSIX allows this cast, although ISO C does not. */
 #define NEXT(type, name)                                                                           \
     type f;                                                                                        \
     *(void **)(void *)&f = next_of(name)
@@ -67,7 +67,8 @@ static void read_faults(char *out, size_t cap)
     (void)syscall(SYS_close, (int)fd);
 }
 
-/* The value of the first line for this operation whose PART is in the path; "" when none. */
+/* Copies the value of the first fault line that matches the operation and the path, or "" if none
+ * does. */
 static void find(const char *op, const char *path, char *value, size_t cap)
 {
     char text[2048], *save = NULL;
@@ -84,14 +85,14 @@ static void find(const char *op, const char *path, char *value, size_t cap)
     }
 }
 
-/* The errno of a fault on this descriptor, or 0. */
+/* Returns the errno to inject for this operation and file descriptor, or 0. */
 static int fault(const char *op, int fd)
 {
     char link[64], path[4096], value[32];
     (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     ssize_t n = readlink(link, path, sizeof path - 1);
     if (n <= 0 || path[0] != '/') {
-        return 0; /* a socket, a pipe */
+        return 0; /* This is a socket or a pipe. */
     }
     path[n] = 0;
     find(op, path, value, sizeof value);
@@ -140,8 +141,8 @@ ssize_t pread64(int fd, void *data, size_t len, off_t at)
     return f(fd, data, len, at);
 }
 
-/* Whether what goes out here is to be lost. Nodes send over connections that they made
- * themselves, so the other end's port says to whom. */
+/* Returns true if data sent on this socket must be dropped. Nodes send only on connections that
+ * they opened, so the remote port identifies the receiver. */
 static bool is_cut(int fd)
 {
     struct sockaddr_storage to = { 0 };
@@ -176,7 +177,7 @@ int link(const char *from, const char *to)
     char value[32];
     find("link", to, value, sizeof value);
     if (value[0] != 0) {
-        errno = EPERM; /* as file systems without hard links say it */
+        errno = EPERM; /* File systems without hard links report this. */
         return -1;
     }
     return f(from, to);
@@ -196,7 +197,8 @@ int fsync(int fd)
     return f(fd);
 }
 
-/* A write and its sync in one: it has been done, and is said to have failed. */
+/* Injects a fault into an asynchronous durable write. The write has happened, but is reported as
+ * failed. */
 int io_getevents(io_context_t ctx, long min, long max, struct io_event *events,
                  struct timespec *timeout)
 {
@@ -242,7 +244,7 @@ int statvfs(const char *path, struct statvfs *out)
     return rc;
 }
 
-/* By the system call: a sanitizer asks for the time before dlsym() works. */
+/* Uses the system call directly, because the sanitizers read the clock before dlsym() works. */
 int clock_gettime(clockid_t clock, struct timespec *out)
 {
     int rc = (int)syscall(SYS_clock_gettime, clock, out);

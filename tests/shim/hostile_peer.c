@@ -1,12 +1,12 @@
-/* A peer that holds the cluster's secret and a member's identity, and sends what no honest node
- * would: every frame of docs/engine.md that hurt the library's own transport, and many more.
+/* A peer that authenticates as a member and then sends invalid frames, including all those that
+ * crash libraft's own transport (docs/internals/raft.md).
  *
  *     hostile_peer TO NODE_ID ADDRESS CLUSTER_ID
  *
- * Ids in hex, as `usher check` shows them. It dials TO, makes an honest handshake without a
- * secret, and sends one frame after the other, again from the next one when it is thrown
- * out. Prints how many it has sent. Nothing here raises a term: what a member may say it does
- * not say. */
+ * The IDs are hexadecimal, as `usher check` prints them. The program connects to TO, completes the
+ * handshake of a cluster without a secret, and sends the frames in order. If the node disconnects
+ * it, it reconnects and continues. It prints the number of frames sent. It sends nothing that a
+ * real member may send, so it never raises the term. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,7 +45,7 @@ static struct buf *frame(enum transport_channel channel)
     return &f->bytes;
 }
 
-/* A raft message's head; types as in docs/wire.md. */
+/* Starts a Raft message of the given type (docs/internals/peer-protocol.md). */
 static struct buf *raft(uint8_t type)
 {
     struct buf *b = frame(CHANNEL_RAFT);
@@ -77,7 +77,8 @@ static const uint64_t terms[] = { 0, (uint64_t)1 << 62, (uint64_t)1 << 63, UINT6
 
 static void bad_appends(void)
 {
-    for (unsigned type = 0; type < 256; type += type < 10 ? 1 : 49) { /* entry of type 9 */
+    /* Invalid entry types, including 9. */
+    for (unsigned type = 0; type < 256; type += type < 10 ? 1 : 49) {
         if (type < 1 || type > 3) {
             struct buf *b = append(1, 1, 1, 1);
             entry(b, 1, (uint8_t)type, 4);
@@ -86,14 +87,14 @@ static void bad_appends(void)
     }
     const uint32_t counts[] = { 1, 2, 1025, 0x7fffffff, 0x80000000u, UINT32_MAX };
     for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++) {
-        (void)append(1, 1, 1, counts[i]); /* entries announced that are not there */
+        (void)append(1, 1, 1, counts[i]); /* The announced entries are missing. */
         struct buf *b = append(1, 1, 1, counts[i]);
-        entry(b, 1, 1, UINT32_MAX); /* a length beyond everything */
+        entry(b, 1, 1, UINT32_MAX); /* The length exceeds the message. */
     }
     struct buf *b = append(1, 1, 1, 1);
-    entry(b, 1, 3, 4); /* a configuration that is none */
+    entry(b, 1, 3, 4); /* An invalid configuration. */
     buf_put(b, "\1\377\377\377", 4);
-    b = append(1, 5, 4, 2); /* entry terms that go back */
+    b = append(1, 5, 4, 2); /* The terms of the entries decrease. */
     entry(b, 1, 1, 0);
     entry(b, 1, 1, 0);
     for (size_t i = 0; i < sizeof terms / sizeof terms[0]; i++) {
@@ -107,7 +108,7 @@ static void bad_appends(void)
 static void bad_results_and_votes(void)
 {
     for (size_t i = 0; i < sizeof terms / sizeof terms[0]; i++) {
-        struct buf *b = raft(2); /* the result whose term was adopted */
+        struct buf *b = raft(2); /* A result with an impossibly high term. */
         buf_put_u64(b, terms[i]);
         buf_put_u64(b, 0);
         buf_put_u64(b, UINT64_MAX);
@@ -127,21 +128,22 @@ static void bad_results_and_votes(void)
         buf_put_u64(b, 1);
         buf_put_u64(b, 1);
     }
-    struct buf *b = raft(3); /* a vote for somebody else, in a believable term */
+    struct buf *b = raft(3); /* A vote request for an unknown node, in a plausible term. */
     buf_put_u64(b, 3);
     buf_put_u64(b, 0x6666);
     buf_put_u64(b, 9);
     buf_put_u64(b, 3);
     buf_put_u8(b, 0);
-    buf_put_str(b, "10.255.255.1:9"); /* and an address that must never be dialled */
-    b = raft(5);                      /* a snapshot from nowhere */
+    buf_put_str(b, "10.255.255.1:9"); /* The node must never connect to this address. */
+    b = raft(5);                      /* A snapshot with invented indices. */
     for (int i = 0; i < 4; i++) {
         buf_put_u64(b, 1000000);
     }
     buf_put_u64(b, 1);
 }
 
-/* Every kind of every channel with every short length, filled with zeros and with ones. */
+/* Queues every frame kind on every channel with every short length, filled with 0x00 and with
+ * 0xff. */
 static void garbage(void)
 {
     for (unsigned kind = 0; kind < 48; kind++) {
@@ -154,13 +156,14 @@ static void garbage(void)
                 buf_put(frame(CHANNEL_SERVICE), bytes, len + 1);
                 bytes[1] = bytes[0];
                 bytes[0] = 1;
-                if (fill == 255) { /* zeros might be a message; terms of ones never are */
+                /* Zeros could form a valid message, but 0xff gives an invalid term. */
+                if (fill == 255) {
                     buf_put(frame(CHANNEL_RAFT), bytes, len + 1);
                 }
             }
         }
     }
-    buf_put_u8(frame(CHANNEL_RAFT), 1); /* a header of one byte */
+    buf_put_u8(frame(CHANNEL_RAFT), 1); /* A one-byte header. */
 }
 
 /* ---- Sending ---------------------------------------------------------------- */
@@ -204,7 +207,7 @@ static void on_timer(void *arg)
     }
     if ((next == frames_count || env->ops->mono_ms(env) > deadline) && !closing) {
         closing = true;
-        /* Frames on the way are taken before the connection ends. */
+        /* Let the node receive the last frames before the connection closes. */
         env->ops->timer_start(timer, 300);
         return;
     }

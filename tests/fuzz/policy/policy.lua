@@ -1,7 +1,6 @@
---- A policy that means harm: its command `storm SEED` makes random calls of everything that a policy
---- may call, with values that fit and values that do not, from rules, prices, hooks, scores,
---- metamethods and callbacks, each inside others; and it changes every table that it is shown.
---- storm_spec.lua plays it. Whatever it does, the node's own state must stay right.
+--- A hostile policy, which storm_spec.lua runs. Its command `storm SEED` calls the whole policy API at random, with
+--- valid and invalid values, and from nested rules, prices, hooks, scores, metamethods and callbacks. It also modifies
+--- every table that it receives. The node's state must stay consistent.
 local CALLS_MAX, DEPTH_MAX, OBJECTS_MAX = 400, 12, 400
 
 local STRINGS = { "", "A1", "A2", "B3", "1", "2", "FLOOR", "FLOOR*2", "FLOOR*2=child", "ann", "bob", "front", "focal",
@@ -27,7 +26,7 @@ local OF_ASK = { "seats", "all", "gains", "leaves", "customer", "event", "size",
 
 local storming, state, calls, depth = false, 0, 0, 0
 local tx, seats, events, orders, objects
-local past = {} -- objects of earlier calls, which have ended
+local past = {} -- Objects from earlier calls, which are no longer valid.
 local call, value
 
 local function random(m, n)
@@ -44,7 +43,7 @@ local function some_seats()
     return list
 end
 
---- A function that changes what it is given, calls anything, and returns anything.
+--- A callback that may modify its argument, make a random call and return a random value.
 local function vandal(first)
     if type(first) == "table" and chance(2) then first[random(1, 3)] = value(2) end
     if chance(2) then call() end
@@ -91,7 +90,7 @@ local function spoiler(list)
     return random(1, 9)
 end
 
---- Calls that make sense, for chance alone makes few that go far.
+--- Generators of valid calls. Purely random calls rarely get past argument checking.
 local FITTING = {
     function()
         return "best", { event = pick(events), customer = pick(STRINGS), count = random(0, 5),
@@ -184,7 +183,7 @@ local function keep(v)
     if chance(50) and #past < 100 then past[#past + 1] = v end
 end
 
---- One random call; its errors are what a policy would catch.
+--- Makes one random call and catches its errors, as a policy could.
 function call()
     calls = calls + 1
     if calls > CALLS_MAX or depth > DEPTH_MAX then return end

@@ -1,5 +1,5 @@
---- Plays the policy beside this file with STORM_COUNT seeds from STORM_FIRST, and looks whether every
---- seat and its order still say the same of each other:
+--- Runs the hostile policy in this folder with STORM_COUNT seeds, starting at STORM_FIRST, and checks that seats and
+--- orders still agree:
 ---     STORM_COUNT=100000 usher policy test tests/fuzz/policy
 local test = require "usher.test"
 
@@ -10,13 +10,13 @@ local function house()
     return test.house { policy = "policy.lua", rows = ROWS, areas = { FLOOR = 10, PIT = 3 }, events = { "1", "2" } }
 end
 
---- Every seat that is taken is in the one order that it names, and no order has another's.
+--- Asserts that each taken seat belongs to exactly one order, and that the seat refers to that order.
 local function check(h, seed)
-    local mine = {} -- "event seat" -> order
+    local mine = {} -- Maps "event seat" to the order's ID.
     for _, order in ipairs(h:orders()) do
         if order.status == "held" or order.status == "booked" then
             for _, place in ipairs(order.seats) do
-                if not place.count then -- of an area there are many
+                if not place.count then -- A standing area can be in many orders.
                     local key = place.event .. " " .. place.seat
                     assert(not mine[key], ("seed %d: %s is in two orders"):format(seed, key))
                     mine[key] = order.order
@@ -35,7 +35,7 @@ local function check(h, seed)
     end
 end
 
-it("does no harm, whatever a policy calls", function()
+it("keeps seats and orders consistent, whatever a policy calls", function()
     local h, granted = nil, 0
     for seed = FIRST, FIRST + COUNT - 1 do
         if (seed - FIRST) % 40 == 0 then h = house() end
