@@ -55,7 +55,9 @@ end
 
 local navigation = read ".ci/mkdocs.yml"
 for _, page in ipairs(find("docs", "*.md")) do
-    if not navigation:find(" " .. page .. "\n", 1, true) then report("docs/%s is not listed in .ci/mkdocs.yml", page) end
+    if not navigation:find(" " .. page .. "\n", 1, true) then
+        report("docs/%s is not listed in .ci/mkdocs.yml", page)
+    end
 end
 
 print(("site: %d pages, %d links, %d problems"):format(#pages, links, problems))

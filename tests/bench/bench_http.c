@@ -66,7 +66,7 @@ static int dial(void)
 
 /* Performs the TLS handshake. The benchmark started the node itself, so it does not verify the
  * certificate. */
-static SSL *shake_hands(int fd)
+static SSL *tls_handshake(int fd)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     SSL *tls = context != NULL ? SSL_new(context) : NULL;
@@ -98,7 +98,7 @@ static void post(struct booker *c, const char *command, const char *body, size_t
 
 /* Reads the available data. Returns the HTTP status once the response is complete, and 0 before
  * that. */
-static int take_answer(struct booker *c)
+static int read_response(struct booker *c)
 {
     static const char length[] = "Content-Length: ";
     char bytes[16384];
@@ -128,7 +128,7 @@ static void must(struct booker *c, const char *command, const struct buf *body)
     int status = 0;
     post(c, command, (const char *)body->data, body->len);
     while (status == 0) {
-        status = take_answer(c);
+        status = read_response(c);
     }
     if (status != 200) {
         (void)fprintf(stderr, "%s: status %d\n", command, status);
@@ -190,7 +190,7 @@ static double run(struct booker *clients, unsigned count, unsigned seconds)
         }
         for (int i = 0; i < n; i++) {
             struct booker *c = ready[i].data.ptr;
-            int status = take_answer(c);
+            int status = read_response(c);
             if (status == 0) {
                 continue;
             }
@@ -222,7 +222,7 @@ int main(int argc, char **argv)
     b.run = (unsigned)getpid();
     for (unsigned i = 0; i < clients; i++) {
         all[i] = (struct booker){ .fd = dial(), .in = BUF_INIT };
-        all[i].tls = argc > 4 ? shake_hands(all[i].fd) : NULL;
+        all[i].tls = argc > 4 ? tls_handshake(all[i].fd) : NULL;
     }
     make_events(&all[0], seconds);
     double took = run(all, clients, seconds);

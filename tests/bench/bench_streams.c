@@ -39,7 +39,7 @@ static struct {
     uint64_t first;        /* The last log index before the sale, or 0 until the sale starts. */
     _Atomic uint64_t last; /* The index of the last booking, or 0 until it has committed. */
     /* Indexed by the log index minus `first`. */
-    uint64_t committed_ns[ENTRIES_MAX], told_ns[ENTRIES_MAX];
+    uint64_t committed_ns[ENTRIES_MAX], delivered_ns[ENTRIES_MAX];
 } all;
 
 static _Noreturn void die(const char *what)
@@ -89,7 +89,7 @@ static void end_line(struct stream *s, uint64_t now)
         s->id = strtoull(s->line + 4, NULL, 10);
     } else if (s->line_len == 0) {
         for (uint64_t i = s->id; all.first != 0 && i > s->known && i > all.first; i--) {
-            all.told_ns[entry_of(i)] = now;
+            all.delivered_ns[entry_of(i)] = now;
         }
         s->known = s->id;
     }
@@ -191,7 +191,7 @@ static void print_report(void)
     static struct histogram took;
     const struct bench_load *l = &all.load;
     for (size_t i = 0; i < ENTRIES_MAX; i++) {
-        uint64_t from = all.committed_ns[i], to = all.told_ns[i];
+        uint64_t from = all.committed_ns[i], to = all.delivered_ns[i];
         if (from != 0) {
             histogram_add(&took, to > from ? to - from : 0);
         }

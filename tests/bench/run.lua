@@ -302,26 +302,26 @@ local function ratio(text, a, b)
     end
 end
 print("\nratios within a round, the median")
-ratio("one client, p50: usher / bare libraft commit (aim <= 1.2)", "1 client p50 us",
+ratio("one client, p50: usher / bare libraft commit", "1 client p50 us",
     "bare libraft, 1 in flight p50 us")
 for _, n in ipairs { 1, 64, 256 } do
-    ratio(("%d in flight: our cluster / bare libraft, commits (aim >= 1)"):format(n),
+    ratio(("%d in flight: our cluster / bare libraft, commits"):format(n),
         ("our cluster, %d in flight /s"):format(n), ("bare libraft, %d in flight /s"):format(n))
-    ratio(("%d in flight: our cluster / bare libraft, p99 (aim <= 1)"):format(n),
+    ratio(("%d in flight: our cluster / bare libraft, p99"):format(n),
         ("our cluster, %d in flight p99 us"):format(n), ("bare libraft, %d in flight p99 us"):format(n))
 end
-ratio("64 clients: usher / etcd (aim >= 12)", "64 clients /s", "etcd, 64 clients /s")
-ratio("64 clients: HTTP / RESP (aim >= 0.8)", "64 clients, HTTP /s", "64 clients /s")
+ratio("64 clients: usher / etcd", "64 clients /s", "etcd, 64 clients /s")
+ratio("64 clients: HTTP / RESP", "64 clients, HTTP /s", "64 clients /s")
 ratio("64 clients: HTTPS / RESP", "64 clients, HTTPS /s", "64 clients /s")
-ratio("64 clients: usher / Redis alone (aim >= 0.8)", "64 clients /s", "Redis alone, 64 clients /s")
+ratio("64 clients: usher / Redis alone", "64 clients /s", "Redis alone, 64 clients /s")
 ratio("256 clients: usher / Redis alone", "256 clients /s", "Redis alone, 256 clients /s")
-ratio("8 x 64 pipelined: usher / Redis alone (aim >= 0.6)", "8 x 64 pipelined /s", "Redis alone, 8 x 64 pipelined /s")
-ratio("8 x BATCH of 64 / Redis alone pipelined (aim >= 0.7)", "8 x BATCH of 64 /s", "Redis alone, 8 x BATCH of 64 /s")
+ratio("8 x 64 pipelined: usher / Redis alone", "8 x 64 pipelined /s", "Redis alone, 8 x 64 pipelined /s")
+ratio("8 x BATCH of 64 / Redis alone pipelined", "8 x BATCH of 64 /s", "Redis alone, 8 x BATCH of 64 /s")
 ratio("one client: usher / etcd", "1 client /s", "etcd, 1 clients /s")
 for _, clients in ipairs { "1 client", "64 clients" } do
     for _, what in ipairs { "p50", "p99" } do
         local name = clients .. ", used store"
-        ratio(("%s, %s: while a policy is rehearsed / without (aim <= 1)"):format(clients, what),
+        ratio(("%s, %s: while a policy is rehearsed / without"):format(clients, what),
             ("%s, rehearsing %s us"):format(name, what), ("%s %s us"):format(name, what))
     end
 end

@@ -17,7 +17,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 /* Corrects the checksums of all blocks that can be found. */
-static void mend(uint8_t *p, size_t len)
+static void fix_checksums(uint8_t *p, size_t len)
 {
     if (len < HEAD_BYTES) {
         return;
@@ -87,7 +87,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     memcpy(copy, data + 1, len);
     if (data[0] & 1) {
-        mend(copy, len);
+        fix_checksums(copy, len);
     }
     struct store *s = load(copy, len, piece);
     if (s != NULL) {

@@ -20,7 +20,7 @@ struct fuzz {
     struct transport *t, *honest;
     const uint8_t *data;
     size_t size, piece;
-    int mode, believed, closed;
+    int mode, authenticated, closed;
     struct env_stream *near, *far; /* The relay's connections to the dialer and the acceptor. */
     struct buf early;
     size_t relayed;
@@ -33,7 +33,7 @@ static int admit(void *arg, const struct transport_peer *peer, struct error *e)
     struct fuzz *f = arg;
     (void)peer;
     (void)e;
-    f->believed++;
+    f->authenticated++;
     return 0;
 }
 
@@ -199,7 +199,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     sim_run(sim, 200);
     /* Only the two ends of the real link authenticate. */
-    ASSERT(f.believed == (f.mode == 2 ? 2 : 0));
+    ASSERT(f.authenticated == (f.mode == 2 ? 2 : 0));
     close_transport(sim, &f, f.env, f.t);
     if (honest != NULL) {
         close_transport(sim, &f, honest, f.honest);

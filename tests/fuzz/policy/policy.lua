@@ -44,7 +44,7 @@ local function some_seats()
 end
 
 --- A callback that may modify its argument, make a random call and return a random value.
-local function vandal(first)
+local function hostile_callback(first)
     if type(first) == "table" and chance(2) then first[random(1, 3)] = value(2) end
     if chance(2) then call() end
     return value(2), value(2)
@@ -78,7 +78,7 @@ end
 local KINDS = {
     function() return pick(objects) end, function() return pick(objects) end, function() return pick(STRINGS) end,
     function() return pick(NUMBERS) end, function() return nil end, function() return chance(2) end, some_seats,
-    function(level) return level < 3 and some_table(level) or {} end, function() return vandal end,
+    function(level) return level < 3 and some_table(level) or {} end, function() return hostile_callback end,
     function() return pick(events) end, function() return pick(orders) end, function() return pick(seats) end,
     function() return random(0, 9) end, function() return #past > 0 and pick(past) or 1 end,
 }
@@ -91,7 +91,7 @@ local function spoiler(list)
 end
 
 --- Generators of valid calls. Purely random calls rarely get past argument checking.
-local FITTING = {
+local VALID_CALLS = {
     function()
         return "best", { event = pick(events), customer = pick(STRINGS), count = random(0, 5),
             score = pick { value, spoiler, spoiler }, leaves = maybe(some_seats()), order = maybe(pick(orders)),
@@ -157,7 +157,7 @@ local LIBRARY = {
 
 local WAYS = {
     function()
-        local c = table.pack(pick(FITTING)())
+        local c = table.pack(pick(VALID_CALLS)())
         return tx[c[1]](tx, table.unpack(c, 2, c.n))
     end,
     function()
