@@ -23,7 +23,7 @@ static void world_node_command(void *arg, struct request *r, const struct call *
         struct error e;
         error_clear(&e);
         e.code = ERR_TAKEN;
-        strcpy(e.message, "one\r\n-two"); /* as a foreign text could be */
+        strcpy(e.message, "one\r\n-two"); /* Simulates untrusted text that contains a line break. */
         service_answer(w->service, r, e.code, &e, span_of(""));
     } else {
         world_tell(w, r);
@@ -69,7 +69,7 @@ void world_start_files(struct resp_world *w, bool users, bool scripts, const cha
 {
     struct error e = { 0 };
     memset(w, 0, sizeof *w);
-    (void)signal(SIGPIPE, SIG_IGN); /* as main does */
+    (void)signal(SIGPIPE, SIG_IGN); /* The real main() does this too. */
     assert_int_equal(uv_loop_init(&w->loop), 0);
     assert_int_equal(env_uv_new(&w->loop, &w->env, &e), 0);
     w->registry = registry_new();
@@ -104,7 +104,7 @@ void world_start_files(struct resp_world *w, bool users, bool scripts, const cha
         w->access = access_new();
         assert_int_equal(access_add(w->access, "root", "secret", ACCESS_ADMIN, NULL, &e), 0);
         assert_int_equal(access_add(w->access, "app", "pw", ACCESS_CLIENT, NULL, &e), 0);
-        /* PBKDF2-HMAC-SHA256 of "slow", salt 00ff, 1000 rounds */
+        /* PBKDF2-HMAC-SHA256 of "slow", with salt 00ff and 1000 iterations. */
         assert_int_equal(
             access_add(w->access, "slow",
                        "pbkdf2-sha256$1000$00ff$"
@@ -220,7 +220,7 @@ void world_write(struct resp_world *w, int fd, const void *data, size_t len)
             p += n;
             len -= (size_t)n;
         } else if (n < 0 && errno != EAGAIN) {
-            return; /* cut off: the test looks at what was answered */
+            return; /* The server closed the connection. The test checks the response. */
         }
         world_step(w);
         assert_false(w->late);

@@ -1,5 +1,6 @@
-/* A RESP server over socketpairs: a real service without a cluster, and one node command
- * `tell WORDS...` that answers with its words as JSON (or keeps the request: `tell later`). */
+/* A test fixture that runs a RESP server over socket pairs, with a real service but no cluster. Its
+ * node command `tell ARGS...` returns its arguments as JSON. `tell later` stays pending until the
+ * test completes it with world_respond(). */
 #ifndef USHER_TESTS_RESP_WORLD_H
 #define USHER_TESTS_RESP_WORLD_H
 
@@ -29,7 +30,7 @@ struct resp_world {
     struct service *service;
     struct access *access;
     struct resp *resp;
-    struct scripts *scripts; /* NULL in most worlds */
+    struct scripts *scripts; /* NULL unless the test enables scripts. */
     uv_timer_t guard;
     bool late, resp_closed;
     struct request *kept[16];
@@ -38,26 +39,27 @@ struct resp_world {
 
 void world_tell(struct resp_world *w, struct request *r);
 
-/* files: node scripts of the profile, NULL-ended; NULL for none. */
+/* Starts the fixture. `files` is a NULL-terminated list of node scripts, or NULL. */
 void world_start_files(struct resp_world *w, bool users, bool scripts, const char *const *files);
 void world_start_with(struct resp_world *w, bool users, bool scripts);
 void world_start(struct resp_world *w, bool users);
 void world_stop(struct resp_world *w);
 
-/* A client end of a new connection, non-blocking. */
+/* Opens a connection and returns the client's non-blocking socket. */
 int world_connect(struct resp_world *w);
-void world_accept(struct resp_world *w, int fd); /* takes the server's end of one */
+/* Passes the server's socket of a connection to the server. */
+void world_accept(struct resp_world *w, int fd);
 
-/* One step of the loop, waiting at most until the deadline set by world_deadline. */
+/* Runs one event loop iteration without blocking. */
 void world_step(struct resp_world *w);
 void world_deadline(struct resp_world *w, unsigned ms);
 
-/* Reads until `want` bytes or the end of the stream; true when the stream ended. */
+/* Reads until `out` has `want` bytes or the stream ends. Returns true if it ended. */
 bool world_read(struct resp_world *w, int fd, struct buf *out, size_t want);
 void world_write(struct resp_world *w, int fd, const void *data, size_t len);
 
-/* Sends text, ends the sending direction, returns everything that comes back (to be freed
- * with buf_free); `ended` says whether the server closed by itself before our end. */
+/* Sends `data` on a new connection, half-closes it and returns all output, NUL-terminated. The
+ * caller frees the result with buf_free(). */
 struct buf world_talk(struct resp_world *w, const void *data, size_t len);
 
 #endif

@@ -1,4 +1,4 @@
-/* Users and passwords, and who speaks on a new connection. */
+/* Tests users and passwords, and protocol detection on new connections. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +17,7 @@ static enum access_verdict check(const struct access *a, const char *name, const
     return access_check(a, span_of(name), span_of(password), user);
 }
 
-/* Without users everybody is admin, with users a stranger is public. */
+/* An unauthenticated client has admin access if there are no users, and public access otherwise. */
 static void test_anonymous(void **state)
 {
     (void)state;
@@ -30,7 +30,8 @@ static void test_anonymous(void **state)
     access_free(a);
 }
 
-/* The right password gives the user with access and roles; anything else gives nothing. */
+/* The correct password returns the user with its access level and roles. Anything else is
+ * rejected. */
 static void test_plain(void **state)
 {
     (void)state;
@@ -52,7 +53,7 @@ static void test_plain(void **state)
     access_free(a);
 }
 
-/* A hash is checked slowly once; then its password is as quick as the others. */
+/* A hashed password needs the slow check only once. After that, it is cached. */
 static void test_hash(void **state)
 {
     (void)state;
@@ -74,7 +75,7 @@ static void test_hash(void **state)
     access_free(a);
 }
 
-/* What cannot be a user is refused with a reason. */
+/* An invalid name, an empty password, a duplicate user and a malformed hash are rejected. */
 static void test_bad_users(void **state)
 {
     (void)state;
@@ -95,7 +96,8 @@ static void test_bad_users(void **state)
     access_free(a);
 }
 
-/* The first bytes decide, and never more are asked for than could decide. */
+/* The first bytes determine the protocol, and the detector never waits for more bytes than it
+ * needs. */
 static void test_sniff(void **state)
 {
     (void)state;
@@ -137,7 +139,8 @@ static int no_leaks(void **state)
     return 0;
 }
 
-/* A hash that access_hash made lets its password in; an unknown name is as slow as a known one. */
+/* A hash from access_hash() accepts its password. An unknown name takes the same slow path as a
+ * known one. */
 static void test_made_hash(void **state)
 {
     (void)state;

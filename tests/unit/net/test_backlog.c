@@ -26,17 +26,18 @@ struct backlog_world {
     struct sim *sim;
     struct env *env;
     struct backlog *b;
-    uint64_t applied;   /* the newest entry */
-    uint64_t snapshot;  /* the entry from which the next restart replays */
-    uint64_t uncovered; /* the newest snapshot taken before its messages were synced */
-    size_t body_len;    /* 0 for a short body */
-    unsigned missed;    /* the number of gaps that readers saw */
+    uint64_t applied;  /* Index of the newest entry. */
+    uint64_t snapshot; /* Index from which the next restart replays the log. */
+    /* Index of the newest snapshot that was taken before its messages were synced. */
+    uint64_t uncovered;
+    size_t body_len; /* Length of each message body, or 0 for a short one. */
+    unsigned missed; /* Number of gaps that readers saw. */
 };
 
 struct backlog_reader {
     struct backlog_world *w;
     struct backlog_cursor cursor;
-    uint64_t index; /* of the next expected message */
+    uint64_t index; /* Log index of the next expected message. */
     uint32_t number;
     bool reading;
 };
@@ -107,7 +108,7 @@ static void on_message(void *arg, const struct change_message *m, bool missed)
     struct backlog_reader *r = arg;
     char text[32];
     if (missed) {
-        /* - 1 if the end of the entry was torn off */
+        /* The gap starts one entry earlier if the end of that entry was lost. */
         assert_in_range(m->index, r->index - 1, r->w->uncovered);
         r->w->missed++;
         r->index = m->index + 1;

@@ -1,16 +1,17 @@
-/* HTTP connections over socketpairs: order, framing, flow, who may ask, and how they end. */
+/* Tests HTTP connections over socket pairs: ordering, framing, flow control, access control and
+ * shutdown. */
 #include "net/http/http.h"
 #include "resp_world.h"
 
 #include "base/limits.h"
 
 struct house {
-    struct resp_world w; /* its RESP server is not used here */
+    struct resp_world w; /* Only its service and event loop are used here. */
     struct http *http;
     bool closed, drained;
 };
 
-/* The clock of the loop, moved on by tests that wait for a deadline. */
+/* Offset added to the monotonic clock, so that tests can skip ahead to a deadline. */
 static uint64_t skew_ms;
 static const struct env_ops *real_ops;
 static struct env_ops skewed_ops;
@@ -79,7 +80,7 @@ static int dial(struct house *h, bool local)
     return fds[1];
 }
 
-/* Everything that comes until the connection ends. */
+/* Sends `text` on a new connection and returns all output. The caller frees it. */
 static char *talk(struct house *h, bool local, const char *text)
 {
     struct buf out = BUF_INIT;
@@ -115,7 +116,7 @@ static void expect(struct house *h, bool local, const char *text, const char *co
     "b\r\n{\"words\":[\"\r\n"                                                                      \
     "1\r\n" word "\r\n3\r\n\"]}\r\n0\r\n\r\n"
 
-/* The same with a body; valid until the next call. */
+/* Returns a POST request with a JSON body. The text is valid until the next call. */
 static const char *post(const char *path, const char *json)
 {
     static char text[1000];
@@ -124,8 +125,8 @@ static const char *post(const char *path, const char *json)
     return text;
 }
 
-/* Pipelined requests are answered in their order, also when a later one is ready first; a
- * half-closed client still gets everything. */
+/* Pipelined requests get their responses in order, even if a later one completes first. A
+ * half-closed client still gets all of them. */
 static void test_order(void **state)
 {
     struct house *h = *state;
@@ -151,7 +152,7 @@ static void test_order(void **state)
     (void)close(fd);
 }
 
-/* Behind what cannot be read nothing is read, and what was asked before is answered. */
+/* Nothing is parsed after a malformed request, but earlier requests get their responses. */
 static void test_framing(void **state)
 {
     struct house *h = *state;
@@ -169,7 +170,7 @@ static void test_framing(void **state)
            "Connection: close\r\n", "[]");
 }
 
-/* A client that asks first is told to go on, once somebody waits for the body. */
+/* A client that sends Expect gets "100 Continue" when the server is ready for the body. */
 static void test_continue(void **state)
 {
     struct house *h = *state;
@@ -186,7 +187,7 @@ static void test_continue(void **state)
     buf_free(&out);
 }
 
-/* A client that sends on behind a refused request still gets the answer, not a reset. */
+/* A client that keeps sending after its request was rejected gets the response, not a TCP reset. */
 static void test_refused_upload(void **state)
 {
     struct house *h = *state;
@@ -204,7 +205,7 @@ static void test_refused_upload(void **state)
     (void)close(fd);
 }
 
-/* Named arguments; what is wrong with them is said by name. */
+/* Named arguments are converted, and errors name the invalid argument. */
 static void test_arguments(void **state)
 {
     struct house *h = *state;
@@ -227,7 +228,7 @@ static void test_arguments(void **state)
     EXPECT(h, ASK("/v1/tell", "Idempotency-Key: \"a\\\"b\"\r\n"), "[\"--request\",\"a\\\"b\"]");
 }
 
-/* Foreign pages and proxies on this machine do not speak for its operator. */
+/* Pages from other origins and local proxies do not get admin access. */
 static void test_strangers(void **state)
 {
     struct house *h = *state;
@@ -253,7 +254,7 @@ static void test_strangers(void **state)
                        strange[i]);
         EXPECT(h, text, "HTTP/1.1 40", "\"code\":\"NO");
     }
-    EXPECT(h, ASK("/v1/tell", "Via: 1.1 proxy\r\n"), "200 "); /* what is public */
+    EXPECT(h, ASK("/v1/tell", "Via: 1.1 proxy\r\n"), "200 "); /* Public commands still work. */
     EXPECT(h, "POST /v1/tell HTTP/1.1\r\n" HOST "Content-Length: 0\r\n\r\n", "415 ");
     EXPECT(h,
            "POST /v1/tell HTTP/1.1\r\n" HOST
@@ -285,7 +286,7 @@ static void test_hosts(void **state)
     }
 }
 
-/* Pages that the profile names may ask, without being logged in by that. */
+/* Pages from an origin in `web.origins` may call the API, but that does not authenticate them. */
 static void test_cors(void **state)
 {
     struct house *h = *state;
@@ -306,7 +307,8 @@ static void test_cors(void **state)
            "RateLimit-Policy, Retry-After, Usher-Changed-Since");
 }
 
-/* With users: names and passwords, plain and hashed; the wrong ones end the connection. */
+/* Basic authentication accepts plain and hashed passwords, and rejects wrong or malformed
+ * credentials. */
 static void test_login(void **state)
 {
     struct house *h = *state;
@@ -314,8 +316,8 @@ static void test_login(void **state)
     EXPECT(h, ASK("/v1/manage", ""), "401 ");
     EXPECT(h, ASK("/v1/manage", BASIC("cm9vdDpzZWNyZXQ=")), "200 "); /* root:secret */
     EXPECT(h, ASK("/v1/manage", "Authorization: basic  cm9vdDpzZWNyZXQ=\r\n"), "200 ");
-    EXPECT(h, ASK("/v1/manage", BASIC("YXBwOnB3")), "403 ");     /* app:pw, a client */
-    EXPECT(h, ASK("/v1/manage", BASIC("c2xvdzpzbG93")), "200 "); /* slow:slow, by a worker */
+    EXPECT(h, ASK("/v1/manage", BASIC("YXBwOnB3")), "403 ");     /* app:pw, with client access */
+    EXPECT(h, ASK("/v1/manage", BASIC("c2xvdzpzbG93")), "200 "); /* slow:slow, a hashed password */
     EXPECT(h, ASK("/v1/manage", BASIC("c2xvdzpzbG93")) ASK("/v1/tell", ""), "200 ", "200 ");
     static const char *const wrong[] = { "cm9vdDp3cm9uZw==",
                                          "c2xvdzp3cm9uZw==",
@@ -335,7 +337,7 @@ static void test_login(void **state)
     EXPECT(h, ASK("/v1/tell", "Authorization: Bearer usher_x\r\n"), "503 ", "NOTREADY");
 }
 
-/* Time passes: a head that does not end, a connection that asks nothing. */
+/* An incomplete request head and an idle connection both time out. */
 static void test_slow(void **state)
 {
     struct house *h = *state;
@@ -355,7 +357,8 @@ static void test_slow(void **state)
     buf_free(&out);
 }
 
-/* Who asks without reading is not read from, and loses nothing. */
+/* The server stops reading from a client that does not read its responses, and no response is
+ * lost. */
 static void test_pressure(void **state)
 {
     struct house *h = *state;
@@ -371,7 +374,7 @@ static void test_pressure(void **state)
     size_t sent = 0, all = ask.len * COUNT;
     char bytes[65536];
     unsigned quiet = 0;
-    while (quiet < 200) { /* until the node takes no more */
+    while (quiet < 200) { /* Send until the node stops reading. */
         size_t at = sent % ask.len;
         ssize_t n = sent < all ? send(fd, ask.data + at, ask.len - at, MSG_NOSIGNAL) : -1;
         quiet = n > 0 ? 0 : quiet + 1;
@@ -395,7 +398,7 @@ static void test_pressure(void **state)
     buf_free(&out);
 }
 
-/* What was read is answered before the node goes; the rest is not begun. */
+/* Draining finishes the requests that were already read and starts no others. */
 static void test_drain(void **state)
 {
     struct house *h = *state;
@@ -430,7 +433,7 @@ static void close_now(void *arg)
     http_close(h->http, on_closed, h);
 }
 
-/* As a node stops: the last connection ends, and from inside that call the server is closed. */
+/* The server can be closed from inside the drain callback, as happens when a node stops. */
 static void test_close_when_drained(void **state)
 {
     struct house *h = *state;
@@ -444,10 +447,10 @@ static void test_close_when_drained(void **state)
     struct error e = { 0 };
     struct http_options o = { .env = h->w.env, .service = h->w.service };
     h->closed = false;
-    assert_int_equal(http_new(&o, &h->http, &e), 0); /* for the teardown */
+    assert_int_equal(http_new(&o, &h->http, &e), 0); /* The teardown needs a server to close. */
 }
 
-/* A client that goes away takes its requests back. */
+/* A connection is freed when its client disconnects during a request. */
 static void test_gone(void **state)
 {
     struct house *h = *state;

@@ -1,6 +1,6 @@
-/* The HTTP reader: what it accepts, what it refuses and with which status, in pieces of any size.
- * With USHER_HTTP_CASES=FILE the seeded test writes every request that was accepted there, for the
- * second reader of spec/functional/http_reader_spec.lua. */
+/* Tests which requests the HTTP parser accepts, and with which status it rejects the others, for
+ * input in pieces of any size. With USHER_HTTP_CASES=FILE, the seeded test writes every accepted
+ * request to that file. spec/functional/http_reader_spec.lua compares them with a second parser. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +17,8 @@
 
 #define HOST "Host: localhost:8000\r\n"
 
-/* What a connection's bytes were read as: one line a request, or the status of the error. */
+/* Parses a connection's input and writes one line per request to `out`, or the status of the
+ * error. */
 static void read_all(const char *bytes, size_t len, struct rng *pieces, struct buf *out)
 {
     struct http_request q = { .head = BUF_INIT };
@@ -65,7 +66,7 @@ static void expect(const char *bytes, const char *want)
 #define READ_GET(path)   "GET localhost:8000 " path " 1 fields, 0 bytes:\n"
 #define READ_POST(n, it) "POST localhost:8000 /v1/x? 2 fields, " n " bytes:" it "\n"
 
-/* Requests as clients send them. */
+/* Typical client requests are accepted. */
 static void test_accepts(void **state)
 {
     (void)state;
@@ -91,7 +92,7 @@ static void test_accepts(void **state)
     expect(POST("Content-Length: 5\r\n\r\nhell"), "more\n");
 }
 
-/* What two readers could read in two ways, each with 400. */
+/* Input that two parsers could interpret differently is rejected with 400. */
 static void test_ambiguous(void **state)
 {
     static const char *const cases[] = {
@@ -184,7 +185,7 @@ static void test_ambiguous(void **state)
     expect(GET("/") "Expect: miracles\r\n\r\n", "417\n");
 }
 
-/* A limit is told when it is passed, not when the request ends. */
+/* An exceeded limit is reported immediately, not at the end of the request. */
 static void test_limits(void **state)
 {
     static char text[64 * 1024];
@@ -210,13 +211,13 @@ static void test_limits(void **state)
     text[n + HTTP_EXTRA_BYTES_MAX + 1] = 0;
     expect(text, "431\n");
     n = (size_t)snprintf(text, sizeof text, "%s", POST("Transfer-Encoding: chunked\r\n\r\n"));
-    for (int i = 0; i < 2 * HTTP_EXTRA_BYTES_MAX / 4; i++) { /* small chunks are no abuse */
+    for (int i = 0; i < 2 * HTTP_EXTRA_BYTES_MAX / 4; i++) { /* Many small chunks are allowed. */
         n += (size_t)snprintf(text + n, sizeof text - n, "1\r\na\r\n");
     }
     expect(text, "more\n");
 }
 
-/* ---- Any bytes ---------------------------------------------------------------------------- */
+/* ---- Random input ---- */
 
 static const char *pick(struct rng *rng, const char *const *from, uint32_t n)
 {
@@ -263,7 +264,7 @@ static void put_request(struct rng *rng, struct buf *b)
     }
 }
 
-/* Up to three damages, mostly of the bytes that frame. */
+/* Corrupts up to three bytes, mostly with characters that affect framing. */
 static void damage(struct rng *rng, struct buf *b)
 {
     static const char marks[] = "\r\n\r\n :;,\t0159af\x00\x0b\x7f\xff/?#%\"";
@@ -293,7 +294,8 @@ static void put_hex(struct buf *b, const char *key, struct span s)
     buf_put_u8(b, '"');
 }
 
-/* The first request of the bytes, as it was read. */
+/* Parses the first request in `bytes` and, if it is accepted, writes it to `file` as a line of
+ * JSON. */
 static void write_case(FILE *file, const struct buf *bytes)
 {
     struct http_request q = { .head = BUF_INIT };
@@ -331,7 +333,7 @@ static void write_case(FILE *file, const struct buf *bytes)
     http_request_free(&q);
 }
 
-/* Whatever comes, the size of the pieces does not change what is read. */
+/* For any input, the result does not depend on how the input is split into pieces. */
 static void test_pieces(void **state)
 {
     const char *path = getenv("USHER_HTTP_CASES");

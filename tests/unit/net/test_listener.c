@@ -1,4 +1,4 @@
-/* The one address: both families, who speaks, what is refused and how. */
+/* Tests the listener: IPv4 and IPv6, protocol detection and rejected connections. */
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -9,7 +9,7 @@
 #include "resp_world.h"
 
 struct house {
-    struct resp_world w; /* its RESP server is not used here */
+    struct resp_world w; /* Only its service and event loop are used here. */
     struct listener *l;
     char address[64];
     uint16_t port;
@@ -99,7 +99,7 @@ static struct buf converse(struct house *h, const char *in, size_t len)
     return out;
 }
 
-/* localhost is reached over every family that this machine has. */
+/* localhost is reachable over every address family that this machine has. */
 static void test_families(void **state)
 {
     struct house *h = *state;
@@ -108,7 +108,7 @@ static void test_families(void **state)
         struct buf got = BUF_INIT;
         int fd = dial(h->port, families[i]);
         if (fd < 0) {
-            assert_int_equal(families[i], AF_INET6); /* a machine without IPv6 */
+            assert_int_equal(families[i], AF_INET6); /* This machine has no IPv6. */
             continue;
         }
         world_write(&h->w, fd, "PING\r\n", 6);
@@ -119,7 +119,8 @@ static void test_families(void **state)
     }
 }
 
-/* HTTP, TLS and half a peer's greeting are told apart from RESP and end clearly. */
+/* HTTP, TLS and a truncated peer greeting are distinguished from RESP, and their connections are
+ * closed. */
 static void test_protocols(void **state)
 {
     struct house *h = *state;
@@ -135,10 +136,10 @@ static void test_protocols(void **state)
     got = converse(h, "\x16\x03\x01\x02", 4);
     assert_non_null(strstr((char *)got.data, "TLS"));
     buf_free(&got);
-    got = converse(h, "\0USHER1\n", 8); /* no cluster here */
+    got = converse(h, "\0USHER1\n", 8); /* This node has no cluster. */
     assert_int_equal(got.len, 1);
     buf_free(&got);
-    got = converse(h, "\0USH", 4); /* ended in the middle: not a peer */
+    got = converse(h, "\0USH", 4); /* A truncated greeting is not a peer. */
     assert_int_equal(got.len, 1);
     buf_free(&got);
     got = converse(h, "GET x\r\n", 7);
@@ -146,7 +147,7 @@ static void test_protocols(void **state)
     buf_free(&got);
 }
 
-/* Where there is a web address, it answers HTTP, and the node's own names it. */
+/* The web address serves HTTP, and the main address points HTTP clients to it. */
 static void test_web(void **state)
 {
     struct house *h = *state;
@@ -188,7 +189,7 @@ static void test_web(void **state)
     h->closed = false;
 }
 
-/* Bytes that come one by one are waited for as long as they could be something else. */
+/* If bytes arrive one at a time, the listener waits until the protocol is unambiguous. */
 static void test_slow_greeting(void **state)
 {
     struct house *h = *state;
@@ -207,7 +208,7 @@ static void test_slow_greeting(void **state)
     (void)close(fd);
 }
 
-/* A port that somebody has, and addresses that are none, are refused in one sentence. */
+/* A port that is in use and an invalid address are reported with a clear error. */
 static void test_bad_addresses(void **state)
 {
     struct house *h = *state;
@@ -223,12 +224,12 @@ static void test_bad_addresses(void **state)
         assert_non_null(strstr(e.message, bad[i]));
     }
     for (int i = 0; i < 10; i++) {
-        world_step(&h->w); /* what was opened goes away */
+        world_step(&h->w); /* Let the failed listeners close their handles. */
     }
 }
 
-/* However many connections say nothing, whoever says something is heard: the silent one that
- * came first has to go. */
+/* A flood of idle connections does not lock out a real client. The oldest idle connection is
+ * closed. */
 static void test_silent_flood(void **state)
 {
     struct house *h = *state;
@@ -238,7 +239,7 @@ static void test_silent_flood(void **state)
     char byte;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
     rlim_t old = limit.rlim_cur;
-    limit.rlim_cur = limit.rlim_max; /* both ends of all of them are ours */
+    limit.rlim_cur = limit.rlim_max; /* This process holds both ends of every connection. */
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
     for (int i = 0; i < FLOOD; i++) {
         fds[i] = dial(h->port, AF_INET);
@@ -249,7 +250,7 @@ static void test_silent_flood(void **state)
     assert_string_equal((char *)got.data, "+PONG\r\n");
     buf_free(&got);
     assert_int_equal(read(fds[0], &byte, 1), 0);
-    assert_int_equal(read(fds[FLOOD - 1], &byte, 1), -1); /* open, nothing to read */
+    assert_int_equal(read(fds[FLOOD - 1], &byte, 1), -1); /* The newest connection is still open. */
     for (int i = 0; i < FLOOD; i++) {
         (void)close(fds[i]);
     }
@@ -257,8 +258,8 @@ static void test_silent_flood(void **state)
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
 }
 
-/* Without descriptors left a connection is closed at once, the loop does not spin on it, and
- * when there are some again the node serves as before. */
+/* When no descriptor is left, a connection is closed immediately and the event loop does not spin.
+ * The node works normally again when descriptors are available. */
 static void test_no_descriptors(void **state)
 {
     struct house *h = *state;
@@ -270,7 +271,7 @@ static void test_no_descriptors(void **state)
         assert_true(fds[n] >= 0);
     }
     none = old;
-    none.rlim_cur = (rlim_t)fds[n - 1] + 1; /* nothing above what is open */
+    none.rlim_cur = (rlim_t)fds[n - 1] + 1; /* No new descriptor can be opened. */
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
     struct buf got = BUF_INIT;
     int closed = 0;
@@ -292,7 +293,7 @@ static void test_no_descriptors(void **state)
     buf_free(&got);
 }
 
-/* Clients leave the last descriptors to the log, to snapshots and to peers. */
+/* Clients cannot use the last descriptors, which are reserved for the log, snapshots and peers. */
 static void test_few_descriptors(void **state)
 {
     struct house *h = *state;
@@ -300,7 +301,8 @@ static void test_few_descriptors(void **state)
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &old), 0);
     int fd = dial(h->port, AF_INET);
     few = old;
-    few.rlim_cur = (rlim_t)fd + 5; /* of these a quarter is kept, and more than an eighth left */
+    /* A quarter of the limit is reserved, and more than an eighth is still free. */
+    few.rlim_cur = (rlim_t)fd + 5;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &few), 0);
     struct buf got = BUF_INIT;
     world_write(&h->w, fd, "PING\r\n", 6);

@@ -1,5 +1,5 @@
-/* RESP: what clients send is answered in order; what nobody should send gets one error or a
- * close, and never memory. */
+/* Tests the RESP server. Valid requests get their responses in order. Invalid input gets one error
+ * or closes the connection, and never causes a large allocation. */
 #include <fcntl.h>
 #include <netinet/in.h>
 
@@ -46,7 +46,7 @@ static void expect(struct resp_world *w, const char *in, size_t len, const char 
     buf_free(&got);
 }
 
-/* The verbs that Redis clients send before they begin are answered as they expect. */
+/* The verbs that Redis clients send when they connect get the expected responses. */
 static void test_verbs(void **state)
 {
     struct resp_world *w = *state;
@@ -78,7 +78,7 @@ static void test_verbs(void **state)
     buf_free(&docs);
 }
 
-/* Other words go to the service; its answers are bulk strings, its errors one line. */
+/* Other commands go to the service. Results are bulk strings, and errors are single lines. */
 static void test_commands(void **state)
 {
     struct resp_world *w = *state;
@@ -90,8 +90,8 @@ static void test_commands(void **state)
     buf_free(&got);
 }
 
-/* As Redis has it: queued, then run in order and answered as one array, an error among the answers;
- * a library finds its connection as it was behind EXEC, whatever became of it. */
+/* As in Redis, requests are queued, run in order and returned as one array, which may contain
+ * errors. The connection is back to normal after EXEC, whatever its outcome. */
 static void test_multi(void **state)
 {
 #define ABORTED "-EXECABORT Transaction discarded because of previous errors; nothing was done\r\n"
@@ -118,7 +118,8 @@ static void test_multi(void **state)
            STARTING "+OK\r\n+QUEUED\r\n" STARTING "+OK\r\n");
 }
 
-/* What cannot be queued says so at once, and then EXEC does nothing; the next MULTI is new. */
+/* A request that cannot be queued fails immediately, and EXEC then runs nothing. The next MULTI is
+ * unaffected. */
 static void test_multi_aborted(void **state)
 {
     static const char *const bad[] = { "nothing 1", "ECHO", "SUBSCRIBE event:1", "USHER.SESSION" };
@@ -133,8 +134,8 @@ static void test_multi_aborted(void **state)
     }
 }
 
-/* The array of an EXEC is whole and in order when its first answer is the last to come, and a
- * request behind it waits for its end. */
+/* The EXEC array is complete and in order even if its first element completes last. A later request
+ * waits for the whole array. */
 static void test_multi_order(void **state)
 {
     struct resp_world *w = *state;
@@ -154,7 +155,7 @@ static void test_multi_order(void **state)
     (void)close(fd);
 }
 
-/* A client that goes away between MULTI and EXEC, or in the middle of its array, leaves nothing. */
+/* Nothing leaks if a client disconnects between MULTI and EXEC, or in the middle of the array. */
 static void test_multi_cut(void **state)
 {
     struct resp_world *w = *state;
@@ -169,7 +170,7 @@ static void test_multi_cut(void **state)
     world_step(w);
 }
 
-/* The head of its answers does not wake the client by itself. */
+/* The array header of a BATCH is not sent in a separate write. */
 static void test_batch_answered_as_one(void **state)
 {
     struct resp_world *w = *state;
@@ -177,7 +178,7 @@ static void test_batch_answered_as_one(void **state)
     char byte;
     int fd = world_connect(w);
     world_write(w, fd, SIZED("BATCH 'tell later'\r\n"));
-    expect(w, SIZED("PING\r\n"), "+PONG\r\n"); /* some turns of the loop */
+    expect(w, SIZED("PING\r\n"), "+PONG\r\n"); /* This runs several event loop iterations. */
     assert_int_equal(w->kept_count, 1);
     assert_int_equal(read(fd, &byte, 1), -1);
     world_tell(w, w->kept[0]);
@@ -188,8 +189,7 @@ static void test_batch_answered_as_one(void **state)
     (void)close(fd);
 }
 
-/* Many requests in one: each is a line, or a JSON list where texts need no quotes of ours, and each
- * has its own answer. */
+/* Each request in a BATCH is an inline command or a JSON array, and each has its own response. */
 static void test_batch(void **state)
 {
     struct resp_world *w = *state;
@@ -223,13 +223,13 @@ static void test_batch(void **state)
     buf_free(&got);
 }
 
-/* Line ends and control bytes in an error's text cannot end its line early. */
+/* Line breaks and control bytes in an error message cannot end the response early. */
 static void test_error_line(void **state)
 {
     expect(*state, SIZED("tell wrong\r\nPING\r\n"), "-TAKEN one?\?-two\r\n+PONG\r\n");
 }
 
-/* Answers come in the order of the requests, however late the first one is. */
+/* Responses are sent in the order of the requests, however late the first one completes. */
 static void test_order(void **state)
 {
     struct resp_world *w = *state;
@@ -242,7 +242,7 @@ static void test_order(void **state)
     }
     assert_int_equal(w->kept_count, 2);
     char byte;
-    assert_int_equal(read(fd, &byte, 1), -1); /* nothing yet */
+    assert_int_equal(read(fd, &byte, 1), -1); /* Nothing has been sent yet. */
     world_tell(w, w->kept[1]);
     world_tell(w, w->kept[0]);
     w->kept_count = 0;
@@ -254,7 +254,7 @@ static void test_order(void **state)
     (void)close(fd);
 }
 
-/* A client that goes away cancels its requests; their late answers go nowhere. */
+/* When a client disconnects, its requests are canceled and their late responses are discarded. */
 static void test_cancel(void **state)
 {
     struct resp_world *w = *state;
@@ -267,7 +267,8 @@ static void test_cancel(void **state)
     struct linger hard = { 1, 0 };
     (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &hard, sizeof hard);
     (void)close(fd);
-    /* On a socketpair the end of the stream is all that is seen: answering meets EPIPE. */
+    /* On a socket pair, the server sees only end of file. It detects the close when a write fails
+     * with EPIPE. */
     world_tell(w, w->kept[0]);
     world_deadline(w, 5000);
     while (resp_connections(w->resp) > 0 && !w->late) {
@@ -276,10 +277,10 @@ static void test_cancel(void **state)
     assert_int_equal(resp_connections(w->resp), 0);
     assert_int_equal(w->canceled, 1);
     w->kept[0] = w->kept[1];
-    w->kept_count = 1; /* answered by world_stop */
+    w->kept_count = 1; /* world_stop() completes the remaining request. */
 }
 
-/* Bytes that arrive one at a time are the same request. */
+/* A request is parsed correctly when it arrives one byte at a time. */
 static void test_one_byte_at_a_time(void **state)
 {
     struct resp_world *w = *state;
@@ -298,14 +299,14 @@ static void test_one_byte_at_a_time(void **state)
     (void)close(fd);
 }
 
-/* Every hostile beginning gets one error line and the end, before anything is allocated. */
+/* Each malformed request gets one error line, and the connection is closed. */
 static void test_hostile(void **state)
 {
     struct resp_world *w = *state;
     static const struct {
         const char *in;
         size_t len;
-        const char *why; /* part of the error */
+        const char *why; /* Text that the error must contain. */
     } cases[] = {
         { SIZED("*2147483648\r\n"), "4096 words" },
         { SIZED("*9999999\r\n"), "4096 words" },
@@ -339,7 +340,8 @@ static void test_hostile(void **state)
     }
 }
 
-/* A protocol error ends the connection by itself, without the client's help. */
+/* After a protocol error, the server ends the connection without waiting for the client to close
+ * it. */
 static void test_error_closes(void **state)
 {
     struct resp_world *w = *state;
@@ -353,7 +355,7 @@ static void test_error_closes(void **state)
     (void)close(fd);
 }
 
-/* A line without an end stops at its limit, and so does one of words without end. */
+/* An inline command is rejected if it is too long or has too many arguments. */
 static void test_long_lines(void **state)
 {
     struct resp_world *w = *state;
@@ -381,8 +383,8 @@ static void put_words(struct buf *in, int words)
     }
 }
 
-/* The most words that are allowed arrive. One more is refused, and the connection goes on: a
- * library that met a closed one would send the same again, for ever. */
+/* The maximum number of arguments is accepted. One more is rejected, but the connection stays open,
+ * because a client library would otherwise resend the request forever. */
 static void test_word_limit(void **state)
 {
     struct resp_world *w = *state;
@@ -401,7 +403,7 @@ static void test_word_limit(void **state)
     buf_free(&in);
 }
 
-/* The same for one of too many bytes, of which nothing is kept. */
+/* A request with too many bytes is rejected and skipped, and the connection stays open. */
 static void test_byte_limit(void **state)
 {
     struct resp_world *w = *state;
@@ -416,14 +418,14 @@ static void test_byte_limit(void **state)
     buf_free(&in);
 }
 
-/* An empty request is nothing, as with Redis. */
+/* An empty request is ignored, as in Redis. */
 static void test_empty(void **state)
 {
     expect(*state, SIZED("*0\r\n*-1\r\n\r\n*1\r\n$4\r\nPING\r\n"), "+PONG\r\n");
 }
 
-/* What a client had sent on when it was refused does not take the refusal from it: over TCP,
- * closing with bytes unread is a reset. */
+/* A client that keeps sending after a protocol error still receives the error. Closing a TCP socket
+ * with unread input would send a reset instead. */
 static void test_refusal_arrives(void **state)
 {
     struct resp_world *w = *state;
@@ -443,7 +445,7 @@ static void test_refusal_arrives(void **state)
     for (int i = 0; i < 1000000; i++) {
         buf_put_str(&in, "more ");
     }
-    world_write(w, fd, in.data, in.len); /* all of it, before it reads */
+    world_write(w, fd, in.data, in.len); /* The client sends everything before it reads. */
     assert_true(world_read(w, fd, &got, SIZE_MAX));
     assert_begins(&got, SIZED("-BADARG protocol error: "));
     buf_free(&in);
@@ -452,7 +454,8 @@ static void test_refusal_arrives(void **state)
     (void)close(listening);
 }
 
-/* All that a client had sent before it closed its half is answered, more than waits at once too. */
+/* Every request sent before a half-close gets its response, even if there are more than the
+ * pipeline limit. */
 static void test_half_closed(void **state)
 {
     struct resp_world *w = *state;
@@ -479,7 +482,7 @@ static void test_half_closed(void **state)
     (void)close(fd);
 }
 
-/* `n` requests ECHO with a word of `len` bytes. */
+/* Appends `n` ECHO requests, each with an argument of `len` bytes. */
 static void put_echoes(struct buf *in, int n, size_t len)
 {
     static char word[100000];
@@ -492,8 +495,8 @@ static void put_echoes(struct buf *in, int n, size_t len)
     }
 }
 
-/* 100,000 pipelined requests of a client that does not read: the server stops reading, holds
- * a bounded amount, and answers all of them once the client reads. */
+/* A client pipelines 100,000 requests without reading. The server stops reading, uses bounded
+ * memory and responds to all of them once the client reads. */
 static void test_flood_without_reading(void **state)
 {
     struct resp_world *w = *state;
@@ -508,7 +511,7 @@ static void test_flood_without_reading(void **state)
         stuck = n > 0 ? 0 : stuck + 1;
         world_step(w);
     }
-    assert_true(sent < in.len / 4); /* held back, long before everything was taken */
+    assert_true(sent < in.len / 4); /* The server stopped reading long before the end. */
     while (sent < in.len || got.len < (size_t)REQUESTS * 908) {
         ssize_t n = sent < in.len ? send(fd, in.data + sent, in.len - sent, MSG_NOSIGNAL) : 0;
         sent += n > 0 ? (size_t)n : 0;
@@ -527,7 +530,7 @@ static void test_flood_without_reading(void **state)
     (void)close(fd);
 }
 
-/* Asks for `n` answers of 100 kB each. */
+/* Opens a connection and requests `n` responses of 100 kB each. Returns the socket. */
 static int ask_for_much(struct resp_world *w, int n)
 {
     struct buf in = BUF_INIT;
@@ -538,8 +541,9 @@ static int ask_for_much(struct resp_world *w, int n)
     return fd;
 }
 
-/* Clients that read nothing, none of which leaves much: together they may leave 8 MiB here. The one
- * that left most goes, and the others get all of theirs. */
+/* Many clients each leave a little output unread, and together they exceed the total limit (8 MiB
+ * here). The client with the most unread output is disconnected first, and at least half of the
+ * others get all of theirs. */
 static void test_many_without_reading(void **state)
 {
     struct resp_world *w = *state;
@@ -567,7 +571,8 @@ static void test_many_without_reading(void **state)
     (void)close(large);
 }
 
-/* With users, strangers may do what is public, hear NOAUTH for more, and send little. */
+/* If users are configured, an unauthenticated client can run only public commands and send only
+ * small requests. */
 static void test_users(void **state)
 {
     struct resp_world *w = *state;
@@ -586,7 +591,8 @@ static void test_users(void **state)
     buf_free(&got);
 }
 
-/* A slow password is checked aside; what is behind it in the pipeline waits for it. */
+/* A hashed password is checked in the background, and later pipelined requests wait for the
+ * result. */
 static void test_slow_password(void **state)
 {
     struct resp_world *w = *state;
@@ -596,12 +602,12 @@ static void test_slow_password(void **state)
     assert_begins(&got, SIZED("-NOAUTH wrong user name or password"));
     assert_non_null(strstr((char *)got.data, "\n-NOAUTH `manage`"));
     buf_free(&got);
-    int fd = world_connect(w); /* goes away while its password is checked */
+    int fd = world_connect(w); /* This client disconnects while its password is being checked. */
     world_write(w, fd, SIZED("AUTH slow again\r\n"));
     (void)close(fd);
 }
 
-/* A HELLO with a wrong password changes nothing: neither protocol nor name. */
+/* A HELLO with a wrong password changes neither the protocol nor the client name. */
 static void test_hello_wrong(void **state)
 {
     struct resp_world *w = *state;
@@ -617,7 +623,7 @@ static void test_hello_wrong(void **state)
     }
 }
 
-/* Without users, AUTH is answered in Redis' words, which libraries know. */
+/* Without users, AUTH fails with Redis's error text, which client libraries recognize. */
 static void test_auth_without_users(void **state)
 {
     struct resp_world *w = *state;
@@ -628,7 +634,7 @@ static void test_auth_without_users(void **state)
     buf_free(&got);
 }
 
-/* Guessing passwords ends the connection after a few; RESET does not give more. */
+/* The connection is closed after a few wrong passwords. RESET does not allow more attempts. */
 static void test_guessing(void **state)
 {
     struct resp_world *w = *state;
@@ -646,7 +652,7 @@ static void test_guessing(void **state)
     buf_free(&in);
 }
 
-/* Subscriptions are confirmed, counted, and refused for what is no channel. */
+/* Subscriptions are confirmed and counted, and an invalid channel name is rejected. */
 static void test_subscribe(void **state)
 {
     struct resp_world *w = *state;
@@ -675,9 +681,10 @@ static void test_subscribe(void **state)
     buf_free(&got);
 }
 
-/* ---- Cut off, and not: looked at from inside, so that no test takes 30 s --------------- */
+/* ---- Timeouts: these tests backdate the connection's timestamps instead of waiting ---- */
 
-/* Two sweeps of the server, which come once a second. True while the connection lives. */
+/* Waits for two of the server's once-per-second sweeps. Returns true if the connection is still
+ * open. */
 static bool survives_sweeps(struct resp_world *w)
 {
     world_deadline(w, 2500);
@@ -687,7 +694,8 @@ static bool survives_sweeps(struct resp_world *w)
     return resp_connections(w->resp) > 0;
 }
 
-/* Who takes a long answer slowly is served; who takes none of it for too long is not. */
+/* A client that reads a long response slowly stays connected. One that stops reading is
+ * disconnected. */
 static void test_slow_reader(void **state)
 {
     struct resp_world *w = *state;
@@ -714,7 +722,7 @@ static void test_slow_reader(void **state)
     (void)close(fd);
 }
 
-/* A request that never ends is told so before the connection ends. */
+/* An incomplete request gets a timeout error before the connection is closed. */
 static void test_late_request(void **state)
 {
     struct resp_world *w = *state;
@@ -730,7 +738,7 @@ static void test_late_request(void **state)
     (void)close(fd);
 }
 
-/* Where there are users, a public connection is cut off when it asks for nothing. */
+/* If users are configured, an idle unauthenticated connection is closed. */
 static void test_public_connection(void **state)
 {
     struct resp_world *w = *state;

@@ -1,5 +1,5 @@
-/* Many connections that are read and answered in the same turn: with io_uring, without it, and
- * where the kernel refuses it. */
+/* Tests many connections that are served in the same event loop iteration: with io_uring, without
+ * it, and when the kernel denies it. */
 #include <liburing.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -13,12 +13,13 @@
 #define CLIENTS (2 * SOCKET_CALLS_MAX + 7)
 
 struct client {
-    int fd; /* -1: gone */
+    int fd; /* -1 after the client has closed. */
     struct buf request, want, got;
     size_t sent;
 };
 
-/* Its own text. That of each sixteenth is more than a socket takes at once. */
+/* Builds a unique request and its expected response. For every sixteenth client, they are larger
+ * than a socket buffer. */
 static void prepare(struct client *c, int number)
 {
     int len = number % 16 == 5 ? 500000 : 10 + number * 61;
@@ -33,7 +34,8 @@ static void prepare(struct client *c, int number)
     buf_put_str(&c->want, "+OK\r\n");
 }
 
-/* One who `leaves` does so without its answer. */
+/* Sends and reads as much as possible. If `leaves` is true, the client closes without waiting for
+ * its response. */
 static void client_turn(struct client *c, bool leaves)
 {
     char piece[65536];
@@ -80,7 +82,7 @@ static void test_each_gets_its_own(void **state)
     world_stop(&w);
 }
 
-/* On sockets that would block by themselves. */
+/* Batched socket calls never block, even on blocking sockets. */
 static void test_no_call_waits(void **state)
 {
     (void)state;
@@ -106,7 +108,8 @@ static void test_no_call_waits(void **state)
     socket_ring_free(ring);
 }
 
-/* As a container does it, for the rest of this process. */
+/* Installs a seccomp filter for one system call, as a container would. It lasts until the process
+ * exits. */
 static bool add_filter(unsigned call, unsigned outcome)
 {
     struct sock_filter filter[] = {
@@ -122,13 +125,14 @@ static bool add_filter(unsigned call, unsigned outcome)
 
 static void forbid(unsigned call, unsigned outcome)
 {
-    if (uv_version() >= 0x012d00 /* libuv 1.45 has rings of its own */ ||
+    if (uv_version() >= 0x012d00 /* libuv 1.45 uses io_uring itself */ ||
         !add_filter(call, outcome)) {
         skip();
     }
 }
 
-/* Where the kernel has rings, sockets need no calls of their own. In a child: a filter stays. */
+/* If the kernel supports io_uring, no separate send or receive calls are made. This runs in a child
+ * process, because a seccomp filter cannot be removed. */
 static void test_ring_is_used(void **state)
 {
     struct io_uring probe;

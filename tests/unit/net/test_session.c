@@ -1,4 +1,4 @@
-/* The console protocol over real scripts: what `usher console` and `usher run` rely on. */
+/* Tests the console protocol, which `usher console` and `usher run` use, with real scripts. */
 #include "base/limits.h"
 #include "resp_world.h"
 
@@ -35,7 +35,7 @@ static int setup_script(void **state, const char *text)
     return 0;
 }
 
-/* A node with the command `leave N`, of a profile's own script, which calls exit(N). */
+/* Sets up a node whose script defines the command `leave N`, which calls exit(N). */
 static int setup_leave(void **state)
 {
     return setup_script(state,
@@ -44,7 +44,7 @@ static int setup_leave(void **state)
                         "    run = function(ctx, req) exit(req.status) end }\n");
 }
 
-/* Node commands that say what they do: a little, without end, and more than fits. */
+/* Sets up node commands that stream output: a little, a lot, and endlessly. */
 static int setup_talk(void **state)
 {
     return setup_script(
@@ -81,13 +81,14 @@ static size_t count_from(const struct buf *b, size_t from, const char *what)
 
 static size_t count(const struct buf *b, const char *what) { return count_from(b, 0, what); }
 
-/* Reads until `what` has come `times` times. */
+/* Reads until `what` has been received `times` times. */
 static void read_until(struct resp_world *w, int fd, struct buf *got, const char *what,
                        size_t times)
 {
     size_t seen = count(got, what), len = strlen(what);
     while (seen < times) {
-        size_t from = got->len < len ? 0 : got->len - len + 1; /* what has come in part */
+        /* A match may begin in the bytes already received. */
+        size_t from = got->len < len ? 0 : got->len - len + 1;
         assert_false(world_read(w, fd, got, got->len + 1));
         seen += count_from(got, from, what);
     }
@@ -106,8 +107,8 @@ static int session(struct resp_world *w)
     return fd;
 }
 
-/* A line streams what it prints and ends with done; globals live from line to line; lines sent
- * together run one after the other and are answered in order, other requests between them. */
+/* A line streams its output and ends with `done`. Globals persist between lines. Pipelined lines
+ * run one after the other, and their responses stay in order with those of other requests. */
 static void test_lines(void **state)
 {
     struct resp_world *w = *state;
@@ -127,7 +128,8 @@ static void test_lines(void **state)
     (void)close(fd);
 }
 
-/* An error ends with status 1 and its line; an unfinished statement with 2 and no error. */
+/* An error ends with status 1 and its message. An incomplete statement ends with status 2 and no
+ * error. */
 static void test_status(void **state)
 {
     struct resp_world *w = *state;
@@ -144,7 +146,7 @@ static void test_status(void **state)
     (void)close(fd);
 }
 
-/* A script gets its arguments and its exit status comes back. */
+/* A script receives its arguments, and its exit status is returned. */
 static void test_run(void **state)
 {
     struct resp_world *w = *state;
@@ -160,7 +162,7 @@ static void test_run(void **state)
     (void)close(fd);
 }
 
-/* KILL ends the statement that runs, itself without an answer, and the session goes on. */
+/* KILL stops the running statement and has no response of its own. The session stays usable. */
 static void test_kill(void **state)
 {
     struct resp_world *w = *state;
@@ -181,8 +183,8 @@ static void test_kill(void **state)
     (void)close(fd);
 }
 
-/* A script whose console does not read is held back: memory stays bounded; it goes on when
- * the console reads, and nothing is lost. */
+/* A script is paused while its console does not read, so memory stays bounded. It resumes when the
+ * console reads, and no output is lost. */
 static void test_flow_control(void **state)
 {
     struct resp_world *w = *state;
@@ -201,7 +203,7 @@ static void test_flow_control(void **state)
     (void)close(fd);
 }
 
-/* A console that goes away takes its statement with it. */
+/* A running statement is stopped when its console disconnects. */
 static void test_gone(void **state)
 {
     struct resp_world *w = *state;
@@ -218,7 +220,7 @@ static void test_gone(void **state)
     assert_int_equal(resp_connections(w->resp), 0);
 }
 
-/* RESET in the middle of a statement ends the session; its statement is told so. */
+/* RESET ends the session, and its unfinished statements fail with an error. */
 static void test_reset(void **state)
 {
     struct resp_world *w = *state;
@@ -232,8 +234,8 @@ static void test_reset(void **state)
     (void)close(fd);
 }
 
-/* RESET behind statements that wait, with answers between them that are written with them. Slots
- * that a dead connection had left waiting are used again by others: with nothing in them. */
+/* RESET fails all waiting statements, even with other responses between them. Pooled requests from
+ * a closed connection are reused without any leftover output. */
 static void test_reset_among_waiting(void **state)
 {
     struct resp_world *w = *state;
@@ -244,7 +246,7 @@ static void test_reset_among_waiting(void **state)
         world_write(w, dead, SIZED("USHER.LINE 1\r\n"));
     }
     for (int i = 0; i < 10; i++) {
-        world_step(w); /* what was written is there to be read */
+        world_step(w); /* Let the server read the requests. */
     }
     (void)close(dead);
     while (resp_connections(w->resp) > 0) {
@@ -258,7 +260,7 @@ static void test_reset_among_waiting(void **state)
     assert_int_equal(count(&got, "the session has ended"), 3);
     buf_clear(&got);
     int other = world_connect(w);
-    for (int i = 0; i < 40; i++) { /* behind the first, which is kept, they use their own buffers */
+    for (int i = 0; i < 40; i++) { /* Requests after the first pending one use their own buffers. */
         world_write(w, other, SIZED("USHER.CALL whether\r\n"));
     }
     world_write(w, other, SIZED("PING\r\n"));
@@ -269,7 +271,7 @@ static void test_reset_among_waiting(void **state)
     (void)close(other);
 }
 
-/* The console is for operators. */
+/* The console requires operator access. */
 static void test_access(void **state)
 {
     struct resp_world *w = *state;
@@ -284,8 +286,8 @@ static void test_access(void **state)
     buf_free(&got);
 }
 
-/* A node command that calls exit(n) is answered, with an error when n is not 0, and the node
- * goes on. */
+/* A node command that calls exit() with a nonzero status returns an error, and the node keeps
+ * running. */
 static void test_exit(void **state)
 {
     struct resp_world *w = *state;
@@ -296,8 +298,8 @@ static void test_exit(void **state)
     buf_free(&got);
 }
 
-/* USHER.CALL sends what a node command says in front of its answer, which is the same as
- * without; plain RESP gets the answer alone, and the command knows which it is. */
+/* USHER.CALL streams a node command's output before its response. A plain request gets only the
+ * same response, and the command can tell which way it was called. */
 static void test_call(void **state)
 {
     struct resp_world *w = *state;
@@ -332,8 +334,8 @@ static void wait_alone(struct resp_world *w)
     assert_true(alone);
 }
 
-/* A command without an end ends with the connection that called it, also when the statement
- * that called it is killed, and its session goes on. */
+/* An endless command stops when its connection closes or the calling statement is killed. In the
+ * second case, the session stays usable. */
 static void test_call_ends(void **state)
 {
     struct resp_world *w = *state;
@@ -356,7 +358,7 @@ static void test_call_ends(void **state)
     (void)close(fd);
 }
 
-/* What a slow reader has not taken holds the command back; nothing of it is lost. */
+/* A command is paused while its client reads slowly, and no output is lost. */
 static void test_call_flow(void **state)
 {
     struct resp_world *w = *state;
@@ -374,8 +376,8 @@ static void test_call_flow(void **state)
     (void)close(fd);
 }
 
-/* Each command has its own level: who may not run it may not call it either, and the rest of
- * the console stays closed. */
+/* USHER.CALL enforces the access level of the command it runs. The other console verbs still
+ * require operator access. */
 static void test_call_access(void **state)
 {
     struct resp_world *w = *state;
@@ -387,7 +389,7 @@ static void test_call_access(void **state)
     buf_free(&got);
 }
 
-/* A line that is sent again is not run twice unless it is a command with its id. */
+/* A resent line is not run again, unless it is a command with a request ID. */
 static void test_again(void **state)
 {
     struct resp_world *w = *state;
@@ -403,7 +405,7 @@ static void test_again(void **state)
     (void)close(fd);
 }
 
-/* Completion knows commands, and the Lua names of the session that asks. */
+/* Completion suggests commands and the Lua names of the calling session. */
 static void test_complete(void **state)
 {
     struct resp_world *w = *state;
@@ -425,8 +427,8 @@ static void test_complete(void **state)
     (void)close(fd);
 }
 
-/* A misspelt command is told its nearest, a name that is nothing is not taken for nil, and Lua
- * that is wrong stays a Lua error. */
+/* A misspelled command gets a suggestion, an unknown name is not treated as nil, and invalid Lua is
+ * still reported as a Lua error. */
 static void test_guess(void **state)
 {
     struct resp_world *w = *state;
@@ -446,8 +448,8 @@ static void test_guess(void **state)
     (void)close(fd);
 }
 
-/* When as many scripts are at work as a node allows, the next line is refused, and the session goes
- * on as soon as there is room. */
+/* A line is rejected while the node runs its maximum number of scripts. The session works again
+ * once some have finished. */
 static void test_no_room(void **state)
 {
     struct resp_world *w = *state;
@@ -461,7 +463,8 @@ static void test_no_room(void **state)
     assert_int_equal(count(&got, "BUSY too many scripts are at work on this node"), 1);
     (void)close(crowd);
     buf_clear(&got);
-    while (count(&got, "\r\n:0\r\n") == 0) { /* until those of the connection have ended */
+    /* Retry until the other connection's scripts have stopped. */
+    while (count(&got, "\r\n:0\r\n") == 0) {
         world_write(w, fd, SIZED("USHER.LINE x=1\r\n"));
         buf_clear(&got);
         read_until(w, fd, &got, "done", 1);

@@ -1,4 +1,4 @@
-/* Streams with TLS in the simulated network: OpenSSL's client on the other side. */
+/* Tests TLS streams in the simulated network, against OpenSSL's client. */
 #include "base/limits.h"
 #include "tls_world.h"
 
@@ -16,7 +16,7 @@ static int teardown(void **state)
 {
     struct tls_world *w = *state;
     struct tls_world copy = *w;
-    /* The streams' owners point to the world that they began in. */
+    /* The served streams still point to the original fixture, so update them. */
     for (struct tls_served *s = copy.served; s != NULL; s = s->next) {
         s->w = &copy;
     }
@@ -31,7 +31,8 @@ static void assert_heard(struct tls_client *c, const char *text)
     assert_memory_equal(c->got.data, text, strlen(text));
 }
 
-/* Both versions of the protocol carry text both ways, and the client believes the certificate. */
+/* TLS 1.2 and 1.3 carry data in both directions, and the client trusts the certificate. TLS 1.1 is
+ * rejected. */
 static void test_versions(void **state)
 {
     static const int versions[] = { TLS1_2_VERSION, TLS1_3_VERSION };
@@ -51,7 +52,7 @@ static void test_versions(void **state)
     tls_client_close(&old);
 }
 
-/* A client that comes back resumes its session, also after the certificate was renewed. */
+/* A client can resume its session, even after the certificate was renewed. */
 static void test_resumed(void **state)
 {
     struct tls_world *w = *state;
@@ -70,14 +71,14 @@ static void test_resumed(void **state)
         assert_true(SSL_session_reused(b.ssl));
         tls_client_say(&b, "y", 1);
         assert_heard(&b, "y");
-        tls_client_say(&a, "z", 1); /* the old connection goes on */
+        tls_client_say(&a, "z", 1); /* The old connection still works. */
         assert_heard(&a, "xz");
         tls_client_close(&b);
         tls_client_close(&a);
     }
 }
 
-/* Megabytes both ways: nothing is lost or doubled, and what has not left yet is counted. */
+/* Megabytes of data pass unchanged in both directions, and unsent bytes are counted as queued. */
 static void test_large(void **state)
 {
     struct tls_world *w = *state;
@@ -107,7 +108,7 @@ static void test_large(void **state)
     tls_client_close(&c);
 }
 
-/* While the owner has paused nothing is given to it; then all of it is. */
+/* A paused stream delivers nothing. After it resumes, it delivers everything. */
 static void test_paused(void **state)
 {
     struct tls_world *w = *state;
@@ -126,7 +127,7 @@ static void test_paused(void **state)
     tls_client_close(&c);
 }
 
-/* A client may ask for new keys at any time; both go on with them. */
+/* The connection keeps working after the client requests a key update. */
 static void test_key_update(void **state)
 {
     struct tls_client c = { 0 };
@@ -139,7 +140,8 @@ static void test_key_update(void **state)
     tls_client_close(&c);
 }
 
-/* The client's word is an end of stream that can still be answered; a cut is an error. */
+/* After close_notify, the server can still respond. A connection that closes without it is an
+ * error. */
 static void test_ends(void **state)
 {
     struct tls_world *w = *state;
@@ -164,7 +166,7 @@ static void test_ends(void **state)
     assert_int_equal(w->served->status, ERR_IO);
 }
 
-/* The first bytes may come one by one; who is refused reads why. */
+/* The first bytes may arrive one at a time. A rejected client receives the error text. */
 static void test_first(void **state)
 {
     struct tls_world *w = *state;
@@ -188,7 +190,8 @@ static void test_first(void **state)
     assert_int_equal(w->served_count, 1);
 }
 
-/* Whoever stops in the middle of a handshake, or says nothing after it, is let go in time. */
+/* A client that stalls during the handshake, or sends nothing after it, is disconnected after a
+ * timeout. */
 static void test_silent(void **state)
 {
     struct tls_world *w = *state;
@@ -207,7 +210,7 @@ static void test_silent(void **state)
     tls_client_close(&silent);
 }
 
-/* Who was refused and does not go is let go, too. */
+/* A rejected client that does not close its connection is disconnected after a timeout. */
 static void test_refused(void **state)
 {
     struct tls_world *w = *state;
@@ -224,7 +227,8 @@ static void test_refused(void **state)
     tls_client_close(&c);
 }
 
-/* A flood of clients that do not go on pushes out itself: who does go on is served. */
+/* A flood of stalled clients evicts only other stalled clients. An active client is still
+ * served. */
 static void test_flood(void **state)
 {
     struct tls_world *w = *state;
@@ -252,7 +256,7 @@ static void test_flood(void **state)
     mem_free(many);
 }
 
-/* Bytes that are no TLS end the connection, and nothing of them is served. */
+/* Input that is not TLS closes the connection and never reaches the server. */
 static void test_garbage(void **state)
 {
     struct tls_world *w = *state;
@@ -271,7 +275,7 @@ static void test_garbage(void **state)
     assert_int_equal(w->firsts, 0);
 }
 
-/* A certificate of the cluster's is renewed before it ends, without anybody's doing. */
+/* A certificate from the cluster's CA is renewed automatically before it expires. */
 static void test_renewed(void **state)
 {
     struct tls_world *w = *state;
@@ -286,7 +290,7 @@ static void test_renewed(void **state)
     assert_int_not_equal(
         X509_cmp(SSL_get0_peer_certificate(a.ssl), SSL_get0_peer_certificate(b.ssl)), 0);
     tls_client_close(&b);
-    /* Its clients see the end of one that was not renewed. */
+    /* A client whose clock is past the expiry date rejects the certificate. */
     sim_set_wall_offset(w->net, 2 * CERTIFICATE_DAYS * DAY_MS);
     tls_client_open(w, &b, NULL, 0);
     assert_int_equal(b.failed, X509_V_ERR_CERT_HAS_EXPIRED);
@@ -316,7 +320,7 @@ static void on_plain(void *arg, int status, struct env_stream *s)
     w->net->ops->stream_finish(s);
 }
 
-/* One server has plain streams, too: they pass through. */
+/* Unencrypted streams pass through the same env. */
 static void test_plain(void **state)
 {
     struct {

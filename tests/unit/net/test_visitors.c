@@ -1,4 +1,4 @@
-/* What the guests of one address have under way. */
+/* Tests the quotas for the guests of one address. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +12,7 @@
 #include "base/mem.h"
 #include "net/page/visitors.h"
 
-#define START 1000000 /* ms */
+#define START 1000000 /* The start time in milliseconds. */
 
 static void make_v4(uint32_t number, uint8_t out[16])
 {
@@ -23,7 +23,7 @@ static void make_v4(uint32_t number, uint8_t out[16])
     }
 }
 
-/* Holds end with their time, and when their order does. */
+/* A hold stops counting when it expires or is released. */
 static void test_holds(void **state)
 {
     (void)state;
@@ -41,10 +41,10 @@ static void test_holds(void **state)
         visitors_wait(v, home, QUOTA_SEATS, GUEST_SEATS_MAX - 2 * GUEST_HOLDS_MAX, START), 0);
     assert_int_not_equal(
         visitors_wait(v, home, QUOTA_SEATS, GUEST_SEATS_MAX - 2 * GUEST_HOLDS_MAX + 1, START), 0);
-    visitors_hold(v, home, span_of("7"), 0, 0, START); /* released */
+    visitors_hold(v, home, span_of("7"), 0, 0, START); /* Release one hold. */
     assert_int_equal(visitors_wait(v, home, QUOTA_HOLDS, 1, START), 0);
     visitors_hold(v, home, span_of("8"), 0, 0, START);
-    visitors_hold(v, home, span_of("8"), 0, 0, START); /* twice is once */
+    visitors_hold(v, home, span_of("8"), 0, 0, START); /* A second release has no effect. */
     assert_int_equal(visitors_wait(v, home, QUOTA_HOLDS, 2, START), 0);
     assert_int_not_equal(visitors_wait(v, home, QUOTA_HOLDS, 3, START), 0);
     assert_int_equal(visitors_wait(v, home, QUOTA_HOLDS, GUEST_HOLDS_MAX, START + 70000), 0);
@@ -52,7 +52,7 @@ static void test_holds(void **state)
     assert_int_equal(mem_test_live(), 0);
 }
 
-/* An address counts by itself, an IPv6 one with its network. */
+/* Each IPv4 address is counted separately, and IPv6 addresses are counted per /64 network. */
 static void test_addresses(void **state)
 {
     (void)state;
@@ -78,7 +78,7 @@ static void test_addresses(void **state)
     assert_int_equal(mem_test_live(), 0);
 }
 
-/* The same code costs nothing again, also when no other may come. */
+/* A repeated code is not counted again, and is allowed even when the quota is used up. */
 static void test_codes(void **state)
 {
     (void)state;
@@ -98,7 +98,7 @@ static void test_codes(void **state)
     assert_int_equal(mem_test_live(), 0);
 }
 
-/* Many addresses take no more memory than VISITORS_MAX; who was here lately is remembered. */
+/* The table never exceeds VISITORS_MAX entries, and it keeps recently active addresses. */
 static void test_many(void **state)
 {
     (void)state;
@@ -123,7 +123,7 @@ static void test_many(void **state)
     }
     assert_int_not_equal(visitors_wait(v, busy, QUOTA_CHANGES, 1, START), 0);
     make_v4(1, address);
-    visitors_stream(v, address, false); /* forgotten meanwhile: no matter */
+    visitors_stream(v, address, false); /* Closing a stream of an evicted address is harmless. */
     assert_int_equal(visitors_wait(v, address, QUOTA_STREAMS, GUEST_STREAMS_MAX, START), 0);
     visitors_free(v);
     assert_int_equal(mem_test_live(), 0);

@@ -1,4 +1,4 @@
-/* See tls_world.h. */
+/* Implements the server and client sides of the TLS test fixture. */
 #include "tls_world.h"
 
 /* ---- The server's side --------------------------------------------------------------------- */
@@ -22,7 +22,7 @@ static void served_ended(void *arg)
     tls_env(s->w->tls)->ops->stream_finish(s->stream);
 }
 
-/* What the other side could still hear is said. */
+/* Closes the stream once all output is sent and the client has ended its side. */
 static void served_drained(void *arg)
 {
     struct tls_served *s = arg;
@@ -178,7 +178,7 @@ static void client_closed(void *arg, int status)
     ((struct tls_client *)arg)->closed = true;
 }
 
-/* One that hears the end and stays. */
+/* Ignores the end of the stream, so that the client stays connected. */
 static void client_stays(void *arg) { (void)arg; }
 
 static const struct env_stream_events client_events = { client_data, NULL, client_closed, NULL };

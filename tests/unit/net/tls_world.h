@@ -1,5 +1,5 @@
-/* A node's TLS in the simulated network, with an owner of streams that answers what it is told, and
- * clients that are OpenSSL's own. Time is virtual: certificates end when a test wants it. */
+/* A test fixture with a node's TLS layer in the simulated network, an echo server and OpenSSL
+ * clients. Time is simulated, so a test can make certificates expire. */
 #ifndef USHER_TESTS_TLS_WORLD_H
 #define USHER_TESTS_TLS_WORLD_H
 
@@ -22,7 +22,7 @@
 
 #define WORLD_SECRET "a secret of more than 24 characters"
 
-/* The owner of one stream on the server's side. */
+/* The server's state for one stream. */
 struct tls_served {
     struct tls_world *w;
     struct env_stream *stream;
@@ -37,16 +37,16 @@ struct tls_world {
     struct env *server, *net;
     struct tls *tls;
     X509 *authority;
-    struct tls_served *served; /* newest first */
+    struct tls_served *served; /* Newest first. */
     size_t firsts, served_count;
-    size_t first_bytes; /* asked for before it says who speaks */
-    bool silent;        /* new owners do not answer */
+    size_t first_bytes; /* Number of bytes that protocol detection waits for. */
+    bool silent;        /* If true, new streams do not echo. */
     bool closed;
 };
 
 void tls_world_start(struct tls_world *w);
 void tls_world_stop(struct tls_world *w);
-void tls_world_serve(struct tls_world *w, struct env_stream *stream); /* a new owner takes it */
+void tls_world_serve(struct tls_world *w, struct env_stream *stream); /* Starts serving a stream. */
 
 struct tls_client {
     struct tls_world *w;
@@ -55,20 +55,21 @@ struct tls_client {
     SSL *ssl;
     BIO *in, *out;
     struct buf got;
-    SSL_SESSION *session; /* the newest ticket */
-    bool mute;            /* takes its part in no handshake */
-    bool stubborn;        /* does not close when the server has ended */
+    SSL_SESSION *session; /* The newest session ticket. */
+    bool mute;            /* If true, the client never starts a handshake. */
+    bool stubborn;        /* If true, the client stays connected after the server has closed. */
     bool shaken, ended, closed;
-    int failed; /* X509_V_ERR_... or -1 */
+    int failed; /* An X509_V_ERR_ code, -1 for another failure, or 0. */
 };
 
-/* Dials and shakes hands as far as the server lets it. before: whose session it resumes, or NULL;
- * version: 0, or the only one it speaks. */
+/* Connects and performs as much of the handshake as the server allows. `before` is a client whose
+ * session to resume, or NULL. `version` is the only TLS version to offer, or 0 for any. */
 void tls_client_open(struct tls_world *w, struct tls_client *c, struct tls_client *before,
                      int version);
 void tls_client_say(struct tls_client *c, const void *data, size_t len);
-void tls_client_push(struct tls_client *c); /* what OpenSSL has to say */
+void tls_client_push(struct tls_client *c); /* Sends OpenSSL's pending output. */
 void tls_client_close(struct tls_client *c);
-bool tls_client_heard(struct tls_client *c, size_t len); /* waits for so many bytes */
+/* Waits until `len` bytes have arrived in total. */
+bool tls_client_heard(struct tls_client *c, size_t len);
 
 #endif
