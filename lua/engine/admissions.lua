@@ -1,6 +1,6 @@
 --- Tracks check-ins, so that each ticket is admitted only once, at any door and through any node.
 ---
---- Check-ins are stored in the order's note, next to its codes (order_notes.h). They are therefore deleted with the
+--- Check-ins are stored in the order's note, next to its codes (order_notes.c). They are therefore deleted with the
 --- order and copied by a split. A check-in follows its ticket: if A1 was admitted and then moves to B1, B1 counts as
 --- admitted. Check-ins for places that the order no longer has are ignored. The stored form is:
 ---   admitted = { ["EVENT:A1"] = { at = ms, door = "north" }, ["EVENT:FLOOR=child"] = { at = ms, count = 2 } }

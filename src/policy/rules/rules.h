@@ -21,8 +21,8 @@ struct ask {
     const struct places *leaves; /* The places that the request releases, or NULL. */
     uint64_t until_ms;           /* The expiry time if the request is for a hold, or 0. */
     uint32_t count;              /* The party size while tx:best has not chosen seats yet. */
-    const struct event
-        *wait_event; /* For VERB_WAIT, the event at which `size` places are wanted. */
+    /* For VERB_WAIT, the event at which `size` places are wanted. */
+    const struct event *wait_event;
     lua_Integer size;
     /* The request is a swap that has already been applied, so no seat becomes free. */
     bool exchange;

@@ -40,9 +40,9 @@ struct search {
     const struct places *before; /* The order's current places, or NULL if there is no order. */
     const struct places *kept_places; /* The places that the order keeps, or NULL. */
     unsigned tried, tries_max;        /* Number of blocks tried, and its limit. */
-    unsigned seats_checked,
-        seats_checked_max; /* Number of seats checked by `seat` rules, and its limit. */
-    uint32_t *block;       /* The current candidate's `count` seat numbers. */
+    /* Number of seats checked by `seat` rules, and its limit. */
+    unsigned seats_checked, seats_checked_max;
+    uint32_t *block; /* The current candidate's `count` seat numbers. */
     bool found;
     bool limit_reached;
     int block_rejections;    /* Stack index of {rule name = number of blocks rejected}. */

@@ -6,7 +6,7 @@
 
 /* Creates events 1 and 2 on one chart, which has two rows of five seats (row B is gold) and an
  * area. */
-#define HOUSE                                                                                      \
+#define VENUE                                                                                      \
     { "add-chart hall {'rows':[{'row':'A','seats':5},{'row':'B','seats':5,'category':'gold'}],"    \
       "'areas':[{'name':'FLOOR','capacity':10,'category':'standing'}]}",                           \
       "{'chart':'hall','seats':10,'rows':2,'areas':1,"                                             \

@@ -8,7 +8,7 @@ static void test_hold_and_book(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE,
+        VENUE,
         { "x = hold 1 ann A1 A2",
           "{'order':'*','status':'held','customer':'ann','expires_at':601000,"
           "'seats':[{'event':'1','seat':'A1'},{'event':'1','seat':'A2'}],'price':0,"
@@ -34,7 +34,7 @@ static void test_hold_and_book(void **state)
 static void test_hold_and_book_rejections(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = book 1 ann A1 A2", "{}" }, { "hold 1 bob A3", "{}" },
+    PLAY(VENUE, { "x = book 1 ann A1 A2", "{}" }, { "hold 1 bob A3", "{}" },
          { "block 1 B1 --reason secret", "{}" },
          { "book 1 zoe A1", "!TAKEN seat A1 of event 1 is booked {'seat':'A1'}" },
          { "book 1 zoe A1", "!TAKEN free nearby: A4 {'alternative':['A4']}" },
@@ -89,7 +89,7 @@ static void test_alternatives(void **state)
 static void test_requesting_own_seats_returns_order(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = hold 1 ann A1 A2 --metadata {'n':1}", "{}" },
+    PLAY(VENUE, { "x = hold 1 ann A1 A2 --metadata {'n':1}", "{}" },
          { "hold 1 ann A2 A1", "{'order':'$x','status':'held','already':true,'expires_at':601000,"
                                "'seats':[{'event':'1','seat':'A1'},{'seat':'A2'}],"
                                "'metadata':{'n':1}}" },
@@ -109,7 +109,7 @@ static void test_best(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE, { "best 1 ann 2", "{'status':'held','expires_at':601000,'seats':['*','*']}" },
+        VENUE, { "best 1 ann 2", "{'status':'held','expires_at':601000,'seats':['*','*']}" },
         { "best 1 bob 5 --category gold --book",
           "{'status':'booked','expires_at':'(absent)','seats':[{'seat':'B1'},{'seat':'B2'},"
           "{'seat':'B3'},{'seat':'B4'},{'seat':'B5'}]}" },
@@ -132,7 +132,7 @@ static void test_best(void **state)
 static void test_extend(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = hold 1 ann A1", "{'expires_at':601000}" }, { "pass 5m", "" },
+    PLAY(VENUE, { "x = hold 1 ann A1", "{'expires_at':601000}" }, { "pass 5m", "" },
          { "extend $x", "{'order':'$x','expires_at':901000}" },
          { "extend $x --ttl 20m", "{'expires_at':1501000}" },
          { "extend $x --ttl 25m", "{'expires_at':1801000}" },
@@ -151,7 +151,7 @@ static void test_extend(void **state)
 static void test_confirm(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = hold 1 ann A1 --metadata {'a':1}", "{}" },
+    PLAY(VENUE, { "x = hold 1 ann A1 --metadata {'a':1}", "{}" },
          { "confirm $x", "{'order':'$x','status':'booked','expires_at':'(absent)',"
                          "'metadata':{'a':1}}" },
          { "again", "{'order':'$x','status':'booked'}" },
@@ -175,7 +175,7 @@ static void test_confirm_late(void **state)
     (void)state;
     struct play p;
     play_open(&p);
-    const struct play_step steps[] = { HOUSE, { "x = hold 1 ann A1", "{}" } };
+    const struct play_step steps[] = { VENUE, { "x = hold 1 ann A1", "{}" } };
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         play(&p, steps[i].line, steps[i].want);
     }
@@ -200,7 +200,7 @@ static void test_release_and_cancel(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE, { "x = hold 1 ann A1 A2 A3", "{}" },
+        VENUE, { "x = hold 1 ann A1 A2 A3", "{}" },
         { "release $x A2", "{'order':'$x','status':'held','seats':[{'seat':'A1'},{'seat':'A3'}]}" },
         { "release $x A2", "!NOTFOUND A2 is not part of this order; its seats are: A1 A3" },
         { "release $x A3 A1", "{'status':'released','expires_at':'(absent)'}" },
@@ -224,7 +224,7 @@ static void test_release_and_cancel(void **state)
 static void test_labels_resolve_within_order(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = book 1 ann A1 2:A2 2:A1", "{}" }, { "cancel $x A1", "!BADARG A1" },
+    PLAY(VENUE, { "x = book 1 ann A1 2:A2 2:A1", "{}" }, { "cancel $x A1", "!BADARG A1" },
          { "cancel $x A2", "{'seats':[{'event':'1','seat':'A1'},{'event':'2','seat':'A1'}]}" },
          { "cancel $x 2:A1", "{'seats':[{'event':'1','seat':'A1'}]}" });
 }
@@ -233,7 +233,7 @@ static void test_labels_resolve_within_order(void **state)
 static void test_cancel_seat(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = book 1 ann A1 A2", "{}" }, { "y = hold 1 bob A3", "{}" },
+    PLAY(VENUE, { "x = book 1 ann A1 A2", "{}" }, { "y = hold 1 bob A3", "{}" },
          { "block 1 A4", "{}" },
          { "cancel-seat 1 A1 --customer bob",
            "!NOPERM A1 belongs to another customer {'seat':'A1'}" },
@@ -252,7 +252,7 @@ static void test_cancel_seat(void **state)
 static void test_move(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = book 1 ann A1=child A2", "{}" }, { "book 1 bob A3", "{}" },
+    PLAY(VENUE, { "x = book 1 ann A1=child A2", "{}" }, { "book 1 bob A3", "{}" },
          { "move $x A1 B1", "{'order':'$x','status':'booked','seats':[{'seat':'A2'},"
                             "{'seat':'B1','type':'child'}]}" },
          { "move $x A2 A1 B1 B2", "{'seats':[{'seat':'A1'},{'seat':'B2','type':'child'}]}" },
@@ -287,7 +287,7 @@ static void test_swap_cannot_prolong_hold(void **state)
 static void test_swap(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = book 1 ann A1 A2", "{}" }, { "y = hold 1 bob B1", "{}" },
+    PLAY(VENUE, { "x = book 1 ann A1 A2", "{}" }, { "y = hold 1 bob B1", "{}" },
          { "s = swap $x A1 $y B1",
            "{'orders':[{'order':'$x','status':'booked','seats':['*','*']},"
            "{'order':'$y','status':'held','seats':[{'seat':'A1'}]}],'index':'*'}" },
@@ -305,7 +305,7 @@ static void test_swap(void **state)
 static void test_swap_never_makes_price_negative(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { "policy local rules = require 'usher.rules' return policy { price = rules.price_zones { "
            "default = 1000, gold = 5000 }, hooks = { take = function(tx, o) if o.customer == "
            "'ann' then tx:amend(o, { price = 0 }) end end } }",
@@ -323,7 +323,7 @@ static void test_swap_never_makes_price_negative(void **state)
 static void test_split(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = hold 1 ann A1 A2 A3 FLOOR*3", "{}" },
+    PLAY(VENUE, { "x = hold 1 ann A1 A2 A3 FLOOR*3", "{}" },
          { "s = split $x A2 FLOOR*1",
            "{'orders':[{'order':'$x','seats':[{'seat':'A1'},{'seat':'A3'},{'seat':'FLOOR',"
            "'count':2}]},{'order':'*','status':'held','customer':'ann','expires_at':601000,"
@@ -342,7 +342,7 @@ static void test_split(void **state)
 static void test_area_places_selected_by_ticket_type(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = hold 1 ann FLOOR*3 FLOOR*2=child A1 FLOOR*1=day", "{}" },
+    PLAY(VENUE, { "x = hold 1 ann FLOOR*3 FLOOR*2=child A1 FLOOR*1=day", "{}" },
          { "s = split $x FLOOR*1=child FLOOR*1=day",
            "{'orders':[{'order':'$x','seats':[{'seat':'FLOOR','count':3},{'seat':'FLOOR','count':1,"
            "'type':'child'},{'seat':'A1'}]},{'seats':[{'seat':'FLOOR','count':1,'type':'child'},"
@@ -362,7 +362,7 @@ static void test_area_places_selected_by_ticket_type(void **state)
 static void test_block(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { "block 1 A1 A2 --reason `wet paint`",
            "{'event':'1','status':'blocked','reason':'wet paint',"
            "'seats':[{'event':'1','seat':'A1'},{'seat':'A2'}],'index':4}" },
@@ -378,7 +378,7 @@ static void test_block(void **state)
 static void test_orders(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = book 1 ann A1", "{}" }, { "y = hold 2 ann A1", "{}" }, { "pass 1m", "" },
+    PLAY(VENUE, { "x = book 1 ann A1", "{}" }, { "y = hold 2 ann A1", "{}" }, { "pass 1m", "" },
          { "z = book 1 bob A2", "{}" }, { "cancel $x", "{}" },
          { "order $z", "{'order':'$z','customer':'bob','index':'*'}" },
          { "order nobody", "!NOTFOUND nobody" },
@@ -424,7 +424,7 @@ static void test_truncated_list_can_be_continued(void **state)
 static void test_explain(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = book 1 ann A1", "{}" },
+    PLAY(VENUE, { "x = book 1 ann A1", "{}" },
          { "explain $x", "{'order':'$x','status':'booked','judged':true,'policy':{'version':0},"
                          "'current_rules':[{'event':'1','rules':[],'hold_ttl_ms':600000}],"
                          "'changed_index':4,'index':'*'}" },
@@ -451,7 +451,7 @@ static void test_explain(void **state)
 static void test_forget(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = book 1 ann A1 --metadata {'name':'Ann'}", "{}" }, { "book 2 bob A1", "{}" },
+    PLAY(VENUE, { "x = book 1 ann A1 --metadata {'name':'Ann'}", "{}" }, { "book 2 bob A1", "{}" },
          { "forget ann", "{'forgotten':true,'customer':'~forgotten-','index':'*'}" },
          { "order $x", "{'status':'booked','customer':'~forgotten-','metadata':'(absent)'}" },
          { "orders --customer ann", "[]" }, { "orders --customer bob", "['*']" },
@@ -479,7 +479,7 @@ static void test_get_set_and_keys(void **state)
 static void test_dry_run(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = hold 1 ann A1", "{}" },
+    PLAY(VENUE, { "x = hold 1 ann A1", "{}" },
          { "add-event 3 hall --dry-run", "{'event':'3','dry_run':true}" },
          { "event 3", "!NOTFOUND" }, { "close-event 1 --dry-run", "{'dry_run':true}" },
          { "event 1", "{'status':'open'}" }, { "confirm $x --dry-run", "{'status':'booked'}" },
@@ -496,8 +496,9 @@ static void test_usages(void **state)
 {
     (void)state;
     static const char *const usages[] = {
-        "add-chart ID PLAN|@FILE [--full]",
-        "add-event ID CHART|PLAN|@FILE [--attributes J] [--rules R] [--currency C]",
+        "add-chart ID PLAN|@FILE [--full] [--hall NAME] [--sheet NAME] [--columns ROLES]",
+        ("add-event ID CHART|PLAN|@FILE [--attributes J] [--rules R] [--currency C] [--hall NAME] "
+         "[--sheet NAME] [--columns ROLES]"),
         ("best EVENT[,EVENT...] CUSTOMER COUNT [N=TYPE...] [--category C] [--ttl D] [--book] "
          "[--split] "
          "[--code C]... [--metadata J]"),

@@ -24,10 +24,10 @@ static void test_add_chart(void **state)
          { "add-chart x", "!BADARG add-chart needs plan" },
          { "add-chart x [", "!BADARG plan: JSON: the text ends too early" },
          { "add-chart x @f.json", "!BADARG @FILE only works on the command line" },
-         { "add-chart x []", "!BADARG the house is empty" },
+         { "add-chart x []", "!BADARG the plan has no seats" },
          { "add-chart x [{'row':'A'}]", "!BADARG row A: seats is missing" },
          { "add-chart x [{'row':'A','seats':['A1','A1']}]", "!BADARG A1" },
-         { "add-chart x hello", "!BADARG this is no plan that is known" },
+         { "add-chart x hello", "!BADARG does not start a seating plan" },
          { "add-chart x ``", "!BADARG the plan is empty" },
          { "add-chart k `A 1-24`", "{'seats':24}" },
          { "add-event g `Stalls B: 1-12, 14-20`", "{'event':'g'}" },
@@ -105,7 +105,7 @@ static void test_big_chart(void **state)
 static void test_event_attributes(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { "add-event 3 hall --attributes {'start':'tomorrow'}",
            "!BADARG the attribute start is not a valid time: 'tomorrow'" },
          { "add-event 3 hall --attributes {'start':1777658400}",
@@ -129,7 +129,7 @@ static void test_event_lifecycle(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE, { "add-event 1 hall", "!CONFLICT event '1' already exists" },
+        VENUE, { "add-event 1 hall", "!CONFLICT event '1' already exists" },
         { "add-event 3 nowhere", "!NOTFOUND there is no chart 'nowhere'" },
         { "add-event 3 [{'row':'A','seats':2}] --currency EUR --attributes {'title':'Dune'}",
           "{'event':'3','chart':'3','ruleset':null,'currency':'EUR','attributes':{'title':'Dune'},"
@@ -197,7 +197,7 @@ static void test_area_counts(void **state)
 static void test_set_chart(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "add-chart small [{'row':'A','seats':2}]", "{}" },
+    PLAY(VENUE, { "add-chart small [{'row':'A','seats':2}]", "{}" },
          { "add-chart large [{'row':'A','seats':9}]", "{}" }, { "x = book 1 ann A2", "{}" },
          { "set-event 1 --chart small", "{'chart':'small','counts':{'free':1,'booked':1}}" },
          { "set-event 1 --chart large", "{'counts':{'free':8,'booked':1}}" },
@@ -277,7 +277,7 @@ static void test_remove_chart_needs_feature_level(void **state)
 static void test_remove_event(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "x = book 1 ann A1 2:A1", "{'seats':[{'event':'1'},{'event':'2'}]}" },
+    PLAY(VENUE, { "x = book 1 ann A1 2:A1", "{'seats':[{'event':'1'},{'event':'2'}]}" },
          { "y = hold 1 bob A2", "{}" },
          { "remove-event 1 --cancel-orders --dry-run", "{'cancelled':2,'dry_run':true}" },
          { "remove-event 1 --cancel-orders", "{'removed':true,'cancelled':2}" },
@@ -289,7 +289,7 @@ static void test_remove_event(void **state)
 static void test_seats(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "book 1 ann A1", "{}" }, { "hold 1 bob B5 FLOOR*3", "{}" },
+    PLAY(VENUE, { "book 1 ann A1", "{}" }, { "hold 1 bob B5 FLOOR*3", "{}" },
          { "block 1 A5 --reason broken", "{}" },
          { "seats 1", "{'event':'1','counts':{'free':7,'held':1,'booked':1,'blocked':1},"
                       "'taken':{'A1':'booked','B5':'held','A5':'blocked','A2':'(absent)'},"

@@ -2,7 +2,7 @@
  * this folder test individual commands, the built-in rules, hooks, the sandbox, tx:best and
  * bundles. */
 #include "base/mem.h"
-#include "house.h"
+#include "policy_fixture.h"
 #include "sandbox/random.h"
 
 /* The documented fields of events, seats, rows and areas exist and reflect the current state. */
@@ -10,7 +10,7 @@ static void test_object_fields(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE,
+        VENUE,
         { DO("", "local e = req.event return { id = e.id, status = e.status, n = e.attributes.n, "
                  "text = e.attributes_text, rules = e.ruleset, cur = e.currency, zone = e.zone, "
                  "free = e.counts.free, rows = #e:rows(), areas = #e:areas() }"),
@@ -44,7 +44,7 @@ static void test_object_fields(void **state)
 static void test_response_index_is_never_in_future(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { DO("", "return { n = 1, index = 1 << 40 }"), "" }, { "t 1", "{'n':1,'index':1}" },
+    PLAY(VENUE, { DO("", "return { n = 1, index = 1 << 40 }"), "" }, { "t 1", "{'n':1,'index':1}" },
          { DO("", "tx:set('k', 1) return { n = 2, index = 1 << 40 }"), "" },
          { "t 1", "{'n':2,'index':3}" }, { DO("", "return { n = 3, index = 1 }"), "" },
          { "t 1", "{'n':3,'index':1}" });
@@ -54,7 +54,7 @@ static void test_response_index_is_never_in_future(void **state)
 static void test_order_fields(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("",
               "local o = tx:take { customer = 'ann', seats = req.seats, hold = '90s', metadata "
               "= '{}' } local p = o.seats[2] return { st = o.status, cust = o.customer, "
@@ -77,7 +77,7 @@ static void test_runs_of_free_seats(void **state)
         "", "local o = json.list {} for i, run in ipairs(req.event:runs { min = "
             "tonumber(req.mode) or 1 }) do local l = {} for k, s in ipairs(run) do l[k] = s.label "
             "end o[i] = table.concat(l, ' ') end return { o = o }");
-    PLAY(HOUSE, { body, "" }, { "t 1", "{'o':['A1 A2','A3 A4','B1 B2 B3']}" },
+    PLAY(VENUE, { body, "" }, { "t 1", "{'o':['A1 A2','A3 A4','B1 B2 B3']}" },
          { "t 1 --mode 3", "{'o':['B1 B2 B3']}" }, { "book 1 ann A1 B2", "{}" },
          { "t 1", "{'o':['A2','A3 A4','B1','B3']}" }, { "t 1 --mode 2", "{'o':['A3 A4']}" },
          { DO("", "return { n = #req.event:runs { category = 'gold' }, z = #req.event:runs { "
@@ -90,7 +90,7 @@ static void test_runs_of_free_seats(void **state)
 static void test_objects_expire_with_their_call(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("",
               "if not kept then kept = { req.event, req.event:seat('A1'), req.seats[1], "
               "req.event:rows()[1], req.event:area('FLOOR') } return {} end local bad = 0 for _, o "
@@ -110,7 +110,7 @@ static void test_objects_expire_with_their_call(void **state)
 static void test_objects_are_read_only(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { DO("", "req.event.id = 'x'"), "" }, { "t 1", "!INTERNAL read-only" },
+    PLAY(VENUE, { DO("", "req.event.id = 'x'"), "" }, { "t 1", "!INTERNAL read-only" },
          { DO("", "req.event:seat('A1').status = 'free'"), "" }, { "t 1", "!INTERNAL read-only" },
          { DO("", "tx.now = 5"), "" }, { "t 1", "!INTERNAL read-only" },
          { DO("", "rawset(req.event, 'id', 1)"), "" }, { "t 1", "!INTERNAL table expected" },
@@ -133,7 +133,7 @@ static void test_failure_undoes_effects(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE,
+        VENUE,
         { DO("", "tx:set('k', 1) tx:take { customer = 'c', seats = req.seats } "
                  "if req.mode == 'deny' then deny 'no' elseif req.mode == 'bug' then local x = nil "
                  "return x.y elseif req.mode == 'loop' then while true do end elseif req.mode == "
@@ -152,7 +152,7 @@ static void test_failure_undoes_effects(void **state)
 static void test_caught_rejection_keeps_earlier_effects(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("",
               "tx:take { customer = 'ann', seats = { 'A1' }, event = req.event } local ok, e = "
               "pcall(tx.take, tx, { customer = 'bob', seats = { 'A1' }, event = req.event }) local "
@@ -169,7 +169,7 @@ static void test_read_only_rules(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE, { DO("rules = { function(tx) tx:set('x', 1) return true end },", "return {}"), "" },
+        VENUE, { DO("rules = { function(tx) tx:set('x', 1) return true end },", "return {}"), "" },
         { "book 1 ann A1", "!INTERNAL rules, prices and scores are read-only" },
         { DO("price = function(tx) tx:emit('x') return 1 end,", "return {}"), "" },
         { "book 1 ann A1", "!INTERNAL rules, prices and scores are read-only" },
@@ -191,7 +191,7 @@ static void test_rule_rejections(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE,
+        VENUE,
         { DO("rules = { rule { name = 'front', code = 'LIMIT', message = 'not SEAT', hint = 'go "
              "back', seat = function(tx, ask, seat) return seat.row.name ~= 'A' end }, rule { name "
              "= 'late', on = 'confirm', check = function(tx, ask) return nil, { message = ask.verb "
@@ -211,7 +211,7 @@ static void test_rule_rejections(void **state)
 static void test_ask_fields(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("rules = { function(tx, ask) local e = ask.event return nil, { message = "
               "table.concat({ ask.verb, ask.command, #ask.seats, #ask.leaves, ask.customer, "
               "ask.user.name, ask.user.access, tostring(ask.codes.vip), ask:status(e:seat('A1')), "
@@ -230,7 +230,7 @@ static void test_reseat_ask(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE, { "x = book 1 ann A1 A2", "{}" },
+        VENUE, { "x = book 1 ann A1 A2", "{}" },
         { DO("rules = { rule { on = 'reseat', check = function(tx, ask) local e = ask.event return "
              "nil, ('%s %d %d %d %s %s %s'):format(ask.order.id, #ask.seats, #ask.gains, "
              "#ask.leaves, ask:status(e:seat('A1')), ask:status(e:seat('A2')), "
@@ -264,7 +264,7 @@ static void test_rules_run_per_event(void **state)
 static void test_skipping_rules_is_recorded(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("rules = { function() return nil, 'never' end },",
               "return tx:take { customer = 'c', seats = req.seats, rules = req.mode ~= 'free' }"),
            "" },
@@ -279,7 +279,7 @@ static void test_skipping_rules_is_recorded(void **state)
 static void test_prices(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("price = function(tx, ask, seat) if seat.type == 'kid' then return 50 end return "
               "seat.category == 'gold' and 200 or 100 end,",
               "return {}"),
@@ -320,10 +320,10 @@ static void test_attempt(void **state)
                     "tx:set('a', 1) local ok = tx:attempt(function(x) tx:set('b', x) %s end, 2) "
                     "tx:set('c', 3) return { ok = ok, b = tx:get 'b' == nil }"),
                  bodies[i]);
-        PLAY(HOUSE, { policy, "" }, { "t 1", "{'ok':false,'b':true}" }, { "get a", "{'value':1}" },
+        PLAY(VENUE, { policy, "" }, { "t 1", "{'ok':false,'b':true}" }, { "get a", "{'value':1}" },
              { "get b", "!NOTFOUND" }, { "get c", "{'value':3}" });
     }
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("", "local used = tx:used() local ok, b, c = tx:attempt(function(x) tx:set('b', x) "
                   "for _ = 1, 100000 do end return x, 3 end, 2) "
                   "return { ok = ok, b = b, c = c, more = tx:used() > used }"),
@@ -340,7 +340,7 @@ static void test_hold_limits(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE,
+        VENUE,
         { "policy return policy { name = 'p', hold_ttl = '1m', hold_max = '2m', rulesets = { quick "
           "= { hold_ttl = '5s', hold_max = '10s' } } }",
           "" },
@@ -354,7 +354,7 @@ static void test_hold_limits(void **state)
 static void test_late_confirmation(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { DO("", "return tx:take { late = kept }"), "" },
+    PLAY(VENUE, { DO("", "return tx:take { late = kept }"), "" },
          { "policy return policy { name = 'p', commands = { command { name = 'late', kind = "
            "'transaction', group = 'g', summary = 's', example = 'late X', args = { { 'order', "
            "'order' } }, run = function(tx, req) return tx:take { late = req.order } end } } }",
@@ -372,7 +372,7 @@ static void test_dry_run(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE,
+        VENUE,
         { DO("rules = { rule { name = 'one', check = function(tx, ask) return ask.customer ~= "
              "'bob', 'not bob' end }, rule { name = 'two', check = function() return true end } },",
              "return json.list { 1, 2 }"),
@@ -395,7 +395,7 @@ static void test_dry_run_omits_candidates(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE,
+        VENUE,
         { DO("rules = { rule { name = 'far', check = function(tx, ask) "
              "return ask.seats[1].seat.position > 3, 'too near' end } },",
              "tx:judge { verb = 'take', customer = 'ann', seats = { 'A1' }, event = tx:event '1' } "
@@ -410,7 +410,7 @@ static void test_dry_run_omits_candidates(void **state)
 static void test_judge_wait(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("rules = { rule { name = 'few', on = { 'wait' }, check = function(tx, ask) "
               "return ask.size < 3, 'too many' end }, function() return nil, 'no seat' end },",
               "local function may(t) t.verb, t.customer = t.verb or 'wait', 'ann' "
@@ -432,7 +432,7 @@ static void test_judge_wait(void **state)
 static void test_key_value_data(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("",
               "tx:set('b', { x = 1, list = json.list {} }) tx:set('a', 'text') tx:set('c', false) "
               "tx:set('n', nil) local v = tx:get('b') local k = tx:keys('') local ok, e = "
@@ -450,7 +450,7 @@ static void test_key_value_data(void **state)
 static void test_queries(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "book 1 ann A1 A2", "{}" }, { "hold 1 ann B1", "{}" }, { "book 1 bob B2", "{}" },
+    PLAY(VENUE, { "book 1 ann A1 A2", "{}" }, { "hold 1 ann B1", "{}" }, { "book 1 bob B2", "{}" },
          { DO("",
               "local h, b = tx:count(req.event, 'ann') local gh, gb = tx:count(req.event, 'ann', "
               "'gold') local zh, zb = tx:count('1', 'ann', 'zinc') return { h = h, b = b, gh = gh, "
@@ -471,7 +471,7 @@ static void test_queries(void **state)
 static void test_swap_is_atomic(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "o = hold 1 ann A1", "{}" }, { "p = hold 1 bob B1", "{}" },
+    PLAY(VENUE, { "o = hold 1 ann A1", "{}" }, { "p = hold 1 bob B1", "{}" },
          { DO("hooks = { reseat = function(tx, o) tx:set('ran', 1) if o.customer == 'bob' then "
               "deny 'no' end end },",
               "local o, p = tx:orders { customer = 'ann' }[1], tx:orders { customer = 'bob' }[1] "
@@ -486,7 +486,7 @@ static void test_data_of_places(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE,
+        VENUE,
         { "policy return policy { rules = { function(tx, ask) local d = ask.gains[1].data if d and "
           "d.legs == 0 then deny(('no room for legs at %s %s %s'):format(ask.verb, "
           "ask.gains[1].label, ask.gains[1].type)) end return true end }, price = function(tx, "
@@ -515,7 +515,7 @@ static void test_gains_of_areas(void **state)
         "p.label .. '*' .. p.count .. (p.type or '') end return table.concat(o, ' ') end return "
         "policy { rules = { rule { on = { 'reseat' }, check = function(tx, ask) deny('gains ' .. "
         "text(ask.gains) .. ', leaves ' .. text(ask.leaves) .. '.') end } } }";
-    PLAY(HOUSE, { "o = hold 1 ann A1 FLOOR*2", "{}" },
+    PLAY(VENUE, { "o = hold 1 ann A1 FLOOR*2", "{}" },
          { "p = hold 1 bob FLOOR*2 FLOOR*1=child", "{}" }, { rule, "" },
          { "move $o A1 FLOOR*1", "!DENIED gains FLOOR*1, leaves A1*1." },
          { "move $o FLOOR*1 B1", "!DENIED gains B1*1, leaves FLOOR*1." },
@@ -535,7 +535,7 @@ static void test_leaves_of_swap(void **state)
         "local "
         "one = ask.leaves[1] deny(('%s for %s, %s, %s'):format(one.label, ask.gains[1].label, "
         "ask:status(one), tostring(tx:single(ask)))) end } } }";
-    PLAY(HOUSE, { "o = book 1 ann A1", "{}" }, { "p = book 1 bob B1 B2 B3", "{}" },
+    PLAY(VENUE, { "o = book 1 ann A1", "{}" }, { "p = book 1 bob B1 B2 B3", "{}" },
          { "book 1 cid A2", "{}" }, { rule, "" },
          { "swap $o A1 $p B2", "!DENIED A1 for B2, booked, nil" });
 }

@@ -1,6 +1,6 @@
 /* Tests loading bundles, the commands that they define, and deploying them with tx:policy_put. */
 #include "base/mem.h"
-#include "house.h"
+#include "policy_fixture.h"
 
 /* Each module of a bundle is loaded once, and errors are reported with their file and line. */
 static void test_loading_bundles(void **state)
@@ -111,7 +111,7 @@ static void test_loading_bundles(void **state)
 static void test_bundle_commands(void **state)
 {
     (void)state;
-    PLAY(HOUSE, { "t 1", "!NOTFOUND" }, { DO("", "return { here = 1 }"), "" },
+    PLAY(VENUE, { "t 1", "!NOTFOUND" }, { DO("", "return { here = 1 }"), "" },
          { "t 1", "{'here':1,'index':'*'}" },
          { "policy return policy { name = 'p', commands = { command { name = 'book', kind = "
            "'transaction', group = 'g', summary = 's', example = 'book', run = function() return { "
@@ -129,7 +129,7 @@ static void test_bundle_commands(void **state)
 static void test_policy_put(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("", "local v = tx:policy_put { ['policy.lua'] = req.mode == 'bad' and 'return 5' or "
                   "'return policy { name = \"new\" }', ['a.lua'] = 'return 1' } local r = "
                   "tx:policy_record() return { v = v, sha = #r.sha256, by = r.author, t = r.time, "

@@ -1,12 +1,12 @@
 /* Tests when a policy's hooks run, what happens if they fail, and that holds expire regardless of
  * hooks. */
-#include "house.h"
+#include "policy_fixture.h"
 
 /* Hooks run after the effect and may add effects. A failing hook rejects the command. */
 static void test_hooks(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("hooks = { take = function(tx, o) tx:set('take', o.customer) if o.customer == 'bad' "
               "then deny 'hook says no' end end, confirm = function(tx, o) tx:set('confirm', "
               "o.status) end, release = function(tx, o) tx:set('release', o.status) end, cancel = "
@@ -30,7 +30,7 @@ static void test_failed_hook_undoes_operation(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE,
+        VENUE,
         { DO("hooks = { take = function() deny 'no take' end, cancel = function() deny 'no cancel' "
              "end },",
              "local ok, e = pcall(tx.take, tx, { customer = 'c', seats = req.seats }) return { ok "
@@ -53,7 +53,7 @@ static void test_expire_hook_fails(void **state)
                  "policy return policy { name = 'p', hooks = { expire = function(tx, o) "
                  "tx:set('mark', 1) %s end } }",
                  bodies[i]);
-        PLAY(HOUSE, { policy, "" }, { "x = hold 1 ann A1 --ttl 10", "{}" },
+        PLAY(VENUE, { policy, "" }, { "x = hold 1 ann A1 --ttl 10", "{}" },
              { "y = hold 1 bob A2 --ttl 10", "{}" }, { "pass 11s", "" },
              { "order $x", "{'status':'expired'}" }, { "order $y", "{'status':'expired'}" },
              { "get mark", "!NOTFOUND" }, { "seats 1", "{'counts':{'free':7}}" });
@@ -92,7 +92,7 @@ static void test_expiry_stops_when_callback_asks(void **state)
 static void test_hook_depth(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("hooks = { take = function(tx, o) tx:take { customer = 'c', seats = { 'FLOOR' }, "
               "event "
               "= o.event } end },",

@@ -1,6 +1,6 @@
 /* Checks that mistakes in a policy are reported with their source line and never grant a request by
  * accident. test_policy_bundles.c covers mistakes that are found while loading. */
-#include "house.h"
+#include "policy_fixture.h"
 
 #define RULES(text)                                                                                \
     {                                                                                              \
@@ -14,7 +14,7 @@ static void test_check_must_return_a_verdict(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE, CHECK("if ask.size > 9 then return nil, 'no' end"),
+        VENUE, CHECK("if ask.size > 9 then return nil, 'no' end"),
         { "book 1 ann A1",
           "!INTERNAL the check of the rule 'x' (policy.lua:2) returned nothing: end "
           "it with `return true`" },
@@ -38,7 +38,7 @@ static void test_check_must_return_a_verdict(void **state)
 static void test_malformed_rejections(void **state)
 {
     (void)state;
-    PLAY(HOUSE, CHECK("return nil, { message = {} }"),
+    PLAY(VENUE, CHECK("return nil, { message = {} }"),
          { "book 1 ann A1", "!INTERNAL the check of the rule 'x' (policy.lua:2) returned an "
                             "invalid rejection: message is a table, not a string" },
          CHECK("return nil, { message = 5, hint = 6 }"), { "book 1 ann A1", "!DENIED 5; 6" },
@@ -67,7 +67,7 @@ static void test_malformed_rejections(void **state)
 static void test_recursive_rules(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          CHECK("\n return (tx:best { event = ask.event, customer = 'z', count = 1 }) ~= nil"),
          { "book 1 ann A1", "!INTERNAL policy.lua:3: rules are nested more than 8 deep: tx:best "
                             "and tx:judge also run the rule that calls them" },
@@ -82,7 +82,7 @@ static void test_recursive_rules(void **state)
 static void test_seat_rule_rejection_names_seat(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          RULES("rule { name = 'x', seat = function(tx, ask, seat) if seat.label == 'B1' then deny "
                "'SEAT is kept' end return true end }"),
          { "book 1 ann B1", "!DENIED B1 is kept; possible: B2 {'seat':'B1','alternative':['B2']}" },
@@ -98,7 +98,7 @@ static void test_alternatives_as_labels(void **state)
 #define ONLY(alternative)                                                                          \
     CHECK("if ask.seats[1].label ~= 'A1' then return true end return nil, { message = 'no', "      \
           "seat = 'A1', alternative = " alternative " }")
-    PLAY(HOUSE, ONLY("{ 'B2' }"), { "book 1 ann A1", "!DENIED no; possible: B2" },
+    PLAY(VENUE, ONLY("{ 'B2' }"), { "book 1 ann A1", "!DENIED no; possible: B2" },
          ONLY("{ ask.event:seat 'B2' }"), { "book 1 ann A1", "!DENIED no; possible: B2" },
          ONLY("{ 'Z9' }"), { "book 1 ann A1", "!DENIED no; possible: A2" });
 #undef ONLY
@@ -108,7 +108,7 @@ static void test_alternatives_as_labels(void **state)
 static void test_ask_is_strict(void **state)
 {
     (void)state;
-    PLAY(HOUSE, CHECK("\n return ask.costumer ~= 'bob'"),
+    PLAY(VENUE, CHECK("\n return ask.costumer ~= 'bob'"),
          { "book 1 ann A1",
            "!INTERNAL policy.lua:3: ask has no field 'costumer'; did you mean 'customer'?" },
          CHECK("return ask[1]"),
@@ -125,7 +125,7 @@ static void test_prices_must_be_integers(void **state)
 {
     (void)state;
 #define PRICE(value) { "policy return policy {\n price = function() return " value " end }", "" }
-    PLAY(HOUSE, PRICE("'100'"),
+    PLAY(VENUE, PRICE("'100'"),
          { "book 1 ann A1", "!INTERNAL a price function must return a nonnegative integer in minor "
                             "units, but the one at policy.lua:2 returned the string '100'" },
          PRICE("' 0x10 '"), { "book 1 ann A1", "!INTERNAL returned the string ' 0x10 '" },
@@ -169,7 +169,7 @@ static void test_category_argument(void **state)
 {
     (void)state;
     PLAY(
-        HOUSE, { "o = book 1 ann A1", "{}" },
+        VENUE, { "o = book 1 ann A1", "{}" },
         COMMAND("{ 'event', 'event' }, { 'category', 'category' }", "return { is = req.category }"),
         { "c 1 gold", "{'is':'gold'}" },
         { "c 1 golf", "!NOTFOUND event 1 has no category 'golf'; its categories are" },
@@ -185,7 +185,7 @@ static void test_category_argument(void **state)
 static void test_command_rejects_by_returning_nil(void **state)
 {
     (void)state;
-    PLAY(HOUSE, COMMAND("", "tx:set('k', 1) return nil, 'not now', 'CONFLICT'"),
+    PLAY(VENUE, COMMAND("", "tx:set('k', 1) return nil, 'not now', 'CONFLICT'"),
          { "c", "!CONFLICT not now" }, { "get k", "!NOTFOUND" },
          COMMAND("", "return nil, 'not now'"), { "c", "!DENIED not now" },
          COMMAND("", "return nil, 'not now', 'NO'"),
@@ -201,7 +201,7 @@ static void test_command_rejects_by_returning_nil(void **state)
 static void test_missing_tx_arguments_are_internal_errors(void **state)
 {
     (void)state;
-    PLAY(HOUSE, COMMAND("", "return tx:take { customer = 'ann', seats = { 'A3' } }"),
+    PLAY(VENUE, COMMAND("", "return tx:take { customer = 'ann', seats = { 'A3' } }"),
          { "c", "!INTERNAL policy.lua:2: seat 'A3' has no event" },
          COMMAND("", "return tx:take { customer = 'ann', seats = { { seat = 'A3' } } }"),
          { "c", "!INTERNAL policy.lua:2: seat 'A3' has no event" },
@@ -221,7 +221,7 @@ static void test_missing_tx_arguments_are_internal_errors(void **state)
 static void test_out_of_memory_reports_line(void **state)
 {
     (void)state;
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { "policy return policy { rules = { rule { name = 'r', check = function(tx, ask)\n"
            "local s = 'x'\nwhile true do s = s .. s end end } } }",
            "" },
@@ -234,7 +234,7 @@ static void test_out_of_memory_reports_line(void **state)
 static void test_argument_called_command(void **state)
 {
     (void)state;
-    PLAY(HOUSE, COMMAND("{ 'command', 'string' }", "return { it = req.command }"),
+    PLAY(VENUE, COMMAND("{ 'command', 'string' }", "return { it = req.command }"),
          { "c ferry", "{'it':'ferry'}" });
 }
 

@@ -1,6 +1,6 @@
 /* Tests the strings in a request: seat arguments, text that needs escaping, and strings that a rule
  * removes from a script's table while they are still in use. */
-#include "house.h"
+#include "policy_fixture.h"
 
 /* Seat arguments can be ranges, areas, typed, at other events or JSON. Each mistake gets a specific
  * error. */
@@ -11,7 +11,7 @@ static void test_seat_arguments(void **state)
         "", "local o = json.list {} for i, p in ipairs(req.seats) do o[i] = p.event.id .. ':' .. "
             "p.label .. '*' .. p.count .. '=' .. (p.type or '') .. (p.data and p.data.x or '') end "
             "return { o = o }");
-    PLAY(HOUSE, { "add-event 2 [{'row':'A','seats':2}]", "{}" }, { show, "" },
+    PLAY(VENUE, { "add-event 2 [{'row':'A','seats':2}]", "{}" }, { show, "" },
          { "t 1 A1", "{'o':['1:A1*1=']}" }, { "t 1 a1", "{'o':['1:A1*1=']}" },
          { "t 1 A1..A3", "{'o':['1:A1*1=','1:A2*1=','1:A3*1=']}" },
          { "t 1 A3..A2=kid", "{'o':['1:A2*1=kid','1:A3*1=kid']}" },
@@ -34,7 +34,7 @@ static void test_escapes(void **state)
     (void)state;
 #define QUOTES "''''''''''''''''''''''''''''''''''''''''"
 #define LONG   QUOTES QUOTES QUOTES "''''''''" /* This is 128 bytes long. */
-    PLAY(HOUSE, { "book 1 " LONG " A1=" QUOTES " A2=" QUOTES " FLOOR*12=" QUOTES, "{}" },
+    PLAY(VENUE, { "book 1 " LONG " A1=" QUOTES " A2=" QUOTES " FLOOR*12=" QUOTES, "{}" },
          { "add-event " LONG " [{'row':'A','seats':9,'category':'stalls'}]", "{}" },
          { "book 1 ''' A3=''", "{'customer':'\\'\\'\\'','seats':[{'event':'1','seat':'A3',"
                                "'type':'\\'\\''}],'lines':[{'type':'\\'\\'','count':1}]}" },
@@ -47,7 +47,7 @@ static void test_list_emptied_by_rule(void **state)
 {
     (void)state;
 #define TYPE "child-of-a-member-of-the-friends-of-the-house"
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO("rules = { function() for i = #kept, 1, -1 do kept[i] = nil end local t = {} "
               "for i = 1, 30000 do t[i % 100] = 'ZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZ' .. 10000 "
               "+ i "
@@ -67,7 +67,7 @@ static void test_table_emptied_by_rule(void **state)
     "t[i % 100] = 'ZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZ' .. 10000 + i end "                     \
     "if kept and kept.count and ask.gains[1].label:find 'A' then deny('not ' .. ask.customer) "    \
     "end if ask.customer:find 'Z' then deny 'somebody else' end return true end } },"
-    PLAY(HOUSE,
+    PLAY(VENUE,
          { DO(EMPTY, "if req.mode == 'best' then kept = { count = 2, event = req.event } "
                      "kept.customer = ('c'):rep(50) local seats = tx:best(kept) or {} kept = nil "
                      "return { n = #seats } end "

@@ -4,7 +4,7 @@
 #include "lib/play.h"
 
 /* Row A has 4 seats, an aisle and 6 more seats. Row B has 10 gold seats. */
-#define HOUSE                                                                                      \
+#define VENUE                                                                                      \
     { "add-chart hall {'sections':[{'name':'stalls','rows':[{'name':'A','seats':10,"               \
       "'aisles':[4]}]},{'name':'circle','rows':[{'name':'B','seats':10,'category':'gold'}]}],"     \
       "'areas':[{'name':'FLOOR','capacity':20}]}",                                                 \
@@ -22,7 +22,7 @@
 static void test_max_per_customer(void **state)
 {
     (void)state;
-    PLAY(RULES("rules.max_per_customer(4)"), HOUSE, { "x = hold 1 ann A1 A2", "{}" },
+    PLAY(RULES("rules.max_per_customer(4)"), VENUE, { "x = hold 1 ann A1 A2", "{}" },
          { "book 1 ann A5 A6 A7",
            "!LIMIT at most 4 seats for each customer at this event: 2 are taken already and 3 were "
            "requested; you can take 2 more {'rule':'max_per_customer'}" },
@@ -39,7 +39,7 @@ static void test_max_per_customer(void **state)
 static void test_party(void **state)
 {
     (void)state;
-    PLAY(RULES("rules.party{ min = 2, max = 6, step = 2 }"), HOUSE,
+    PLAY(RULES("rules.party{ min = 2, max = 6, step = 2 }"), VENUE,
          { "book 1 ann A1", "!DENIED a party of 1 is too small; take at least 2 {'rule':'party'}" },
          { "book 1 ann A1..A3", "!DENIED a party of 3 is not allowed" },
          { "book 1 ann B1..B8", "!DENIED a party of 8 is too large" },
@@ -55,7 +55,7 @@ static void test_late_confirm_with_code(void **state)
            "= { "
            "rules.channels { { keys = { 'KEY' }, categories = { 'gold' } } } } }",
            "" },
-         HOUSE, { "x = hold 1 ann B1 --code KEY --ttl 1m", "{}" }, { "pass 2m", "" },
+         VENUE, { "x = hold 1 ann B1 --code KEY --ttl 1m", "{}" }, { "pass 2m", "" },
          { "confirm $x", "!DENIED enter its access code with --code {'rule':'channels'}" },
          { "confirm $x --code KEY", "{'status':'booked'}" });
 }
@@ -65,7 +65,7 @@ static void test_late_confirm_with_code(void **state)
 static void test_alternative_to_a_booking(void **state)
 {
     (void)state;
-    PLAY(RULES("rules.party{ min = 2, at = 'confirm' }"), HOUSE, { "hold 1 ann A2", "{}" },
+    PLAY(RULES("rules.party{ min = 2, at = 'confirm' }"), VENUE, { "hold 1 ann A2", "{}" },
          { "book 1 bob A2", "!TAKEN is held {'seat':'A2','alternative':'(absent)'}" },
          { "book 1 bob A3", "!DENIED a party of 1" },
          { "hold 1 bob A2", "!TAKEN free nearby: A3 {'alternative':['A3']}" },
@@ -106,14 +106,14 @@ static void test_distance(void **state)
 static void test_adjacent(void **state)
 {
     (void)state;
-    PLAY(RULES("rules.adjacent{}"), HOUSE, { "book 1 ann A1 A2 A3", "{}" },
+    PLAY(RULES("rules.adjacent{}"), VENUE, { "book 1 ann A1 A2 A3", "{}" },
          { "book 1 bob A4 A5",
            "!DENIED the seats are not next to each other: A5 is separate; possible: A5 A6 "
            "{'rule':'adjacent','seat':'A5','alternative':['A5','A6']}" },
          { "book 1 bob A6 B6", "!DENIED B6 is separate" }, { "book 1 bob A7 A6 A8", "{}" },
          { "book 1 bob FLOOR*3 B1", "{}" }, { "x = book 1 cid B5 B6", "{}" },
          { "move $x B6 B8", "!DENIED B8 is separate" }, { "move $x B6 B4", "{}" });
-    PLAY(RULES("rules.adjacent{ split = 2 }"), HOUSE, { "book 1 ann A1 A2 A5 A6", "{}" },
+    PLAY(RULES("rules.adjacent{ split = 2 }"), VENUE, { "book 1 ann A1 A2 A5 A6", "{}" },
          { "book 1 bob A3 A8 B1", "!DENIED in more than 2 blocks: B1 is separate" });
 }
 
@@ -121,7 +121,7 @@ static void test_adjacent(void **state)
 static void test_no_orphans(void **state)
 {
     (void)state;
-    PLAY(RULES("rules.no_orphans{ aisles = true }"), HOUSE, { "hold 1 ann A1 A2", "{}" },
+    PLAY(RULES("rules.no_orphans{ aisles = true }"), VENUE, { "hold 1 ann A1 A2", "{}" },
          { "book 1 bob A4", "!DENIED this would leave A3 alone; possible: A5 "
                             "{'rule':'no_orphans','seat':'A3','alternative':['A5']}" },
          { "book 1 bob A4 --dry-run",
@@ -142,7 +142,7 @@ static void test_no_orphans(void **state)
 static void test_no_orphans_strict(void **state)
 {
     (void)state;
-    PLAY(RULES("rules.no_orphans()"), HOUSE,
+    PLAY(RULES("rules.no_orphans()"), VENUE,
          { "book 1 ann A2", "!DENIED this would leave A1 alone; possible: A1" },
          { "book 1 ann A1 A2 A3", "!DENIED A4 alone {'alternative':['A5','A6','A7']}" },
          { "book 1 ann A1..A4", "{}" },
@@ -158,7 +158,7 @@ static void test_no_orphans_strict(void **state)
 static void test_no_orphans_feasible(void **state)
 {
     (void)state;
-    PLAY(RULES("rules.no_orphans{ feasible = 'event' }"), HOUSE, { "book 1 ann A1..A4", "{}" },
+    PLAY(RULES("rules.no_orphans{ feasible = 'event' }"), VENUE, { "book 1 ann A1..A4", "{}" },
          { "book 1 ann A5 A6 A7", "{}" }, { "book 1 bob A8 A9", "{'seats':['*','*']}" },
          { "book 2 ann A1 A2", "{}" }, { "book 2 bob A3", "!DENIED A4 alone" });
     PLAY(RULES("rules.no_orphans{ feasible = 'block' }"),
@@ -175,13 +175,13 @@ static void test_no_orphans_feasible(void **state)
 static void test_swap(void **state)
 {
     (void)state;
-    PLAY(RULES("rules.max_per_customer(2)"), HOUSE, { "x = book 1 ann A1 A2", "{}" },
+    PLAY(RULES("rules.max_per_customer(2)"), VENUE, { "x = book 1 ann A1 A2", "{}" },
          { "z = book 2 ann A1", "{}" }, { "y = book 1 bob B1", "{}" },
          { "w = book 2 bob A2 A3", "{}" }, { "swap $x A1 $y B1", "{}" },
          { "swap $z A1 $y A1", "!LIMIT {'rule':'max_per_customer'}" },
          { "order $y", "{'customer':'bob','seats':[{'event':'1','seat':'A1'}]}" },
          { "order $z", "{'customer':'ann','seats':[{'event':'2','seat':'A1'}]}" });
-    PLAY(RULES("rules.no_orphans()"), HOUSE, { "x = book 1 ann A1 A2", "{}" },
+    PLAY(RULES("rules.no_orphans()"), VENUE, { "x = book 1 ann A1 A2", "{}" },
          { "y = book 1 bob A3 A4", "{}" }, { "swap $x A2 $y A3", "{}" });
 }
 
@@ -205,7 +205,7 @@ static void test_repeated_wait_request(void **state)
 static void test_best_obeys_rules(void **state)
 {
     (void)state;
-    PLAY(RULES("rules.no_orphans()"), HOUSE,
+    PLAY(RULES("rules.no_orphans()"), VENUE,
          { "best 1 ann 3 --category default --book", "{'seats':['*','*','*']}" },
          { "best 1 bob 5 --category default", "{'seats':[{'seat':'FLOOR','count':5}]}" },
          { "best 1 bob 2 --category default", "{}" }, { "best 1 bob 4 --category gold", "{}" });
@@ -217,12 +217,12 @@ static void test_custom_rules(void **state)
     (void)state;
     PLAY(RULES("rule { name = 'even', seat = function(tx, ask, seat) return seat.position % 2 == 0 "
                "end, message = 'SEAT is an odd one', code = 'LIMIT', hint = 'even ones' }"),
-         HOUSE, { "book 1 ann A2 A4", "{}" },
+         VENUE, { "book 1 ann A2 A4", "{}" },
          { "book 1 ann A3", "!LIMIT A3 is an odd one; even ones {'rule':'even','seat':'A3'}" },
          { "best 1 bob 1 --category gold", "{'seats':[{'seat':'~B'}]}" });
     PLAY(
         RULES("function(tx, ask) if ask.customer == 'bob' then deny 'not you' end return true end"),
-        HOUSE, { "book 1 ann A1", "{}" }, { "book 1 bob A2", "!DENIED not you {'rule':'rule 1'}" },
+        VENUE, { "book 1 ann A1", "{}" }, { "book 1 bob A2", "!DENIED not you {'rule':'rule 1'}" },
         { "book 1 bob A2 --dry-run", "!DENIED not you" });
 }
 
@@ -230,7 +230,7 @@ static void test_custom_rules(void **state)
 static void test_window(void **state)
 {
     (void)state;
-    PLAY(RULES("rules.window{ from = 60000, to = 120000, codes = { 'FAN' } }"), HOUSE,
+    PLAY(RULES("rules.window{ from = 60000, to = 120000, codes = { 'FAN' } }"), VENUE,
          { "book 1 ann A1", "!DENIED the sale has not begun {'rule':'window'}" }, { "pass 1m", "" },
          { "book 1 ann A1", "!DENIED this is a presale, which requires a code; enter it with "
                             "--code" },
@@ -247,7 +247,7 @@ static void test_prices(void **state)
            "default = 1000, gold = { 2500, child = 900 } }, rulesets = { gala = { price = "
            "rules.price_zones { gold = 9900 } } } }",
            "" },
-         HOUSE, { "set-event 1 --rules gala --dry-run", "{}" },
+         VENUE, { "set-event 1 --rules gala --dry-run", "{}" },
          { "x = book 1 ann A1 B1 B2=child FLOOR*3",
            "{'price':7400,'lines':[{'category':'default','count':4,'price':1000,'total':4000},"
            "{'category':'gold','count':1,'price':2500,'total':2500},"
@@ -267,7 +267,7 @@ static void test_rules_of_every_event_apply(void **state)
         { "policy local rules = require 'usher.rules' return policy { rulesets = { few = { rules = "
           "{ rules.max_per_customer(1) } } } }",
           "" },
-        HOUSE, { "add-event 3 hall --rules few", "{}" }, { "book 1 ann A1 A2 3:A1", "{}" },
+        VENUE, { "add-event 3 hall --rules few", "{}" }, { "book 1 ann A1 A2 3:A1", "{}" },
         { "book 1 ann A3 3:A2", "!LIMIT" }, { "seats 1", "{'counts':{'booked':2}}" },
         { "best 1,3 bob 1", "{}" }, { "best 1,3 bob 1", "!LIMIT max_per_customer" });
 }
@@ -282,7 +282,7 @@ static void test_invalid_policies(void **state)
            "}",
            "!party: max must be a whole number" },
          { "policy return policy { hold_ttl = 'soon' }", "!hold_ttl is not a duration" },
-         { "policy return policy {", "!policy.lua:1" }, HOUSE, { "book 1 ann A1 A2", "!LIMIT" });
+         { "policy return policy {", "!policy.lua:1" }, VENUE, { "book 1 ann A1 A2", "!LIMIT" });
 }
 
 int main(void)

@@ -1,6 +1,6 @@
 /* Fixtures for the tests of the policy VM: an event, and a policy with a single test command. */
-#ifndef USHER_TESTS_UNIT_POLICY_HOUSE_H
-#define USHER_TESTS_UNIT_POLICY_HOUSE_H
+#ifndef USHER_TESTS_UNIT_POLICY_FIXTURE_H
+#define USHER_TESTS_UNIT_POLICY_FIXTURE_H
 
 #include "lib/play.h"
 
@@ -10,7 +10,7 @@
     "kind = 'transaction', group = 'g', summary = 's', example = 't', args = { { 'event', "        \
     "'event' }, { 'seats', 'seat', many = true, optional = true } }, options = { { 'code', "       \
     "'string', many = true }, { 'mode', 'string' } }, run = function(tx, req) " body " end } } }"
-#define HOUSE                                                                                      \
+#define VENUE                                                                                      \
     {                                                                                              \
         "add-event 1 "                                                                             \
         "{'rows':[{'name':'A','section':'s','seats':4,'category':'gold','aisles':[2]},"            \
