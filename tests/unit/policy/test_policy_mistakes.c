@@ -28,8 +28,8 @@ static void test_check_must_return_a_verdict(void **state)
           "'message'?" },
         CHECK("return nil, { code = 'NO' }"),
         { "book 1 ann A1", "!INTERNAL there is no code 'NO'; known are BADARG" },
-        CHECK("return nil"), { "book 1 ann A1", "!DENIED the rule x refuses this" },
-        CHECK("return false"), { "book 1 ann A1", "!DENIED the rule x refuses this" },
+        CHECK("return nil"), { "book 1 ann A1", "!DENIED the rule x rejects this request" },
+        CHECK("return false"), { "book 1 ann A1", "!DENIED the rule x rejects this request" },
         CHECK("return ask.size"), { "book 1 ann A1", "{}" });
 }
 
@@ -53,7 +53,7 @@ static void test_malformed_rejections(void **state)
          { "book 1 ann A1",
            "!INTERNAL the check of the rule 'x' (policy.lua:2) raised: there is no code 'X'" },
          CHECK("error {}"),
-         { "book 1 ann A1", "!INTERNAL (policy.lua:2) raised a table without a message: deny" },
+         { "book 1 ann A1", "!INTERNAL (policy.lua:2) raised a table without a message: use deny" },
          CHECK("error { message = 'no' }"), { "book 1 ann A1", "!DENIED no" },
          RULES("rule { name = 'x', seat = function(tx, ask) error {} end }"),
          { "book 1 ann A1",
