@@ -310,7 +310,7 @@ return {
     },
     {
         name = "forwarded-anew", breaks = "a request is sent again only under the same request id",
-        file = "src/service/requests/forwarding/forward.c",
+        file = "src/service/requests/forward.c",
         from = "        pending_make_id(p);\n", to = "        (void)pending_make_id;\n",
         test = "test_service", case = "test_lost_answer",
     },

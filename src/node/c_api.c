@@ -12,8 +12,6 @@
  *
  * Invariants: any thread may access the fields protected by the lock, but only the loop's thread
  * may access the others. Every accepted call gets exactly one response. */
-#include "usher/usher.h"
-
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -24,7 +22,9 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/queue.h"
 #include "node/node.h"
+#include "usher/usher.h"
 
 #define READY_PAUSE_MS 5
 
@@ -65,7 +65,7 @@ struct usher_node {
     /* The following fields are protected by `lock`. */
     enum life life;
     bool stop;
-    struct waiting_call *first, *last;
+    QUEUE(struct waiting_call) calls;
     char error[USHER_ERROR_BYTES];
 };
 
@@ -152,8 +152,8 @@ static void on_answer(struct request *r, const struct answer *a) { answer_call(r
 static struct waiting_call *take_calls(struct usher_node *u)
 {
     lock_calls(u);
-    struct waiting_call *list = u->first;
-    u->first = u->last = NULL;
+    struct waiting_call *list = u->calls.first;
+    u->calls.first = u->calls.last = NULL;
     unlock_calls(u);
     return list;
 }
@@ -211,8 +211,7 @@ static int submit_call(struct usher_node *u, struct waiting_call *w, usher_answe
     lock_calls(u);
     bool runs = u->life == LIFE_RUNNING && !u->stop;
     if (runs) {
-        *(u->last != NULL ? &u->last->next : &u->first) = w;
-        u->last = w;
+        QUEUE_PUSH(&u->calls, w, next);
         /* The lock keeps the node from closing this handle during the call. */
         (void)uv_async_send(&u->wake);
     }

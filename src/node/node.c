@@ -23,6 +23,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "net/access.h"
@@ -31,7 +32,6 @@
 #include "net/outgoing.h"
 #include "node/machine.h"
 #include "node/profile.h"
-#include "node/script_events.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "raftio/env_uv/env_uv.h"
 
@@ -228,6 +228,46 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
 
 static const struct service_events node_events = { .role = on_role, .fatal = on_fatal };
 
+/* ---- Script hooks ---------------------------------------------------------------------------- */
+
+/* The script module may not depend on the service, so these callbacks connect the two. */
+
+static void fire_role_hook(void *arg, int role, const char *leader, uint64_t term)
+{
+    scripts_role(arg, role, leader, term);
+}
+
+static void fire_committed_hook(void *arg, uint64_t index, uint64_t term, struct span entry,
+                                bool mine)
+{
+    scripts_committed(arg, index, term, entry, mine);
+}
+
+static void fire_restored_hook(void *arg, struct store *store) { scripts_restored(arg, store); }
+
+static void fire_policy_hook(void *arg, uint32_t version) { scripts_policy(arg, version); }
+
+static void fire_member_hook(void *arg, const struct cluster_member_change *m)
+{
+    struct buf b = BUF_INIT;
+    buf_put_str(&b, "{\"address\":");
+    json_put_string(&b, span_of(m->address));
+    buf_printf(&b, ",\"change\":\"%s\",\"voters\":%u,\"id\":\"%016llx\",\"index\":%llu}", m->change,
+               m->voters, (unsigned long long)m->node_id, (unsigned long long)m->index);
+    if (!b.failed) {
+        scripts_event(arg, "member", span_make((const char *)b.data, b.len));
+    }
+    buf_free(&b);
+}
+
+static const struct service_events script_events = {
+    .role = fire_role_hook,
+    .committed = fire_committed_hook,
+    .restored = fire_restored_hook,
+    .policy = fire_policy_hook,
+    .member = fire_member_hook,
+};
+
 /* ---- Starting --------------------------------------------------------------------------- */
 
 /* Raises the limit on open files to the hard limit, at most 65536, because each connection needs a
@@ -314,7 +354,7 @@ static int start_service(struct node *n, struct error *e)
         if (n->metrics != NULL) { /* If the allocation failed, the node runs without metrics. */
             metrics_listen(n->metrics, n->service);
         }
-        script_events_listen(n->service, n->scripts);
+        service_listen(n->service, &script_events, n->scripts);
     }
     return code;
 }

@@ -34,7 +34,7 @@ struct file_op {
 struct file_queue {
     struct env *env;
     struct env_job job;
-    struct file_op *head, *tail; /* While `busy` is true, the background job owns the head. */
+    QUEUE(struct file_op) ops; /* While `busy` is true, the background job owns the first. */
     bool busy;
     uint64_t rotate_bytes;
     char dir[4096]; /* The node's data directory. */
@@ -59,11 +59,11 @@ static void op_free(struct file_op *op)
 
 void file_queue_free(struct file_queue *q)
 {
-    ASSERT(q->head == NULL);
+    ASSERT(q->ops.first == NULL);
     mem_free(q);
 }
 
-bool file_queue_idle(const struct file_queue *q) { return q->head == NULL; }
+bool file_queue_idle(const struct file_queue *q) { return q->ops.first == NULL; }
 
 /* ---- On the background thread ------------------------------------------------------- */
 
@@ -130,7 +130,7 @@ static int replace_op(const struct file_queue *q, struct file_op *op, const char
 static void job_run(struct env_job *job)
 {
     struct file_queue *q = job->arg;
-    struct file_op *op = q->head;
+    struct file_op *op = q->ops.first;
     char path[4400];
     error_clear(&op->error);
     if (op->replace) {
@@ -153,9 +153,8 @@ static void next_job(struct file_queue *q);
 static void job_done(struct env_job *job)
 {
     struct file_queue *q = job->arg;
-    struct file_op *op = q->head;
-    q->head = op->next;
-    q->tail = q->head == NULL ? NULL : q->tail;
+    struct file_op *op = q->ops.first;
+    QUEUE_POP(&q->ops, next);
     q->busy = false;
     if (op->await != NULL) {
         op->await->code = op->code;
@@ -170,7 +169,7 @@ static void job_done(struct env_job *job)
 
 static void next_job(struct file_queue *q)
 {
-    if (q->head != NULL && !q->busy) {
+    if (q->ops.first != NULL && !q->busy) {
         q->busy = true;
         q->job = (struct env_job){ .run = job_run, .done = job_done, .arg = q };
         q->env->ops->job(q->env, &q->job);
@@ -192,8 +191,7 @@ static bool put_op(struct file_queue *q, const char *name, bool replace, struct 
         op_free(op);
         return false;
     }
-    *(q->tail != NULL ? &q->tail->next : &q->head) = op;
-    q->tail = op;
+    QUEUE_PUSH(&q->ops, op, next);
     next_job(q);
     return true;
 }

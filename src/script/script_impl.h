@@ -6,6 +6,7 @@
 #include <lua.h>
 
 #include "base/limits.h"
+#include "base/queue.h"
 #include "command/command.h"
 #include "script/http_call.h"
 #include "script/script.h"
@@ -33,11 +34,12 @@ struct scripts {
     size_t sessions;          /* Number of open sessions. */
     uint64_t errors;          /* Number of errors in all VMs, including closed ones. */
 
-    struct task *tasks, *running, *queue_head, *queue_tail;
-    uint64_t next_id;          /* The most recently assigned task ID. */
-    struct env_timer *turn;    /* Runs the tasks in the run queue. */
-    bool halting;              /* No new task may start. */
-    void (*halted)(void *arg); /* The pending callback of scripts_halt(), or NULL. */
+    struct task *tasks, *running; /* All tasks, and the one that is running or NULL. */
+    QUEUE(struct task) run_queue; /* The READY tasks. */
+    uint64_t next_id;             /* The most recently assigned task ID. */
+    struct env_timer *turn;       /* Runs the tasks in the run queue. */
+    bool halting;                 /* No new task may start. */
+    void (*halted)(void *arg);    /* The pending callback of scripts_halt(), or NULL. */
     void *halted_arg;
 
     struct env_timer *tick;   /* Polls for snapshots, saves the cursor and drives scripts_stop(). */

@@ -8,7 +8,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "script/files/node_scripts.h"
-#include "script/files/script_commands.h"
 #include "script/hooks/hooks.h"
 #include "script/library/library.h"
 #include "script/output_files.h"

@@ -1,9 +1,8 @@
 /* Keeps the listeners registered with service_listen() and notifies them of events. This file calls
  * no other part of the service, so every part can call it. */
-#include "service/listeners.h"
-
 #include "base/assert.h"
 #include "base/mem.h"
+#include "service/service_impl.h"
 
 struct listeners {
     const struct service_events *on[SERVICE_LISTENERS_MAX];

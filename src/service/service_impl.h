@@ -9,6 +9,7 @@
 #define USHER_SERVICE_SERVICE_IMPL_H
 
 #include "base/limits.h"
+#include "base/queue.h"
 #include "service/service.h"
 
 struct pending;
@@ -16,12 +17,12 @@ struct answer_group;
 
 /* A queue of requests in arrival order. A request is in at most one queue. */
 struct pending_list {
-    struct pending *head, *tail;
+    struct pending *first, *last;
 };
 
 /* A queue of response groups in evaluation order. */
 struct answer_groups {
-    struct answer_group *head, *tail;
+    struct answer_group *first, *last;
 };
 
 struct service {
@@ -63,7 +64,7 @@ struct service {
     struct housekeeping *housekeeping; /* upkeep/housekeeping.c */
     struct recorder *recorder;         /* upkeep/refusal_recorder.c; NULL if recording is off */
     struct watching *watching;         /* watching/seat_watch.c */
-    struct node_commands *commands;    /* node_commands.c */
+    struct node_commands *commands;    /* requests/node_commands.c */
 };
 
 static inline uint64_t service_now(const struct service *s) { return s->env->ops->mono_ms(s->env); }
@@ -80,5 +81,20 @@ static inline void service_wake(struct service *s)
 
 /* Schedules service_turn() for a later iteration, so that other events are handled first. */
 static inline void service_resume(struct service *s) { s->env->ops->timer_start(s->resume, 1); }
+
+/* ---- Notifying the listeners of service_listen() (listeners.c) ------------------------------- */
+
+/* Returns an empty set of listeners, or NULL if memory runs out. Free it with mem_free(). */
+struct listeners *listeners_new(void);
+
+/* Each function calls the matching callback in every listener's struct service_events. */
+void tell_role(struct service *s, int role, const char *leader, uint64_t term);
+void tell_committed(struct service *s, uint64_t index, uint64_t term, struct span entry, bool mine);
+void tell_restored(struct service *s, struct store *store);
+void tell_member(struct service *s, const struct cluster_member_change *m);
+void tell_policy(struct service *s, uint32_t version);
+void tell_fatal(struct service *s, const struct error *e, bool stop_process);
+void tell_answered(struct service *s, const char *command, int code, uint64_t took_ns);
+void tell_entry_committed(struct service *s, uint64_t took_ns);
 
 #endif

@@ -5,8 +5,6 @@
  * task in its own script's Lua state and returns JSON. If it fails or takes longer than
  * SCRIPT_CHECK_MS, the error is its result. */
 #define LOG_MODULE "script"
-#include "script/files/checks.h"
-
 #include <stdio.h>
 #include <string.h>
 
@@ -15,9 +13,7 @@
 #include "base/mem.h"
 #include "sandbox/lua_json.h"
 #include "script/files/node_scripts.h"
-#include "script/files/script_commands.h"
 #include "script/tasks/task.h"
-#include "script/tasks/user.h"
 
 struct probe;
 

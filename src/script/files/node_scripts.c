@@ -17,10 +17,9 @@
 #include "base/mem.h"
 #include "base/text_decode.h"
 #include "sandbox/lua_json.h"
-#include "script/files/script_commands.h"
 #include "script/hooks/hooks.h"
 #include "script/tasks/await.h"
-#include "script/tasks/script_session.h"
+#include "script/tasks/task.h"
 
 /* The scripts that every node loads. classic-console has the commands of the older Python
  * console. */
@@ -247,35 +246,23 @@ void files_free(struct scripts *s)
 
 /* ---- Listing --------------------------------------------------------------------------------- */
 
-static void set_string(lua_State *L, const char *key, const char *value)
-{
-    lua_pushstring(L, value);
-    lua_setfield(L, -2, key);
-}
-
-static void set_integer(lua_State *L, const char *key, uint64_t value)
-{
-    lua_pushinteger(L, (lua_Integer)value);
-    lua_setfield(L, -2, key);
-}
-
 static void push_script(lua_State *L, const struct script_file *file)
 {
     const struct vm *vm = file->vm;
     lua_createtable(L, 0, 10);
-    set_string(L, "script", file->path);
-    set_string(L, "state", vm != NULL ? "running" : "failed");
+    script_set_string(L, "script", file->path);
+    script_set_string(L, "state", vm != NULL ? "running" : "failed");
     if (vm == NULL) {
-        set_string(L, "last_error", file->error);
+        script_set_string(L, "last_error", file->error);
         return;
     }
-    set_integer(L, "memory", vm->sandbox.memory_bytes);
-    set_integer(L, "loaded", vm->loaded_ms);
-    set_integer(L, "errors", vm->errors);
-    set_integer(L, "checks", vm->checks_count);
-    set_integer(L, "tasks", vm->tasks);
+    script_set_integer(L, "memory", vm->sandbox.memory_bytes);
+    script_set_integer(L, "loaded", vm->loaded_ms);
+    script_set_integer(L, "errors", vm->errors);
+    script_set_integer(L, "checks", vm->checks_count);
+    script_set_integer(L, "tasks", vm->tasks);
     if (vm->last_error[0] != 0) {
-        set_string(L, "last_error", vm->last_error);
+        script_set_string(L, "last_error", vm->last_error);
     }
     lua_createtable(L, (int)vm->defs_count, 0);
     for (size_t i = 0; i < vm->defs_count; i++) {

@@ -1,6 +1,8 @@
-/* Loads the node scripts that the profile lists (node_scripts.c and reload.c). */
+/* Node scripts: loading the files that the profile lists, and running their commands and checks. */
 #ifndef USHER_SCRIPT_NODE_SCRIPTS_H
 #define USHER_SCRIPT_NODE_SCRIPTS_H
+
+#include <lua.h>
 
 #include "script/tasks/script_vm.h"
 
@@ -40,5 +42,21 @@ int script_load_begin(struct scripts *s, const struct script_file *file, struct 
 /* Runs the script for one time slice, or to the end if `whole` is true. Sets l->done when it has
  * finished. */
 int script_load_step(struct script_load *l, bool whole, struct error *e);
+
+/* ---- Node commands (script_commands.c) ------------------------------------------------------- */
+
+/* [-1, +0] Pops a command{...} table and adds it to the commands of the VM being loaded.
+ * MAY_RAISE */
+void command_keep(lua_State *L, const char *file);
+/* Replaces the registry's node commands with those of all active VMs. After an error, the caller
+ * removes the offending VM and calls it again. */
+int commands_publish(struct scripts *s, struct error *e);
+struct vm *command_vm(const struct scripts *s, const struct command_def *def);
+
+/* ---- Doctor checks and argument completion (checks.c) ---------------------------------------- */
+
+int host_check(lua_State *L);
+int node_checks(lua_State *L);
+int node_complete(lua_State *L);
 
 #endif

@@ -13,7 +13,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "script/files/node_scripts.h"
-#include "script/files/script_commands.h"
 #include "script/hooks/hooks.h"
 #include "script/tasks/task.h"
 

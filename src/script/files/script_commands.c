@@ -5,8 +5,6 @@
  * registry's node commands are rebuilt whenever the set changes. A script may override a built-in
  * command, but two scripts may not define the same name. */
 #define LOG_MODULE "script"
-#include "script/files/script_commands.h"
-
 #include <string.h>
 
 #include "base/mem.h"
@@ -14,7 +12,6 @@
 #include "sandbox/lua_json.h"
 #include "script/files/node_scripts.h"
 #include "script/tasks/task.h"
-#include "script/tasks/user.h"
 
 void command_keep(lua_State *L, const char *file)
 {

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "script/hooks/hook.h"
+#include "script/hooks/hooks_impl.h"
 #include "script/tasks/await.h"
 
 static void put_raw(struct buf *b, struct span json)

@@ -12,7 +12,6 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "script/hooks/hook.h"
 #include "script/hooks/hooks_impl.h"
 #include "script/output_files.h"
 
@@ -166,7 +165,7 @@ static uint64_t place_now(const struct scripts *s, bool *any)
             if (vm->retired || vm->loading || h->leader_only || strcmp(h->name, "commit") != 0) {
                 continue;
             }
-            const struct hook_item *it = h->working != NULL ? h->working : h->first;
+            const struct hook_item *it = h->working != NULL ? h->working : h->events.first;
             *any = true;
             if (it != NULL && it->payload->index <= place) {
                 place = it->payload->index - 1;

@@ -26,7 +26,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "sandbox/lua_json.h"
-#include "script/hooks/hook.h"
 #include "script/hooks/hooks_impl.h"
 
 static const char *const hook_names[] = { "commit", "leader",  "member",   "start", "stop",
@@ -92,8 +91,7 @@ void handler_give(struct handler *h, struct hook_payload *p)
     it->payload = p;
     it->missed = h->missed_now;
     h->missed_now = 0;
-    *(h->last != NULL ? &h->last->next : &h->first) = it;
-    h->last = it;
+    QUEUE_PUSH(&h->events, it, next);
     h->queued++;
     h->queued_bytes += p->len;
     if (h->task == NULL) {
@@ -114,17 +112,16 @@ static void finish_item(struct handler *h)
 
 static struct hook_item *take_item(struct handler *h)
 {
-    struct hook_item *it = h->first;
+    struct hook_item *it = h->events.first;
     if (it != NULL) {
-        h->first = it->next;
-        h->last = h->first == NULL ? NULL : h->last;
+        QUEUE_POP(&h->events, next);
         h->queued--;
         h->queued_bytes -= it->payload->len;
     }
     return it;
 }
 
-bool handler_idle(const struct handler *h) { return h->working == NULL && h->first == NULL; }
+bool handler_idle(const struct handler *h) { return h->working == NULL && h->events.first == NULL; }
 
 /* ---- The handler's coroutine -------------------------------------------------------------- */
 
@@ -133,7 +130,7 @@ static int next_continue(lua_State *L, int status, lua_KContext context)
     (void)status, (void)context;
     struct task *t = task_current(L);
     struct handler *h = t->handler;
-    if (h->first == NULL) {
+    if (h->events.first == NULL) {
         t->state = TASK_BLOCKED;
         return lua_yieldk(L, 0, 0, next_continue);
     }
@@ -207,7 +204,7 @@ static void handler_done(void *arg, int status, const struct error *e, struct sp
     if (status != 0 && e != NULL && !h->vm->retired) {
         note_failure(h, e->message);
     }
-    if (!h->vm->retired && h->first != NULL) {
+    if (!h->vm->retired && h->events.first != NULL) {
         start_runner(h);
     }
 }
@@ -406,7 +403,7 @@ static void on_every(void *arg)
         return;
     }
     /* The task limit was reached on the previous attempt. */
-    if (h->task == NULL && h->first != NULL) {
+    if (h->task == NULL && h->events.first != NULL) {
         start_runner(h);
     }
     if (!handler_idle(h)) {

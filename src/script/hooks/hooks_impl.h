@@ -1,12 +1,14 @@
-/* The handler structures that hooks.c and hook_events.c share. No other file includes this
+/* The declarations that the files of hooks/ share. No other file includes this
  * header. */
 #ifndef USHER_SCRIPT_HOOKS_IMPL_H
 #define USHER_SCRIPT_HOOKS_IMPL_H
 
+#include "base/buf.h"
 #include "base/log.h"
 #include "base/time_zone.h"
 #include "script/hooks/hooks.h"
 #include "script/tasks/task.h"
+#include "store/store.h"
 
 struct hook_payload {
     unsigned refs;
@@ -32,8 +34,9 @@ struct handler {
     int64_t at_ms;      /* Time of day of a daily timer, or -1 for an interval timer. */
     char zone[TIME_ZONE_NAME_BYTES]; /* The time zone of `at_ms`. */
     struct env_timer *timer;
-    struct task *task; /* The handler's coroutine, or NULL until it has work. */
-    struct hook_item *first, *last, *working;
+    struct task *task;              /* The handler's coroutine, or NULL until it has work. */
+    QUEUE(struct hook_item) events; /* Events that wait for the handler. */
+    struct hook_item *working;      /* The event being handled, or NULL. */
     size_t queued, queued_bytes;
     uint64_t calls, errors, missed, missed_now, skipped;
     struct log_limit loud;
@@ -44,5 +47,10 @@ struct hook_payload *hook_payload_new(struct span text, uint64_t index);
 void hook_payload_unref(struct hook_payload *p);
 void handler_give(struct handler *h, struct hook_payload *p);
 bool handler_idle(const struct handler *h);
+
+/* Appends the payload of on("commit") to `out` as one JSON object, or nothing if the entry cannot
+ * be decoded. Call it only from cluster_events.committed, with a non-empty entry. */
+void hook_commit_json(struct store *store, uint64_t index, uint64_t term, struct span entry,
+                      struct buf *out);
 
 #endif

@@ -8,7 +8,6 @@
 #include "base/json.h"
 #include "sandbox/lua_json.h"
 #include "script/library/library.h"
-#include "script/tasks/script_session.h"
 #include "script/tasks/task.h"
 
 struct completion {

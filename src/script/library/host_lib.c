@@ -8,11 +8,10 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "sandbox/lua_json.h"
-#include "script/files/checks.h"
+#include "script/files/node_scripts.h"
 #include "script/hooks/hooks.h"
 #include "script/library/library.h"
 #include "script/output_files.h"
-#include "script/tasks/script_session.h"
 #include "script/tasks/task.h"
 
 /* Delay before retrying a command whose outcome is unknown. */

@@ -2,6 +2,8 @@
 #ifndef USHER_SCRIPT_LIBRARY_H
 #define USHER_SCRIPT_LIBRARY_H
 
+#include <lua.h>
+
 #include "command/command.h"
 #include "script/script_impl.h"
 
@@ -22,5 +24,8 @@ int node_snapshot_bytes(lua_State *L);
 int node_rehearse(lua_State *L);
 int node_sign_webhook(lua_State *L);
 int node_webhooks(lua_State *L);
+
+/* [-0, +0] Adds `feed` to the `node` table on top of the stack. MAY_RAISE */
+void feed_open_lib(lua_State *L);
 
 #endif

@@ -36,12 +36,6 @@ static void set_span(lua_State *L, const char *key, struct span s)
     lua_setfield(L, -2, key);
 }
 
-static void set_integer(lua_State *L, const char *key, uint64_t value)
-{
-    lua_pushinteger(L, (lua_Integer)value);
-    lua_setfield(L, -2, key);
-}
-
 /* [-0, +1] Pushes an argument, truncated for display. MAY_RAISE */
 static void push_word(lua_State *L, struct span word)
 {
@@ -156,7 +150,7 @@ static void set_transactions(lua_State *L, struct span data)
         set_span(L, "unreadable", span_of(e.message));
         return;
     }
-    set_integer(L, "time", head.time_ms);
+    script_set_integer(L, "time", head.time_ms);
     lua_newtable(L);
     for (uint32_t i = 0; i < head.transactions && entry_next(&r, &tx, &e) == 0; i++) {
         push_transaction(L, &tx);
@@ -184,9 +178,9 @@ static int node_entry(lua_State *L)
     }
     sandbox_charge(L, entry.data.len / 8);
     lua_createtable(L, 0, 6);
-    set_integer(L, "index", (uint64_t)index);
-    set_integer(L, "term", entry.term);
-    set_integer(L, "bytes", entry.data.len);
+    script_set_integer(L, "index", (uint64_t)index);
+    script_set_integer(L, "term", entry.term);
+    script_set_integer(L, "bytes", entry.data.len);
     lua_pushstring(L, kind_of_entry(&entry));
     lua_setfield(L, -2, "kind");
     if (entry.command && entry.data.len > 0) {

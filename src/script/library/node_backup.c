@@ -8,15 +8,6 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-static struct cluster *cluster_of(lua_State *L)
-{
-    struct cluster *c = script_vm(L)->scripts->cluster;
-    if (c == NULL) {
-        luaL_error(L, "the node is starting");
-    }
-    return c;
-}
-
 static struct await *new_await(lua_State *L)
 {
     struct await *a = await_new(task_current(L));
@@ -87,7 +78,7 @@ static int finish_backup(lua_State *L, int status, lua_KContext context)
  * directory. */
 int node_backup(lua_State *L)
 {
-    struct cluster *c = cluster_of(L);
+    struct cluster *c = script_cluster(L);
     size_t len;
     const char *name = luaL_checklstring(L, 1, &len);
     bool local = lua_toboolean(L, 2) != 0;
@@ -102,7 +93,7 @@ int node_backup(lua_State *L)
 /* Implements node.snapshot(): writes a snapshot now. */
 int node_snapshot(lua_State *L)
 {
-    struct cluster *c = cluster_of(L);
+    struct cluster *c = script_cluster(L);
     struct await *a = new_await(L);
     cluster_snapshot(c, on_snapshot, a);
     return await_yield(L, a, finish_backup);
@@ -111,6 +102,6 @@ int node_snapshot(lua_State *L)
 /* Implements node.snapshot_bytes(): returns the size of the newest snapshot. */
 int node_snapshot_bytes(lua_State *L)
 {
-    lua_pushinteger(L, (lua_Integer)cluster_snapshot_bytes(cluster_of(L)));
+    lua_pushinteger(L, (lua_Integer)cluster_snapshot_bytes(script_cluster(L)));
     return 1;
 }

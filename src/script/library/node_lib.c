@@ -6,39 +6,9 @@
 #include "cluster/core/feature.h"
 #include "policy/policy.h"
 #include "sandbox/lua_json.h"
-#include "script/files/checks.h"
 #include "script/files/node_scripts.h"
 #include "script/library/library.h"
-#include "script/tasks/feed.h"
 #include "script/tasks/task.h"
-
-static struct cluster *cluster_of(lua_State *L)
-{
-    struct scripts *s = script_vm(L)->scripts;
-    if (s->cluster == NULL) {
-        luaL_error(L, "the node is starting");
-    }
-    return s->cluster;
-}
-
-static void set_string(lua_State *L, const char *key, const char *value)
-{
-    lua_pushstring(L, value != NULL ? value : "");
-    lua_setfield(L, -2, key);
-}
-
-static void set_integer(lua_State *L, const char *key, uint64_t value)
-{
-    lua_pushinteger(L, (lua_Integer)value);
-    lua_setfield(L, -2, key);
-}
-
-static void set_hex(lua_State *L, const char *key, uint64_t value)
-{
-    char text[17];
-    (void)snprintf(text, sizeof text, "%016llx", (unsigned long long)value);
-    set_string(L, key, text);
-}
 
 static void push_members(lua_State *L, const struct cluster_status *s)
 {
@@ -46,10 +16,10 @@ static void push_members(lua_State *L, const struct cluster_status *s)
     for (size_t i = 0; i < s->members_count; i++) {
         const struct cluster_member *m = &s->members[i];
         lua_createtable(L, 0, 6);
-        set_string(L, "address", m->address);
-        set_hex(L, "id", m->node_id);
-        set_string(L, "role", m->voter ? "voter" : "learner");
-        set_integer(L, "match", m->match);
+        script_set_string(L, "address", m->address);
+        script_set_hex(L, "id", m->node_id);
+        script_set_string(L, "role", m->voter ? "voter" : "learner");
+        script_set_integer(L, "match", m->match);
         lua_pushboolean(L, m->leader);
         lua_setfield(L, -2, "leader");
         lua_pushboolean(L, m->reachable);
@@ -66,33 +36,33 @@ static int node_status(lua_State *L)
 {
     const struct scripts *own = script_vm(L)->scripts;
     struct cluster_status s;
-    cluster_status(cluster_of(L), &s);
+    cluster_status(script_cluster(L), &s);
     lua_newtable(L);
-    set_string(L, "address", s.address);
-    set_string(L, "leader", s.leader);
-    set_string(L, "role", cluster_role_name(s.role));
-    set_string(L, "waiting", s.waiting);
-    set_string(L, "version", own->version);
-    set_string(L, "profile", own->profile);
-    set_hex(L, "id", s.node_id);
-    set_hex(L, "cluster", s.cluster_id);
-    set_hex(L, "digest", s.digest);
-    set_integer(L, "term", s.term);
-    set_integer(L, "commit", s.commit);
-    set_integer(L, "applied", s.applied);
-    set_integer(L, "last", s.last);
-    set_integer(L, "snapshot", s.snapshot_index);
-    set_integer(L, "log_bytes", s.log_bytes);
-    set_integer(L, "in_flight", s.entries_in_flight);
-    set_integer(L, "feature_level", cluster_feature_level(cluster_of(L)));
-    set_integer(L, "uptime_ms", own->env->ops->mono_ms(own->env) - own->started_ms);
-    set_integer(L, "time_ms", store_time_ms(cluster_store(cluster_of(L))));
-    set_integer(L, "backup_ms", cluster_backup_ms(cluster_of(L)));
-    set_integer(L, "resent", own->resent);
-    set_integer(L, "resent_ms", own->resent_ms);
+    script_set_string(L, "address", s.address);
+    script_set_string(L, "leader", s.leader);
+    script_set_string(L, "role", cluster_role_name(s.role));
+    script_set_string(L, "waiting", s.waiting);
+    script_set_string(L, "version", own->version);
+    script_set_string(L, "profile", own->profile);
+    script_set_hex(L, "id", s.node_id);
+    script_set_hex(L, "cluster", s.cluster_id);
+    script_set_hex(L, "digest", s.digest);
+    script_set_integer(L, "term", s.term);
+    script_set_integer(L, "commit", s.commit);
+    script_set_integer(L, "applied", s.applied);
+    script_set_integer(L, "last", s.last);
+    script_set_integer(L, "snapshot", s.snapshot_index);
+    script_set_integer(L, "log_bytes", s.log_bytes);
+    script_set_integer(L, "in_flight", s.entries_in_flight);
+    script_set_integer(L, "feature_level", cluster_feature_level(script_cluster(L)));
+    script_set_integer(L, "uptime_ms", own->env->ops->mono_ms(own->env) - own->started_ms);
+    script_set_integer(L, "time_ms", store_time_ms(cluster_store(script_cluster(L))));
+    script_set_integer(L, "backup_ms", cluster_backup_ms(script_cluster(L)));
+    script_set_integer(L, "resent", own->resent);
+    script_set_integer(L, "resent_ms", own->resent_ms);
     struct error ignored = { 0 };
     lua_pushboolean(L, s.ready || (s.role != ROLE_LEADER && s.leader[0] != 0 &&
-                                   cluster_check_current(cluster_of(L), &ignored) == 0));
+                                   cluster_check_current(script_cluster(L), &ignored) == 0));
     lua_setfield(L, -2, "ready"); /* Whether this node can serve requests. */
     push_members(L, &s);
     lua_setfield(L, -2, "members");
@@ -104,7 +74,7 @@ static int node_status(lua_State *L)
 static int node_current(lua_State *L)
 {
     struct error e;
-    if (cluster_check_current(cluster_of(L), &e) == 0) {
+    if (cluster_check_current(script_cluster(L), &e) == 0) {
         lua_pushboolean(L, true);
         return 1;
     }
@@ -122,14 +92,14 @@ static int node_policy(lua_State *L)
     lua_newtable(L);
     const struct policy *rules = script_vm(L)->scripts->rules;
     uint32_t active = script_vm(L)->scripts->policy; /* The version loaded on this node. */
-    set_string(L, "name", rules != NULL ? policy_name(rules) : "");
-    if (active == 0 || !store_policy(cluster_store(cluster_of(L)), active, &p)) {
-        set_integer(L, "version", 0);
-        set_string(L, "hash", "");
+    script_set_string(L, "name", rules != NULL ? policy_name(rules) : "");
+    if (active == 0 || !store_policy(cluster_store(script_cluster(L)), active, &p)) {
+        script_set_integer(L, "version", 0);
+        script_set_string(L, "hash", "");
         return 1;
     }
-    set_integer(L, "version", p.version);
-    set_integer(L, "time", p.time_ms);
+    script_set_integer(L, "version", p.version);
+    script_set_integer(L, "time", p.time_ms);
     lua_pushlstring(L, p.sha256.data, p.sha256.len);
     lua_setfield(L, -2, "hash");
     lua_pushlstring(L, p.author.data, p.author.len);
@@ -141,16 +111,16 @@ static int node_policy(lua_State *L)
 static int node_counts(lua_State *L)
 {
     struct store_stats s;
-    store_stats(cluster_store(cluster_of(L)), &s);
+    store_stats(cluster_store(script_cluster(L)), &s);
     lua_newtable(L);
-    set_integer(L, "charts", s.charts);
-    set_integer(L, "events", s.events);
-    set_integer(L, "seats", s.seats);
-    set_integer(L, "orders_live", s.orders_live);
-    set_integer(L, "orders_ended", s.orders_ended);
-    set_integer(L, "kv", s.kv);
-    set_integer(L, "results", s.results);
-    set_integer(L, "bytes", s.bytes);
+    script_set_integer(L, "charts", s.charts);
+    script_set_integer(L, "events", s.events);
+    script_set_integer(L, "seats", s.seats);
+    script_set_integer(L, "orders_live", s.orders_live);
+    script_set_integer(L, "orders_ended", s.orders_ended);
+    script_set_integer(L, "kv", s.kv);
+    script_set_integer(L, "results", s.results);
+    script_set_integer(L, "bytes", s.bytes);
     return 1;
 }
 
@@ -212,12 +182,12 @@ static int node_tasks(lua_State *L)
             continue; /* Omit the calling task and idle hook handlers. */
         }
         lua_createtable(L, 0, 7);
-        set_integer(L, "id", t->id);
-        set_string(L, "name", t->name);
-        set_string(L, "state", task_state_name(t->state));
-        set_integer(L, "age_ms", now - t->started_ms);
-        set_integer(L, "instructions", t->used);
-        set_integer(L, "memory", t->vm->sandbox.memory_bytes);
+        script_set_integer(L, "id", t->id);
+        script_set_string(L, "name", t->name);
+        script_set_string(L, "state", task_state_name(t->state));
+        script_set_integer(L, "age_ms", now - t->started_ms);
+        script_set_integer(L, "instructions", t->used);
+        script_set_integer(L, "memory", t->vm->sandbox.memory_bytes);
         lua_pushlstring(L, t->user.name.data != NULL ? t->user.name.data : "", t->user.name.len);
         lua_setfield(L, -2, "user");
         lua_rawseti(L, -2, ++n);
@@ -271,7 +241,7 @@ static struct await *cluster_await(lua_State *L)
  * chosen. */
 static int node_transfer(lua_State *L)
 {
-    struct cluster *c = cluster_of(L);
+    struct cluster *c = script_cluster(L);
     const char *address = luaL_optstring(L, 1, "");
     struct await *a = cluster_await(L);
     cluster_transfer(c, address, on_cluster, a);
@@ -281,7 +251,7 @@ static int node_transfer(lua_State *L)
 /* Implements node.read(): waits until this node could serve a linearizable read. */
 static int node_read(lua_State *L)
 {
-    struct cluster *c = cluster_of(L);
+    struct cluster *c = script_cluster(L);
     struct await *a = cluster_await(L);
     cluster_read(c, on_cluster, a);
     return await_yield(L, a, cluster_done);

@@ -6,40 +6,6 @@
 #include "script/library/library.h"
 #include "script/tasks/script_vm.h"
 
-static struct cluster *cluster_of(lua_State *L)
-{
-    struct scripts *s = script_vm(L)->scripts;
-    if (s->cluster == NULL) {
-        luaL_error(L, "the node is starting");
-    }
-    return s->cluster;
-}
-
-static void set_integer(lua_State *L, const char *key, uint64_t value)
-{
-    lua_pushinteger(L, (lua_Integer)value);
-    lua_setfield(L, -2, key);
-}
-
-static void set_string(lua_State *L, const char *key, const char *value)
-{
-    lua_pushstring(L, value);
-    lua_setfield(L, -2, key);
-}
-
-static void set_bool(lua_State *L, const char *key, bool value)
-{
-    lua_pushboolean(L, value);
-    lua_setfield(L, -2, key);
-}
-
-static void set_hex(lua_State *L, const char *key, uint64_t value)
-{
-    char text[17];
-    (void)snprintf(text, sizeof text, "%016llx", (unsigned long long)value);
-    set_string(L, key, text);
-}
-
 /* Implements node.change_id(): returns a new ID for node.change(). */
 static int node_change_id(lua_State *L)
 {
@@ -69,19 +35,19 @@ static int node_change(lua_State *L)
     luaL_argcheck(L, strlen(change.address) <= ADDRESS_BYTES_MAX, 3, "too long");
     luaL_argcheck(L, strlen(change.other) <= ADDRESS_BYTES_MAX, 4, "too long");
     struct cluster_change_state st;
-    cluster_change_poll(cluster_of(L), &change, &st);
+    cluster_change_poll(script_cluster(L), &change, &st);
     lua_createtable(L, 0, 9);
-    set_string(L, "stage", change_stage_name(st.stage));
-    set_bool(L, "done", st.stage == STAGE_DONE);
+    script_set_string(L, "stage", change_stage_name(st.stage));
+    script_set_bool(L, "done", st.stage == STAGE_DONE);
     if (st.code != 0) {
-        set_string(L, "code", error_wire(st.code));
+        script_set_string(L, "code", error_wire(st.code));
     }
-    set_string(L, "text", st.text);
-    set_string(L, "hint", st.hint);
-    set_integer(L, "match", st.match);
-    set_integer(L, "last", st.last);
-    set_integer(L, "sent", st.sent);
-    set_integer(L, "total", st.total);
+    script_set_string(L, "text", st.text);
+    script_set_string(L, "hint", st.hint);
+    script_set_integer(L, "match", st.match);
+    script_set_integer(L, "last", st.last);
+    script_set_integer(L, "sent", st.sent);
+    script_set_integer(L, "total", st.total);
     return 1;
 }
 
@@ -97,42 +63,42 @@ static void set_packed_text(lua_State *L, const char *key, const uint64_t *words
         }
         text[i] = c;
     }
-    set_string(L, key, text);
+    script_set_string(L, key, text);
 }
 
 static void push_vitals(lua_State *L, const struct cluster_member *m)
 {
     const struct cluster_vitals *v = &m->vitals;
     lua_createtable(L, 0, 27);
-    set_integer(L, "age_ms", m->vitals_ms);
-    set_string(L, "role", cluster_role_name((int)v->role));
-    set_integer(L, "term", v->term);
-    set_integer(L, "commit", v->commit);
-    set_integer(L, "applied", v->applied);
-    set_integer(L, "last", v->last);
-    set_hex(L, "digest", v->digest);
-    set_integer(L, "digest_index", v->digest_index);
-    set_integer(L, "snapshot", v->snapshot_index);
-    set_integer(L, "log_bytes", v->log_bytes);
-    set_integer(L, "write_us", v->write_us);
-    set_integer(L, "free_bytes", v->free_bytes);
-    set_bool(L, "draining", v->draining != 0);
-    set_bool(L, "disk_full", (v->disk & DISK_FULL) != 0);
-    set_bool(L, "disk_hangs", (v->disk & DISK_HANGS) != 0);
-    set_integer(L, "uptime_ms", v->uptime_ms);
-    set_integer(L, "version", v->version);
-    set_integer(L, "policy", v->policy_version);
-    set_hex(L, "policy_hash", v->policy_hash);
-    set_bool(L, "policy_told", (v->policy_state & POLICY_KNOWN) != 0);
-    set_bool(L, "policy_refused", (v->policy_state & POLICY_REFUSED) != 0);
-    set_bool(L, "policy_unruled", (v->policy_state & POLICY_UNRULED) != 0);
-    set_bool(L, "policy_failed", (v->policy_state & POLICY_FAILED) != 0);
+    script_set_integer(L, "age_ms", m->vitals_ms);
+    script_set_string(L, "role", cluster_role_name((int)v->role));
+    script_set_integer(L, "term", v->term);
+    script_set_integer(L, "commit", v->commit);
+    script_set_integer(L, "applied", v->applied);
+    script_set_integer(L, "last", v->last);
+    script_set_hex(L, "digest", v->digest);
+    script_set_integer(L, "digest_index", v->digest_index);
+    script_set_integer(L, "snapshot", v->snapshot_index);
+    script_set_integer(L, "log_bytes", v->log_bytes);
+    script_set_integer(L, "write_us", v->write_us);
+    script_set_integer(L, "free_bytes", v->free_bytes);
+    script_set_bool(L, "draining", v->draining != 0);
+    script_set_bool(L, "disk_full", (v->disk & DISK_FULL) != 0);
+    script_set_bool(L, "disk_hangs", (v->disk & DISK_HANGS) != 0);
+    script_set_integer(L, "uptime_ms", v->uptime_ms);
+    script_set_integer(L, "version", v->version);
+    script_set_integer(L, "policy", v->policy_version);
+    script_set_hex(L, "policy_hash", v->policy_hash);
+    script_set_bool(L, "policy_told", (v->policy_state & POLICY_KNOWN) != 0);
+    script_set_bool(L, "policy_refused", (v->policy_state & POLICY_REFUSED) != 0);
+    script_set_bool(L, "policy_unruled", (v->policy_state & POLICY_UNRULED) != 0);
+    script_set_bool(L, "policy_failed", (v->policy_state & POLICY_FAILED) != 0);
     set_packed_text(L, "policy_place", v->policy_place, POLICY_PLACE_WORDS);
     set_packed_text(L, "tzdata", &v->tzdata, 1);
-    set_hex(L, "profile_hash", v->profile_hash);
-    set_hex(L, "build_hash", v->build_hash);
-    set_integer(L, "files", v->files);
-    set_integer(L, "files_max", v->files_max);
+    script_set_hex(L, "profile_hash", v->profile_hash);
+    script_set_hex(L, "build_hash", v->build_hash);
+    script_set_integer(L, "files", v->files);
+    script_set_integer(L, "files_max", v->files_max);
 }
 
 /* Implements node.members(): returns everything that this node knows about each member. A removed
@@ -141,7 +107,7 @@ static int node_members(lua_State *L)
 {
     struct cluster_status s;
     lua_Integer n = 0;
-    cluster_status(cluster_of(L), &s);
+    cluster_status(script_cluster(L), &s);
     lua_createtable(L, (int)s.members_count, 0);
     for (size_t i = 0; i < s.members_count; i++) {
         const struct cluster_member *m = &s.members[i];
@@ -149,24 +115,24 @@ static int node_members(lua_State *L)
             continue;
         }
         lua_createtable(L, 0, 15);
-        set_string(L, "address", m->address);
-        set_hex(L, "id", m->node_id);
-        set_bool(L, "voter", m->voter);
-        set_bool(L, "leader", m->leader);
-        set_bool(L, "self", m->self);
-        set_bool(L, "reachable", m->reachable);
-        set_bool(L, "deaf", m->deaf);
-        set_string(L, "why", m->why);
-        set_integer(L, "match", m->match);
-        set_integer(L, "rtt_us", m->rtt_us);
+        script_set_string(L, "address", m->address);
+        script_set_hex(L, "id", m->node_id);
+        script_set_bool(L, "voter", m->voter);
+        script_set_bool(L, "leader", m->leader);
+        script_set_bool(L, "self", m->self);
+        script_set_bool(L, "reachable", m->reachable);
+        script_set_bool(L, "deaf", m->deaf);
+        script_set_string(L, "why", m->why);
+        script_set_integer(L, "match", m->match);
+        script_set_integer(L, "rtt_us", m->rtt_us);
         if (m->heard_ms != UINT64_MAX) {
-            set_integer(L, "heard_ms", m->heard_ms);
+            script_set_integer(L, "heard_ms", m->heard_ms);
         }
         if (m->clock_known) {
             lua_pushinteger(L, (lua_Integer)m->clock_ms);
             lua_setfield(L, -2, "clock_ms");
         }
-        set_integer(L, "digest_agrees", (uint64_t)(int64_t)m->digest_agrees);
+        script_set_integer(L, "digest_agrees", (uint64_t)(int64_t)m->digest_agrees);
         if (m->vitals_ms != UINT64_MAX) {
             push_vitals(L, m);
             lua_setfield(L, -2, "vitals");
@@ -181,7 +147,7 @@ static int node_members(lua_State *L)
  * draining. */
 static int node_drain(lua_State *L)
 {
-    struct cluster *c = cluster_of(L);
+    struct cluster *c = script_cluster(L);
     if (!lua_isnoneornil(L, 1)) {
         cluster_drain(c, lua_toboolean(L, 1));
     }

@@ -7,6 +7,7 @@
 #define LOG_MODULE "script"
 #include "script/tasks/script_vm.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -217,4 +218,38 @@ void push_runtime(lua_State *L, const char *name)
     lua_rawgeti(L, LUA_REGISTRYINDEX, script_vm(L)->runtime);
     lua_getfield(L, -1, name);
     lua_remove(L, -2);
+}
+
+struct cluster *script_cluster(lua_State *L)
+{
+    struct cluster *c = script_vm(L)->scripts->cluster;
+    if (c == NULL) {
+        luaL_error(L, "the node is starting");
+    }
+    return c;
+}
+
+void script_set_string(lua_State *L, const char *key, const char *value)
+{
+    lua_pushstring(L, value != NULL ? value : "");
+    lua_setfield(L, -2, key);
+}
+
+void script_set_integer(lua_State *L, const char *key, uint64_t value)
+{
+    lua_pushinteger(L, (lua_Integer)value);
+    lua_setfield(L, -2, key);
+}
+
+void script_set_bool(lua_State *L, const char *key, bool value)
+{
+    lua_pushboolean(L, value);
+    lua_setfield(L, -2, key);
+}
+
+void script_set_hex(lua_State *L, const char *key, uint64_t value)
+{
+    char text[17];
+    (void)snprintf(text, sizeof text, "%016llx", (unsigned long long)value);
+    script_set_string(L, key, text);
 }

@@ -45,4 +45,14 @@ size_t vm_memory_all(const struct scripts *s);
 /* [-0, +1] Pushes the script runtime's function `name`. MAY_RAISE */
 void push_runtime(lua_State *L, const char *name);
 
+/* Returns the node's cluster, or raises an error while the node is starting. MAY_RAISE */
+struct cluster *script_cluster(lua_State *L);
+
+/* [-0, +0] These functions set a field of the table on top of the stack. script_set_string() stores
+ * NULL as "", and script_set_hex() stores 16 hexadecimal digits. MAY_RAISE */
+void script_set_string(lua_State *L, const char *key, const char *value);
+void script_set_integer(lua_State *L, const char *key, uint64_t value);
+void script_set_bool(lua_State *L, const char *key, bool value);
+void script_set_hex(lua_State *L, const char *key, uint64_t value);
+
 #endif

@@ -10,8 +10,10 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/list.h"
 #include "base/mem.h"
-#include "script/tasks/script_session.h"
+#include "sandbox/lua_json.h"
+#include "script/tasks/await.h"
 
 static const char *const state_names[] = { "ready",    "running", "calling",
                                            "sleeping", "blocked", "done" };
@@ -22,27 +24,10 @@ static void make_ready(struct task *t)
 {
     struct scripts *s = t->vm->scripts;
     t->state = TASK_READY;
-    t->queue_next = NULL;
-    if (s->queue_tail != NULL) {
-        s->queue_tail->queue_next = t;
-    } else {
-        s->queue_head = t;
+    if (s->run_queue.first == NULL) {
         script_turn_soon(s);
     }
-    s->queue_tail = t;
-}
-
-static void leave_queue(struct task *t)
-{
-    struct scripts *s = t->vm->scripts;
-    struct task *before = NULL;
-    for (struct task *q = s->queue_head; q != NULL; before = q, q = q->queue_next) {
-        if (q == t) {
-            *(before != NULL ? &before->queue_next : &s->queue_head) = q->queue_next;
-            s->queue_tail = s->queue_tail == q ? before : s->queue_tail;
-            return;
-        }
-    }
+    QUEUE_PUSH(&s->run_queue, t, queue_next);
 }
 
 static void on_timer(void *arg) { task_wake(arg); }
@@ -74,11 +59,7 @@ struct task *task_new(struct vm *vm, struct session *session, const char *name,
     t->user = *user;
     t->timer = s->env->ops->timer_new(s->env, on_timer, t);
     t->ref = LUA_NOREF;
-    t->next = s->tasks;
-    if (t->next != NULL) {
-        t->next->prev = t;
-    }
-    s->tasks = t;
+    LIST_PUSH(&s->tasks, t);
     vm->tasks++;
     return t;
 }
@@ -89,7 +70,7 @@ void task_drop(struct task *t)
     struct scripts *s = vm->scripts;
     ASSERT(s->running != t);
     if (t->state == TASK_READY) {
-        leave_queue(t);
+        QUEUE_REMOVE(&s->run_queue, t, queue_next);
     }
     if (t->await != NULL) {
         t->await->task = NULL; /* If the operation stays pending, its callback frees the await. */
@@ -108,10 +89,7 @@ void task_drop(struct task *t)
     if (t->end_feeds != NULL) {
         t->end_feeds(t);
     }
-    if (t->next != NULL) {
-        t->next->prev = t->prev;
-    }
-    *(t->prev != NULL ? &t->prev->next : &s->tasks) = t->next;
+    LIST_UNLINK(&s->tasks, t);
     if (t->timer != NULL) {
         s->env->ops->timer_free(t->timer);
     }
@@ -420,13 +398,13 @@ static void on_turn(void *arg)
 {
     struct scripts *s = arg;
     size_t ready = 0;
-    for (const struct task *t = s->queue_head; t != NULL; t = t->queue_next) {
+    for (const struct task *t = s->run_queue.first; t != NULL; t = t->queue_next) {
         ready++;
     }
     uint64_t until = s->env->ops->mono_ns(s->env) + SCRIPTS_TURN_NS;
-    for (; ready > 0 && s->queue_head != NULL; ready--) {
-        struct task *t = s->queue_head;
-        leave_queue(t);
+    for (; ready > 0 && s->run_queue.first != NULL; ready--) {
+        struct task *t = s->run_queue.first;
+        QUEUE_POP(&s->run_queue, queue_next);
         run_slice(t);
         if (s->env->ops->mono_ns(s->env) > until) {
             /* The rest wait for the next iteration, so many scripts delay the node no more than a
@@ -437,7 +415,7 @@ static void on_turn(void *arg)
     if (s->sweep) {
         vm_sweep(s, false);
     }
-    if (s->queue_head != NULL) {
+    if (s->run_queue.first != NULL) {
         s->env->ops->timer_start(s->turn, 1);
     }
     halted_if_done(s);
@@ -501,4 +479,50 @@ struct task *task_call(struct vm *vm, const char *task_name, const char *name, i
         task_fail(t, 1, &e);
     }
     return t;
+}
+
+/* ---- Users ----------------------------------------------------------------------------------- */
+
+void user_keep(struct kept_user *kept, const struct policy_user *user)
+{
+    size_t n = 0;
+    while (user->roles != NULL && user->roles[n] != NULL) {
+        n++;
+    }
+    kept->name = mem_strndup(user->name.data != NULL ? user->name.data : "", user->name.len);
+    kept->roles = mem_must_alloc((n + 1) * sizeof *kept->roles);
+    for (size_t i = 0; i < n; i++) {
+        kept->roles[i] = mem_strndup(user->roles[i], strlen(user->roles[i]));
+    }
+    kept->roles[n] = NULL;
+    kept->user = *user;
+    kept->user.name = span_make(kept->name, user->name.len);
+    kept->user.roles = (const char *const *)kept->roles;
+}
+
+void user_drop(struct kept_user *kept)
+{
+    for (char **role = kept->roles; *role != NULL; role++) {
+        mem_free(*role);
+    }
+    mem_free(kept->roles);
+    mem_free(kept->name);
+}
+
+void push_context(lua_State *L, const struct policy_user *user)
+{
+    lua_newtable(L);
+    lua_newtable(L);
+    lua_pushlstring(L, user->name.data != NULL ? user->name.data : "", user->name.len);
+    lua_setfield(L, -2, "name");
+    lua_pushstring(L, access_name(user->access));
+    lua_setfield(L, -2, "access");
+    lua_newtable(L);
+    for (lua_Integer i = 0; user->roles != NULL && user->roles[i] != NULL; i++) {
+        lua_pushstring(L, user->roles[i]);
+        lua_rawseti(L, -2, i + 1);
+    }
+    lua_json_mark_list(L);
+    lua_setfield(L, -2, "roles");
+    lua_setfield(L, -2, "user");
 }

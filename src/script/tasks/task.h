@@ -15,6 +15,9 @@
 #ifndef USHER_SCRIPT_TASK_H
 #define USHER_SCRIPT_TASK_H
 
+#include <lua.h>
+
+#include "command/request.h"
 #include "script/tasks/await.h"
 #include "script/tasks/script_vm.h"
 
@@ -71,5 +74,30 @@ void tasks_kill_all(struct scripts *s); /* Calls s->halted once all tasks have e
 struct task *task_call(struct vm *vm, const char *task_name, const char *name, int fn,
                        struct span text, const struct policy_user *user,
                        const struct task_events *on, void *arg);
+
+/* ---- A copy of a user, for objects that outlive the user's request or connection ------------- */
+
+/* A user that owns its name and roles. */
+struct kept_user {
+    struct policy_user user; /* Points into `name` and `roles`. */
+    char *name, **roles;
+};
+
+void user_keep(struct kept_user *kept, const struct policy_user *user);
+void user_drop(struct kept_user *kept);
+/* [-0, +1] Pushes a command's `ctx` table: { user = { name, access, roles } }. MAY_RAISE */
+void push_context(lua_State *L, const struct policy_user *user);
+
+/* ---- The console session of one client (script_session.c) ------------------------------------ */
+
+struct session {
+    struct vm *vm;
+    struct kept_user user;
+    int env;             /* Registry reference to the session's table of globals. */
+    uint64_t seen_index; /* Lets the session read its own writes (see request.h). */
+};
+
+/* [-0, +1] Pushes a new table of globals that inherits from the VM's shared globals. MAY_RAISE */
+void push_script_globals(lua_State *L);
 
 #endif

@@ -33,7 +33,7 @@ struct answer_group *answer_group_new(struct service *s, enum answer_group_kind 
 void answer_group_free(struct answer_group *g)
 {
     struct service *s = g->service;
-    ASSERT(g->requests.head == NULL && !g->proving);
+    ASSERT(g->requests.first == NULL && !g->proving);
     if (g->text.cap > SPARE_BYTES_MAX || g->text.failed) {
         buf_free(&g->text);
     }
@@ -41,25 +41,13 @@ void answer_group_free(struct answer_group *g)
     s->spare_groups = g;
 }
 
-void answer_groups_push(struct answer_groups *l, struct answer_group *g)
-{
-    g->next = NULL;
-    if (l->tail != NULL) {
-        l->tail->next = g;
-    } else {
-        l->head = g;
-    }
-    l->tail = g;
-}
+void answer_groups_push(struct answer_groups *l, struct answer_group *g) { QUEUE_PUSH(l, g, next); }
 
 struct answer_group *answer_groups_pop(struct answer_groups *l)
 {
-    struct answer_group *g = l->head;
+    struct answer_group *g = l->first;
     if (g != NULL) {
-        l->head = g->next;
-        if (l->head == NULL) {
-            l->tail = NULL;
-        }
+        QUEUE_POP(l, next);
         g->next = NULL;
     }
     return g;
@@ -67,17 +55,8 @@ struct answer_group *answer_groups_pop(struct answer_groups *l)
 
 void answer_groups_remove(struct answer_groups *l, struct answer_group *g)
 {
-    struct answer_group *before = NULL;
-    for (struct answer_group *at = l->head; at != NULL; before = at, at = at->next) {
-        if (at == g) {
-            *(before != NULL ? &before->next : &l->head) = g->next;
-            if (l->tail == g) {
-                l->tail = before;
-            }
-            g->next = NULL;
-            return;
-        }
-    }
+    QUEUE_REMOVE(l, g, next);
+    g->next = NULL;
 }
 
 static void keep_answer(struct answer_group *g, struct pending *p, const struct answer *a)

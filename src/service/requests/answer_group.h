@@ -35,6 +35,7 @@ void answer_group_send(struct answer_group *g);
 void answer_groups_push(struct answer_groups *l, struct answer_group *g);
 /* Returns NULL if the list is empty. */
 struct answer_group *answer_groups_pop(struct answer_groups *l);
+/* Removes a group, which must be in the list. */
 void answer_groups_remove(struct answer_groups *l, struct answer_group *g);
 /* These functions free the groups' memory at shutdown, after every request has its response. */
 void answer_groups_free(struct answer_groups *l);

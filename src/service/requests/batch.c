@@ -18,16 +18,14 @@
  *
  * Invariants: no client callback runs between cluster_batch_open() and the call that proposes or
  * abandons the batch. The entry and the store contain the same transactions in the same order. */
-#include "service/requests/batch.h"
-
 #include "base/assert.h"
 #include "base/mem.h"
 #include "cluster/core/feature.h"
 #include "raftio/stages.h"
-#include "service/listeners.h"
 #include "service/requests/answer_group.h"
-#include "service/requests/batch_fill.h"
-#include "service/upkeep/housekeeping.h"
+#include "service/requests/requests.h"
+#include "service/service_impl.h"
+#include "service/upkeep/upkeep.h"
 
 #define LOG_MODULE "service"
 #include "base/log.h"
@@ -91,7 +89,7 @@ static void take_back(struct service *s, struct answer_group *g)
 static bool is_settled(const struct service *s, const struct answer_group *g)
 {
     /* A confirmed round is ready once no entry that it depends on is still in flight. */
-    const struct answer_group *first = s->batches->flight.head;
+    const struct answer_group *first = s->batches->flight.first;
     if (g->kind == GROUP_ENTRY || !g->proved) {
         return false;
     }
@@ -107,7 +105,7 @@ static bool is_settled(const struct service *s, const struct answer_group *g)
 static void settle_rounds(struct service *s)
 {
     struct answer_group *next;
-    for (struct answer_group *g = s->batches->flight.head; g != NULL; g = next) {
+    for (struct answer_group *g = s->batches->flight.first; g != NULL; g = next) {
         next = g->next;
         if (is_settled(s, g)) {
             answer_groups_remove(&s->batches->flight, g);
@@ -179,7 +177,7 @@ static void close_batch(struct service *s, struct batch *b)
     answer_groups_push(&s->ready, b->malformed);
     if (b->transactions == 0) {
         cluster_batch_abandon(s->cluster);
-        if (b->decided->requests.head != NULL) {
+        if (b->decided->requests.first != NULL) {
             start_round(s, b->decided);
         } else {
             answer_group_free(b->decided);
@@ -262,7 +260,7 @@ static bool run_one_batch(struct service *s)
  * They need no batch. */
 static void move_reads(struct service *s)
 {
-    while (s->queue.head != NULL && (s->queue.head->is_read || s->queue.head->answered)) {
+    while (s->queue.first != NULL && (s->queue.first->is_read || s->queue.first->answered)) {
         struct pending *p = pending_pop(&s->queue);
         if (p->answered) {
             pending_free(p);
@@ -279,7 +277,7 @@ static bool is_gathering(const struct service *s)
     if (all->last_open == 0 || s->env->ops->mono_ns(s->env) - all->last_open_ns >= GATHER_NS) {
         return false;
     }
-    const struct pending *p = s->queue.head;
+    const struct pending *p = s->queue.first;
     for (int i = 1; p != NULL && i < GATHER_REQUESTS; i++) {
         p = p->next;
     }
@@ -290,7 +288,7 @@ void batch_run(struct service *s)
 {
     move_reads(s);
     uint64_t stop_ns = s->env->ops->mono_ns(s->env) + TURN_TIME_NS;
-    while (s->queue.head != NULL || housekeeping_is_due(s)) {
+    while (s->queue.first != NULL || housekeeping_is_due(s)) {
         if (is_gathering(s)) {
             service_resume(s);
             break;
@@ -309,7 +307,7 @@ void batch_run(struct service *s)
 
 void batch_committed(struct service *s, uint64_t index)
 {
-    struct answer_group *g = s->batches->flight.head;
+    struct answer_group *g = s->batches->flight.first;
     while (g != NULL && (g->kind != GROUP_ENTRY || g->index != index)) {
         g = g->next;
     }

@@ -2,15 +2,13 @@
  *
  * A request whose ID is already known gets its earlier result. Any other request is evaluated by
  * the policy, its result is stored under its ID, and its effects are added to the entry. */
-#include "service/requests/batch_fill.h"
-
 #include <string.h>
 
 #include "raftio/stages.h"
+#include "service/requests/requests.h"
 #include "service/requests/resend.h"
 #include "service/requests/transaction.h"
-#include "service/upkeep/active_policy.h"
-#include "service/upkeep/refusal_recorder.h"
+#include "service/upkeep/upkeep.h"
 
 /* Upper bound on the bytes that encoding a transaction adds to the size of its fields. */
 #define TX_OVERHEAD_BYTES 1024
@@ -233,7 +231,7 @@ static bool is_full(struct service *s, const struct batch *b)
 static void look_ahead(struct service *s)
 {
     const struct call *calls[POLICY_LOOK_AHEAD];
-    const struct pending *p = s->queue.head;
+    const struct pending *p = s->queue.first;
     size_t count = 0;
     for (size_t i = 0; p != NULL && i < POLICY_LOOK_AHEAD; i++, p = p->next) {
         if (p->parsed != 0) {
@@ -245,7 +243,7 @@ static void look_ahead(struct service *s)
 
 void batch_fill(struct service *s, struct batch *b)
 {
-    for (size_t taken = 0; s->queue.head != NULL && !is_full(s, b); taken++) {
+    for (size_t taken = 0; s->queue.first != NULL && !is_full(s, b); taken++) {
         if (taken % POLICY_LOOK_AHEAD == 0) {
             look_ahead(s);
         }

@@ -3,13 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "service/listeners.h"
-#include "service/requests/batch.h"
-#include "service/requests/forwarding/forward.h"
-#include "service/requests/forwarding/forwarded.h"
-#include "service/upkeep/active_policy.h"
-#include "service/upkeep/housekeeping.h"
-#include "service/upkeep/refusal_recorder.h"
+#include "service/requests/requests.h"
+#include "service/service_impl.h"
+#include "service/upkeep/upkeep.h"
 #include "service/watching/seat_watch.h"
 
 #define LOG_MODULE "service"

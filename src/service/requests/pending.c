@@ -6,13 +6,13 @@
  *
  * If the pool cannot grow, the client gets BUSY. */
 #include "service/requests/pending.h"
-#include "service/listeners.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/released_texts.h"
+#include "service/service_impl.h"
 
 #define POOL_REQUESTS 256 /* Number of requests allocated in one block. */
 
@@ -163,34 +163,22 @@ void pending_free(struct pending *p)
 
 /* ---- Lists ----------------------------------------------------------------------- */
 
-void pending_push(struct pending_list *l, struct pending *p)
-{
-    p->next = NULL;
-    if (l->tail != NULL) {
-        l->tail->next = p;
-    } else {
-        l->head = p;
-    }
-    l->tail = p;
-}
+void pending_push(struct pending_list *l, struct pending *p) { QUEUE_PUSH(l, p, next); }
 
 void pending_push_front(struct pending_list *l, struct pending *p)
 {
-    p->next = l->head;
-    l->head = p;
-    if (l->tail == NULL) {
-        l->tail = p;
+    p->next = l->first;
+    l->first = p;
+    if (l->last == NULL) {
+        l->last = p;
     }
 }
 
 struct pending *pending_pop(struct pending_list *l)
 {
-    struct pending *p = l->head;
+    struct pending *p = l->first;
     if (p != NULL) {
-        l->head = p->next;
-        if (l->head == NULL) {
-            l->tail = NULL;
-        }
+        QUEUE_POP(l, next);
         p->next = NULL;
     }
     return p;

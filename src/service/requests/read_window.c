@@ -16,12 +16,9 @@
  * Without a leader, a linearizable read waits in the queue until the tick rejects it. If the
  * leadership check fails, the read is routed again. At its deadline a read gets NOQUORUM, or
  * NOTREADY if it was waiting for an index. */
-#include "service/requests/read_window.h"
-
 #include "base/mem.h"
 #include "service/requests/answer_group.h"
-#include "service/requests/forwarding/forward.h"
-#include "service/requests/forwarding/no_leader.h"
+#include "service/requests/requests.h"
 
 /* A window closes once the copies of its responses exceed this size. */
 #define WINDOW_BYTES_MAX ((size_t)64 * 1024 * 1024)
@@ -268,7 +265,7 @@ static void close_window(struct service *s, struct window *w)
 
 void read_window_run(struct service *s)
 {
-    if (s->reads.head == NULL) {
+    if (s->reads.first == NULL) {
         return;
     }
     struct window w = { .store = cluster_store(s->cluster),
@@ -282,7 +279,7 @@ void read_window_run(struct service *s)
             run_read(s, &w, p);
         }
         if (w.answers->text.len > WINDOW_BYTES_MAX ||
-            (s->reads.head != NULL && s->env->ops->mono_ns(s->env) >= stop_ns)) {
+            (s->reads.first != NULL && s->env->ops->mono_ns(s->env) >= stop_ns)) {
             service_resume(s);
             break;
         }

@@ -6,17 +6,11 @@
  *
  * Client callbacks run only before and after the evaluation, never while a batch is open or the
  * store is rewound to the committed state. */
-#include "service/requests/service_turn.h"
-
 #include "raftio/stages.h"
-#include "service/listeners.h"
 #include "service/requests/answer_group.h"
-#include "service/requests/batch.h"
-#include "service/requests/deadlines.h"
-#include "service/requests/forwarding/forward.h"
-#include "service/requests/forwarding/forwarded.h"
-#include "service/requests/read_window.h"
-#include "service/upkeep/active_policy.h"
+#include "service/requests/requests.h"
+#include "service/service_impl.h"
+#include "service/upkeep/upkeep.h"
 
 /* Forwards a follower's queued requests to the leader, or keeps them queued if there is none.
  * Requests that other nodes forwarded while this node was the leader are returned to their senders,

@@ -10,7 +10,7 @@
 
 #include "base/mem.h"
 #include "service/requests/answer_group.h"
-#include "service/requests/batch_fill.h"
+#include "service/requests/requests.h"
 
 enum { RECORD_GUARD, RECORD_COMMAND };
 
@@ -210,7 +210,7 @@ static bool make_parts(struct transaction *t, const struct survey *found, struct
 /* Returns whether an earlier attempt ran one of the parts after the guards were set. */
 static bool has_begun(const struct pending_list *parts, const struct store *store, uint64_t after)
 {
-    for (struct pending *part = parts->head; part != NULL; part = part->next) {
+    for (struct pending *part = parts->first; part != NULL; part = part->next) {
         struct result known;
         struct error e;
         if (pending_parse(part, &e) == 0 && part->call.def->read == READ_NONE &&
@@ -246,9 +246,9 @@ static int start_parts(struct service *s, struct pending *p, const struct survey
         return made ? 0 : error_set(e, ERR_NOMEM, "out of memory; nothing was done");
     }
     p->wrote = true;
-    parts.tail->next = s->queue.head;
-    s->queue.tail = s->queue.head != NULL ? s->queue.tail : parts.tail;
-    s->queue.head = parts.head;
+    parts.last->next = s->queue.first;
+    s->queue.last = s->queue.first != NULL ? s->queue.last : parts.last;
+    s->queue.first = parts.first;
     return 0;
 }
 

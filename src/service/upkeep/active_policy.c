@@ -2,13 +2,11 @@
  * each policy that commits.
  *
  * If a policy fails to load, the error is logged and the node keeps its current policy. */
-#include "service/upkeep/active_policy.h"
-
 #include <string.h>
 
 #include "base/hash.h"
 #include "base/mem.h"
-#include "service/upkeep/policy_errors.h"
+#include "service/upkeep/upkeep.h"
 
 #define LOG_MODULE "service"
 #include "base/log.h"

@@ -6,12 +6,10 @@
  * and any remainder makes the next batch due immediately.
  *
  * If the store rejects an action, the error is logged and the next attempt is delayed. */
-#include "service/upkeep/housekeeping.h"
-
 #include <string.h>
 
 #include "base/mem.h"
-#include "service/upkeep/active_policy.h"
+#include "service/upkeep/upkeep.h"
 
 #define LOG_MODULE "service"
 #include "base/log.h"

@@ -4,9 +4,9 @@
  * contain a customer or an access code, which must not be logged. Only the location (FILE:LINE) is
  * therefore logged, at most once per COMPLAIN_MS. The location is also sent to the other nodes with
  * the vitals, so that `doctor` shows it on any node. */
-#include "service/upkeep/policy_errors.h"
-
 #include <string.h>
+
+#include "service/upkeep/upkeep.h"
 
 #define LOG_MODULE "policy"
 #include "base/log.h"

@@ -10,8 +10,6 @@
  * A disk error loses records and is logged once. No request waits for the disk, and the files are
  * not synced, because they are not part of the state. A member that does not respond in time is
  * counted as missing. A record truncated by a crash ends its file (see refusal_next()). */
-#include "service/upkeep/refusal_recorder.h"
-
 #include <stdio.h>
 #include <string.h>
 
@@ -20,6 +18,7 @@
 #include "base/mem.h"
 #include "cluster/cluster.h"
 #include "service/service_impl.h"
+#include "service/upkeep/upkeep.h"
 
 #define LOG_MODULE "service"
 #include "base/log.h"

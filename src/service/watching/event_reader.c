@@ -7,7 +7,7 @@
  * A client that reconnects from a more up-to-date node may have an index that this node has not
  * reached. Its reader waits for newer changes. If the leader has not reached that index either, the
  * index is not from this cluster, and the reader gets the full state. */
-#include "service/watching/event_reader_impl.h"
+#include "service/watching/event_reader.h"
 
 #include <string.h>
 

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "service/watching/event_reader_impl.h"
 #include "service/watching/seat_watch.h"
 
 static void destroy(struct event_state **at)

@@ -35,4 +35,7 @@ struct event_state *event_state_get(struct service *s, struct span event, uint64
 void event_state_release(struct event_state *st);
 void event_states_free(struct event_state **all); /* All readers must be closed. */
 
+/* Removes a reader from its state's list of waiting readers and calls its callback. */
+void event_reader_wake(struct event_reader *r);
+
 #endif

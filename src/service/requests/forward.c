@@ -9,7 +9,7 @@
  *
  * The leader puts the facts of each response (command/answer_facts.h) in front of it, as an
  * ANSWERED record for FACTS_NUMBER. An old follower ignores that record, because it has no such
- * request. A response without that record is from an old leader: see released_leader.h.
+ * request. A response without that record is from an old leader: see released_leader.c.
  *
  * Failures:
  * - If the connection is down, the frame is dropped and the tick sends its requests again.
@@ -22,13 +22,11 @@
  *
  * Invariants: a write is always forwarded with a request ID, and always with the same one. A
  * response applies only to the request number that it names, and only once. */
-#include "service/requests/forwarding/forward.h"
-
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "service/requests/forwarding/released_leader.h"
+#include "service/requests/requests.h"
 
 #define SLOT_BITS 17 /* Gives more slots than QUEUE_REQUESTS_MAX. */
 #define SLOTS_MAX (1u << SLOT_BITS)

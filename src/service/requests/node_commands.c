@@ -2,10 +2,9 @@
  *
  * If the client disconnects, the script is asked to stop. The command's state stays allocated until
  * the script has responded. */
-#include "service/node_commands.h"
-
 #include "base/assert.h"
 #include "base/mem.h"
+#include "service/requests/requests.h"
 
 struct node_commands {
     service_node_cb run;

@@ -1,12 +1,11 @@
 /* Recovers the facts of a response from the JSON or error text that an old leader sent. If memory
  * runs out, the `facts` buffer is marked as failed. */
-#include "service/requests/forwarding/released_leader.h"
-
 #include "base/json.h"
 #include "base/json_find.h"
 #include "base/limits.h"
 #include "base/released_texts.h"
 #include "command/answer_facts.h"
+#include "service/requests/requests.h"
 
 /* Space for the longest next-page command of a list, which contains two quoted keys. */
 #define NEXT_BYTES_MAX 2048

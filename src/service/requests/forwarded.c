@@ -6,14 +6,12 @@
  *
  * A response that cannot be sent is dropped, and so is a request for which there is no memory. The
  * other node then retries with the same request ID. */
-#include "service/requests/forwarding/forwarded.h"
-
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/released_texts.h"
-#include "service/requests/forwarding/forward.h"
+#include "service/requests/requests.h"
 
 #define LOG_MODULE "service"
 #include "base/log.h"

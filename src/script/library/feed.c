@@ -8,12 +8,11 @@
  * Unread items are buffered up to FEED_BYTES_MAX. If the buffer overflows or a snapshot replaces
  * the state, the reader gets an error and must open a new feed. A feed belongs to the task that
  * opened it and is closed when that task ends for any reason. */
-#include "script/tasks/feed.h"
-
 #include <string.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "script/library/library.h"
 #include "script/tasks/task.h"
 
 #define FEED_META "usher.feed"

@@ -1,0 +1,134 @@
+/* The stages that process a pending request: batching, reading, forwarding and expiring it. Only
+ * files of the service include this header. */
+#ifndef USHER_SERVICE_REQUESTS_H
+#define USHER_SERVICE_REQUESTS_H
+
+#include "base/buf.h"
+#include "service/requests/answer_group.h"
+#include "service/requests/pending.h"
+#include "service/service_impl.h"
+
+/* ---- Event loop callbacks, whose argument is the service (service_turn.c) -------------------- */
+
+/* Processes pending requests at the end of an event loop iteration. */
+void service_turn(void *service);
+/* Checks deadlines and resends forwarded requests. Runs periodically while any request is
+ * pending. */
+void service_tick(void *service);
+
+/* ---- Writing log entries (batch.c) ----------------------------------------------------------- */
+
+struct batches *batches_new(void); /* Returns NULL if memory runs out. */
+void batches_free(struct batches *b);
+
+/* Evaluates the requests in s->queue until the time budget is used up or the cluster accepts no
+ * more entries. */
+void batch_run(struct service *s);
+/* Releases the responses of the entry at `index`, which this node proposed and which has
+ * committed. */
+void batch_committed(struct service *s, uint64_t index);
+/* Handles a loss of leadership: this node will not commit the entries from index `first` onward. */
+void batch_undone(struct service *s, uint64_t first);
+
+/* ---- Evaluating requests into a batch (batch_fill.c) ----------------------------------------- */
+
+/* The batch being filled. It owns none of the objects that it points to. */
+struct batch {
+    uint64_t index, time_ms, stop_ns;
+    struct policy_answer *answer; /* Response to the request being evaluated. */
+    struct buf *entry;
+    struct answer_group *decided;
+    struct answer_group *malformed; /* Rejections that are sent without waiting for a commit. */
+    uint32_t transactions, requests;
+};
+
+/* Evaluates requests from s->queue until the queue is empty, the entry is full or b->stop_ns is
+ * reached. Each write is added to one of the batch's two groups. Reads are moved to s->reads. */
+void batch_fill(struct service *s, struct batch *b);
+
+/* ---- Reading the committed state (read_window.c) --------------------------------------------- */
+
+struct read_windows *read_windows_new(void); /* Returns NULL if memory runs out. */
+void read_windows_free(struct read_windows *w);
+
+/* Evaluates the reads in s->reads until the time budget is used up. */
+void read_window_run(struct service *s);
+/* Rejects a read because this node did not reach the required log index in time. */
+void refuse_late_index(struct pending *p);
+
+/* ---- Forwarding requests to the leader (forward.c) ------------------------------------------- */
+
+/* The first enum is the first byte of a frame. The second is the outcome that follows each request
+ * number in FRAME_ANSWERS. */
+enum { FRAME_REQUESTS = 1, FRAME_ANSWERS = 2 };
+enum { ANSWERED, REFUSED, BACK };
+
+/* No request has this number. An ANSWERED record with it holds the facts of the next record. */
+#define FACTS_NUMBER 0
+
+#define FORWARD_ROLES_MAX 64 /* Maximum number of roles sent for one user. */
+
+struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */
+void forwarding_free(struct forwarding *f);
+
+/* Adds the request to the next frame and keeps it until the leader responds. */
+void forward_send(struct pending *p);
+void forward_flush(struct service *s); /* Sends that frame. */
+/* Moves all forwarded requests back to s->queue. Called when the leader changes. */
+void forward_take_back(struct service *s);
+/* Sends requests again if they could not be sent or their response is overdue. */
+void forward_resend(struct service *s, uint64_t now);
+/* Processes the body of a FRAME_ANSWERS frame. Returns false if it is malformed. */
+bool forward_take_answers(struct service *s, const uint8_t *data, size_t len);
+
+/* ---- Receiving forwarded requests (forwarded.c) ---------------------------------------------- */
+
+/* Processes the body of a FRAME_REQUESTS frame from the node at `address`. Returns false if it is
+ * malformed. */
+bool forwarded_take(struct service *s, const char *address, const uint8_t *data, size_t len);
+void forwarded_flush(struct service *s); /* Sends the responses of this iteration. */
+void forwarded_free(struct service *s);
+
+/* ---- Responses from an old leader (released_leader.c) ---------------------------------------- */
+
+/* Compatibility with a leader before version 0.3.0, which sends no facts with its responses. This
+ * is the only code that recovers facts from a response's JSON or message. It runs only during an
+ * upgrade. */
+
+/* Appends to `facts` what a current leader would have sent with this successful response. */
+void released_leader_result(struct buf *facts, struct span json);
+/* Does the same for an error. `code` is an enum error_code. */
+void released_leader_error(struct buf *facts, int code, struct span message, struct span hint,
+                           struct span fields);
+
+/* ---- Requests that cannot be served (deadlines.c) -------------------------------------------- */
+
+/* Sends an error to every overdue request. The containers that hold the requests free them
+ * later. */
+void deadlines_check(struct service *s);
+
+/* Returns whether this node is outside any cluster (bootstrapping, quarantined or removed), in
+ * which case waiting for a leader cannot help. */
+bool is_outside_cluster(const struct service *s);
+/* Sets `e` to the reason why requests cannot be served now, with a hint on what to do. */
+void error_no_leader(struct service *s, struct error *e);
+
+/* ---- Commands that a script runs on this node (node_commands.c) ------------------------------ */
+
+/* Returns the state for node commands, or NULL if memory runs out. Free it with mem_free(). */
+struct node_commands *node_commands_new(const struct service_options *o);
+
+/* Passes the request to the scripts, which respond with service_answer(), possibly before this
+ * function returns. On error, the caller still owns the request. */
+int node_command_run(struct pending *p, struct error *e);
+/* Asks the script to stop because its client has disconnected. */
+void node_command_cancel(struct pending *p);
+/* Frees a running command without a response. Called at shutdown, after the scripts have
+ * stopped. */
+void node_command_drop(struct pending *p);
+
+/* These functions implement request_sink.output and request_sink.listens for the scripts. */
+bool node_command_output(struct service *s, struct request *r, const char *kind, struct span text);
+bool node_command_is_heard(struct service *s, struct request *r);
+
+#endif

@@ -1,0 +1,98 @@
+/* The service's work that no request triggers: loading the policy, housekeeping, and recording
+ * rejected requests. Only files of the service include this header. */
+#ifndef USHER_SERVICE_UPKEEP_H
+#define USHER_SERVICE_UPKEEP_H
+
+#include "base/hash.h"
+#include "policy/trial/recorded_refusals.h"
+#include "service/service.h"
+#include "service/service_impl.h"
+
+/* ---- The policy that this node runs (active_policy.c) ---------------------------------------- */
+
+/* Creates the policy state. `first` is the bundle for a new cluster and may be empty. `first_path`
+ * is its path, for messages, and may be NULL. Both are copied. Returns NULL if memory runs out. */
+struct active_policy *active_policy_new(struct span first, const char *first_path);
+void active_policy_free(struct active_policy *a);
+
+/* Makes the next active_policy_update() check whether the committed policy has changed. */
+void active_policy_mark_stale(struct service *s);
+/* Call after each commit to detect a new policy. */
+void active_policy_note_commit(struct service *s);
+/* Loads the committed policy if it has changed or the active one has run out of memory. Do not call
+ * it while a batch is open. Returns whether the active version changed since the last call. */
+bool active_policy_update(struct service *s);
+/* Returns whether a new policy has been proposed but is not loaded yet. The leader evaluates
+ * nothing in that time, so that a policy applies to every request after the log entry that deploys
+ * it. */
+bool active_policy_waits(const struct service *s);
+
+/* Returns the committed version that failed to load on this node, or 0. */
+uint32_t active_policy_refused(const struct service *s);
+/* Returns whether the cluster has a policy but this node has none loaded, for example because it no
+ * longer loads after an upgrade. The built-in commands would then run without the venue's rules, so
+ * the leader accepts only `policy` commands. */
+bool active_policy_missing(const struct service *s);
+/* Records a runtime error of the policy and logs its location, at a limited rate. */
+void active_policy_complain(struct service *s, const struct error *e);
+
+/* Returns whether the cluster is new and has no policy, and this node's profile provides one. */
+bool first_policy_is_due(const struct service *s, const struct store *store);
+/* Builds the effect that deploys the first policy. Its spans point into the service and into `sha`.
+ * Returns false if the policy does not compile, which is logged once. */
+bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HEX_BYTES]);
+
+/* ---- The leader's background work (housekeeping.c) ------------------------------------------- */
+
+struct housekeeping *housekeeping_new(struct service *s); /* Returns NULL if memory runs out. */
+void housekeeping_free(struct housekeeping *h);
+
+/* Sets the timer for the next action that is due, or stops it if this node is not the leader. */
+void housekeeping_schedule(struct service *s);
+void housekeeping_stop(struct service *s);
+/* Returns whether a batch must be opened even if no request is queued. */
+bool housekeeping_is_due(const struct service *s);
+/* Runs the actions that are due. Call it in an open batch, before any request. Returns the number
+ * of transactions added to `entry`. */
+uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, uint64_t time_ms);
+
+/* ---- Rejected requests (refusal_recorder.c) -------------------------------------------------- */
+
+/* The leader records rejected requests that are not in the log, so that policy rehearsals can
+ * replay them (policy/trial/recorded_refusals.h). */
+
+struct recorder;
+struct transport_peer;
+
+/* Creates a recorder that writes to `dir`. Returns NULL if `dir` is NULL or memory runs out. The
+ * functions below accept a NULL recorder. */
+struct recorder *recorder_new(struct service *s, struct env *env, const char *dir);
+/* Stops the timers and writes the buffered records with one last background job. */
+void recorder_end(struct recorder *r);
+void recorder_free(struct recorder *r); /* Call only after that job has finished. */
+/* Copies a rejection into the buffer. It never blocks or fails; if the buffer is full, the record
+ * is dropped. */
+void recorder_note(struct recorder *r, const struct refusal *one);
+/* Passes `cb` the concatenated records of all nodes that respond within two seconds. */
+void refusals_gather(struct service *s, request_refusals_cb cb, void *arg);
+/* The frame kinds that request and carry records. recorder_frame() handles both. */
+enum { FRAME_REFUSALS_ASK = 3, FRAME_REFUSALS = 4 };
+void recorder_frame(struct recorder *r, const struct transport_peer *peer, const uint8_t *data,
+                    size_t len);
+
+/* ---- Runtime errors of the policy (policy_errors.c) ------------------------------------------ */
+
+/* The most recent policy error. A zeroed struct means that there was none. */
+struct policy_errors {
+    uint64_t failed_ms;   /* Monotonic time of the last error, or 0 if none. */
+    uint64_t complain_ms; /* Monotonic time before which no further error is logged. */
+    char place[POLICY_PLACE_WORDS * 8]; /* FILE:LINE of the error, NUL-terminated. */
+};
+
+void policy_errors_note_place(struct policy_errors *all, const struct error *e);
+/* Records that policy `version` failed and logs the location, at a limited rate. */
+void policy_errors_tell(struct policy_errors *all, uint64_t now_ms, uint32_t version,
+                        const struct error *e);
+bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms);
+
+#endif
