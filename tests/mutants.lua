@@ -282,16 +282,17 @@ return {
     {
         name = "answer-before-commit", breaks = "an answer leaves after its entry has committed",
         file = "src/service/requests/batch.c",
-        from = "answer_groups_push(&all->flight, b->decided);",
-        to = "answer_groups_push(&s->ready, b->decided);",
+        from = "response_groups_push(&all->flight, b->evaluated);",
+        to = "response_groups_push(&s->ready, b->evaluated);",
         test = "test_service", case = "test_isolated_leader",
     },
     {
         name = "refusal-on-speculation", breaks = "a refusal leaves only when leadership was proved after it",
         file = "src/service/requests/batch.c",
-        from = "    answer_groups_push(&s->batches->flight, g);\n" ..
-            "    cluster_read(s->cluster, on_round_proved, g);\n",
-        to = "    (void)on_round_proved;\n    g->proving = false;\n    answer_groups_push(&s->ready, g);\n",
+        from = "    response_groups_push(&s->batches->flight, g);\n" ..
+            "    cluster_read(s->cluster, on_round_confirmed, g);\n",
+        to = "    (void)on_round_confirmed;\n    g->confirming = false;\n" ..
+            "    response_groups_push(&s->ready, g);\n",
         test = "test_service", case = "test_isolated_leader",
     },
     {
@@ -299,32 +300,32 @@ return {
         file = "src/service/requests/batch_fill.c",
         from = "if (same) {",
         to = "if (same || known.index != 0) {",
-        test = "test_service", case = "test_request_ids",
+        test = "test_service", case = "test_request_ids_deduplicate",
     },
     {
         name = "refusal-not-remembered", breaks = "a refusal with a request id is remembered like a grant",
         file = "src/service/requests/batch_fill.c",
-        from = "if (id.len > 0 && is_result(b->answer->code) &&",
-        to = "if (id.len > 0 && is_result(b->answer->code) && b->answer->code == 0 &&",
-        test = "test_service", case = "test_request_ids",
+        from = "if (id.len > 0 && is_final_result(b->answer->code) &&",
+        to = "if (id.len > 0 && is_final_result(b->answer->code) && b->answer->code == 0 &&",
+        test = "test_service", case = "test_request_ids_deduplicate",
     },
     {
         name = "forwarded-anew", breaks = "a request is sent again only under the same request id",
         file = "src/service/requests/forward.c",
         from = "        pending_make_id(p);\n", to = "        (void)pending_make_id;\n",
-        test = "test_service", case = "test_lost_answer",
+        test = "test_service", case = "test_lost_response_is_retried",
     },
     {
         name = "local-read-speculates", breaks = "local reads show the committed view, on the leader too",
         file = "src/service/requests/read_window.c",
         from = "    if (!w->open) {\n", to = "    if (!w->open && w->store == NULL) {\n",
-        test = "test_service", case = "test_local_read",
+        test = "test_service", case = "test_local_read_shows_committed_state",
     },
     {
         name = "access-ignored", breaks = "a command runs only for users with its access",
         file = "src/service/requests/pending.c",
         from = "if (user->access >= def->access) {", to = "if (user->access >= def->access || user->name.len > 0) {",
-        test = "test_service", case = "test_malformed",
+        test = "test_service", case = "test_rejects_invalid_requests",
     },
 
     -- ---- Store ----------------------------------------------------------------------------
@@ -559,13 +560,13 @@ return {
         name = "index-waits-for-the-tick", breaks = "--min-index waits no longer than it must",
         file = "src/cluster/reads/linearizable_reads.c",
         from = "    index_waits_run(c);\n    if", to = "    if",
-        test = "test_service_session", case = "test_min_index_in_time",
+        test = "test_service_session", case = "test_min_index_returns_promptly",
     },
     {
         name = "index-waits-unsorted", breaks = "whoever waits for an earlier index is told earlier",
         file = "src/cluster/reads/index_wait.c",
         from = "    rise_wait(h, h->count++);", to = "    h->count++;",
-        test = "test_service_session", case = "test_min_index_order",
+        test = "test_service_session", case = "test_min_index_in_any_order",
     },
     {
         name = "local-reads-too-early", breaks = "a restarted cluster shows what it acknowledged",
@@ -577,13 +578,13 @@ return {
         name = "nothing-written-names-the-next", breaks = "an answer names an entry that is there",
         file = "src/store/undo.c",
         from = "changes > 0 ? g->index : g->index_before", to = "g->index",
-        test = "test_service_session", case = "test_nothing_written",
+        test = "test_service_session", case = "test_no_op_reports_current_index",
     },
     {
         name = "nothing-written-names-a-barrier", breaks = "an answer names no entry that maps never name",
         file = "src/store/undo.c",
         from = "changes > 0 ? g->index : g->index_before", to = "changes > 0 ? g->index : g->index - 1",
-        test = "test_service_session", case = "test_index_of_barrier",
+        test = "test_service_session", case = "test_barrier_index_is_not_reported",
     },
     {
         name = "slow-timers-tell-as-often", breaks = "housekeeping keeps pace with the heartbeat",
@@ -608,7 +609,7 @@ return {
         name = "own-write-unseen", breaks = "a session reads its own writes",
         file = "src/service/requests/read_window.c",
         from = "    return *seen;", to = "    return 0;",
-        test = "test_service_session", case = "test_own_writes",
+        test = "test_service_session", case = "test_reads_own_writes",
     },
     {
         name = "refused-snapshot-sent-at-once", breaks = "a snapshot that was refused is sent again after a pause",
@@ -800,7 +801,7 @@ return {
         name = "polls-for-slow-commits", breaks = "a node polls only where that gains something",
         file = "src/service/requests/batch.c",
         from = "s->batches->commit_ns < QUICK_COMMIT_NS", to = "s->batches->commit_ns < 100 * QUICK_COMMIT_NS",
-        test = "test_service", case = "test_awake_for_quick_commits_only",
+        test = "test_service", case = "test_polls_only_for_fast_commits",
     },
     {
         name = "newest-key-stays", breaks = "a key that was removed is not found",

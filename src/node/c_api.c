@@ -31,15 +31,15 @@
 static const char *const hooks[] = { "commit",   "leader",  "member", "start", "stop",
                                      "snapshot", "restore", "policy", NULL };
 
-struct listener_of {
-    struct listener_of *next;
+struct hook_listener {
+    struct hook_listener *next;
     const char *hook; /* Points into hooks[]. */
     usher_hook callback;
     void *arg;
 };
 
-struct waiting_call {
-    struct waiting_call *next;
+struct queued_call {
+    struct queued_call *next;
     struct usher_node *node;
     struct request request;
     struct span *argv;
@@ -48,7 +48,7 @@ struct waiting_call {
     void *arg;
 };
 
-enum life { LIFE_NEW, LIFE_RUNNING, LIFE_ENDING, LIFE_ENDED };
+enum lifecycle { NODE_NEW, NODE_RUNNING, NODE_ENDING, NODE_ENDED };
 
 struct usher_node {
     struct config config;
@@ -56,16 +56,16 @@ struct usher_node {
     struct script_tap tap;
     char dir[4096];
     enum usher_mode mode;
-    struct listener_of *listeners;
+    struct hook_listener *listeners;
     struct node *node;
     uint64_t seen_index; /* All calls on this handle form one session (see request.h). */
     uv_async_t wake;
     pthread_t thread;
     pthread_mutex_t lock;
     /* The following fields are protected by `lock`. */
-    enum life life;
+    enum lifecycle lifecycle;
     bool stop;
-    QUEUE(struct waiting_call) calls;
+    QUEUE(struct queued_call) calls;
     char error[USHER_ERROR_BYTES];
 };
 
@@ -86,7 +86,7 @@ static void copy_error(const struct error *e, char *out, size_t size)
 static bool tap_wants(void *arg, const char *hook)
 {
     const struct usher_node *u = arg;
-    for (const struct listener_of *l = u->listeners; l != NULL; l = l->next) {
+    for (const struct hook_listener *l = u->listeners; l != NULL; l = l->next) {
         if (strcmp(l->hook, hook) == 0) {
             return true;
         }
@@ -98,7 +98,7 @@ static void tap_event(void *arg, const char *hook, struct span json)
 {
     struct usher_node *u = arg;
     char *text = mem_strndup(json.data, json.len); /* The copy adds a terminating NUL. */
-    for (const struct listener_of *l = u->listeners; l != NULL && text != NULL; l = l->next) {
+    for (const struct hook_listener *l = u->listeners; l != NULL && text != NULL; l = l->next) {
         if (strcmp(l->hook, hook) == 0) {
             l->callback(l->arg, hook, text, json.len);
         }
@@ -112,28 +112,28 @@ int usher_on(struct usher_node *u, const char *hook, usher_hook callback, void *
     while (*name != NULL && strcmp(*name, hook) != 0) {
         name++;
     }
-    if (u == NULL || *name == NULL || u->life != LIFE_NEW) {
+    if (u == NULL || *name == NULL || u->lifecycle != NODE_NEW) {
         return -1;
     }
-    struct listener_of *l = mem_must_alloc(sizeof *l), **at = &u->listeners;
+    struct hook_listener *l = mem_must_alloc(sizeof *l), **at = &u->listeners;
     while (*at != NULL) {
         at = &(*at)->next;
     }
-    *l = (struct listener_of){ NULL, *name, callback, arg };
+    *l = (struct hook_listener){ NULL, *name, callback, arg };
     *at = l;
     return 0;
 }
 
 /* ---- Calls -------------------------------------------------------------------------------- */
 
-static void waiting_free(struct waiting_call *w)
+static void queued_call_free(struct queued_call *w)
 {
     mem_free(w->argv);
     mem_free(w->bytes);
     mem_free(w);
 }
 
-static void answer_call(struct waiting_call *w, const struct answer *a)
+static void complete_call(struct queued_call *w, const struct answer *a)
 {
     char line[USHER_ERROR_BYTES];
     if (a->code == 0) {
@@ -144,15 +144,15 @@ static void answer_call(struct waiting_call *w, const struct answer *a)
         size_t len = error_format(a->error, line, sizeof line);
         w->callback(w->arg, 0, line, len);
     }
-    waiting_free(w);
+    queued_call_free(w);
 }
 
-static void on_answer(struct request *r, const struct answer *a) { answer_call(r->arg, a); }
+static void on_response(struct request *r, const struct answer *a) { complete_call(r->arg, a); }
 
-static struct waiting_call *take_calls(struct usher_node *u)
+static struct queued_call *take_calls(struct usher_node *u)
 {
     lock_calls(u);
-    struct waiting_call *list = u->calls.first;
+    struct queued_call *list = u->calls.first;
     u->calls.first = u->calls.last = NULL;
     unlock_calls(u);
     return list;
@@ -161,7 +161,7 @@ static struct waiting_call *take_calls(struct usher_node *u)
 static void on_wake(uv_async_t *handle)
 {
     struct usher_node *u = handle->data;
-    for (struct waiting_call *w = take_calls(u), *next; w != NULL; w = next) {
+    for (struct queued_call *w = take_calls(u), *next; w != NULL; w = next) {
         next = w->next;
         service_submit(node_service(u->node), &w->request);
     }
@@ -173,9 +173,9 @@ static void on_wake(uv_async_t *handle)
     }
 }
 
-static struct waiting_call *call_new(struct usher_node *u, size_t count, const char *const *words)
+static struct queued_call *call_new(struct usher_node *u, size_t count, const char *const *words)
 {
-    struct waiting_call *w = mem_zalloc(sizeof *w);
+    struct queued_call *w = mem_zalloc(sizeof *w);
     size_t bytes = 1;
     for (size_t i = 0; i < count; i++) {
         bytes += strlen(words[i]);
@@ -183,7 +183,7 @@ static struct waiting_call *call_new(struct usher_node *u, size_t count, const c
     if (w == NULL || (w->argv = mem_zalloc((count + 1) * sizeof *w->argv)) == NULL ||
         (w->bytes = mem_zalloc(bytes)) == NULL) {
         if (w != NULL) {
-            waiting_free(w);
+            queued_call_free(w);
         }
         return NULL;
     }
@@ -198,18 +198,18 @@ static struct waiting_call *call_new(struct usher_node *u, size_t count, const c
                                    .argc = count,
                                    .seen_index = &u->seen_index,
                                    .user = { .name = span_make("", 0), .access = ACCESS_ADMIN },
-                                   .cb = on_answer,
+                                   .cb = on_response,
                                    .arg = w };
     return w;
 }
 
-static int submit_call(struct usher_node *u, struct waiting_call *w, usher_answer callback,
+static int submit_call(struct usher_node *u, struct queued_call *w, usher_answer callback,
                        void *arg)
 {
     w->callback = callback;
     w->arg = arg;
     lock_calls(u);
-    bool runs = u->life == LIFE_RUNNING && !u->stop;
+    bool runs = u->lifecycle == NODE_RUNNING && !u->stop;
     if (runs) {
         QUEUE_PUSH(&u->calls, w, next);
         /* The lock keeps the node from closing this handle during the call. */
@@ -217,7 +217,7 @@ static int submit_call(struct usher_node *u, struct waiting_call *w, usher_answe
     }
     unlock_calls(u);
     if (!runs) {
-        waiting_free(w);
+        queued_call_free(w);
     }
     return runs ? 0 : -1;
 }
@@ -225,7 +225,7 @@ static int submit_call(struct usher_node *u, struct waiting_call *w, usher_answe
 int usher_call(struct usher_node *u, size_t count, const char *const *words, usher_answer callback,
                void *arg)
 {
-    struct waiting_call *w = u != NULL && count > 0 ? call_new(u, count, words) : NULL;
+    struct queued_call *w = u != NULL && count > 0 ? call_new(u, count, words) : NULL;
     return w != NULL ? submit_call(u, w, callback, arg) : -1;
 }
 
@@ -235,7 +235,7 @@ struct ready_wait {
     _Atomic int state; /* 0: no response yet; 1: ready; 2: not ready. */
 };
 
-static void on_ready_answer(void *arg, int ok, const char *text, size_t size)
+static void on_ready_response(void *arg, int ok, const char *text, size_t size)
 {
     struct ready_wait *w = arg;
     (void)text, (void)size;
@@ -243,7 +243,7 @@ static void on_ready_answer(void *arg, int ok, const char *text, size_t size)
 }
 
 /* Waits a few milliseconds. In USHER_CALLER mode, it also runs the event loop. */
-static void wait_little(struct usher_node *u)
+static void wait_briefly(struct usher_node *u)
 {
     struct pollfd fd = { .fd = usher_fd(u), .events = POLLIN };
     (void)poll(&fd, fd.fd >= 0 ? 1 : 0, READY_PAUSE_MS);
@@ -257,17 +257,17 @@ int usher_ready(struct usher_node *u, int timeout_ms)
     struct ready_wait w;
     do {
         atomic_init(&w.state, 0);
-        struct waiting_call *call = u != NULL ? call_new(u, 2, words) : NULL;
+        struct queued_call *call = u != NULL ? call_new(u, 2, words) : NULL;
         if (call == NULL) {
             return -1;
         }
         call->request.deadline_ms = deadline;
-        if (submit_call(u, call, on_ready_answer, &w) != 0) {
+        if (submit_call(u, call, on_ready_response, &w) != 0) {
             return -1;
         }
         /* The callback always runs and uses `w`, so wait for it even after the deadline. */
         while (atomic_load(&w.state) == 0) {
-            wait_little(u);
+            wait_briefly(u);
         }
     } while (atomic_load(&w.state) != 1 && uv_hrtime() / 1000000 < deadline);
     return atomic_load(&w.state) == 1 ? 0 : -1;
@@ -278,7 +278,7 @@ int usher_ready(struct usher_node *u, int timeout_ms)
 static void usher_free(struct usher_node *u)
 {
     while (u->listeners != NULL) {
-        struct listener_of *l = u->listeners;
+        struct hook_listener *l = u->listeners;
         u->listeners = l->next;
         mem_free(l);
     }
@@ -342,14 +342,14 @@ struct usher_node *usher_new(const struct usher_options *o, char *error, size_t 
 static void close_calls(struct usher_node *u)
 {
     lock_calls(u);
-    u->life = LIFE_ENDING;
+    u->lifecycle = NODE_ENDING;
     unlock_calls(u);
-    for (struct waiting_call *w = take_calls(u), *next; w != NULL; w = next) {
+    for (struct queued_call *w = take_calls(u), *next; w != NULL; w = next) {
         struct error e;
         next = w->next;
         (void)error_set(&e, ERR_NOTREADY, "this node is stopping; nothing was done");
         error_hint(&e, "ask another node");
-        answer_call(w, &(struct answer){ .code = e.code, .error = &e });
+        complete_call(w, &(struct answer){ .code = e.code, .error = &e });
     }
 }
 
@@ -363,7 +363,7 @@ static void end_node(struct usher_node *u)
     if (code != 0) {
         copy_error(&e, u->error, sizeof u->error);
     }
-    u->life = LIFE_ENDED;
+    u->lifecycle = NODE_ENDED;
     unlock_calls(u);
 }
 
@@ -391,7 +391,7 @@ static int start_thread(struct usher_node *u)
 int usher_start(struct usher_node *u, char *error, size_t error_size)
 {
     struct error e = { 0 };
-    if (u->life != LIFE_NEW) {
+    if (u->lifecycle != NODE_NEW) {
         (void)error_set(&e, ERR_BADARG, "this node was started before");
         copy_error(&e, error, error_size);
         return -1;
@@ -403,7 +403,7 @@ int usher_start(struct usher_node *u, char *error, size_t error_size)
     }
     (void)uv_async_init(node_loop(u->node), &u->wake, on_wake);
     u->wake.data = u;
-    u->life = LIFE_RUNNING;
+    u->lifecycle = NODE_RUNNING;
     if (u->mode == USHER_THREAD && start_thread(u) != 0) {
         (void)error_set(&e, ERR_INTERNAL, "no thread can be made");
         u->mode = USHER_CALLER;
@@ -440,7 +440,7 @@ int usher_turn(struct usher_node *u)
 int usher_running(struct usher_node *u)
 {
     lock_calls(u);
-    int runs = u->life == LIFE_RUNNING || u->life == LIFE_ENDING;
+    int runs = u->lifecycle == NODE_RUNNING || u->lifecycle == NODE_ENDING;
     unlock_calls(u);
     return runs;
 }
@@ -453,9 +453,9 @@ void usher_stop(struct usher_node *u)
         return;
     }
     lock_calls(u);
-    bool started = u->life != LIFE_NEW;
+    bool started = u->lifecycle != NODE_NEW;
     u->stop = true;
-    if (u->life == LIFE_RUNNING) {
+    if (u->lifecycle == NODE_RUNNING) {
         (void)uv_async_send(&u->wake);
     }
     unlock_calls(u);

@@ -23,15 +23,15 @@
 /* Pause between two steps: short enough to stay ahead of the event loop, and long enough not to
  * occupy a core. */
 #define STEP_US     700
-/* The heap size is polled every QUICK_US for QUICK_LOOKS polls after it has grown, and every
+/* The heap size is polled every QUICK_US for QUICK_POLLS polls after it has grown, and every
  * SLOW_US otherwise. */
 #define QUICK_US    10000
-#define QUICK_LOOKS 200
+#define QUICK_POLLS 200
 #define SLOW_US     250000
 
 /* Faults in the pages of a range without changing their contents, so it is safe if the event loop
  * already uses them. It stops early if the heap has shrunk, or on Linux before 5.14. */
-static void touch_pages(char *from, const char *to)
+static void prefault_pages(char *from, const char *to)
 {
     char *at = from + (-(uintptr_t)from & (STEP_BYTES - 1));
     while (to - at >= STEP_BYTES && madvise(at, STEP_BYTES, MADV_POPULATE_WRITE) == 0) {
@@ -47,8 +47,8 @@ static void *watch_heap(void *first_end)
         (void)usleep(quick > 0 ? QUICK_US : SLOW_US);
         char *end = sbrk(0);
         if (end > known) {
-            touch_pages(end - known > HEAP_PAD_BYTES ? end - HEAP_PAD_BYTES : known, end);
-            quick = QUICK_LOOKS;
+            prefault_pages(end - known > HEAP_PAD_BYTES ? end - HEAP_PAD_BYTES : known, end);
+            quick = QUICK_POLLS;
         }
         known = end;
     }

@@ -63,7 +63,7 @@ struct node {
     struct error failed;
     /* Outstanding shutdown steps: the stop hooks and the leadership transfer. */
     unsigned stop_waits;
-    bool stopping, closing, settled, ended, loop_ready;
+    bool stopping, closing, jobs_finished, ended, loop_ready;
     bool had_terminal; /* Standard input was a terminal at startup. */
 };
 
@@ -78,7 +78,7 @@ static void end_loop(struct node *n)
 static void jobs_ended(void *arg)
 {
     struct node *n = arg;
-    n->settled = true;
+    n->jobs_finished = true;
     end_loop(n);
 }
 
@@ -125,19 +125,19 @@ static void close_clients(struct node *n)
 
 static void on_drained(void *arg) { close_clients(arg); }
 
-static void on_drain_late(uv_timer_t *timer) { close_clients(timer->data); }
+static void on_drain_timeout(uv_timer_t *timer) { close_clients(timer->data); }
 
 static void stop_step(struct node *n)
 {
     if (--n->stop_waits == 0) {
-        (void)uv_timer_start(&n->drain, on_drain_late, DRAIN_MS, 0);
+        (void)uv_timer_start(&n->drain, on_drain_timeout, DRAIN_MS, 0);
         listener_drain(n->listener, on_drained, n);
     }
 }
 
 static void scripts_stopped(void *arg) { stop_step(arg); }
 
-static void handed_over(void *arg, int status)
+static void on_leadership_transferred(void *arg, int status)
 {
     if (status != 0) {
         log_info("leadership could not be handed over: the others will elect");
@@ -145,7 +145,7 @@ static void handed_over(void *arg, int status)
     stop_step(arg);
 }
 
-static bool leads_others(struct node *n)
+static bool should_transfer_leadership(struct node *n)
 {
     struct cluster_status s;
     unsigned voters = 0;
@@ -165,8 +165,8 @@ static void begin_stop(struct node *n)
     (void)uv_timer_start(&n->deadline, on_deadline, STOP_MS, 0);
     listener_refuse(n->listener);
     n->stop_waits = 2;
-    if (leads_others(n)) {
-        cluster_transfer(n->cluster, "", handed_over, n);
+    if (should_transfer_leadership(n)) {
+        cluster_transfer(n->cluster, "", on_leadership_transferred, n);
     } else {
         n->stop_waits--;
     }
@@ -175,7 +175,7 @@ static void begin_stop(struct node *n)
 
 /* Returns whether the signal requests a reload. SIGHUP does, unless it means that the node's
  * terminal was closed. */
-static bool is_asked_to_reload(const struct node *n, int number)
+static bool is_reload_signal(const struct node *n, int number)
 {
     return number == SIGHUP && !(n->had_terminal && isatty(STDIN_FILENO) != 1);
 }
@@ -192,7 +192,7 @@ static const char *signal_text(int number)
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct node *n = handle->data;
-    if (is_asked_to_reload(n, number)) {
+    if (is_reload_signal(n, number)) {
         if (!n->stopping) {
             scripts_reload(n->scripts);
             if (n->tls != NULL) {
@@ -406,7 +406,7 @@ static uint32_t version_number(const char *text)
     return major * 1000000 + minor * 1000 + patch;
 }
 
-static void tell_vitals(void *arg, struct cluster_vitals *v)
+static void fill_vitals(void *arg, struct cluster_vitals *v)
 {
     const struct node *n = arg;
     machine_vitals(&n->machine, v);
@@ -415,7 +415,7 @@ static void tell_vitals(void *arg, struct cluster_vitals *v)
 
 /* Called while a slow policy blocks the event loop, so that the followers still hear from this
  * node. */
-static void tell_busy(void *arg)
+static void on_policy_busy(void *arg)
 {
     const struct node *n = arg;
     if (n->cluster != NULL) {
@@ -439,14 +439,14 @@ static int start_cluster(struct node *n, struct error *e)
     };
     service_cluster_events(&co.on);
     machine_init(&n->machine, config->alike_hash);
-    co.machine = tell_vitals;
+    co.machine = fill_vitals;
     co.machine_arg = n;
     int code = cluster_start(n->env, &co, &n->cluster, e);
     if (code != 0) {
         return code;
     }
     struct request_sink sink;
-    policy_when_busy(n->policy, tell_busy, n);
+    policy_when_busy(n->policy, on_policy_busy, n);
     service_attach(n->service, n->cluster);
     service_sink(n->service, &sink);
     scripts_attach(n->scripts, &sink, n->cluster);
@@ -475,9 +475,9 @@ static void note_closed(void *arg)
     n->listener = NULL;
 }
 
-static void nothing_left(void *arg) { (void)arg; }
+static void ignore_close(void *arg) { (void)arg; }
 
-static void close_own(uv_handle_t *handle, void *arg)
+static void close_node_handle(uv_handle_t *handle, void *arg)
 {
     if (handle->data == arg) {
         close_handle(handle, NULL);
@@ -492,10 +492,10 @@ static void finish_jobs(struct node *n)
     if (n->listener != NULL) {
         listener_close(n->listener, note_closed, n);
     } else if (n->tls != NULL) {
-        tls_close(n->tls, nothing_left, NULL);
+        tls_close(n->tls, ignore_close, NULL);
     }
     if (n->loop_ready) {
-        uv_walk(&n->loop, close_own, n);
+        uv_walk(&n->loop, close_node_handle, n);
         (void)uv_run(&n->loop, UV_RUN_DEFAULT);
     }
 }
@@ -540,7 +540,7 @@ static void node_free(struct node *n, bool clean)
 }
 
 /* Logs that the node accepts only local clients because the profile lacks a secret or users. */
-static void tell_missing(const struct config *config)
+static void log_local_only(const struct config *config)
 {
     bool users = config->users_count > 0;
     const char *missing = "users and secret";
@@ -553,7 +553,7 @@ static void tell_missing(const struct config *config)
              users ? "" : ", and everybody is admin");
 }
 
-static void tell_tls(const struct config *config)
+static void log_tls_mode(const struct config *config)
 {
     static const char *const texts[] = {
         [PLAIN_FROM_HERE] = "clients need TLS; those on this machine may do without",
@@ -593,10 +593,10 @@ int node_start(const struct node_options *o, struct node **out, struct error *e)
         log_info("HTTP at http%s://%s", n->tls != NULL ? "s" : "", n->web.address);
     }
     if (n->tls != NULL) {
-        tell_tls(o->config);
+        log_tls_mode(o->config);
     }
     if (config_loopback_only(o->config)) {
-        tell_missing(o->config);
+        log_local_only(o->config);
     }
     *out = n;
     return 0;
@@ -619,6 +619,6 @@ int node_finish(struct node *n, struct error *e)
     if (code != 0 && e != NULL) {
         *e = n->failed;
     }
-    node_free(n, n->settled);
+    node_free(n, n->jobs_finished);
     return code;
 }

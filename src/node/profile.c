@@ -46,7 +46,7 @@ static char *host_of(const char *address, unsigned *port)
 
 /* Returns the number of nodes that have the same host as `address` and are listed before it in the
  * profile. */
-static unsigned neighbours_before(const struct config *config, const char *address)
+static unsigned earlier_nodes_on_host(const struct config *config, const char *address)
 {
     unsigned port, count = 0;
     char *own = host_of(address, &port);
@@ -70,7 +70,8 @@ static void put_address(char out[ADDRESS_BYTES_MAX + 8], const char *host, unsig
 
 /* Returns the HTTP addresses of the other nodes as a NULL-terminated array. They can be computed
  * because all nodes use the same profile. */
-static char **web_of_others(const struct config *config, const char *address, unsigned first_port)
+static char **peer_http_addresses(const struct config *config, const char *address,
+                                  unsigned first_port)
 {
     unsigned ignored;
     size_t count = 0;
@@ -79,7 +80,7 @@ static char **web_of_others(const struct config *config, const char *address, un
     for (char **node = config->nodes; all != NULL && *node != NULL; node++) {
         char *host = strcmp(*node, address) != 0 ? host_of(*node, &ignored) : NULL;
         if (host != NULL) {
-            put_address(text, host, first_port + neighbours_before(config, *node));
+            put_address(text, host, first_port + earlier_nodes_on_host(config, *node));
             all[count++] = mem_strndup(text, strlen(text));
             mem_free(host);
         }
@@ -105,8 +106,8 @@ int profile_web(const struct config *config, const char *address, struct profile
         mem_free(host);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    out->others = web_of_others(config, address, port);
-    port += neighbours_before(config, address);
+    out->others = peer_http_addresses(config, address, port);
+    port += earlier_nodes_on_host(config, address);
     put_address(out->address, host, port);
     out->names[count++] = host;
     for (char **node = config->nodes; *node != NULL; node++) {
@@ -120,7 +121,7 @@ int profile_web(const struct config *config, const char *address, struct profile
                                      config->file, config->profile, port);
 }
 
-static void free_texts(char **all)
+static void free_strings(char **all)
 {
     for (char **one = all; one != NULL && *one != NULL; one++) {
         mem_free(*one);
@@ -130,8 +131,8 @@ static void free_texts(char **all)
 
 void profile_web_free(struct profile_web *web)
 {
-    free_texts(web->names);
-    free_texts(web->others);
+    free_strings(web->names);
+    free_strings(web->others);
     web->names = web->others = NULL;
 }
 
@@ -161,7 +162,7 @@ static char **tls_names(const struct config *config)
 }
 
 /* Creates the TLS context for the profile. If `env` is NULL, it only validates the settings. */
-static int use_tls(const struct config *config, struct env *env, struct tls **out, struct error *e)
+static int load_tls(const struct config *config, struct env *env, struct tls **out, struct error *e)
 {
     char **names = tls_names(config);
     if (names == NULL) {
@@ -188,7 +189,7 @@ static int use_tls(const struct config *config, struct env *env, struct tls **ou
 int profile_tls(const struct config *config, struct env *env, struct tls **out, struct error *e)
 {
     *out = NULL;
-    return config->tls.on ? use_tls(config, env, out, e) : 0;
+    return config->tls.on ? load_tls(config, env, out, e) : 0;
 }
 
 static int check_policy(const struct config *config, struct error *e)
@@ -238,7 +239,7 @@ int profile_check(const struct config *config, struct error *e)
         access_free(a);
     }
     if (code == 0 && config->tls.on) {
-        code = use_tls(config, NULL, NULL, e);
+        code = load_tls(config, NULL, NULL, e);
     }
     if (code == 0 && (code = outgoing_check(&config->outgoing, e)) != 0) {
         error_prefix(e, "%s: %s", config->file, config->profile);

@@ -55,6 +55,6 @@ struct scripts {
     void (*free_handlers)(struct vm *vm); /* Called when a VM is closed. */
 };
 
-static inline void script_turn_soon(struct scripts *s) { s->env->ops->timer_start(s->turn, 0); }
+static inline void schedule_tasks(struct scripts *s) { s->env->ops->timer_start(s->turn, 0); }
 
 #endif

@@ -32,13 +32,13 @@ static int load_shipped(lua_State *L)
     luaL_checktype(L, -1, LUA_TTABLE);
     if (lua_getfield(L, -1, "name") != LUA_TNIL) {
         lua_pop(L, 1);
-        command_keep(L, source->name);
+        command_register(L, source->name);
         return 0;
     }
     lua_pop(L, 1);
     int list = lua_gettop(L);
     for (lua_Integer i = 1; lua_rawgeti(L, list, i) != LUA_TNIL; i++) {
-        command_keep(L, source->name);
+        command_register(L, source->name);
     }
     return 0;
 }
@@ -80,7 +80,7 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     s->push_host = script_push_host;
     s->free_handlers = hooks_free_vm;
     s->hooks = hook_state_new();
-    s->turn = script_turn_timer(s);
+    s->turn = task_scheduler_timer(s);
     s->tick = s->env->ops->timer_new(s->env, on_tick, s);
     s->out = file_queue_new(s, s->dir, o->file_bytes_max);
     if (s->profile == NULL || s->version == NULL || s->config_json == NULL || s->dir == NULL ||

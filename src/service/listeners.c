@@ -11,7 +11,7 @@ struct listeners {
 };
 
 /* Calls the `event` callback of every listener that has one. */
-#define TELL(s, event, ...)                                                                        \
+#define NOTIFY(s, event, ...)                                                                      \
     do {                                                                                           \
         const struct listeners *all_ = (s)->listeners;                                             \
         for (unsigned i_ = 0; i_ < all_->count; i_++) {                                            \
@@ -32,33 +32,37 @@ void service_listen(struct service *s, const struct service_events *on, void *ar
     all->count++;
 }
 
-void tell_role(struct service *s, int role, const char *leader, uint64_t term)
+void notify_role(struct service *s, int role, const char *leader, uint64_t term)
 {
-    TELL(s, role, role, leader, term);
+    NOTIFY(s, role, role, leader, term);
 }
 
-void tell_committed(struct service *s, uint64_t index, uint64_t term, struct span entry, bool mine)
+void notify_committed(struct service *s, uint64_t index, uint64_t term, struct span entry,
+                      bool mine)
 {
-    TELL(s, committed, index, term, entry, mine);
+    NOTIFY(s, committed, index, term, entry, mine);
 }
 
-void tell_restored(struct service *s, struct store *store) { TELL(s, restored, store); }
+void notify_restored(struct service *s, struct store *store) { NOTIFY(s, restored, store); }
 
-void tell_member(struct service *s, const struct cluster_member_change *m) { TELL(s, member, m); }
-
-void tell_policy(struct service *s, uint32_t version) { TELL(s, policy, version); }
-
-void tell_fatal(struct service *s, const struct error *e, bool stop_process)
+void notify_member(struct service *s, const struct cluster_member_change *m)
 {
-    TELL(s, fatal, e, stop_process);
+    NOTIFY(s, member, m);
 }
 
-void tell_answered(struct service *s, const char *command, int code, uint64_t took_ns)
+void notify_policy(struct service *s, uint32_t version) { NOTIFY(s, policy, version); }
+
+void notify_fatal(struct service *s, const struct error *e, bool stop_process)
 {
-    TELL(s, answered, command, code, took_ns);
+    NOTIFY(s, fatal, e, stop_process);
 }
 
-void tell_entry_committed(struct service *s, uint64_t took_ns)
+void notify_answered(struct service *s, const char *command, int code, uint64_t took_ns)
 {
-    TELL(s, entry_committed, took_ns);
+    NOTIFY(s, answered, command, code, took_ns);
+}
+
+void notify_entry_committed(struct service *s, uint64_t took_ns)
+{
+    NOTIFY(s, entry_committed, took_ns);
 }

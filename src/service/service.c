@@ -11,9 +11,9 @@
 
 #include "base/mem.h"
 #include "base/text.h"
-#include "service/requests/answer_group.h"
 #include "service/requests/pending.h"
 #include "service/requests/requests.h"
+#include "service/requests/response_group.h"
 #include "service/requests/transaction.h"
 #include "service/service_impl.h"
 #include "service/upkeep/upkeep.h"
@@ -22,7 +22,7 @@
 
 /* ---- Requests ----------------------------------------------------------------- */
 
-static void answer_surface(struct pending *p, const struct answer *a)
+static void respond_to_client(struct pending *p, const struct answer *a)
 {
     struct request *r = p->r;
     if (r == NULL) {
@@ -33,8 +33,8 @@ static void answer_surface(struct pending *p, const struct answer *a)
     if (r->seen_index != NULL && *r->seen_index < a->index) {
         *r->seen_index = a->index;
     }
-    if (p->service->answered_index < a->index) {
-        p->service->answered_index = a->index;
+    if (p->service->responded_index < a->index) {
+        p->service->responded_index = a->index;
     }
     if (p->is_admin && p->service->admin_index < a->index) {
         p->service->admin_index = a->index;
@@ -42,20 +42,20 @@ static void answer_surface(struct pending *p, const struct answer *a)
     r->cb(r, a);
 }
 
-static const struct pending_origin from_surface = { .answer = answer_surface };
+static const struct pending_origin from_client = { .answer = respond_to_client };
 
 /* Delivers the response to a transaction. If an old leader rejects a retried transaction as
  * unsupported, the previous leader may still have run it, so the client gets UNKNOWN. */
-static void answer_transaction(struct pending *p, const struct answer *a)
+static void respond_to_transaction(struct pending *p, const struct answer *a)
 {
     static const struct error unknown = { .code = ERR_UNKNOWN,
                                           .message = "the leader changed: the outcome is not known",
                                           .hint = "check with `orders` before you try again" };
-    bool open = p->maybe && transaction_is_unsupported(a->code);
-    answer_surface(p, open ? &(struct answer){ .code = unknown.code, .error = &unknown } : a);
+    bool open = p->may_be_in_log && transaction_is_unsupported(a->code);
+    respond_to_client(p, open ? &(struct answer){ .code = unknown.code, .error = &unknown } : a);
 }
 
-static const struct pending_origin from_exec = { .answer = answer_transaction };
+static const struct pending_origin from_exec = { .answer = respond_to_transaction };
 
 static void error_closing(struct error *e)
 {
@@ -64,7 +64,7 @@ static void error_closing(struct error *e)
 }
 
 /* Rejects a request without queueing it, because the queue is full or the node is stopping. */
-static void refuse_at_once(struct service *s, struct request *r)
+static void reject_unqueued(struct service *s, struct request *r)
 {
     struct error e;
     if (s->closing) {
@@ -98,11 +98,11 @@ static int check_role(struct service *s, bool local_read, struct error *e)
 
 /* Replaces an unknown-command error with NOTREADY if the command may belong to a policy that this
  * node has not loaded yet. */
-static void doubt_unknown_command(const struct pending *p, struct error *e)
+static void retry_if_policy_pending(const struct pending *p, struct error *e)
 {
     struct service *s = p->service;
     if (!is_outside_cluster(s) && e->reason == REASON_UNKNOWN_COMMAND &&
-        (cluster_local_ready(s->cluster, NULL) != 0 || active_policy_waits(s))) {
+        (cluster_local_ready(s->cluster, NULL) != 0 || active_policy_is_pending(s))) {
         (void)error_set(e, ERR_NOTREADY,
                         "this node does not know '%.*s' and may not have the newest policy yet",
                         SPAN_ARG(text_beginning(p->argv[0], 60)));
@@ -114,7 +114,7 @@ static int accept_request(struct pending *p, struct error *e)
 {
     const struct command_def *def = pending_find_command(p, e);
     if (def == NULL) {
-        doubt_unknown_command(p, e);
+        retry_if_policy_pending(p, e);
         return e->code;
     }
     if (def->kind == COMMAND_NODE) {
@@ -145,10 +145,10 @@ static void submit(struct service *s, struct request *r, bool transaction)
     struct pending *p = NULL;
     s->counters.requests++;
     if (!s->closing && pending_count(s) < QUEUE_REQUESTS_MAX) {
-        p = pending_new(s, transaction ? &from_exec : &from_surface);
+        p = pending_new(s, transaction ? &from_exec : &from_client);
     }
     if (p == NULL) {
-        refuse_at_once(s, r);
+        reject_unqueued(s, r);
         return;
     }
     p->r = r;
@@ -161,7 +161,7 @@ static void submit(struct service *s, struct request *r, bool transaction)
     r->impl = p;
     error_clear(&e);
     if ((transaction ? accept_transaction(p, &e) : accept_request(p, &e)) != 0) {
-        pending_refuse(p, &e);
+        pending_reject(p, &e);
         pending_free(p);
     }
 }
@@ -190,7 +190,7 @@ void service_cancel(struct service *s, struct request *r)
 
 static void on_resume(void *arg) { service_wake(arg); }
 
-static bool make_rooms(struct service *s, const struct service_options *o)
+static bool create_submodules(struct service *s, const struct service_options *o)
 {
     const struct env_ops *ops = s->env->ops;
     s->recorder = recorder_new(s, o->env, o->dir);
@@ -222,7 +222,7 @@ int service_new(const struct service_options *o, struct service **out, struct er
     s->role = ROLE_FOUNDING;
     s->turn.cb = service_turn;
     s->turn.arg = s;
-    if (!make_rooms(s, o)) {
+    if (!create_submodules(s, o)) {
         service_free(s);
         return error_set(e, ERR_NOMEM, "service: out of memory");
     }
@@ -252,27 +252,27 @@ void service_detach(struct service *s)
     s->env->ops->timer_stop(s->tick);
     s->env->ops->timer_stop(s->resume);
     housekeeping_stop(s);
-    recorder_end(s->recorder);
+    recorder_stop(s->recorder);
 }
 
-static void end_request(struct pending *p)
+static void fail_at_shutdown(struct pending *p)
 {
     struct error e;
-    if (p->state == PENDING_FLIGHT || p->state == PENDING_FORWARDED || p->maybe) {
-        pending_answer_unknown(p, "this node is stopping");
+    if (p->state == PENDING_FLIGHT || p->state == PENDING_FORWARDED || p->may_be_in_log) {
+        pending_respond_unknown(p, "this node is stopping");
     } else {
         error_closing(&e);
-        pending_refuse(p, &e);
+        pending_reject(p, &e);
     }
     node_command_drop(p);
-    if (p->words != NULL) {
-        kept_words_unref(p->words);
+    if (p->args != NULL) {
+        shared_args_unref(p->args);
     }
 }
 
 /* Fails all pending requests at shutdown. The scripts have already stopped, so no callback can free
  * a request during the loop. */
-static void end_requests(struct service *s)
+static void fail_all_at_shutdown(struct service *s)
 {
     struct buf all = BUF_INIT;
     for (struct pending *p = pending_first(s); p != NULL; p = p->all_next) {
@@ -281,7 +281,7 @@ static void end_requests(struct service *s)
     for (size_t at = 0; at < all.len; at += sizeof(struct pending *)) {
         struct pending *p;
         memcpy(&p, all.data + at, sizeof p);
-        end_request(p);
+        fail_at_shutdown(p);
     }
     buf_free(&all);
 }
@@ -293,7 +293,7 @@ void service_free(struct service *s)
     }
     s->closing = true;
     if (s->pool != NULL) {
-        end_requests(s);
+        fail_all_at_shutdown(s);
     }
     s->env->ops->undefer(s->env, &s->turn);
     if (s->tick != NULL) {
@@ -305,8 +305,8 @@ void service_free(struct service *s)
     housekeeping_free(s->housekeeping);
     batches_free(s->batches);
     read_windows_free(s->windows);
-    answer_groups_free(&s->ready);
-    answer_groups_free_spare(s);
+    response_groups_free(&s->ready);
+    response_groups_free_spare(s);
     pending_pool_free(s->pool);
     forwarding_free(s->forwarding);
     forwarded_free(s);
@@ -327,10 +327,10 @@ void service_sink(struct service *s, struct request_sink *out)
                                   .cancel = service_cancel,
                                   .answer = service_answer,
                                   .output = node_command_output,
-                                  .listens = node_command_is_heard,
+                                  .listens = node_command_has_reader,
                                   .feed = feed_open,
                                   .unfeed = service_unwatch,
-                                  .refusals = refusals_gather };
+                                  .refusals = recorder_collect };
 }
 
 void service_counters(const struct service *s, struct service_counters *out)

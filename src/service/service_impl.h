@@ -13,7 +13,7 @@
 #include "service/service.h"
 
 struct pending;
-struct answer_group;
+struct response_group;
 
 /* A queue of requests in arrival order. A request is in at most one queue. */
 struct pending_list {
@@ -21,8 +21,8 @@ struct pending_list {
 };
 
 /* A queue of response groups in evaluation order. */
-struct answer_groups {
-    struct answer_group *first, *last;
+struct response_groups {
+    struct response_group *first, *last;
 };
 
 struct service {
@@ -36,7 +36,7 @@ struct service {
     uint64_t leaderless_ms; /* Monotonic time since which no leader is known, or 0 if one is. */
     /* True after a leadership check has failed. Evaluation pauses until the next role event or
      * tick, because an immediate retry could fail immediately and loop forever. */
-    bool doubted;
+    bool leadership_in_doubt;
 
     struct env_defer turn;    /* Runs service_turn() at the end of the current iteration. */
     struct env_timer *resume; /* Continues the work after an iteration used up its time budget. */
@@ -44,27 +44,27 @@ struct service {
     bool ticking, in_turn;
     bool closing; /* New requests are rejected. */
 
-    uint64_t answered_index; /* The highest log index in any response to a local client. */
-    uint64_t admin_index;    /* The highest log index in any response to an admin command. */
+    uint64_t responded_index; /* The highest log index in any response to a local client. */
+    uint64_t admin_index;     /* The highest log index in any response to an admin command. */
 
-    struct pending_list queue;  /* Requests to evaluate as leader, or to forward to the leader. */
-    struct pending_list reads;  /* Reads to evaluate in the next window. */
-    struct answer_groups ready; /* Responses to send in this iteration. */
-    uint64_t answering_ns;      /* When sending of the current response group began, or 0. */
+    struct pending_list queue;    /* Requests to evaluate as leader, or to forward to the leader. */
+    struct pending_list reads;    /* Reads to evaluate in the next window. */
+    struct response_groups ready; /* Responses to send in this iteration. */
+    uint64_t responding_ns;       /* When sending of the current response group began, or 0. */
     struct service_counters counters;
 
-    struct pending_pool *pool;         /* requests/pending.c */
-    struct answer_group *spare_groups; /* requests/answer_group.c */
-    struct batches *batches;           /* requests/batch.c */
-    struct read_windows *windows;      /* requests/read_window.c */
-    struct forwarding *forwarding;     /* requests/forward.c */
-    struct asking_node *asking_nodes;  /* requests/forwarded.c */
-    struct listeners *listeners;       /* listeners.c */
-    struct active_policy *active;      /* upkeep/active_policy.c */
-    struct housekeeping *housekeeping; /* upkeep/housekeeping.c */
-    struct recorder *recorder;         /* upkeep/refusal_recorder.c; NULL if recording is off */
-    struct watching *watching;         /* watching/seat_watch.c */
-    struct node_commands *commands;    /* requests/node_commands.c */
+    struct pending_pool *pool;                /* requests/pending.c */
+    struct response_group *spare_groups;      /* requests/response_group.c */
+    struct batches *batches;                  /* requests/batch.c */
+    struct read_windows *windows;             /* requests/read_window.c */
+    struct forwarding *forwarding;            /* requests/forward.c */
+    struct forwarding_peer *forwarding_peers; /* requests/forwarded.c */
+    struct listeners *listeners;              /* listeners.c */
+    struct active_policy *active;             /* upkeep/active_policy.c */
+    struct housekeeping *housekeeping;        /* upkeep/housekeeping.c */
+    struct recorder *recorder;      /* upkeep/rejection_recorder.c; NULL if recording is off */
+    struct watching *watching;      /* watching/seat_watch.c */
+    struct node_commands *commands; /* requests/node_commands.c */
 };
 
 static inline uint64_t service_now(const struct service *s) { return s->env->ops->mono_ms(s->env); }
@@ -88,13 +88,14 @@ static inline void service_resume(struct service *s) { s->env->ops->timer_start(
 struct listeners *listeners_new(void);
 
 /* Each function calls the matching callback in every listener's struct service_events. */
-void tell_role(struct service *s, int role, const char *leader, uint64_t term);
-void tell_committed(struct service *s, uint64_t index, uint64_t term, struct span entry, bool mine);
-void tell_restored(struct service *s, struct store *store);
-void tell_member(struct service *s, const struct cluster_member_change *m);
-void tell_policy(struct service *s, uint32_t version);
-void tell_fatal(struct service *s, const struct error *e, bool stop_process);
-void tell_answered(struct service *s, const char *command, int code, uint64_t took_ns);
-void tell_entry_committed(struct service *s, uint64_t took_ns);
+void notify_role(struct service *s, int role, const char *leader, uint64_t term);
+void notify_committed(struct service *s, uint64_t index, uint64_t term, struct span entry,
+                      bool mine);
+void notify_restored(struct service *s, struct store *store);
+void notify_member(struct service *s, const struct cluster_member_change *m);
+void notify_policy(struct service *s, uint32_t version);
+void notify_fatal(struct service *s, const struct error *e, bool stop_process);
+void notify_answered(struct service *s, const char *command, int code, uint64_t took_ns);
+void notify_entry_committed(struct service *s, uint64_t took_ns);
 
 #endif

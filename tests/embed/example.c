@@ -28,7 +28,7 @@ static void on_hook(void *arg, const char *hook, const char *json, size_t size)
     fflush(stdout);
 }
 
-static void on_answer(void *arg, int ok, const char *text, size_t size)
+static void on_response(void *arg, int ok, const char *text, size_t size)
 {
     (void)arg, (void)size;
     printf("%s %s\n", ok ? "answer" : "error", text);
@@ -54,13 +54,13 @@ static void call(struct usher_node *node, char *line)
     pthread_mutex_lock(&lock);
     waiting++;
     pthread_mutex_unlock(&lock);
-    if (usher_call(node, count, words, on_answer, NULL) != 0) {
-        on_answer(NULL, 0, "the node is not running", 0);
+    if (usher_call(node, count, words, on_response, NULL) != 0) {
+        on_response(NULL, 0, "the node is not running", 0);
     }
 }
 
 /* Runs commands while the node has its own thread: reads a line and waits for the response. */
-static void run_beside(struct usher_node *node)
+static void run_with_thread(struct usher_node *node)
 {
     char line[4096];
     while (usher_running(node) && fgets(line, sizeof line, stdin) != NULL) {
@@ -75,7 +75,7 @@ static void run_beside(struct usher_node *node)
 
 /* Runs commands in caller mode, where one loop polls both the node's descriptor and standard
  * input. */
-static void run_inside(struct usher_node *node)
+static void run_in_caller_loop(struct usher_node *node)
 {
     int open = 1;
     while (usher_turn(node) && (open || waiting > 0)) {
@@ -126,9 +126,9 @@ int main(int argc, char **argv)
     printf("running usher %s\n", usher_version());
     fflush(stdout);
     if (caller) {
-        run_inside(node);
+        run_in_caller_loop(node);
     } else {
-        run_beside(node);
+        run_with_thread(node);
     }
     int failed = usher_error(node)[0] != 0;
     if (failed) {

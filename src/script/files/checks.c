@@ -15,28 +15,28 @@
 #include "script/files/node_scripts.h"
 #include "script/tasks/task.h"
 
-struct probe;
+struct call_group;
 
-struct question {
-    struct probe *probe;
+struct script_call {
+    struct call_group *call_group;
     struct vm *vm; /* Valid only while `task` is not NULL. */
     struct task *task;
     int fn;
     char name[128];
-    struct buf answer;
+    struct buf result;
     struct error error;
 };
 
 /* All function calls that one command makes. It is freed when the last call finishes. */
-struct probe {
+struct call_group {
     struct scripts *s;
     struct await *await;
     struct env_timer *timer;
-    struct question *questions;
-    size_t room, count, left;
+    struct script_call *calls;
+    size_t capacity, count, running;
     bool checks;
     /* The user they run as. It is a copy, because the caller may end first. */
-    struct kept_user user;
+    struct user_copy user;
 };
 
 /* Implements check(name, fn), which registers a `doctor` check. */
@@ -64,15 +64,15 @@ int host_check(lua_State *L)
 
 /* ---- Results ------------------------------------------------------------------------------- */
 
-static void put_check(struct buf *b, const struct question *q)
+static void put_check(struct buf *b, const struct script_call *q)
 {
     json_put_comma(b);
     /* Insert the name as the first member of the check's JSON object. */
-    if (q->error.code == 0 && q->answer.len > 1) {
+    if (q->error.code == 0 && q->result.len > 1) {
         buf_put_u8(b, '{');
         json_field_string(b, "name", span_of(q->name));
         buf_put_u8(b, ',');
-        buf_put(b, q->answer.data + 1, q->answer.len - 1);
+        buf_put(b, q->result.data + 1, q->result.len - 1);
         return;
     }
     buf_put_u8(b, '{');
@@ -84,44 +84,44 @@ static void put_check(struct buf *b, const struct question *q)
     buf_put_u8(b, '}');
 }
 
-static void probe_end(struct probe *p)
+static void call_group_finish(struct call_group *p)
 {
     struct await *a = p->await;
     if (p->checks) {
         buf_put_u8(&a->json, '[');
         for (size_t i = 0; i < p->count; i++) {
-            put_check(&a->json, &p->questions[i]);
+            put_check(&a->json, &p->calls[i]);
         }
         buf_put_u8(&a->json, ']');
-    } else if (p->count == 1 && p->questions[0].error.code == 0) {
-        buf_put(&a->json, p->questions[0].answer.data, p->questions[0].answer.len);
+    } else if (p->count == 1 && p->calls[0].error.code == 0) {
+        buf_put(&a->json, p->calls[0].result.data, p->calls[0].result.len);
     } else if (p->count == 1) {
-        a->code = p->questions[0].error.code;
-        a->error = p->questions[0].error;
+        a->code = p->calls[0].error.code;
+        a->error = p->calls[0].error;
     }
     for (size_t i = 0; i < p->count; i++) {
-        buf_free(&p->questions[i].answer);
+        buf_free(&p->calls[i].result);
     }
     p->s->env->ops->timer_free(p->timer);
-    user_drop(&p->user);
-    mem_free(p->questions);
+    user_copy_free(&p->user);
+    mem_free(p->calls);
     mem_free(p);
     await_ready(a);
 }
 
 static void on_output(void *arg, const char *kind, struct span text, struct span columns)
 {
-    struct question *q = arg;
+    struct script_call *q = arg;
     (void)columns;
     if (strcmp(kind, "value") == 0) {
-        buf_clear(&q->answer);
-        buf_put(&q->answer, text.data, text.len);
+        buf_clear(&q->result);
+        buf_put(&q->result, text.data, text.len);
     }
 }
 
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
-    struct question *q = arg;
+    struct script_call *q = arg;
     (void)traceback;
     luaL_unref(q->vm->sandbox.L, LUA_REGISTRYINDEX, q->fn);
     q->task = NULL;
@@ -130,55 +130,55 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     } else if (status != 0) {
         (void)error_set(&q->error, ERR_INTERNAL, "it called exit(%d)", status);
     }
-    if (--q->probe->left == 0) {
-        probe_end(q->probe);
+    if (--q->call_group->running == 0) {
+        call_group_finish(q->call_group);
     }
 }
 
 static const struct task_events events = { on_output, on_done };
 
-static void on_late(void *arg)
+static void on_timeout(void *arg)
 {
-    struct probe *p = arg;
+    struct call_group *p = arg;
     for (size_t i = 0; i < p->count; i++) {
-        if (p->questions[i].task != NULL) {
-            task_kill(p->questions[i].task, "took longer than 5 s");
+        if (p->calls[i].task != NULL) {
+            task_kill(p->calls[i].task, "took longer than 5 s");
         }
     }
 }
 
 /* ---- Calling ------------------------------------------------------------------------------- */
 
-static struct probe *probe_new(lua_State *L, size_t count, bool checks)
+static struct call_group *call_group_new(lua_State *L, size_t count, bool checks)
 {
     struct task *t = task_current(L);
     struct scripts *s = t->vm->scripts;
-    struct probe *p = mem_zalloc(sizeof *p);
-    struct question *questions = mem_zalloc((count + 1) * sizeof *questions);
+    struct call_group *p = mem_zalloc(sizeof *p);
+    struct script_call *calls = mem_zalloc((count + 1) * sizeof *calls);
     struct await *a = await_new(t);
-    if (p == NULL || questions == NULL || a == NULL) {
+    if (p == NULL || calls == NULL || a == NULL) {
         mem_free(p);
-        mem_free(questions);
+        mem_free(calls);
         mem_free(a);
         luaL_error(L, "out of memory");
         return NULL; /* Not reached, but the static analyzer cannot tell. */
     }
-    *p = (struct probe){
-        .s = s, .await = a, .questions = questions, .room = count, .checks = checks
+    *p = (struct call_group){
+        .s = s, .await = a, .calls = calls, .capacity = count, .checks = checks
     };
-    user_keep(&p->user, checks ? &s->user : &t->user);
-    p->timer = s->env->ops->timer_new(s->env, on_late, p);
+    user_copy_init(&p->user, checks ? &s->user : &t->user);
+    p->timer = s->env->ops->timer_new(s->env, on_timeout, p);
     s->env->ops->timer_start(p->timer, SCRIPT_CHECK_MS);
     return p;
 }
 
 /* Starts one script function as a task. It runs to completion even if the calling task is
  * killed. */
-static void ask_function(struct probe *p, struct vm *vm, const char *what, const char *function,
-                         int fn, struct span text)
+static void start_call(struct call_group *p, struct vm *vm, const char *what, const char *function,
+                       int fn, struct span text)
 {
-    struct question *q = &p->questions[p->count];
-    *q = (struct question){ .probe = p, .vm = vm, .fn = fn };
+    struct script_call *q = &p->calls[p->count];
+    *q = (struct script_call){ .call_group = p, .vm = vm, .fn = fn };
     (void)snprintf(q->name, sizeof q->name, "%s", what);
     q->task = task_call(vm, what, function, fn, text, &p->user.user, &events, q);
     p->count++;
@@ -187,35 +187,35 @@ static void ask_function(struct probe *p, struct vm *vm, const char *what, const
         return;
     }
     q->task->budget = SCRIPT_HOOK_INSTRUCTIONS;
-    p->left++;
+    p->running++;
 }
 
 /* Continuation that returns the decoded result, or nil, message, code. */
-static int probe_done(lua_State *L, int status, lua_KContext context)
+static int call_group_done(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
     return await_json(L, await_end(L), "[]");
 }
 
-static int wait_for(lua_State *L, struct probe *p)
+static int wait_for(lua_State *L, struct call_group *p)
 {
     struct await *a = p->await;
-    if (p->left == 0) {
-        probe_end(p);
+    if (p->running == 0) {
+        call_group_finish(p);
     }
-    return await_yield(L, a, probe_done);
+    return await_yield(L, a, call_group_done);
 }
 
 /* Starts every check of one script. Runs in protected mode in that script's Lua state. */
-static int ask_checks(lua_State *L)
+static int start_checks(lua_State *L)
 {
-    struct probe *p = lua_touserdata(L, 1);
+    struct call_group *p = lua_touserdata(L, 1);
     lua_rawgeti(L, LUA_REGISTRYINDEX, script_vm(L)->checks);
     int checks = lua_gettop(L);
     lua_pushnil(L);
-    while (p->count < p->room && lua_next(L, checks) != 0) {
+    while (p->count < p->capacity && lua_next(L, checks) != 0) {
         int fn = luaL_ref(L, LUA_REGISTRYINDEX);
-        ask_function(p, script_vm(L), lua_tostring(L, -1), "check_run", fn, span_make("", 0));
+        start_call(p, script_vm(L), lua_tostring(L, -1), "check_run", fn, span_make("", 0));
     }
     return 0;
 }
@@ -230,18 +230,18 @@ int node_checks(lua_State *L)
     for (size_t i = 0; i < s->files_count; i++) {
         count += s->files[i].vm != NULL ? s->files[i].vm->checks_count : 0;
     }
-    struct probe *p = probe_new(L, count, true);
+    struct call_group *p = call_group_new(L, count, true);
     for (size_t i = 0; i < s->files_count; i++) {
         struct vm *vm = s->files[i].vm;
         if (vm != NULL && vm->checks_count > 0) {
             /* If memory runs out, some checks are skipped. */
-            (void)vm_protected(vm, ask_checks, p, &e);
+            (void)vm_protected(vm, start_checks, p, &e);
         }
     }
     return wait_for(L, p);
 }
 
-struct find {
+struct completion_lookup {
     const char *command, *argument;
     int fn;
 };
@@ -250,7 +250,7 @@ struct find {
  * that defines the command. */
 static int find_complete(lua_State *L)
 {
-    struct find *f = lua_touserdata(L, 1);
+    struct completion_lookup *f = lua_touserdata(L, 1);
     lua_rawgeti(L, LUA_REGISTRYINDEX, script_vm(L)->commands);
     if (lua_getfield(L, -1, f->command) == LUA_TTABLE &&
         lua_getfield(L, -1, "complete") == LUA_TTABLE &&
@@ -267,7 +267,7 @@ int node_complete(lua_State *L)
     struct scripts *s = script_vm(L)->scripts;
     struct error e;
     struct span name, prefix;
-    struct find f = { .argument = luaL_checkstring(L, 2), .fn = LUA_NOREF };
+    struct completion_lookup f = { .argument = luaL_checkstring(L, 2), .fn = LUA_NOREF };
     name.data = luaL_checklstring(L, 1, &name.len);
     prefix.data = luaL_checklstring(L, 3, &prefix.len);
     const struct command_def *def = registry_find(s->registry, name);
@@ -279,7 +279,7 @@ int node_complete(lua_State *L)
     if (vm_protected(vm, find_complete, &f, &e) != 0 || f.fn == LUA_NOREF) {
         return 0;
     }
-    struct probe *p = probe_new(L, 1, false);
-    ask_function(p, vm, "complete", "complete_run", f.fn, prefix);
+    struct call_group *p = call_group_new(L, 1, false);
+    start_call(p, vm, "complete", "complete_run", f.fn, prefix);
     return wait_for(L, p);
 }

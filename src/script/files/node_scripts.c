@@ -102,13 +102,13 @@ static int end_protected(lua_State *L)
     lua_pushliteral(L, "name");
     if (lua_rawget(L, 1) != LUA_TNIL) {
         lua_settop(L, 1);
-        command_keep(L, l->vm->name);
+        command_register(L, l->vm->name);
         return 0;
     }
     for (lua_Integer i = 1; lua_rawgeti(L, 1, i) != LUA_TNIL; i++) {
         lua_replace(L, 2);
         lua_settop(L, 2);
-        command_keep(L, l->vm->name);
+        command_register(L, l->vm->name);
         lua_settop(L, 1);
         lua_pushnil(L);
     }
@@ -131,7 +131,7 @@ int script_load_step(struct script_load *l, bool whole, struct error *e)
 {
     struct sandbox *sb = &l->vm->sandbox;
     int results = 0;
-    vm_memory(l->vm);
+    vm_update_memory_limit(l->vm);
     sb->slice = whole ? 0 : SCRIPT_SLICE_INSTRUCTIONS;
     sb->slice_ns = SCRIPT_SLICE_NS;
     sandbox_arm(sb, l->co, l->budget);
@@ -187,7 +187,7 @@ static bool add_file(struct scripts *s, const char *path, const struct embed_fil
     return f->path != NULL;
 }
 
-static void load_at_start(struct scripts *s, struct script_file *file)
+static void load_at_startup(struct scripts *s, struct script_file *file)
 {
     struct buf text = BUF_INIT;
     struct error e;
@@ -231,7 +231,7 @@ int files_load(struct scripts *s, const char *const *paths, struct error *e)
         }
     }
     for (size_t i = 0; i < s->files_count; i++) {
-        load_at_start(s, &s->files[i]);
+        load_at_startup(s, &s->files[i]);
     }
     return 0;
 }

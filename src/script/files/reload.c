@@ -97,7 +97,7 @@ static int read_done(lua_State *L, int status, lua_KContext context)
     return push_outcome(L, code, &e);
 }
 
-static bool at_work(const struct scripts *s, uint64_t id)
+static bool task_exists(const struct scripts *s, uint64_t id)
 {
     for (const struct task *t = s->tasks; t != NULL; t = t->next) {
         if (t->id == id) {
@@ -109,7 +109,7 @@ static bool at_work(const struct scripts *s, uint64_t id)
 
 static int reload_begin(lua_State *L, struct scripts *s, struct task *t)
 {
-    if (s->reload != NULL && (s->reload->busy || at_work(s, s->reload->owner))) {
+    if (s->reload != NULL && (s->reload->busy || task_exists(s, s->reload->owner))) {
         return luaL_error(L, "a reload is under way");
     }
     reload_free(s);

@@ -13,7 +13,7 @@
 #include "script/files/node_scripts.h"
 #include "script/tasks/task.h"
 
-void command_keep(lua_State *L, const char *file)
+void command_register(lua_State *L, const char *file)
 {
     struct vm *vm = script_vm(L);
     struct command_def *def;
@@ -39,7 +39,7 @@ void command_keep(lua_State *L, const char *file)
     lua_settop(L, definition - 1);
 }
 
-static bool gives_commands(const struct vm *vm)
+static bool provides_commands(const struct vm *vm)
 {
     return !vm->retired && !vm->loading && vm->kind != VM_SESSION;
 }
@@ -47,7 +47,7 @@ static bool gives_commands(const struct vm *vm)
 struct vm *command_vm(const struct scripts *s, const struct command_def *def)
 {
     for (struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
-        for (size_t i = 0; gives_commands(vm) && i < vm->defs_count; i++) {
+        for (size_t i = 0; provides_commands(vm) && i < vm->defs_count; i++) {
             if (vm->defs[i] == def) {
                 return vm;
             }

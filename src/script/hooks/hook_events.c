@@ -15,21 +15,21 @@
 #include "script/hooks/hooks_impl.h"
 #include "script/output_files.h"
 
-#define PLACE_FILE  "hooks"
+#define CURSOR_FILE  "hooks"
 /* The cursor is saved every this many ticks, which is once per second. */
-#define PLACE_TICKS 5
+#define CURSOR_TICKS 5
 
 struct hook_state {
     struct script_tap tap; /* Callbacks of a program that embeds the node, or all zero. */
-    uint64_t told_term;
-    bool told_self;
+    uint64_t reported_term;
+    bool reported_self;
     /* This node is the leader, but delays the `leader` hook until it has applied the entries of
      * earlier terms. */
-    bool leader_waits;
-    char told_leader[ADDRESS_BYTES_MAX + 1];
-    uint64_t snapshot_seen;     /* Index of the newest snapshot that needs no `snapshot` hook. */
-    uint64_t place, place_kept; /* The commit cursor at startup, and as last saved. */
-    uint64_t seen;              /* Index of the newest commit that was delivered or skipped. */
+    bool leader_hook_pending;
+    char reported_leader[ADDRESS_BYTES_MAX + 1];
+    uint64_t snapshot_seen;        /* Index of the newest snapshot that needs no `snapshot` hook. */
+    uint64_t cursor, cursor_saved; /* The commit cursor at startup, and as last saved. */
+    uint64_t seen;                 /* Index of the newest commit that was delivered or skipped. */
     unsigned ticks;
     void (*stopped)(void *arg); /* The pending callback of scripts_stop(), or NULL. */
     void *stopped_arg;
@@ -43,15 +43,15 @@ enum audience {
     EVERY_HANDLER,
     ALL_BUT_LEADER_ONLY, /* This node is not the leader, or did not propose the entry. */
     /* The commit is at or before the cursor, so the other handlers already had it. */
-    LEADER_ONLY_AGAIN
+    LEADER_ONLY_HANDLERS
 };
 
-static bool is_for(enum audience to, const struct handler *h, const char *hook)
+static bool handler_matches(enum audience to, const struct handler *h, const char *hook)
 {
     if (strcmp(h->name, hook) != 0) {
         return false;
     }
-    return h->leader_only ? to != ALL_BUT_LEADER_ONLY : to != LEADER_ONLY_AGAIN;
+    return h->leader_only ? to != ALL_BUT_LEADER_ONLY : to != LEADER_ONLY_HANDLERS;
 }
 
 static enum audience audience_of_event(const struct scripts *s)
@@ -67,14 +67,14 @@ static bool tap_wants(const struct scripts *s, const char *hook)
     return tap->wants != NULL && tap->wants(tap->arg, hook);
 }
 
-static bool anybody_wants(const struct scripts *s, const char *hook, enum audience to)
+static bool has_subscriber(const struct scripts *s, const char *hook, enum audience to)
 {
-    if (to != LEADER_ONLY_AGAIN && tap_wants(s, hook)) {
+    if (to != LEADER_ONLY_HANDLERS && tap_wants(s, hook)) {
         return true;
     }
     for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
         for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
-            if (!vm->retired && !vm->loading && is_for(to, h, hook)) {
+            if (!vm->retired && !vm->loading && handler_matches(to, h, hook)) {
                 return true;
             }
         }
@@ -86,13 +86,13 @@ static void deliver_event(struct scripts *s, const char *hook, struct span json,
                           enum audience to)
 {
     struct hook_payload *p = hook_payload_new(json, index);
-    if (to != LEADER_ONLY_AGAIN && tap_wants(s, hook)) {
+    if (to != LEADER_ONLY_HANDLERS && tap_wants(s, hook)) {
         s->hooks->tap.event(s->hooks->tap.arg, hook, json);
     }
     for (struct vm *vm = s->vms; vm != NULL && p != NULL; vm = vm->next) {
         for (struct handler *h = vm->handlers; h != NULL; h = h->next) {
-            if (!vm->retired && !vm->loading && is_for(to, h, hook)) {
-                handler_give(h, p);
+            if (!vm->retired && !vm->loading && handler_matches(to, h, hook)) {
+                handler_enqueue(h, p);
             }
         }
     }
@@ -102,7 +102,7 @@ static void deliver_event(struct scripts *s, const char *hook, struct span json,
 void scripts_event(struct scripts *s, const char *hook, struct span json)
 {
     enum audience to = audience_of_event(s);
-    if (anybody_wants(s, hook, to)) {
+    if (has_subscriber(s, hook, to)) {
         deliver_event(s, hook, json, 0, to);
     }
 }
@@ -119,11 +119,11 @@ static void announce_leader(struct scripts *s)
 {
     struct hook_state *x = s->hooks;
     struct buf json = BUF_INIT;
-    x->leader_waits = false;
+    x->leader_hook_pending = false;
     buf_put_u8(&json, '{');
-    json_field_string(&json, "leader", span_of(x->told_leader));
-    json_field_int(&json, "term", (int64_t)x->told_term);
-    json_field_bool(&json, "self", x->told_self);
+    json_field_string(&json, "leader", span_of(x->reported_leader));
+    json_field_int(&json, "term", (int64_t)x->reported_term);
+    json_field_bool(&json, "self", x->reported_self);
     buf_put_u8(&json, '}');
     deliver_json(s, "leader", &json);
 }
@@ -134,16 +134,17 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
                        bool mine)
 {
     struct hook_state *x = s->hooks;
-    bool again = index <= x->place;
+    bool replayed = index <= x->cursor;
     enum audience to = mine ? EVERY_HANDLER : ALL_BUT_LEADER_ONLY;
     x->seen = index > x->seen ? index : x->seen;
-    if (x->leader_waits && term == x->told_term) { /* The first entry of its term has committed. */
+    if (x->leader_hook_pending &&
+        term == x->reported_term) { /* The first entry of its term has committed. */
         announce_leader(s);
     }
-    if (again) {
-        to = LEADER_ONLY_AGAIN;
+    if (replayed) {
+        to = LEADER_ONLY_HANDLERS;
     }
-    if (entry.len == 0 || (again && !mine) || !anybody_wants(s, "commit", to)) {
+    if (entry.len == 0 || (replayed && !mine) || !has_subscriber(s, "commit", to)) {
         return;
     }
     struct buf json = BUF_INIT;
@@ -156,9 +157,9 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
 
 /* Returns the highest index up to which all where="each" commit handlers have finished. Sets *any
  * to whether such a handler exists. */
-static uint64_t place_now(const struct scripts *s, bool *any)
+static uint64_t current_cursor(const struct scripts *s, bool *any)
 {
-    uint64_t place = s->hooks->seen;
+    uint64_t cursor = s->hooks->seen;
     *any = false;
     for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
         for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
@@ -167,37 +168,37 @@ static uint64_t place_now(const struct scripts *s, bool *any)
             }
             const struct hook_item *it = h->working != NULL ? h->working : h->events.first;
             *any = true;
-            if (it != NULL && it->payload->index <= place) {
-                place = it->payload->index - 1;
+            if (it != NULL && it->payload->index <= cursor) {
+                cursor = it->payload->index - 1;
             }
         }
     }
-    return place;
+    return cursor;
 }
 
-static void keep_place(struct scripts *s)
+static void save_cursor(struct scripts *s)
 {
     bool any;
     char text[32];
-    uint64_t place = place_now(s, &any);
-    if (!any || place <= s->hooks->place_kept) {
+    uint64_t cursor = current_cursor(s, &any);
+    if (!any || cursor <= s->hooks->cursor_saved) {
         return;
     }
-    s->hooks->place_kept = place;
-    (void)snprintf(text, sizeof text, "%llu\n", (unsigned long long)place);
-    file_queue_replace(s->out, PLACE_FILE, span_of(text));
+    s->hooks->cursor_saved = cursor;
+    (void)snprintf(text, sizeof text, "%llu\n", (unsigned long long)cursor);
+    file_queue_replace(s->out, CURSOR_FILE, span_of(text));
 }
 
 /* Reads the saved commit cursor. Returns false if there is no valid one. It blocks, so call it only
  * at startup. */
-static bool read_place(struct scripts *s, uint64_t *place)
+static bool read_cursor(struct scripts *s, uint64_t *cursor)
 {
     char path[4400], text[32] = "";
     struct env_file *f;
     size_t got = 0;
     int64_t n = 0;
     const struct env_ops *ops = s->env->ops;
-    (void)snprintf(path, sizeof path, "%s/%s", s->dir, PLACE_FILE);
+    (void)snprintf(path, sizeof path, "%s/%s", s->dir, CURSOR_FILE);
     if (ops->file_open(s->env, path, ENV_READ, &f, NULL) != 0) {
         return false;
     }
@@ -208,7 +209,7 @@ static bool read_place(struct scripts *s, uint64_t *place)
     if (!text_int64(span_of(text), &n) || n < 0) {
         return false;
     }
-    *place = (uint64_t)n;
+    *cursor = (uint64_t)n;
     return true;
 }
 
@@ -219,15 +220,15 @@ void scripts_role(struct scripts *s, int role, const char *leader, uint64_t term
     struct hook_state *x = s->hooks;
     bool self = role == ROLE_LEADER;
     s->role = role;
-    x->leader_waits = x->leader_waits && self;
-    if (leader[0] == 0 ||
-        (term == x->told_term && self == x->told_self && strcmp(leader, x->told_leader) == 0)) {
+    x->leader_hook_pending = x->leader_hook_pending && self;
+    if (leader[0] == 0 || (term == x->reported_term && self == x->reported_self &&
+                           strcmp(leader, x->reported_leader) == 0)) {
         return;
     }
-    x->told_term = term;
-    x->told_self = self;
-    (void)snprintf(x->told_leader, sizeof x->told_leader, "%s", leader);
-    x->leader_waits = self;
+    x->reported_term = term;
+    x->reported_self = self;
+    (void)snprintf(x->reported_leader, sizeof x->reported_leader, "%s", leader);
+    x->leader_hook_pending = self;
     if (!self) {
         announce_leader(s);
     }
@@ -266,10 +267,10 @@ void scripts_policy(struct scripts *s, uint32_t version)
     deliver_json(s, "policy", &json);
 }
 
-static void look_for_snapshot(struct scripts *s)
+static void poll_for_snapshot(struct scripts *s)
 {
     struct cluster_status st;
-    if (s->cluster == NULL || !anybody_wants(s, "snapshot", EVERY_HANDLER)) {
+    if (s->cluster == NULL || !has_subscriber(s, "snapshot", EVERY_HANDLER)) {
         return;
     }
     cluster_status(s->cluster, &st);
@@ -299,12 +300,12 @@ void scripts_begin(struct scripts *s)
     struct cluster_status st;
     cluster_status(s->cluster, &st);
     s->hooks->snapshot_seen = st.snapshot_index;
-    if (!read_place(s, &s->hooks->place)) {
+    if (!read_cursor(s, &s->hooks->cursor)) {
         /* On the first run, skip the commits that predate the scripts. */
-        s->hooks->place = st.last;
+        s->hooks->cursor = st.last;
     }
-    s->hooks->place_kept = s->hooks->place;
-    s->hooks->seen = s->hooks->place;
+    s->hooks->cursor_saved = s->hooks->cursor;
+    s->hooks->seen = s->hooks->cursor;
     s->env->ops->timer_start(s->tick, SCRIPTS_TICK_MS);
     scripts_start_timers(s);
     buf_put_u8(&json, '{');
@@ -314,7 +315,7 @@ void scripts_begin(struct scripts *s)
     buf_put_u8(&json, '}');
     deliver_json(s, "start", &json);
     const struct store *store = cluster_store(s->cluster);
-    if (s->hooks->place < store_index(store) && anybody_wants(s, "commit", ALL_BUT_LEADER_ONLY)) {
+    if (s->hooks->cursor < store_index(store) && has_subscriber(s, "commit", ALL_BUT_LEADER_ONLY)) {
         /* The snapshot contains commits that the handlers never received. */
         scripts_restored(s, store);
     }
@@ -338,7 +339,7 @@ static void stop_if_idle(struct scripts *s)
     if (!late && !all_idle(s)) {
         return;
     }
-    keep_place(s);
+    save_cursor(s);
     if (late || file_queue_idle(s->out)) {
         void (*cb)(void *arg) = s->hooks->stopped;
         s->hooks->stopped = NULL;
@@ -362,7 +363,7 @@ void scripts_stop(struct scripts *s, void (*cb)(void *arg), void *arg)
 
 void scripts_halt(struct scripts *s, void (*cb)(void *arg), void *arg)
 {
-    keep_place(s);
+    save_cursor(s);
     s->env->ops->timer_stop(s->tick);
     s->halting = true;
     s->halted = cb;
@@ -377,8 +378,8 @@ void hooks_tick(struct scripts *s)
         stop_if_idle(s);
         return;
     }
-    look_for_snapshot(s);
-    if (++s->hooks->ticks % PLACE_TICKS == 0) {
-        keep_place(s);
+    poll_for_snapshot(s);
+    if (++s->hooks->ticks % CURSOR_TICKS == 0) {
+        save_cursor(s);
     }
 }

@@ -71,7 +71,7 @@ static void start_runner(struct handler *h)
     }
 }
 
-void handler_give(struct handler *h, struct hook_payload *p)
+void handler_enqueue(struct handler *h, struct hook_payload *p)
 {
     if (h->vm->scripts->halting) {
         return;
@@ -161,7 +161,7 @@ static void note_failure(struct handler *h, const char *message)
     struct scripts *s = h->vm->scripts;
     h->errors++;
     (void)snprintf(h->last_error, sizeof h->last_error, "%s", message);
-    if (log_allowed(&h->loud, s->env->ops->mono_ms(s->env), 1000)) {
+    if (log_allowed(&h->error_log_limit, s->env->ops->mono_ms(s->env), 1000)) {
         log_error("%s: on %s: %s", h->where, h->name, message);
     }
 }
@@ -412,7 +412,7 @@ static void on_every(void *arg)
     }
     struct hook_payload *p = hook_payload_new(span_make("", 0), 0);
     if (p != NULL) {
-        handler_give(h, p);
+        handler_enqueue(h, p);
         hook_payload_unref(p);
     }
 }
@@ -475,11 +475,11 @@ void hooks_move(struct vm *old, struct vm *new_vm)
         }
         /* This event was interrupted, so the new handler receives it again. */
         if (h->working != NULL) {
-            handler_give(to, h->working->payload);
+            handler_enqueue(to, h->working->payload);
         }
         for (struct hook_item *it = take_item(h); it != NULL; it = take_item(h)) {
             to->missed_now += it->missed;
-            handler_give(to, it->payload);
+            handler_enqueue(to, it->payload);
             item_free(it);
         }
         to->missed_now += h->missed_now;

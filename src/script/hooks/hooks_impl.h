@@ -39,13 +39,13 @@ struct handler {
     struct hook_item *working;      /* The event being handled, or NULL. */
     size_t queued, queued_bytes;
     uint64_t calls, errors, missed, missed_now, skipped;
-    struct log_limit loud;
+    struct log_limit error_log_limit;
     char last_error[ERROR_MESSAGE_BYTES];
 };
 
 struct hook_payload *hook_payload_new(struct span text, uint64_t index);
 void hook_payload_unref(struct hook_payload *p);
-void handler_give(struct handler *h, struct hook_payload *p);
+void handler_enqueue(struct handler *h, struct hook_payload *p);
 bool handler_idle(const struct handler *h);
 
 /* Appends the payload of on("commit") to `out` as one JSON object, or nothing if the entry cannot

@@ -59,14 +59,14 @@ struct task *scripts_complete(struct session *x, struct span line, const struct 
 
 /* ---- The prompt ------------------------------------------------------------------------------ */
 
-struct own_place {
+struct node_position {
     const char *json, *address;
     lua_Integer index; /* Zero-based position in the profile's list of nodes, or -1. */
 };
 
-static int find_place(lua_State *L)
+static int find_node_position(lua_State *L)
 {
-    struct own_place *p = lua_touserdata(L, 1);
+    struct node_position *p = lua_touserdata(L, 1);
     lua_json_decode(L, span_of(p->json));
     luaL_checktype(L, -1, LUA_TTABLE);
     if (lua_getfield(L, -1, "nodes") == LUA_TTABLE) {
@@ -90,8 +90,8 @@ void scripts_prompt(struct scripts *s, struct buf *out)
         return;
     }
     cluster_status(s->cluster, &st);
-    struct own_place p = { s->config_json, st.address, -1 };
-    (void)vm_protected(s->shipped, find_place, &p, &e);
+    struct node_position p = { s->config_json, st.address, -1 };
+    (void)vm_protected(s->shipped, find_node_position, &p, &e);
     (void)snprintf(name, sizeof name, "node%d", (int)p.index);
     buf_put_u8(out, '{');
     json_field_string(out, "node", p.index >= 0 ? span_of(name) : span_of(st.address));

@@ -21,7 +21,7 @@
 
 /* ---- host.call -------------------------------------------------------------------------- */
 
-static void on_answer(struct request *r, const struct answer *answer)
+static void on_response(struct request *r, const struct answer *answer)
 {
     struct await *a = r->arg;
     a->code = answer->code;
@@ -34,7 +34,7 @@ static void on_answer(struct request *r, const struct answer *answer)
 }
 
 /* Passes the streamed output of a called node command to this script's own client. */
-static void on_frame(struct request *r, const char *kind, struct span text)
+static void on_streamed_output(struct request *r, const char *kind, struct span text)
 {
     struct await *a = r->arg;
     if (a->task != NULL && a->task->on != NULL) {
@@ -42,7 +42,7 @@ static void on_frame(struct request *r, const char *kind, struct span text)
     }
 }
 
-static bool has_room(struct request *r)
+static bool accepts_output(struct request *r)
 {
     struct await *a = r->arg;
     return a->task == NULL || !a->task->paused;
@@ -57,7 +57,7 @@ static void submit_call(struct task *t, struct await *a)
     sink->submit(sink->service, &a->request);
 }
 
-static int call_again(lua_State *L, int status, lua_KContext context)
+static int retry_call(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
     (void)status, (void)context;
@@ -69,16 +69,16 @@ static int call_again(lua_State *L, int status, lua_KContext context)
 /* Returns whether to retry a failed command. After UNKNOWN (for example, because the leader died),
  * the command is retried with the same request ID until the outcome is known or the deadline
  * passes. A command that certainly had no effect is left for the script to retry. */
-static bool worth_again(struct task *t, struct await *a)
+static bool should_retry(struct task *t, struct await *a)
 {
     bool open = a->code == ERR_UNKNOWN;
     bool later = a->code == ERR_NOQUORUM || a->code == ERR_NOTREADY || a->code == ERR_BUSY;
     struct env *env = t->vm->scripts->env;
-    if (!a->again || !(open || (later && a->maybe))) {
+    if (!a->retryable || !(open || (later && a->may_have_run))) {
         return false;
     }
     if (open) {
-        a->maybe = true;
+        a->may_have_run = true;
         a->first = a->error;
     }
     if (env->ops->mono_ms(env) + CALL_PAUSE_MS < a->deadline_ms) {
@@ -94,10 +94,10 @@ static int call_done(lua_State *L, int status, lua_KContext context)
     struct task *t = task_current(L);
     struct await *a = t->await;
     (void)status, (void)context;
-    if (a->code != 0 && worth_again(t, a)) {
+    if (a->code != 0 && should_retry(t, a)) {
         t->state = TASK_SLEEPING;
         t->vm->scripts->env->ops->timer_start(t->timer, CALL_PAUSE_MS);
-        return lua_yieldk(L, 0, 0, call_again);
+        return lua_yieldk(L, 0, 0, retry_call);
     }
     bool raw = a->raw, failed = a->code != 0;
     /* This leaves the JSON text below the decoded value. */
@@ -111,8 +111,8 @@ static int add_request_id(struct task *t, struct await *a, int n)
 {
     struct scripts *s = t->vm->scripts;
     const struct command_def *def = registry_find(s->registry, a->argv[0]);
-    a->again = def != NULL && def->kind == COMMAND_TRANSACTION;
-    if (!a->again || def->read != READ_NONE) {
+    a->retryable = def != NULL && def->kind == COMMAND_TRANSACTION;
+    if (!a->retryable || def->read != READ_NONE) {
         return n;
     }
     for (int i = 1; i < n && !span_is(a->argv[i], "--"); i++) {
@@ -133,7 +133,7 @@ static int add_request_id(struct task *t, struct await *a, int n)
 
 /* Returns the session index that the task's reads must reach. It belongs to the console session, to
  * the client of a node command, or otherwise to the task itself. */
-static uint64_t *seen_by(struct task *t)
+static uint64_t *session_index_of(struct task *t)
 {
     if (t->session != NULL) {
         return &t->session->seen_index;
@@ -169,13 +169,13 @@ static int call_command(lua_State *L, bool raw)
     a->request = (struct request){ .argv = a->argv,
                                    .argc = (size_t)n,
                                    .user = t->user,
-                                   .cb = on_answer,
+                                   .cb = on_response,
                                    .arg = a,
                                    .client = t->id,
-                                   .seen_index = seen_by(t) };
+                                   .seen_index = session_index_of(t) };
     if (t->on != NULL && t->session != NULL) {
-        a->request.output = on_frame;
-        a->request.room = has_room;
+        a->request.output = on_streamed_output;
+        a->request.room = accepts_output;
     }
     t->await = a;
     submit_call(t, a);
@@ -197,7 +197,7 @@ static int emit_done(lua_State *L, int status, lua_KContext context)
 }
 
 /* Suspends a node command until its client can accept more output. */
-static int caller_has_room(lua_State *L, int status, lua_KContext context)
+static int wait_for_caller(lua_State *L, int status, lua_KContext context)
 {
     struct task *t = task_current(L);
     struct scripts *s = t->vm->scripts;
@@ -209,7 +209,7 @@ static int caller_has_room(lua_State *L, int status, lua_KContext context)
     }
     t->state = TASK_SLEEPING;
     s->env->ops->timer_start(t->timer, EMIT_PAUSE_MS);
-    return lua_yieldk(L, 0, 0, caller_has_room);
+    return lua_yieldk(L, 0, 0, wait_for_caller);
 }
 
 static int emit_to_caller(lua_State *L, struct task *t, const char *kind, struct span text)
@@ -219,7 +219,7 @@ static int emit_to_caller(lua_State *L, struct task *t, const char *kind, struct
         !lua_isyieldable(L)) {
         return 0;
     }
-    return caller_has_room(L, LUA_OK, 0);
+    return wait_for_caller(L, LUA_OK, 0);
 }
 
 /* Implements host.listens(): returns whether the client receives this command's output as a

@@ -15,9 +15,9 @@
 #include "script/tasks/script_vm.h"
 #include "store/effects/effect.h"
 
-#define WORDS_SHOWN      64
-#define WORD_BYTES_SHOWN 200
-#define EFFECTS_SHOWN    64
+#define ARGS_SHOWN      64
+#define ARG_BYTES_SHOWN 200
+#define EFFECTS_SHOWN   64
 
 static const char *effect_name(int kind)
 {
@@ -37,11 +37,11 @@ static void set_span(lua_State *L, const char *key, struct span s)
 }
 
 /* [-0, +1] Pushes an argument, truncated for display. MAY_RAISE */
-static void push_word(lua_State *L, struct span word)
+static void push_argument(lua_State *L, struct span argument)
 {
-    struct span shown = text_beginning(word, WORD_BYTES_SHOWN);
+    struct span shown = text_beginning(argument, ARG_BYTES_SHOWN);
     lua_pushlstring(L, shown.data, shown.len);
-    if (shown.len < word.len) {
+    if (shown.len < argument.len) {
         lua_pushliteral(L, "...");
         lua_concat(L, 2);
     }
@@ -49,34 +49,34 @@ static void push_word(lua_State *L, struct span word)
 
 /* Sets the `words` field of the table on top of the stack to the arguments, without the command
  * name. */
-static void set_words(lua_State *L, struct span args)
+static void set_arguments(lua_State *L, struct span args)
 {
     struct reader r;
     bool secret = false;
     reader_init(&r, args.data, args.len);
     uint64_t n = reader_varint(&r);
     lua_newtable(L);
-    for (uint64_t i = 0; i < n && !r.failed && i <= WORDS_SHOWN; i++) {
-        struct span word = reader_bytes(&r);
+    for (uint64_t i = 0; i < n && !r.failed && i <= ARGS_SHOWN; i++) {
+        struct span argument = reader_bytes(&r);
         if (i == 0 || r.failed) {
             continue;
         }
-        size_t keep = command_hides_after(word);
+        size_t keep = command_hides_after(argument);
         if (secret) {
             lua_pushliteral(L, "***");
         } else if (keep > 0) {
-            lua_pushlstring(L, word.data, keep);
+            lua_pushlstring(L, argument.data, keep);
             lua_pushliteral(L, "***");
             lua_concat(L, 2);
         } else {
-            push_word(L, word);
+            push_argument(L, argument);
         }
-        secret = command_hides_next(word);
+        secret = command_hides_next(argument);
         lua_rawseti(L, -2, (lua_Integer)i);
     }
-    if (n > WORDS_SHOWN + 1) {
+    if (n > ARGS_SHOWN + 1) {
         lua_pushliteral(L, "...");
-        lua_rawseti(L, -2, WORDS_SHOWN + 1);
+        lua_rawseti(L, -2, ARGS_SHOWN + 1);
     }
     lua_json_mark_list(L);
     lua_setfield(L, -2, "words");
@@ -135,7 +135,7 @@ static void push_transaction(lua_State *L, const struct entry_tx *tx)
         lua_pushstring(L, error_wire(tx->code));
         lua_setfield(L, -2, "code");
     }
-    set_words(L, tx->args);
+    set_arguments(L, tx->args);
     set_effects(L, tx->effects);
 }
 

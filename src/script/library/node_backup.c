@@ -24,7 +24,8 @@ static void field_hex(struct buf *b, const char *key, uint64_t v)
     json_field_string(b, key, span_of(text));
 }
 
-static void put_facts(struct buf *b, const struct backup_head *h, const char *path, uint64_t bytes)
+static void put_backup_info(struct buf *b, const struct backup_head *h, const char *path,
+                            uint64_t bytes)
 {
     buf_put_str(b, "{");
     json_field_string(b, "file", span_of(path));
@@ -46,7 +47,7 @@ static void on_backup(void *arg, int status, const struct error *e, const struct
     if (status != 0) {
         a->error = *e;
     } else {
-        put_facts(&a->json, head, path, bytes);
+        put_backup_info(&a->json, head, path, bytes);
     }
     await_ready(a);
 }

@@ -21,13 +21,14 @@
 #include "script/library/library.h"
 #include "script/tasks/task.h"
 
-#define PROBE_EVERY_MS  20 /* Each probe costs the leader a round of messages, so keep them rare.  \
-                            */
+#define PROBE_EVERY_MS                                                                             \
+    20 /* Each probe costs the leader a round of messages, so keep them rare.                      \
+        */
 #define PROBE_BEFORE_MS 1000
 #define PROBES_MAX      8192
 /* Bytes copied per millisecond; copying into fresh memory is slow. */
 #define SLICE_BYTES     (64 * 1024)
-#define BEGINNINGS_MAX  3
+#define ATTEMPTS_MAX    3
 #define USERS_MAX       256
 #define ROLES_MAX       32
 
@@ -49,7 +50,7 @@ struct run {
     /* The state of the replay. */
     struct cluster_replay from;
     uint64_t at;
-    unsigned beginnings;
+    unsigned attempts;
     struct buf entries, refusals, report;
     unsigned missing;
     bool gathered, probed;
@@ -62,7 +63,7 @@ struct run {
     struct error error;
     uint64_t started_ns, worked_ns;
     /* The latency probes. */
-    struct env_timer *pulse;
+    struct env_timer *probe_timer;
     struct request probe;
     struct span probe_argv[3];
     bool probing, ended;
@@ -73,7 +74,7 @@ struct run {
 static void run_free(struct run *r)
 {
     r->env->ops->timer_free(r->slice);
-    r->env->ops->timer_free(r->pulse);
+    r->env->ops->timer_free(r->probe_timer);
     for (size_t i = 0; i < r->options.users_count; i++) {
         mem_free((char *)(uintptr_t)r->users[i].name.data);
         for (size_t k = 0; r->roles[i][k] != NULL; k++) {
@@ -132,7 +133,7 @@ static void put_result(struct run *r)
 static void finish_run(struct run *r)
 {
     r->ended = true;
-    r->env->ops->timer_stop(r->pulse);
+    r->env->ops->timer_stop(r->probe_timer);
     if (r->probing) {
         return; /* on_probe() calls this function again. */
     }
@@ -156,7 +157,7 @@ static void fail_run(struct run *r, int code, const char *why)
 
 /* ---- Probes -------------------------------------------------------------------------------- */
 
-static void next_step(struct run *r);
+static void start_replay_if_ready(struct run *r);
 
 static void on_probe(struct request *request, const struct answer *a)
 {
@@ -173,7 +174,7 @@ static void on_probe(struct request *request, const struct answer *a)
     }
 }
 
-static void on_pulse(void *arg)
+static void on_probe_timer(void *arg)
 {
     struct run *r = arg;
     if (r->await->task == NULL) {
@@ -183,10 +184,10 @@ static void on_pulse(void *arg)
     }
     if (!r->probed && r->env->ops->mono_ms(r->env) >= r->probe_until_ms) {
         r->probed = true;
-        next_step(r);
+        start_replay_if_ready(r);
         return;
     }
-    r->env->ops->timer_start(r->pulse, PROBE_EVERY_MS);
+    r->env->ops->timer_start(r->probe_timer, PROBE_EVERY_MS);
     if (!r->probing) {
         r->probing = true;
         r->probe_ns = r->env->ops->mono_ns(r->env);
@@ -197,7 +198,7 @@ static void on_pulse(void *arg)
 
 /* ---- The steps ------------------------------------------------------------------------------ */
 
-static void rest_job(void *arg)
+static void pause_job(void *arg)
 {
     struct run *r = arg;
     r->env->ops->rest(r->env, &r->job);
@@ -206,7 +207,7 @@ static void rest_job(void *arg)
 static void job_run(struct env_job *job)
 {
     struct run *r = job->arg;
-    r->options.pace = rest_job;
+    r->options.pace = pause_job;
     r->options.arg = r;
     r->options.refusals = span_make((const char *)r->refusals.data, r->refusals.len);
     r->status = rehearse(r->store, span_make((const char *)r->entries.data, r->entries.len),
@@ -240,7 +241,7 @@ static void on_state(void *arg, int status, struct store *store, const struct er
 
 static void begin_run(struct run *r)
 {
-    r->beginnings++;
+    r->attempts++;
     buf_clear(&r->entries);
     cluster_replay_begin(r->c, &r->from);
     r->at = r->from.snapshot_index;
@@ -255,12 +256,12 @@ static void on_slice(void *arg)
         fail_run(r, ERR_CANCELED, "nobody waits for the rehearsal");
         return;
     }
-    if (r->beginnings == 0) {
+    if (r->attempts == 0) {
         begin_run(r);
         return;
     }
     int rc = cluster_replay_copy(r->c, &r->from, &r->at, SLICE_BYTES, &r->entries);
-    if (rc == ERR_NOTFOUND && r->beginnings < BEGINNINGS_MAX) {
+    if (rc == ERR_NOTFOUND && r->attempts < ATTEMPTS_MAX) {
         begin_run(r);
     } else if (rc != 0) {
         fail_run(r, rc, "the log cannot be copied for the rehearsal");
@@ -273,23 +274,23 @@ static void on_slice(void *arg)
 
 /* Starts copying the log once the initial probes and the collection of rejections have both
  * finished. */
-static void next_step(struct run *r)
+static void start_replay_if_ready(struct run *r)
 {
     if (r->probed && r->gathered && !r->working) {
         r->working = true;
         r->started_ns = r->env->ops->mono_ns(r->env);
-        r->env->ops->timer_start(r->pulse, PROBE_EVERY_MS);
+        r->env->ops->timer_start(r->probe_timer, PROBE_EVERY_MS);
         r->env->ops->timer_start(r->slice, 0);
     }
 }
 
-static void on_refusals(void *arg, struct span records, unsigned missing)
+static void on_rejections(void *arg, struct span records, unsigned missing)
 {
     struct run *r = arg;
     buf_put(&r->refusals, records.data, records.len);
     r->missing = missing;
     r->gathered = true;
-    next_step(r);
+    start_replay_if_ready(r);
 }
 
 /* ---- The Lua interface ----------------------------------------------------------------------- */
@@ -411,7 +412,7 @@ static struct run *run_new(lua_State *L)
     r->env = s->env;
     r->await = a;
     r->slice = r->env->ops->timer_new(r->env, on_slice, r);
-    r->pulse = r->env->ops->timer_new(r->env, on_pulse, r);
+    r->probe_timer = r->env->ops->timer_new(r->env, on_probe_timer, r);
     atomic_init(&r->stop, false);
     r->options.stop = &r->stop;
     r->probe_argv[0] = span_of("get");
@@ -443,9 +444,9 @@ int node_rehearse(lua_State *L)
     struct await *a = r->await;
     a->pending = true;
     r->probe_until_ms = r->env->ops->mono_ms(r->env) + PROBE_BEFORE_MS;
-    r->env->ops->timer_start(r->pulse, PROBE_EVERY_MS);
+    r->env->ops->timer_start(r->probe_timer, PROBE_EVERY_MS);
     if (s->sink.refusals != NULL) {
-        s->sink.refusals(s->sink.service, on_refusals, r);
+        s->sink.refusals(s->sink.service, on_rejections, r);
     } else {
         r->gathered = true;
     }

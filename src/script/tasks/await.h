@@ -15,17 +15,16 @@ struct task;
 struct await {
     struct task *task; /* NULL if the task was killed. */
     struct request request;
-    struct buf words; /* The bytes that argv points into. */
     struct span *argv;
     bool pending; /* The callback has not run yet. */
     int code;
     struct error error;
     struct buf json;
-    uint64_t deadline_ms; /* Monotonic time until which a command is retried. */
-    bool raw;             /* The caller also wants the response as JSON text. */
-    bool again, maybe;    /* It may be retried; an earlier attempt may have taken effect. */
-    struct error first;   /* The UNKNOWN error of that earlier attempt. */
-    char id[40];          /* The generated request ID. */
+    uint64_t deadline_ms;         /* Monotonic time until which a command is retried. */
+    bool raw;                     /* The caller also wants the response as JSON text. */
+    bool retryable, may_have_run; /* It may be retried; an earlier attempt may have taken effect. */
+    struct error first;           /* The UNKNOWN error of that earlier attempt. */
+    char id[40];                  /* The generated request ID. */
     /* Cancels the operation without its callback when the task is freed. May be NULL. */
     void (*cancel)(struct scripts *s, struct await *a);
     uint64_t number; /* Identifies the operation for `cancel`. */
@@ -34,7 +33,6 @@ struct await {
 struct await *await_new(struct task *t); /* Returns NULL if memory runs out. */
 static inline void await_free(struct await *a)
 {
-    buf_free(&a->words);
     buf_free(&a->json);
     mem_free(a->argv);
     mem_free(a);

@@ -33,7 +33,7 @@ static int make_env(lua_State *L)
 
 uint64_t *scripts_session_seen(struct session *x) { return &x->seen_index; }
 
-static int check_room(const struct scripts *s, struct error *e)
+static int check_session_limit(const struct scripts *s, struct error *e)
 {
     if (s->sessions < SCRIPT_SESSIONS_MAX) {
         return 0;
@@ -47,7 +47,7 @@ static int check_room(const struct scripts *s, struct error *e)
 struct session *scripts_session_new(struct scripts *s, const struct policy_user *user,
                                     struct error *e)
 {
-    if (check_room(s, e) != 0) {
+    if (check_session_limit(s, e) != 0) {
         return NULL;
     }
     struct session *x = mem_zalloc(sizeof *x);
@@ -65,7 +65,7 @@ struct session *scripts_session_new(struct scripts *s, const struct policy_user 
         mem_free(x);
         return NULL;
     }
-    user_keep(&x->user, user);
+    user_copy_init(&x->user, user);
     s->sessions++;
     return x;
 }
@@ -87,7 +87,7 @@ void scripts_session_free(struct session *x)
     }
     s->sessions--;
     vm_retire(x->vm);
-    user_drop(&x->user);
+    user_copy_free(&x->user);
     mem_free(x);
 }
 
@@ -107,7 +107,7 @@ static struct span trim_blanks(struct span s)
     return s;
 }
 
-static bool word_byte(char c)
+static bool is_name_char(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
            c == '_';
@@ -118,7 +118,7 @@ static bool word_byte(char c)
 static bool is_command(const struct scripts *s, struct span line)
 {
     size_t n = 0;
-    while (n < line.len && word_byte(line.data[n])) {
+    while (n < line.len && is_name_char(line.data[n])) {
         n++;
     }
     if (n == 0 || registry_find(s->registry, span_make(line.data, n)) == NULL) {
@@ -144,7 +144,7 @@ static bool is_transaction(const struct scripts *s, const char *word)
 
 /* Copies the JSON value that starts at offset `i`, up to its matching bracket. Returns the offset
  * after it, or 0 if it is not closed. */
-static size_t json_word(struct span line, size_t i, struct buf *out)
+static size_t copy_json_argument(struct span line, size_t i, struct buf *out)
 {
     int depth = 0;
     bool text = false;
@@ -166,7 +166,7 @@ static size_t json_word(struct span line, size_t i, struct buf *out)
 
 /* Copies the argument that starts at offset `i`, removing quotes and escapes. Returns the offset
  * after it, or 0 if a quote is not closed. */
-static size_t plain_word(struct span line, size_t i, struct buf *out)
+static size_t copy_plain_argument(struct span line, size_t i, struct buf *out)
 {
     char quote = 0;
     for (; i < line.len; i++) {
@@ -190,7 +190,7 @@ static size_t plain_word(struct span line, size_t i, struct buf *out)
 /* Splits a command line as a shell would: whitespace separates, '...' and "..." quote, and \
  * escapes. An argument that starts with { or [ is JSON and extends to the matching bracket. Appends
  * the NUL-terminated arguments to `out` and returns their number, or -1 with `e` set. */
-static int words_split(struct span line, struct buf *out, struct error *e)
+static int split_arguments(struct span line, struct buf *out, struct error *e)
 {
     int count = 0;
     size_t i = 0;
@@ -209,7 +209,7 @@ static int words_split(struct span line, struct buf *out, struct error *e)
             break;
         }
         bool json = line.data[i] == '{' || line.data[i] == '[';
-        i = json ? json_word(line, i, out) : plain_word(line, i, out);
+        i = json ? copy_json_argument(line, i, out) : copy_plain_argument(line, i, out);
         if (i == 0) {
             error_set(e, ERR_BADARG, json ? "a { or [ is not closed" : "a quote is not closed");
             error_hint(e, "write \\\" for a plain quote");
@@ -239,7 +239,7 @@ struct build {
 
 /* Implements remember(value), which stores the value in the session's `_`. Upvalue 1 is the
  * session's table of globals. */
-static int keep_value(lua_State *L)
+static int remember_value(lua_State *L)
 {
     lua_settop(L, 1);
     lua_pushliteral(L, "_");
@@ -251,12 +251,12 @@ static int keep_value(lua_State *L)
 static void push_remember(lua_State *L, const struct session *x)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, x->env);
-    lua_pushcclosure(L, keep_value, 1);
+    lua_pushcclosure(L, remember_value, 1);
 }
 
 /* Returns whether the syntax error on top of the stack occurred at the end of the input, so that
  * more lines could complete the statement. */
-static bool ends_early(lua_State *L)
+static bool is_incomplete_syntax(lua_State *L)
 {
     size_t len;
     const char *text = lua_tolstring(L, -1, &len);
@@ -287,13 +287,13 @@ static void push_statement(lua_State *L, struct build *b)
     if (compile_text(L, "return ", b->line, b->name) == LUA_OK) {
         return;
     }
-    bool early = b->expression && ends_early(L);
+    bool early = b->expression && is_incomplete_syntax(L);
     if (!b->expression) {
         lua_pop(L, 1);
         if (compile_text(L, "", b->line, b->name) == LUA_OK) {
             return;
         }
-        early = ends_early(L);
+        early = is_incomplete_syntax(L);
     }
     b->incomplete = early;
     (void)lua_error(L);
@@ -314,11 +314,11 @@ static void push_script_env(lua_State *L, const struct build *b)
 
 /* Raises an error if the line is a single name whose value is nil, because that is probably a
  * misspelled command. MAY_RAISE */
-static void need_name(lua_State *L, const struct build *b)
+static void check_name_defined(lua_State *L, const struct build *b)
 {
     static const char *const values[] = { "nil", "true", "false", "break", "return", NULL };
     size_t n = 0;
-    while (n < b->line.len && word_byte(b->line.data[n]) && b->line.data[n] != '-') {
+    while (n < b->line.len && is_name_char(b->line.data[n]) && b->line.data[n] != '-') {
         n++;
     }
     bool value = n == 0 || n < b->line.len || (b->line.data[0] >= '0' && b->line.data[0] <= '9');
@@ -364,7 +364,7 @@ static int build_protected(lua_State *L)
         push_script_env(L, b);
         lua_setupvalue(L, -2, 1);
     } else {
-        need_name(L, b);
+        check_name_defined(L, b);
         push_runtime(L, "statement");
         push_statement(L, b);
         lua_rawgeti(L, LUA_REGISTRYINDEX, b->x->env);
@@ -382,11 +382,11 @@ static int build_protected(lua_State *L)
 
 /* Replaces a Lua error with an unknown-command error if the line looks like a misspelled command,
  * and suggests the closest command name. */
-static void guess_command(const struct build *b, struct error *e)
+static void suggest_command(const struct build *b, struct error *e)
 {
     size_t n = 0;
     char lua[ERROR_MESSAGE_BYTES];
-    while (n < b->line.len && word_byte(b->line.data[n])) {
+    while (n < b->line.len && is_name_char(b->line.data[n])) {
         n++;
     }
     struct span rest = trim_blanks(span_make(b->line.data + n, b->line.len - n));
@@ -426,7 +426,7 @@ static struct task *start_statement(struct build *b)
     if (b->incomplete) {
         error_clear(&e);
     } else {
-        guess_command(b, &e);
+        suggest_command(b, &e);
     }
     task_fail(b->t, b->incomplete ? STATUS_INCOMPLETE : 1, &e);
     return b->t;
@@ -465,7 +465,7 @@ struct task *scripts_statement(struct session *x, struct span line, struct span 
         b.expression = true;
         b.line = trim_blanks(span_make(line.data + 1, line.len - 1));
     } else if (is_command(x->vm->scripts, line)) {
-        b.words = words_split(line, &words, &e);
+        b.words = split_arguments(line, &words, &e);
         b.line = span_make((const char *)words.data, words.len);
         if (b.words < 0) {
             buf_free(&words);

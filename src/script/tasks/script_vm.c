@@ -38,7 +38,7 @@ static void set_global_from(lua_State *L, int table, const char *name)
 }
 
 /* Implements command{...}. It validates the definition immediately, so that an error points to its
- * line, and returns the table. command_keep() registers the table when the file returns it. */
+ * line, and returns the table. command_register() registers the table when the file returns it. */
 static int check_command(lua_State *L)
 {
     struct command_def *def = NULL;
@@ -57,11 +57,11 @@ static int check_command(lua_State *L)
     return 1;
 }
 
-static int require_ours(lua_State *L);
+static int require_builtin(lua_State *L);
 
 /* [-0, +1] Compiles a built-in file and pushes its chunk, with a `require` that loads other
  * built-in files. `loaded` is the stack index of the module cache. MAY_RAISE */
-static void push_ours(lua_State *L, const char *name, int loaded)
+static void push_builtin(lua_State *L, const char *name, int loaded)
 {
     struct error e;
     const struct embed_file *file = embed_find(name);
@@ -71,17 +71,17 @@ static void push_ours(lua_State *L, const char *name, int loaded)
     }
     lua_remove(L, -2);
     lua_pushvalue(L, loaded);
-    lua_pushcclosure(L, require_ours, 1);
+    lua_pushcclosure(L, require_builtin, 1);
     sandbox_chunk_global(L, lua_gettop(L) - 1, "require");
 }
 
 /* Implements `require` for built-in files, for example require "engine.time_zone". Upvalue 1 is the
  * module cache. */
-static int require_ours(lua_State *L)
+static int require_builtin(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
     if (lua_getfield(L, lua_upvalueindex(1), module) == LUA_TNIL) {
-        push_ours(L, luaL_gsub(L, module, ".", "/"), lua_upvalueindex(1));
+        push_builtin(L, luaL_gsub(L, module, ".", "/"), lua_upvalueindex(1));
         lua_call(L, 0, 1);
         lua_pushvalue(L, -1);
         lua_setfield(L, lua_upvalueindex(1), module);
@@ -103,7 +103,7 @@ static int open_runtime(lua_State *L)
     lua_newtable(L);
     lua_time_zone_open(L, NULL);
     lua_setfield(L, -2, "engine.tzdata");
-    push_ours(L, "node/script_runtime", lua_gettop(L));
+    push_builtin(L, "node/script_runtime", lua_gettop(L));
     (void)vm->scripts->push_host(L);
     lua_call(L, 1, 1);
     int runtime = lua_gettop(L);
@@ -148,7 +148,7 @@ static void vm_free(struct vm *vm)
     mem_free(vm);
 }
 
-size_t vm_memory_all(const struct scripts *s)
+size_t vm_memory_total(const struct scripts *s)
 {
     size_t sum = 0;
     for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
@@ -157,10 +157,10 @@ size_t vm_memory_all(const struct scripts *s)
     return sum;
 }
 
-void vm_memory(struct vm *vm)
+void vm_update_memory_limit(struct vm *vm)
 {
     struct scripts *s = vm->scripts;
-    size_t all = vm_memory_all(s);
+    size_t all = vm_memory_total(s);
     size_t left = all < SCRIPTS_MEMORY_BYTES_MAX ? SCRIPTS_MEMORY_BYTES_MAX - all : 0;
     size_t own = vm->sandbox.memory_bytes;
     vm->sandbox.memory_max = own + left < s->memory_max ? own + left : s->memory_max;
@@ -196,7 +196,7 @@ void vm_retire(struct vm *vm)
 {
     vm->retired = true;
     vm->scripts->sweep = true;
-    script_turn_soon(vm->scripts);
+    schedule_tasks(vm->scripts);
 }
 
 void vm_sweep(struct scripts *s, bool all)

@@ -40,8 +40,8 @@ struct vm *script_vm(lua_State *L);
 int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e);
 /* Sets the VM's memory limit to the per-script limit, or lower if the total for all scripts is
  * nearly used up. Call it before each time slice. */
-void vm_memory(struct vm *vm);
-size_t vm_memory_all(const struct scripts *s);
+void vm_update_memory_limit(struct vm *vm);
+size_t vm_memory_total(const struct scripts *s);
 /* [-0, +1] Pushes the script runtime's function `name`. MAY_RAISE */
 void push_runtime(lua_State *L, const char *name);
 

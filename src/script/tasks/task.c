@@ -25,14 +25,14 @@ static void make_ready(struct task *t)
     struct scripts *s = t->vm->scripts;
     t->state = TASK_READY;
     if (s->run_queue.first == NULL) {
-        script_turn_soon(s);
+        schedule_tasks(s);
     }
     QUEUE_PUSH(&s->run_queue, t, queue_next);
 }
 
 static void on_timer(void *arg) { task_wake(arg); }
 
-static bool room_for_task(const struct scripts *s)
+static bool below_task_limit(const struct scripts *s)
 {
     size_t n = 0;
     for (const struct task *t = s->tasks; t != NULL; t = t->next) {
@@ -45,7 +45,7 @@ struct task *task_new(struct vm *vm, struct session *session, const char *name,
                       const struct policy_user *user)
 {
     struct scripts *s = vm->scripts;
-    struct task *t = !s->halting && room_for_task(s) ? mem_zalloc(sizeof *t) : NULL;
+    struct task *t = !s->halting && below_task_limit(s) ? mem_zalloc(sizeof *t) : NULL;
     if (t == NULL) {
         return NULL;
     }
@@ -100,7 +100,7 @@ void task_drop(struct task *t)
     /* Close the VM later, because the caller may still be using its Lua state. */
     if (vm->retired && vm->tasks == 0) {
         s->sweep = true;
-        script_turn_soon(s);
+        schedule_tasks(s);
     }
     mem_free(t);
 }
@@ -155,7 +155,7 @@ static void finish_task(struct task *t, int status, const struct error *e, struc
 
 /* Sends an "exit" output to the session's client, which must distinguish exit(0) from a normal end,
  * and exit(2) from an incomplete statement. */
-static void tell_exit(struct task *t)
+static void report_exit(struct task *t)
 {
     char status[16];
     if (t->session != NULL && t->on != NULL) {
@@ -214,7 +214,7 @@ static void hint_at_command(const struct scripts *s, const char *raised, struct 
 
 /* Replaces a location in the script runtime with the user's own line. Lua starts the error of a C
  * function with the "FILE:LINE: " of its caller, which is often the runtime. */
-static void name_users_line(lua_State *co, const char *raised, struct error *e)
+static void use_script_location(lua_State *co, const char *raised, struct error *e)
 {
     const char *rest = strstr(raised, ": ");
     lua_Debug frame;
@@ -250,7 +250,7 @@ static void describe_raised(struct task *t, struct error *e)
     (void)error_set(e, t->vm->sandbox.no_memory ? ERR_LIMIT : ERR_BADARG, "%s",
                     text != NULL ? text : "an error without text");
     if (text != NULL) {
-        name_users_line(co, text, e);
+        use_script_location(co, text, e);
         hint_at_command(t->vm->scripts, text, e);
     }
     lua_pop(L, 1);
@@ -263,7 +263,7 @@ static int make_traceback(lua_State *L)
 }
 
 /* Copies a traceback to `out` without the runtime's frames below the user's code. */
-static void tidy_traceback(const char *text, struct buf *out)
+static void trim_traceback(const char *text, struct buf *out)
 {
     static const char runtime[] = "\t" RUNTIME_FILE ":", tail_calls[] = "\t(...tail calls";
     static const char chunk[] = "in local 'chunk'";
@@ -294,7 +294,7 @@ static void finish_raised(struct task *t)
     lua_pushlightuserdata(L, t->co);
     const char *text = lua_pcall(L, 1, 1, 0) == LUA_OK && !refused ? lua_tostring(L, -1) : NULL;
     struct buf trace = BUF_INIT;
-    tidy_traceback(text != NULL ? text : "", &trace);
+    trim_traceback(text != NULL ? text : "", &trace);
     finish_task(t, 1, &e, span_make((const char *)trace.data, trace.len));
     buf_free(&trace);
     lua_pop(L, 1);
@@ -310,7 +310,7 @@ void task_fail(struct task *t, int status, const struct error *e)
 
 void task_kill(struct task *t, const char *why)
 {
-    (void)snprintf(t->kill_why, sizeof t->kill_why, "%s", why);
+    (void)snprintf(t->kill_reason, sizeof t->kill_reason, "%s", why);
     t->ending = true;
     if (t->state != TASK_RUNNING && t->state != TASK_READY) {
         make_ready(t); /* done() must run from the run queue, never from inside this call. */
@@ -320,7 +320,7 @@ void task_kill(struct task *t, const char *why)
 /* ---- Running ---------------------------------------------------------------------- */
 
 /* Moves a task to its next state after lua_resume() has returned `rc`. */
-static void settle_slice(struct task *t, int rc, int results)
+static void finish_slice(struct task *t, int rc, int results)
 {
     struct sandbox *sb = &t->vm->sandbox;
     struct error e;
@@ -329,7 +329,7 @@ static void settle_slice(struct task *t, int rc, int results)
     if (rc == LUA_OK) {
         finish_task(t, 0, NULL, span_make("", 0));
     } else if (rc == LUA_YIELD && t->exited) {
-        tell_exit(t);
+        report_exit(t);
         finish_task(t, t->exit_status, NULL, span_make("", 0));
     } else if (sb->over) {
         (void)error_set(&e, ERR_LIMIT, "%s: the script used up its budget", sb->where);
@@ -358,21 +358,21 @@ static void run_slice(struct task *t)
         return;
     }
     if (t->ending) {
-        (void)error_set(&e, ERR_CANCELED, "%s", t->kill_why);
+        (void)error_set(&e, ERR_CANCELED, "%s", t->kill_reason);
         finish_error(t, &e);
         return;
     }
     int results = 0;
     t->state = TASK_RUNNING;
     s->running = t;
-    vm_memory(vm);
+    vm_update_memory_limit(vm);
     vm->sandbox.slice = SCRIPT_SLICE_INSTRUCTIONS;
     vm->sandbox.slice_ns = SCRIPT_SLICE_NS;
     sandbox_arm(&vm->sandbox, t->co, t->budget);
     int rc = lua_resume(t->co, NULL, t->args, &results);
     sandbox_disarm(t->co);
     s->running = NULL;
-    settle_slice(t, rc, results);
+    finish_slice(t, rc, results);
 }
 
 static void halted_if_done(struct scripts *s)
@@ -394,7 +394,7 @@ void tasks_kill_all(struct scripts *s)
 
 /* Runs one slice of each task that was ready at the start, until the iteration's time budget is
  * used up. */
-static void on_turn(void *arg)
+static void run_ready_tasks(void *arg)
 {
     struct scripts *s = arg;
     size_t ready = 0;
@@ -421,9 +421,9 @@ static void on_turn(void *arg)
     halted_if_done(s);
 }
 
-struct env_timer *script_turn_timer(struct scripts *s)
+struct env_timer *task_scheduler_timer(struct scripts *s)
 {
-    return s->env->ops->timer_new(s->env, on_turn, s);
+    return s->env->ops->timer_new(s->env, run_ready_tasks, s);
 }
 
 struct task *task_current(lua_State *L)
@@ -483,7 +483,7 @@ struct task *task_call(struct vm *vm, const char *task_name, const char *name, i
 
 /* ---- Users ----------------------------------------------------------------------------------- */
 
-void user_keep(struct kept_user *kept, const struct policy_user *user)
+void user_copy_init(struct user_copy *kept, const struct policy_user *user)
 {
     size_t n = 0;
     while (user->roles != NULL && user->roles[n] != NULL) {
@@ -500,7 +500,7 @@ void user_keep(struct kept_user *kept, const struct policy_user *user)
     kept->user.roles = (const char *const *)kept->roles;
 }
 
-void user_drop(struct kept_user *kept)
+void user_copy_free(struct user_copy *kept)
 {
     for (char **role = kept->roles; *role != NULL; role++) {
         mem_free(*role);

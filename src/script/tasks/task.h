@@ -45,7 +45,7 @@ struct task {
     bool paused, exited, ending, failed_early;
     int exit_status;
     struct error early; /* If `failed_early` is set, the error that kept it from starting. */
-    char kill_why[80];
+    char kill_reason[80];
     const struct task_events *on;
     void *arg;
     struct policy_user user;
@@ -66,7 +66,7 @@ void task_kill(struct task *t, const char *why);
 void task_drop(struct task *t);          /* Frees the task without calling done(). */
 struct task *task_current(lua_State *L); /* Returns the task of a running C function. MAY_RAISE */
 const char *task_state_name(int state);
-struct env_timer *script_turn_timer(struct scripts *s);
+struct env_timer *task_scheduler_timer(struct scripts *s);
 void tasks_kill_all(struct scripts *s); /* Calls s->halted once all tasks have ended. */
 /* Starts a task in `vm` that calls the runtime function `name` as `user`, which must stay valid
  * until done(). The arguments are the function at registry reference `fn`, `text`, and the user's
@@ -78,13 +78,13 @@ struct task *task_call(struct vm *vm, const char *task_name, const char *name, i
 /* ---- A copy of a user, for objects that outlive the user's request or connection ------------- */
 
 /* A user that owns its name and roles. */
-struct kept_user {
+struct user_copy {
     struct policy_user user; /* Points into `name` and `roles`. */
     char *name, **roles;
 };
 
-void user_keep(struct kept_user *kept, const struct policy_user *user);
-void user_drop(struct kept_user *kept);
+void user_copy_init(struct user_copy *kept, const struct policy_user *user);
+void user_copy_free(struct user_copy *kept);
 /* [-0, +1] Pushes a command's `ctx` table: { user = { name, access, roles } }. MAY_RAISE */
 void push_context(lua_State *L, const struct policy_user *user);
 
@@ -92,7 +92,7 @@ void push_context(lua_State *L, const struct policy_user *user);
 
 struct session {
     struct vm *vm;
-    struct kept_user user;
+    struct user_copy user;
     int env;             /* Registry reference to the session's table of globals. */
     uint64_t seen_index; /* Lets the session read its own writes (see request.h). */
 };

@@ -22,8 +22,8 @@
 #include "base/mem.h"
 #include "cluster/core/feature.h"
 #include "raftio/stages.h"
-#include "service/requests/answer_group.h"
 #include "service/requests/requests.h"
+#include "service/requests/response_group.h"
 #include "service/service_impl.h"
 #include "service/upkeep/upkeep.h"
 
@@ -42,15 +42,15 @@
  * latency. The leader then polls instead of sleeping for the duration of the previous commit, plus
  * the time that a nearby client needs to send its next request. */
 #define QUICK_COMMIT_NS (700ull * 1000)
-#define ASK_AGAIN_NS    (150ull * 1000)
+#define NEXT_REQUEST_NS (150ull * 1000)
 
 struct batches {
-    struct answer_groups flight; /* GROUP_ENTRY and GROUP_ROUND groups, in evaluation order. */
-    uint64_t last_open;          /* Index of the newest entry in flight, or 0 if none. */
-    uint64_t last_open_ns;       /* Monotonic time at which that entry was proposed. */
-    uint64_t commit_ns;          /* Duration of the most recent commit. */
-    struct policy_answer answer; /* Response to the request being evaluated. */
-    struct buf entry;            /* The log entry being filled. */
+    struct response_groups flight; /* GROUP_ENTRY and GROUP_ROUND groups, in evaluation order. */
+    uint64_t newest_in_flight;     /* Index of the newest entry in flight, or 0 if none. */
+    uint64_t newest_proposed_ns;   /* Monotonic time at which that entry was proposed. */
+    uint64_t commit_ns;            /* Duration of the most recent commit. */
+    struct policy_answer answer;   /* Response to the request being evaluated. */
+    struct buf entry;              /* The log entry being filled. */
 };
 
 struct batches *batches_new(void) { return mem_zalloc(sizeof(struct batches)); }
@@ -58,7 +58,7 @@ struct batches *batches_new(void) { return mem_zalloc(sizeof(struct batches)); }
 void batches_free(struct batches *b)
 {
     if (b != NULL) {
-        answer_groups_free(&b->flight);
+        response_groups_free(&b->flight);
         policy_answer_free(&b->answer);
         buf_free(&b->entry);
         mem_free(b);
@@ -67,7 +67,7 @@ void batches_free(struct batches *b)
 
 /* Discards a group's results and routes its requests again, in their original order and ahead of
  * newer requests. */
-static void take_back(struct service *s, struct answer_group *g)
+static void requeue_group(struct service *s, struct response_group *g)
 {
     struct pending_list old = g->requests;
     g->requests = (struct pending_list){ 0 };
@@ -86,11 +86,11 @@ static void take_back(struct service *s, struct answer_group *g)
     }
 }
 
-static bool is_settled(const struct service *s, const struct answer_group *g)
+static bool is_round_ready(const struct service *s, const struct response_group *g)
 {
     /* A confirmed round is ready once no entry that it depends on is still in flight. */
-    const struct answer_group *first = s->batches->flight.first;
-    if (g->kind == GROUP_ENTRY || !g->proved) {
+    const struct response_group *first = s->batches->flight.first;
+    if (g->kind == GROUP_ENTRY || !g->confirmed) {
         return false;
     }
     for (; first != NULL && first != g; first = first->next) {
@@ -102,68 +102,68 @@ static bool is_settled(const struct service *s, const struct answer_group *g)
 }
 
 /* Moves confirmed rounds whose entries have all committed to the list of ready responses. */
-static void settle_rounds(struct service *s)
+static void release_ready_rounds(struct service *s)
 {
-    struct answer_group *next;
-    for (struct answer_group *g = s->batches->flight.first; g != NULL; g = next) {
+    struct response_group *next;
+    for (struct response_group *g = s->batches->flight.first; g != NULL; g = next) {
         next = g->next;
-        if (is_settled(s, g)) {
-            answer_groups_remove(&s->batches->flight, g);
-            answer_groups_push(&s->ready, g);
+        if (is_round_ready(s, g)) {
+            response_groups_remove(&s->batches->flight, g);
+            response_groups_push(&s->ready, g);
         }
     }
 }
 
 /* Handles the result of a leadership check. If the check failed, the requests are requeued instead
  * of rejected. */
-static void on_round_proved(void *group, int status)
+static void on_round_confirmed(void *group, int status)
 {
-    struct answer_group *g = group;
+    struct response_group *g = group;
     struct service *s = g->service;
-    g->proving = false;
+    g->confirming = false;
     if (g->dead) {
-        answer_group_free(g);
+        response_group_free(g);
         return;
     }
     if (status == 0) {
-        g->proved = true;
-        settle_rounds(s);
+        g->confirmed = true;
+        release_ready_rounds(s);
     } else {
-        s->doubted = true;
-        answer_groups_remove(&s->batches->flight, g);
-        take_back(s, g);
-        answer_group_free(g);
+        s->leadership_in_doubt = true;
+        response_groups_remove(&s->batches->flight, g);
+        requeue_group(s, g);
+        response_group_free(g);
     }
     service_wake(s);
 }
 
-static void start_round(struct service *s, struct answer_group *g)
+static void start_round(struct service *s, struct response_group *g)
 {
     g->kind = GROUP_ROUND;
-    g->index = s->batches->last_open;
-    g->proving = true;
-    answer_groups_push(&s->batches->flight, g);
-    cluster_read(s->cluster, on_round_proved, g);
+    g->index = s->batches->newest_in_flight;
+    g->confirming = true;
+    response_groups_push(&s->batches->flight, g);
+    cluster_read(s->cluster, on_round_confirmed, g);
 }
 
-static void refuse_for_memory(struct service *s, struct answer_group *g)
+static void reject_out_of_memory(struct service *s, struct response_group *g)
 {
     struct error e;
     (void)error_set(&e, ERR_NOMEM, "out of memory; nothing was done");
     struct pending *p;
-    struct answer_group *refused = answer_group_new(s, GROUP_ROUND);
+    struct response_group *refused = response_group_new(s, GROUP_ROUND);
     while ((p = pending_pop(&g->requests)) != NULL) {
         p->wrote = false;
-        answer_group_refuse(refused, p, &e);
+        response_group_reject(refused, p, &e);
     }
-    answer_group_free(g);
-    answer_groups_push(&s->ready, refused);
+    response_group_free(g);
+    response_groups_push(&s->ready, refused);
 }
 
 static void stay_awake(struct service *s, uint64_t commit_at_ns)
 {
     if (s->batches->commit_ns < QUICK_COMMIT_NS) {
-        s->env->ops->stay_awake(s->env, commit_at_ns + ASK_AGAIN_NS);
+        s->env->ops->stay_awake(s->env, commit_at_ns + NEXT_REQUEST_NS);
     }
 }
 
@@ -174,13 +174,13 @@ static void close_batch(struct service *s, struct batch *b)
     error_clear(&e);
     s->counters.batches++;
     s->counters.batched_requests += b->requests;
-    answer_groups_push(&s->ready, b->malformed);
+    response_groups_push(&s->ready, b->immediate);
     if (b->transactions == 0) {
         cluster_batch_abandon(s->cluster);
-        if (b->decided->requests.first != NULL) {
-            start_round(s, b->decided);
+        if (b->evaluated->requests.first != NULL) {
+            start_round(s, b->evaluated);
         } else {
-            answer_group_free(b->decided);
+            response_group_free(b->evaluated);
         }
         return;
     }
@@ -190,39 +190,39 @@ static void close_batch(struct service *s, struct batch *b)
     buf_recycle(b->entry, 2 * BATCH_BYTES_SOFT);
     if (entry.failed) {
         cluster_batch_abandon(s->cluster);
-        refuse_for_memory(s, b->decided);
+        reject_out_of_memory(s, b->evaluated);
         return;
     }
-    b->decided->index = b->index;
+    b->evaluated->index = b->index;
     if (cluster_batch_propose(s->cluster, &entry, &e) != 0) {
-        take_back(s, b->decided);
-        answer_group_free(b->decided);
+        requeue_group(s, b->evaluated);
+        response_group_free(b->evaluated);
         return;
     }
-    all->last_open = b->index;
-    all->last_open_ns = b->decided->proposed_ns = s->env->ops->mono_ns(s->env);
-    answer_groups_push(&all->flight, b->decided);
-    stay_awake(s, all->last_open_ns + all->commit_ns);
+    all->newest_in_flight = b->index;
+    all->newest_proposed_ns = b->evaluated->proposed_ns = s->env->ops->mono_ns(s->env);
+    response_groups_push(&all->flight, b->evaluated);
+    stay_awake(s, all->newest_proposed_ns + all->commit_ns);
 }
 
 /* Rejects all queued writes because the disk is full. Queued reads are still served. */
-static void refuse_queue(struct service *s, const struct error *e)
+static void reject_queued_writes(struct service *s, const struct error *e)
 {
-    struct answer_group *g = answer_group_new(s, GROUP_ROUND);
+    struct response_group *g = response_group_new(s, GROUP_ROUND);
     struct pending *p;
     while ((p = pending_pop(&s->queue)) != NULL) {
         if (p->is_read) {
-            pending_move(p, PENDING_READ);
+            pending_set_state(p, PENDING_READ);
             pending_push(&s->reads, p);
             continue;
         }
-        pending_move(p, PENDING_FLIGHT);
-        if (p->maybe) {
-            pending_answer_unknown(p, "the disk of the leader is full");
+        pending_set_state(p, PENDING_FLIGHT);
+        if (p->may_be_in_log) {
+            pending_respond_unknown(p, "the disk of the leader is full");
         }
-        answer_group_refuse(g, p, e);
+        response_group_reject(g, p, e);
     }
-    answer_groups_push(&s->ready, g);
+    response_groups_push(&s->ready, g);
 }
 
 /* Opens, fills and closes one batch. Returns false if no batch can be opened now. */
@@ -235,12 +235,12 @@ static bool run_one_batch(struct service *s)
     int rc = cluster_batch_open(s->cluster, &b.index, &b.time_ms, &e);
     if (rc != 0) {
         if (rc == ERR_NOSPACE) {
-            refuse_queue(s, &e);
+            reject_queued_writes(s, &e);
         }
         return false; /* The cluster's `ready` or `role` event triggers the next attempt. */
     }
-    b.decided = answer_group_new(s, GROUP_ENTRY);
-    b.malformed = answer_group_new(s, GROUP_ROUND);
+    b.evaluated = response_group_new(s, GROUP_ENTRY);
+    b.immediate = response_group_new(s, GROUP_ROUND);
     buf_clear(b.entry);
     entry_begin(b.entry, b.time_ms, cluster_batch_digest(s->cluster),
                 cluster_feature_level(s->cluster));
@@ -265,16 +265,17 @@ static void move_reads(struct service *s)
         if (p->answered) {
             pending_free(p);
         } else {
-            pending_move(p, PENDING_READ);
+            pending_set_state(p, PENDING_READ);
             pending_push(&s->reads, p);
         }
     }
 }
 
-static bool is_gathering(const struct service *s)
+static bool should_wait_for_more(const struct service *s)
 {
     const struct batches *all = s->batches;
-    if (all->last_open == 0 || s->env->ops->mono_ns(s->env) - all->last_open_ns >= GATHER_NS) {
+    if (all->newest_in_flight == 0 ||
+        s->env->ops->mono_ns(s->env) - all->newest_proposed_ns >= GATHER_NS) {
         return false;
     }
     const struct pending *p = s->queue.first;
@@ -289,7 +290,7 @@ void batch_run(struct service *s)
     move_reads(s);
     uint64_t stop_ns = s->env->ops->mono_ns(s->env) + TURN_TIME_NS;
     while (s->queue.first != NULL || housekeeping_is_due(s)) {
-        if (is_gathering(s)) {
+        if (should_wait_for_more(s)) {
             service_resume(s);
             break;
         }
@@ -307,7 +308,7 @@ void batch_run(struct service *s)
 
 void batch_committed(struct service *s, uint64_t index)
 {
-    struct answer_group *g = s->batches->flight.first;
+    struct response_group *g = s->batches->flight.first;
     while (g != NULL && (g->kind != GROUP_ENTRY || g->index != index)) {
         g = g->next;
     }
@@ -316,68 +317,68 @@ void batch_committed(struct service *s, uint64_t index)
         s->batches->commit_ns = took_ns;
         stay_awake(s, g->proposed_ns + took_ns);
         stage_waited(WAIT_MAJORITY, took_ns, 1);
-        tell_entry_committed(s, took_ns);
-        answer_groups_remove(&s->batches->flight, g);
-        answer_groups_push(&s->ready, g);
+        notify_entry_committed(s, took_ns);
+        response_groups_remove(&s->batches->flight, g);
+        response_groups_push(&s->ready, g);
     }
-    if (index == s->batches->last_open) {
-        s->batches->last_open = 0;
+    if (index == s->batches->newest_in_flight) {
+        s->batches->newest_in_flight = 0;
     }
-    settle_rounds(s);
+    release_ready_rounds(s);
 }
 
 /* Handles a request whose entry was in flight when leadership was lost. The entry may still commit
  * under another leader, so a write can be retried only if it has an ID. A request that wrote
  * nothing is evaluated again. */
-static void settle_lost(struct pending *p)
+static void retry_or_fail(struct pending *p)
 {
     if (!p->wrote && !p->answered) {
         pending_route(p);
         return;
     }
     bool has_id = p->id.len > 0 || (p->call.request.len > 0 && !p->call.dry_run);
-    if (p->answered || !has_id || p->asker != NULL) {
-        pending_answer_unknown(p, "leadership was lost before a majority had it");
+    if (p->answered || !has_id || p->peer != NULL) {
+        pending_respond_unknown(p, "leadership was lost before a majority had it");
         pending_free(p);
     } else {
-        p->maybe = true;
+        p->may_be_in_log = true;
         p->wrote = false;
         pending_route(p);
     }
 }
 
-static void settle_lost_group(struct answer_group *g)
+static void retry_or_fail_group(struct response_group *g)
 {
     struct pending_list requests = g->requests;
     struct pending *p;
     g->requests = (struct pending_list){ 0 };
     while ((p = pending_pop(&requests)) != NULL) {
-        settle_lost(p);
+        retry_or_fail(p);
     }
 }
 
 void batch_undone(struct service *s, uint64_t first)
 {
-    struct answer_groups old = s->batches->flight;
-    s->batches->flight = (struct answer_groups){ 0 };
-    s->batches->last_open = 0;
-    struct answer_group *g;
-    while ((g = answer_groups_pop(&old)) != NULL) {
+    struct response_groups old = s->batches->flight;
+    s->batches->flight = (struct response_groups){ 0 };
+    s->batches->newest_in_flight = 0;
+    struct response_group *g;
+    while ((g = response_groups_pop(&old)) != NULL) {
         if (g->kind == GROUP_ENTRY && g->index < first) {
-            answer_groups_push(&s->batches->flight,
-                               g); /* This entry did commit; batch_committed() handles it. */
-            s->batches->last_open = g->index;
+            response_groups_push(&s->batches->flight,
+                                 g); /* This entry did commit; batch_committed() handles it. */
+            s->batches->newest_in_flight = g->index;
             continue;
         }
         if (g->kind == GROUP_ROUND) {
-            take_back(s, g);
+            requeue_group(s, g);
         } else {
-            settle_lost_group(g);
+            retry_or_fail_group(g);
         }
-        if (g->proving) {
+        if (g->confirming) {
             g->dead = true;
         } else {
-            answer_group_free(g);
+            response_group_free(g);
         }
     }
 }

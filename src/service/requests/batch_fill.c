@@ -13,7 +13,7 @@
 /* Upper bound on the bytes that encoding a transaction adds to the size of its fields. */
 #define TX_OVERHEAD_BYTES 1024
 
-static void set_refusal(struct policy_answer *a, int code, const char *message, const char *hint)
+static void set_rejection(struct policy_answer *a, int code, const char *message, const char *hint)
 {
     a->code = error_set(&a->error, code, "%s", message);
     error_hint(&a->error, "%s", hint);
@@ -24,7 +24,7 @@ static void set_refusal(struct policy_answer *a, int code, const char *message, 
 
 /* Returns whether a result with this code is final and may be replayed to a retry. Transient
  * failures are not. */
-static bool is_result(int code)
+static bool is_final_result(int code)
 {
     switch (code) {
     case ERR_BUSY:
@@ -39,8 +39,8 @@ static bool is_result(int code)
     }
 }
 
-static int remember_result(struct service *s, const struct batch *b, const struct pending *p,
-                           struct span id, struct error *e)
+static int store_request_result(struct service *s, const struct batch *b, const struct pending *p,
+                                struct span id, struct error *e)
 {
     const struct policy_answer *a = b->answer;
     struct effect f = {
@@ -66,7 +66,7 @@ static int remember_result(struct service *s, const struct batch *b, const struc
 /* Rebuilds the error of a retried request. Only the error code is stored, so the request is
  * evaluated again, without effect, to get the message. If it now gives a different code, the
  * response is built from the stored code alone. */
-static void find_reason_again(struct service *s, const struct batch *b, const struct pending *p,
+static void rebuild_rejection(struct service *s, const struct batch *b, const struct pending *p,
                               const struct result *known)
 {
     struct store *store = cluster_store(s->cluster);
@@ -79,8 +79,8 @@ static void find_reason_again(struct service *s, const struct batch *b, const st
 }
 
 /* Puts the earlier result of request `id` into b->answer. Returns false if the ID is unknown. */
-static bool answer_known(struct service *s, const struct batch *b, const struct pending *p,
-                         struct span id)
+static bool replay_known_result(struct service *s, const struct batch *b, const struct pending *p,
+                                struct span id)
 {
     struct store *store = cluster_store(s->cluster);
     struct result known;
@@ -90,13 +90,13 @@ static bool answer_known(struct service *s, const struct batch *b, const struct 
     s->counters.duplicates++;
     bool same = known.args_digest == call_digest(&p->call);
     if (same && known.code != 0) {
-        find_reason_again(s, b, p, &known);
+        rebuild_rejection(s, b, p, &known);
     } else if (same) {
         policy_answer_again(s->policy, store, &p->call, &known, b->index, b->answer);
     } else {
-        set_refusal(b->answer, ERR_CONFLICT,
-                    "this request ID was already used with different arguments; nothing was done",
-                    "use a new ID for a new request");
+        set_rejection(b->answer, ERR_CONFLICT,
+                      "this request ID was already used with different arguments; nothing was done",
+                      "use a new ID for a new request");
         b->answer->error.reason = REASON_REQUEST_ID_REUSED;
     }
     return true;
@@ -104,15 +104,15 @@ static bool answer_known(struct service *s, const struct batch *b, const struct 
 
 /* Detects a write that a client library retried without a request ID (see resend.h), and puts the
  * earlier result into b->answer. Returns false if the write is new. */
-static bool answer_resent(struct service *s, const struct batch *b, const struct pending *p,
-                          struct span id)
+static bool replay_resent_result(struct service *s, const struct batch *b, const struct pending *p,
+                                 struct span id)
 {
     struct resend r;
     char text[RESEND_ID_BYTES];
     return resend_read(id, &r) &&
-           answer_known(s, b, p,
-                        resend_of(cluster_store(s->cluster), p->user.name, &r,
-                                  call_digest(&p->call), b->time_ms, text));
+           replay_known_result(s, b, p,
+                               resend_of(cluster_store(s->cluster), p->user.name, &r,
+                                         call_digest(&p->call), b->time_ms, text));
 }
 
 /* Adds the store's open transaction to the entry. Returns false, after undoing the transaction, if
@@ -131,8 +131,8 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
         if (b->transactions > 0) {
             return false;
         }
-        set_refusal(b->answer, ERR_TOOBIG, "the request is too large for one log entry",
-                    "split it into smaller ones");
+        set_rejection(b->answer, ERR_TOOBIG, "the request is too large for one log entry",
+                      "split it into smaller ones");
         return true;
     }
     struct entry_tx tx = {
@@ -151,10 +151,10 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
 }
 
 /* Records a rejection that leaves no result in the log, so that policy rehearsals can replay it. */
-static void record_refusal(struct service *s, const struct batch *b, const struct pending *p)
+static void record_rejection(struct service *s, const struct batch *b, const struct pending *p)
 {
     if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&
-        is_result(b->answer->code)) {
+        is_final_result(b->answer->code)) {
         struct refusal r = {
             .index = b->index,
             .position = b->transactions,
@@ -164,22 +164,22 @@ static void record_refusal(struct service *s, const struct batch *b, const struc
             .user = p->user.name,
             .argv = span_make((const char *)p->call.argv.data, p->call.argv.len),
         };
-        recorder_note(s->recorder, &r);
+        recorder_add(s->recorder, &r);
     }
 }
 
 /* Evaluates one request in the open batch. Returns false if it must wait for the next batch. */
-static bool decide_request(struct service *s, struct batch *b, struct pending *p)
+static bool evaluate_request(struct service *s, struct batch *b, struct pending *p)
 {
     struct store *store = cluster_store(s->cluster);
     struct error e;
     error_clear(&e);
     if (pending_is_transaction(p)) {
-        transaction_decide(s, b, p);
+        transaction_evaluate(s, b, p);
         return true;
     }
     if (pending_parse(p, &e) != 0) {
-        answer_group_refuse(b->malformed, p, &e);
+        response_group_reject(b->immediate, p, &e);
         return true;
     }
     struct span id = p->call.request.len > 0 ? p->call.request : p->id;
@@ -187,26 +187,28 @@ static bool decide_request(struct service *s, struct batch *b, struct pending *p
         /* Dry runs and reads change nothing, so their results are not stored. */
         id = (struct span){ "", 0 };
     }
-    if (!answer_known(s, b, p, id) && !answer_resent(s, b, p, id)) {
+    if (!replay_known_result(s, b, p, id) && !replay_resent_result(s, b, p, id)) {
         if (active_policy_missing(s) && strcmp(p->call.def->group, "policy") != 0) {
             (void)error_set(&e, ERR_INTERNAL,
                             "policy %u does not load on the leader: its log says why",
-                            (unsigned)active_policy_refused(s));
+                            (unsigned)active_policy_failed_version(s));
             error_hint(&e, "deploy one that does, or `policy rollback`");
-            answer_group_refuse(b->malformed, p, &e);
+            response_group_reject(b->immediate, p, &e);
             return true;
         }
         store_tx_begin(store);
         policy_evaluate(s->policy, store, &p->call, &p->user, b->time_ms, b->index, b->answer);
         if (b->answer->code == ERR_INTERNAL) {
-            active_policy_complain(s, &b->answer->error);
+            active_policy_report_error(s, &b->answer->error);
         }
         if (b->answer->code != 0 && id.len == 0) {
-            record_refusal(s, b, p);
+            record_rejection(s, b, p);
         }
-        if (id.len > 0 && is_result(b->answer->code) && remember_result(s, b, p, id, &e) != 0) {
+        if (id.len > 0 && is_final_result(b->answer->code) &&
+            store_request_result(s, b, p, id, &e) != 0) {
             store_tx_undo(store);
-            set_refusal(b->answer, ERR_INTERNAL, e.message, "nothing was done; tell the operator");
+            set_rejection(b->answer, ERR_INTERNAL, e.message,
+                          "nothing was done; tell the operator");
         } else if (!add_transaction(s, b, p, id)) {
             return false;
         }
@@ -215,10 +217,10 @@ static bool decide_request(struct service *s, struct batch *b, struct pending *p
         /* This is a bug in the policy and says nothing about the state, so respond without
          * confirming leadership. Otherwise a failed confirmation would retry the request on the
          * next leader, and a policy that loops would stall every node in turn. */
-        answer_group_refuse(b->malformed, p, &b->answer->error);
+        response_group_reject(b->immediate, p, &b->answer->error);
         return true;
     }
-    answer_group_add(b->decided, p, b->answer);
+    response_group_add(b->evaluated, p, b->answer);
     return true;
 }
 
@@ -251,15 +253,15 @@ void batch_fill(struct service *s, struct batch *b)
         if (p->answered) {
             pending_free(p);
         } else if (p->is_read) {
-            pending_move(p, PENDING_READ);
+            pending_set_state(p, PENDING_READ);
             pending_push(&s->reads, p);
         } else {
-            pending_move(p, PENDING_FLIGHT);
+            pending_set_state(p, PENDING_FLIGHT);
             if (stages_measured && p->begun_ns != 0) {
                 stage_waited(WAIT_TURN, s->env->ops->mono_ns(s->env) - p->begun_ns, 1);
             }
-            if (!decide_request(s, b, p)) {
-                pending_move(p, PENDING_QUEUED);
+            if (!evaluate_request(s, b, p)) {
+                pending_set_state(p, PENDING_QUEUED);
                 pending_push_front(&s->queue, p);
                 return;
             }

@@ -17,17 +17,17 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
     bool moved = strcmp(leader, s->leader) != 0 || role != s->role;
     (void)snprintf(s->leader, sizeof s->leader, "%s", leader);
     s->role = role;
-    s->doubted = false;
+    s->leadership_in_doubt = false;
     if (s->leader[0] != 0) {
         s->leaderless_ms = 0;
     } else if (s->leaderless_ms == 0) {
         s->leaderless_ms = service_now(s);
     }
     if (moved) {
-        forward_take_back(s);
+        forward_requeue_all(s);
         housekeeping_schedule(s);
     }
-    tell_role(s, role, leader, term);
+    notify_role(s, role, leader, term);
     service_wake(s);
 }
 
@@ -42,10 +42,10 @@ static void on_committed(void *arg, uint64_t index, uint64_t term, struct span e
 {
     struct service *s = arg;
     if (entry.len > 0) {
-        watch_tell(s, index);
+        watch_notify_commit(s, index);
     }
-    feed_tell_commit(s, index);
-    tell_committed(s, index, term, entry, mine);
+    feed_notify_commit(s, index);
+    notify_committed(s, index, term, entry, mine);
     active_policy_note_commit(s);
     if (mine) {
         batch_committed(s, index);
@@ -64,29 +64,29 @@ static void on_restored(void *arg, struct store *store)
 {
     struct service *s = arg;
     active_policy_mark_stale(s);
-    watch_lose(s);
-    tell_restored(s, store);
+    watch_notify_gap(s);
+    notify_restored(s, store);
     service_wake(s);
 }
 
 static void on_member(void *arg, const struct cluster_member_change *m)
 {
     struct service *s = arg;
-    tell_member(s, m);
+    notify_member(s, m);
 }
 
 static void on_frame(void *arg, const struct transport_peer *peer, const uint8_t *data, size_t len)
 {
     struct service *s = arg;
     bool good = true;
-    if (len > 0 && data[0] >= FRAME_REFUSALS_ASK) {
+    if (len > 0 && data[0] >= FRAME_REJECTIONS_REQUEST) {
         recorder_frame(s->recorder, peer, data, len);
         return;
     }
     if (len > 0 && data[0] == FRAME_REQUESTS) {
-        good = forwarded_take(s, peer->address, data + 1, len - 1);
+        good = forwarded_receive(s, peer->address, data + 1, len - 1);
     } else if (len > 0) {
-        good = data[0] == FRAME_ANSWERS && forward_take_answers(s, data + 1, len - 1);
+        good = data[0] == FRAME_RESPONSES && forward_receive_responses(s, data + 1, len - 1);
     }
     if (!good) {
         log_warn("a frame of %s makes no sense and is dropped", peer->address);
@@ -97,7 +97,7 @@ static void on_frame(void *arg, const struct transport_peer *peer, const uint8_t
 static void on_fatal(void *arg, const struct error *e, bool stop_process)
 {
     struct service *s = arg;
-    tell_fatal(s, e, stop_process);
+    notify_fatal(s, e, stop_process);
 }
 
 void service_cluster_events(struct cluster_events *on)

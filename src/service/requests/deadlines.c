@@ -9,54 +9,54 @@
 #include "service/requests/requests.h"
 #include "service/requests/transaction.h"
 
-static void refuse_expired(struct pending *p)
+static void fail_at_deadline(struct pending *p)
 {
     struct service *s = p->service;
     struct error e;
     bool sent = p->state == PENDING_FORWARDED && p->sent && !p->is_read;
     if (p->state == PENDING_INDEX) {
-        refuse_late_index(p);
-    } else if (p->maybe || sent || (p->state == PENDING_FLIGHT && p->wrote)) {
-        pending_answer_unknown(p, sent ? "the leader did not answer in time"
-                                       : "the deadline passed before a majority had it");
+        reject_index_timeout(p);
+    } else if (p->may_be_in_log || sent || (p->state == PENDING_FLIGHT && p->wrote)) {
+        pending_respond_unknown(p, sent ? "the leader did not answer in time"
+                                        : "the deadline passed before a majority had it");
     } else if (s->leader[0] != 0 && p->state == PENDING_QUEUED) {
         (void)error_set(&e, ERR_BUSY, "the request waited until its deadline; nothing was done");
         error_hint(&e, "slow down and try again");
-        pending_refuse(p, &e);
+        pending_reject(p, &e);
     } else {
         (void)error_set(&e, ERR_NOQUORUM, "no majority answered in time; nothing was done");
         error_hint(&e, "`status` shows who is reachable; then try again");
-        pending_refuse(p, &e);
+        pending_reject(p, &e);
     }
 }
 
 /* Fails a forwarded request during a one-way partition: this node receives the leader's messages,
  * but the leader does not receive this node's, so waiting would not help. */
-static void refuse_deaf_leader(struct pending *p)
+static void fail_unheard_by_leader(struct pending *p)
 {
     struct service *s = p->service;
     struct error e;
     char why[ADDRESS_BYTES_MAX + 64];
     (void)snprintf(why, sizeof why, "the leader, %s, does not hear this node", s->leader);
-    if (p->maybe || (p->sent && !p->is_read)) {
-        pending_answer_unknown(p, why);
+    if (p->may_be_in_log || (p->sent && !p->is_read)) {
+        pending_respond_unknown(p, why);
     } else {
         (void)error_set(&e, ERR_NOQUORUM, "%s; nothing was done", why);
         error_hint(&e, "ask another node; look at the network from here to there");
-        pending_refuse(p, &e);
+        pending_reject(p, &e);
     }
 }
 
 /* Rejects a request because there is no leader. A malformed request gets its parse error
  * instead. */
-static void refuse_no_leader(struct pending *p)
+static void reject_without_leader(struct pending *p)
 {
     struct error e;
     error_clear(&e);
     if (pending_is_transaction(p) || pending_parse(p, &e) == 0) {
         error_no_leader(p->service, &e);
     }
-    pending_refuse(p, &e);
+    pending_reject(p, &e);
 }
 
 struct sweep {
@@ -65,27 +65,27 @@ struct sweep {
     bool deaf;       /* The leader does not receive this node's messages. */
 };
 
-static bool must_be_refused(const struct sweep *w, const struct pending *p)
+static bool is_overdue(const struct sweep *w, const struct pending *p)
 {
     if (p->answered || p->state == PENDING_NODE) {
         return false;
     }
-    bool undecided = (p->state == PENDING_QUEUED && !p->maybe) || p->state == PENDING_INDEX;
+    bool undecided = (p->state == PENDING_QUEUED && !p->may_be_in_log) || p->state == PENDING_INDEX;
     return w->now >= p->deadline_ms || (w->leaderless && undecided) ||
            (w->deaf && p->state == PENDING_FORWARDED);
 }
 
-static void refuse_one(const struct sweep *w, struct pending *p)
+static void fail_overdue(const struct sweep *w, struct pending *p)
 {
     if (p->answered) {
         return; /* The callback of another request already responded to it. */
     }
     if (w->now >= p->deadline_ms) {
-        refuse_expired(p);
+        fail_at_deadline(p);
     } else if (p->state == PENDING_FORWARDED) {
-        refuse_deaf_leader(p);
+        fail_unheard_by_leader(p);
     } else {
-        refuse_no_leader(p);
+        reject_without_leader(p);
     }
 }
 
@@ -98,14 +98,14 @@ void deadlines_check(struct service *s)
     w.leaderless = s->leader[0] == 0 && w.now >= s->leaderless_ms + LEADERLESS_MS;
     w.deaf = s->cluster != NULL && cluster_leader_deaf(s->cluster);
     for (struct pending *p = pending_first(s); p != NULL; p = p->all_next) {
-        if (must_be_refused(&w, p)) {
+        if (is_overdue(&w, p)) {
             buf_put(&found, &p, sizeof p);
         }
     }
     for (size_t at = 0; at < found.len; at += sizeof(struct pending *)) {
         struct pending *p;
         memcpy(&p, found.data + at, sizeof p);
-        refuse_one(&w, p);
+        fail_overdue(&w, p);
     }
     buf_free(&found);
 }
@@ -120,7 +120,7 @@ bool is_outside_cluster(const struct service *s)
 
 /* Sets the error for a node that is not in a cluster yet. Either some bootstrap nodes are missing,
  * or an existing cluster has to add this node. */
-static void say_founding(const struct cluster_status *st, struct error *e)
+static void error_bootstrapping(const struct cluster_status *st, struct error *e)
 {
     const char *waiting = st->waiting;
     if (st->waiting_hint[0] != 0) {
@@ -164,7 +164,7 @@ void error_no_leader(struct service *s, struct error *e)
     }
     cluster_status(s->cluster, &st);
     if (s->role == ROLE_FOUNDING) {
-        say_founding(&st, e);
+        error_bootstrapping(&st, e);
         return;
     }
     if (s->role == ROLE_QUARANTINED || s->role == ROLE_REMOVED) {

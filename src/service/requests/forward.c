@@ -5,18 +5,20 @@
  * followed by records made of varints, byte strings and u8 values:
  *
  * - FRAME_REQUESTS: number user access roles left_ms id argc arg...
- * - FRAME_ANSWERS: number, then ANSWERED json, or REFUSED code message hint fields, or BACK
+ * - FRAME_RESPONSES: number, then one of
+ *       OUTCOME_OK json
+ *       OUTCOME_ERROR code message hint fields
+ *       OUTCOME_NOT_LEADER
  *
  * The leader puts the facts of each response (command/answer_facts.h) in front of it, as an
- * ANSWERED record for FACTS_NUMBER. An old follower ignores that record, because it has no such
- * request. A response without that record is from an old leader: see released_leader.c.
+ * OUTCOME_OK record for FACTS_NUMBER. An old follower ignores that record, because it has no such
+ * request. A response without that record is from an old leader: see old_leader.c.
  *
  * Failures:
  * - If the connection is down, the frame is dropped and the tick sends its requests again.
  * - If no response arrives, the request is sent again at growing intervals until its deadline.
  * - If the leader changes, all requests are requeued and sent to the new leader.
- * - After BACK (that node is not the leader), the request is sent again on the next tick or leader
- *   change.
+ * - After OUTCOME_NOT_LEADER, the request is sent again on the next tick or leader change.
  * - After UNKNOWN from a deposed leader, the request is sent again; its ID prevents a second
  *   effect.
  *
@@ -60,7 +62,7 @@ void forwarding_free(struct forwarding *f)
 
 /* ---- Slots ----------------------------------------------------------------- */
 
-static bool take_slot(struct forwarding *f, struct pending *p)
+static bool acquire_slot(struct forwarding *f, struct pending *p)
 {
     if (f->slots_used * 2 >= f->slots_count) {
         uint32_t more = f->slots_count == 0 ? 1024 : f->slots_count * 2;
@@ -89,7 +91,7 @@ static bool take_slot(struct forwarding *f, struct pending *p)
     return true;
 }
 
-static void leave_slot(struct pending *p)
+static void release_slot(struct pending *p)
 {
     struct forwarding *f = p->service->forwarding;
     uint32_t at = (uint32_t)(p->number & SLOT_MASK);
@@ -152,12 +154,12 @@ void forward_send(struct pending *p)
     if (!p->is_read) {
         pending_make_id(p);
     }
-    pending_move(p, PENDING_FORWARDED);
+    pending_set_state(p, PENDING_FORWARDED);
     p->resends = 0;
     p->sent = false;
-    if (!take_slot(s->forwarding, p)) {
+    if (!acquire_slot(s->forwarding, p)) {
         (void)error_set(&e, ERR_BUSY, "too many requests wait for the leader; nothing was done");
-        pending_refuse(p, &e);
+        pending_reject(p, &e);
         pending_free(p);
         return;
     }
@@ -182,9 +184,12 @@ void forward_flush(struct service *s)
 }
 
 /* Records that a write may be in a log, which is the case once it has been sent. */
-static void note_sent(struct pending *p) { p->maybe = p->maybe || (p->sent && !p->is_read); }
+static void mark_if_sent(struct pending *p)
+{
+    p->may_be_in_log = p->may_be_in_log || (p->sent && !p->is_read);
+}
 
-void forward_take_back(struct service *s)
+void forward_requeue_all(struct service *s)
 {
     struct forwarding *f = s->forwarding;
     for (uint32_t i = 0; i < f->slots_count && f->slots_used > 0; i++) {
@@ -192,13 +197,13 @@ void forward_take_back(struct service *s)
         if (p == NULL) {
             continue;
         }
-        leave_slot(p);
+        release_slot(p);
         if (p->answered) {
             pending_free(p);
             continue;
         }
-        note_sent(p);
-        pending_move(p, PENDING_QUEUED);
+        mark_if_sent(p);
+        pending_set_state(p, PENDING_QUEUED);
         pending_push(&s->queue, p);
     }
     buf_clear(&f->out);
@@ -215,10 +220,10 @@ void forward_resend(struct service *s, uint64_t now)
         }
         left--;
         if (p->answered) {
-            leave_slot(p);
+            release_slot(p);
             pending_free(p);
         } else if (s->leader[0] != 0 && (!p->sent || now >= p->resend_ms)) {
-            note_sent(p);
+            mark_if_sent(p);
             p->resends = p->sent && p->resends < 4 ? (uint8_t)(p->resends + 1) : p->resends;
             put_request(f, p);
         }
@@ -234,95 +239,95 @@ static void copy_text(char *out, size_t cap, struct span text)
     out[n] = 0;
 }
 
-struct leader_answer {
+struct leader_response {
     uint64_t number;
-    unsigned verdict;
+    unsigned outcome;
     struct span json, code, message, hint, fields;
     struct span facts; /* From the preceding record; data is NULL if there was none. */
 };
 
-static bool read_answer(struct reader *r, struct leader_answer *a)
+static bool read_response(struct reader *r, struct leader_response *a)
 {
     a->number = reader_varint(r);
-    a->verdict = reader_u8(r);
-    switch (a->verdict) {
-    case ANSWERED: a->json = reader_bytes(r); break;
-    case REFUSED:
+    a->outcome = reader_u8(r);
+    switch (a->outcome) {
+    case OUTCOME_OK: a->json = reader_bytes(r); break;
+    case OUTCOME_ERROR:
         a->code = reader_bytes(r);
         a->message = reader_bytes(r);
         a->hint = reader_bytes(r);
         a->fields = reader_bytes(r);
         break;
-    case BACK: break;
+    case OUTCOME_NOT_LEADER: break;
     default: return false;
     }
     return !r->failed;
 }
 
-static void deliver_answer(struct pending *p, const struct leader_answer *a, int code)
+static void deliver_response(struct pending *p, const struct leader_response *a, int code)
 {
     struct buf recovered = BUF_INIT;
     struct span encoded = a->facts;
     struct error e;
     if (encoded.data == NULL) {
-        if (a->verdict == ANSWERED) {
-            released_leader_result(&recovered, a->json);
+        if (a->outcome == OUTCOME_OK) {
+            old_leader_result(&recovered, a->json);
         } else {
-            released_leader_error(&recovered, code, a->message, a->hint, a->fields);
+            old_leader_error(&recovered, code, a->message, a->hint, a->fields);
         }
         encoded = buf_span(&recovered);
     }
     struct answer_facts facts = facts_read(encoded);
     if (recovered.failed) {
-        pending_answer_unknown(p, "out of memory for the response");
-    } else if (a->verdict == ANSWERED) {
-        pending_answer(p,
-                       &(struct answer){ .json = a->json, .index = facts.index, .facts = encoded });
+        pending_respond_unknown(p, "out of memory for the response");
+    } else if (a->outcome == OUTCOME_OK) {
+        pending_respond(
+            p, &(struct answer){ .json = a->json, .index = facts.index, .facts = encoded });
     } else {
         e.code = code != 0 ? code : ERR_INTERNAL;
         e.reason = (int)facts.reason;
         copy_text(e.message, sizeof e.message, facts.message);
         copy_text(e.hint, sizeof e.hint, a->hint);
-        pending_answer(p,
-                       &(struct answer){
-                           .code = e.code, .error = &e, .fields = facts.fields, .facts = encoded });
+        pending_respond(
+            p, &(struct answer){
+                   .code = e.code, .error = &e, .fields = facts.fields, .facts = encoded });
     }
     buf_free(&recovered);
 }
 
-static void take_answer(struct service *s, const struct leader_answer *a)
+static void handle_response(struct service *s, const struct leader_response *a)
 {
     struct pending *p = find_slot(s->forwarding, a->number);
     if (p == NULL) {
         return; /* The request is finished, was cancelled, or predates a restart of this node. */
     }
-    int code = a->verdict == REFUSED ? error_from_wire(a->code.data, a->code.len) : 0;
-    if (!p->answered && (a->verdict == BACK || code == ERR_UNKNOWN)) {
-        p->maybe = p->maybe || (code == ERR_UNKNOWN && !p->is_read);
+    int code = a->outcome == OUTCOME_ERROR ? error_from_wire(a->code.data, a->code.len) : 0;
+    if (!p->answered && (a->outcome == OUTCOME_NOT_LEADER || code == ERR_UNKNOWN)) {
+        p->may_be_in_log = p->may_be_in_log || (code == ERR_UNKNOWN && !p->is_read);
         p->sent = false; /* The next tick or leader change sends it again. */
         return;
     }
-    leave_slot(p);
+    release_slot(p);
     if (!p->answered) {
-        deliver_answer(p, a, code);
+        deliver_response(p, a, code);
     }
     pending_free(p);
 }
 
-bool forward_take_answers(struct service *s, const uint8_t *data, size_t len)
+bool forward_receive_responses(struct service *s, const uint8_t *data, size_t len)
 {
     struct reader r;
     reader_init(&r, data, len);
     struct span facts = { NULL, 0 };
     while (reader_left(&r) > 0) {
-        struct leader_answer a = { .facts = facts };
-        if (!read_answer(&r, &a)) {
+        struct leader_response a = { .facts = facts };
+        if (!read_response(&r, &a)) {
             return false;
         }
         if (a.number == FACTS_NUMBER) {
             facts = a.json;
         } else {
-            take_answer(s, &a);
+            handle_response(s, &a);
             facts = span_make(NULL, 0);
         }
     }

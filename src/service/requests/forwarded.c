@@ -17,40 +17,40 @@
 #include "base/log.h"
 
 /* A node that forwards requests to this one. */
-struct asking_node {
-    struct asking_node *next;
-    struct buf answers; /* The frame of responses that is sent at the end of this iteration. */
-    struct buf facts;   /* Scratch space for the facts of one response. */
+struct forwarding_peer {
+    struct forwarding_peer *next;
+    struct buf responses; /* The frame of responses that is sent at the end of this iteration. */
+    struct buf facts;     /* Scratch space for the facts of one response. */
     char address[ADDRESS_BYTES_MAX + 1];
 };
 
-static void send_answers(struct service *s, struct asking_node *to)
+static void send_responses(struct service *s, struct forwarding_peer *to)
 {
-    if (to->answers.len == 0) {
+    if (to->responses.len == 0) {
         return;
     }
-    if (to->answers.failed || !cluster_send(s->cluster, to->address, &to->answers)) {
+    if (to->responses.failed || !cluster_send(s->cluster, to->address, &to->responses)) {
         log_debug("answers to %s were dropped: it will ask again", to->address);
     }
-    buf_clear(&to->answers);
-    to->answers.failed = false;
+    buf_clear(&to->responses);
+    to->responses.failed = false;
 }
 
 void forwarded_flush(struct service *s)
 {
-    for (struct asking_node *n = s->asking_nodes; n != NULL; n = n->next) {
-        send_answers(s, n);
+    for (struct forwarding_peer *n = s->forwarding_peers; n != NULL; n = n->next) {
+        send_responses(s, n);
     }
 }
 
 void forwarded_free(struct service *s)
 {
-    while (s->asking_nodes != NULL) {
-        struct asking_node *next = s->asking_nodes->next;
-        buf_free(&s->asking_nodes->answers);
-        buf_free(&s->asking_nodes->facts);
-        mem_free(s->asking_nodes);
-        s->asking_nodes = next;
+    while (s->forwarding_peers != NULL) {
+        struct forwarding_peer *next = s->forwarding_peers->next;
+        buf_free(&s->forwarding_peers->responses);
+        buf_free(&s->forwarding_peers->facts);
+        mem_free(s->forwarding_peers);
+        s->forwarding_peers = next;
     }
 }
 
@@ -58,25 +58,25 @@ void forwarded_free(struct service *s)
 
 /* The largest response that can be forwarded. It leaves space for responses already in the
  * frame. */
-#define ANSWER_BYTES_MAX (FRAME_BYTES_MAX - 2 * FORWARD_BYTES_SOFT)
+#define RESPONSE_BYTES_MAX (FRAME_BYTES_MAX - 2 * FORWARD_BYTES_SOFT)
 
-static struct buf *begin_answer(struct pending *p, uint64_t number)
+static struct buf *begin_response(struct pending *p, uint64_t number)
 {
-    struct asking_node *to = p->asker;
-    if (to->answers.len >= FORWARD_BYTES_SOFT) {
-        send_answers(p->service, to);
+    struct forwarding_peer *to = p->peer;
+    if (to->responses.len >= FORWARD_BYTES_SOFT) {
+        send_responses(p->service, to);
     }
-    if (to->answers.len == 0) {
-        buf_put_u8(&to->answers, FRAME_ANSWERS);
+    if (to->responses.len == 0) {
+        buf_put_u8(&to->responses, FRAME_RESPONSES);
     }
-    buf_put_varint(&to->answers, number);
-    return &to->answers;
+    buf_put_varint(&to->responses, number);
+    return &to->responses;
 }
 
 /* Starts the record of a response, preceded by the record of its facts in the same frame. */
 static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
 {
-    struct buf *b = begin_answer(p, FACTS_NUMBER), *facts = &p->asker->facts;
+    struct buf *b = begin_response(p, FACTS_NUMBER), *facts = &p->peer->facts;
     buf_clear(facts);
     buf_put(facts, a->facts.data, a->facts.len);
     if (a->code == 0) {
@@ -87,7 +87,7 @@ static struct buf *begin_with_facts(struct pending *p, const struct answer *a)
         facts_put_text(facts, FACT_FIELDS, a->fields);
     }
     b->failed = b->failed || facts->failed;
-    buf_put_u8(b, ANSWERED);
+    buf_put_u8(b, OUTCOME_OK);
     buf_put_span(b, buf_span(facts));
     buf_put_varint(b, p->number);
     return b;
@@ -106,11 +106,11 @@ static struct span fields_without_offers(const struct answer *a)
                                   : SPAN_EMPTY;
 }
 
-static void put_answer(struct pending *p, const struct answer *a)
+static void put_response(struct pending *p, const struct answer *a)
 {
     struct error e;
     struct answer too_big = { .code = ERR_TOOBIG, .error = &e };
-    if (a->code == 0 && a->json.len > ANSWER_BYTES_MAX) {
+    if (a->code == 0 && a->json.len > RESPONSE_BYTES_MAX) {
         (void)error_set(&e, ERR_TOOBIG, "the answer has %zu MiB, more than nodes pass on",
                         a->json.len >> 20);
         error_hint(&e, "ask the leader itself, or with --local");
@@ -118,11 +118,11 @@ static void put_answer(struct pending *p, const struct answer *a)
     }
     struct buf *b = begin_with_facts(p, a);
     if (a->code == 0) {
-        buf_put_u8(b, ANSWERED);
+        buf_put_u8(b, OUTCOME_OK);
         buf_put_span(b, a->json);
     } else {
         bool reused = a->error->reason == REASON_REQUEST_ID_REUSED;
-        buf_put_u8(b, REFUSED);
+        buf_put_u8(b, OUTCOME_ERROR);
         buf_put_span(b, span_of(error_wire(a->code)));
         buf_put_span(b,
                      span_of(reused ? RELEASED_ID_REUSED "; nothing was done" : a->error->message));
@@ -132,19 +132,19 @@ static void put_answer(struct pending *p, const struct answer *a)
     service_wake(p->service);
 }
 
-static void put_back(struct pending *p)
+static void put_not_leader(struct pending *p)
 {
-    buf_put_u8(begin_answer(p, p->number), BACK);
+    buf_put_u8(begin_response(p, p->number), OUTCOME_NOT_LEADER);
     service_wake(p->service);
 }
 
-static const struct pending_origin from_another_node = { put_answer, put_back };
+static const struct pending_origin from_another_node = { put_response, put_not_leader };
 
 /* ---- Requests ------------------------------------------------------------------------ */
 
-static struct asking_node *find_asking_node(struct service *s, const char *address)
+static struct forwarding_peer *find_forwarding_peer(struct service *s, const char *address)
 {
-    struct asking_node *from = s->asking_nodes;
+    struct forwarding_peer *from = s->forwarding_peers;
     while (from != NULL && strcmp(from->address, address) != 0) {
         from = from->next;
     }
@@ -153,14 +153,14 @@ static struct asking_node *find_asking_node(struct service *s, const char *addre
         from = len < sizeof from->address ? mem_zalloc(sizeof *from) : NULL;
         if (from != NULL) {
             memcpy(from->address, address, len + 1);
-            from->next = s->asking_nodes;
-            s->asking_nodes = from;
+            from->next = s->forwarding_peers;
+            s->forwarding_peers = from;
         }
     }
     return from;
 }
 
-struct foreign_request {
+struct forwarded_request {
     uint64_t number, left_ms;
     struct policy_user user;
     struct span id;
@@ -169,7 +169,7 @@ struct foreign_request {
 
 /* Reads one request record. Stores its arguments in `argv` and its roles in `roles`, unless those
  * are NULL. Returns false if the record is malformed. */
-static bool read_request(struct reader *r, struct foreign_request *in, struct span *argv,
+static bool read_request(struct reader *r, struct forwarded_request *in, struct span *argv,
                          const char **roles, size_t *roles_count)
 {
     in->number = reader_varint(r);
@@ -205,8 +205,9 @@ static bool read_request(struct reader *r, struct foreign_request *in, struct sp
     return !r->failed;
 }
 
-static void accept_request(struct service *s, struct asking_node *from, struct kept_words *words,
-                           const struct foreign_request *in, const struct span *argv)
+static void accept_request(struct service *s, struct forwarding_peer *from,
+                           struct shared_args *args, const struct forwarded_request *in,
+                           const struct span *argv)
 {
     struct error e;
     struct pending *p =
@@ -215,9 +216,9 @@ static void accept_request(struct service *s, struct asking_node *from, struct k
         return; /* The follower retries later with the same ID. */
     }
     uint64_t left = in->left_ms < REQUEST_DEADLINE_MS * 4 ? in->left_ms : REQUEST_DEADLINE_MS * 4;
-    p->asker = from;
-    p->words = words;
-    words->refs++;
+    p->peer = from;
+    p->args = args;
+    args->refs++;
     p->argv = argv;
     p->argc = in->argc;
     p->user = in->user;
@@ -231,10 +232,10 @@ static void accept_request(struct service *s, struct asking_node *from, struct k
 
 /* The frame is read twice: first to validate it and count the arguments and roles, then to fill
  * arrays of that size. */
-bool forwarded_take(struct service *s, const char *address, const uint8_t *data, size_t len)
+bool forwarded_receive(struct service *s, const char *address, const uint8_t *data, size_t len)
 {
     struct reader r;
-    struct foreign_request in;
+    struct forwarded_request in;
     size_t spans = 0, roles = 0, n, records = 0;
     reader_init(&r, data, len);
     while (reader_left(&r) > 0) {
@@ -245,23 +246,23 @@ bool forwarded_take(struct service *s, const char *address, const uint8_t *data,
         roles += n + 1;
         records++;
     }
-    struct asking_node *from = find_asking_node(s, address);
-    struct kept_words *words = from != NULL ? kept_words_new(data, len, spans, roles) : NULL;
-    if (words == NULL) {
+    struct forwarding_peer *from = find_forwarding_peer(s, address);
+    struct shared_args *args = from != NULL ? shared_args_new(data, len, spans, roles) : NULL;
+    if (args == NULL) {
         return true; /* Out of memory; the follower retries. */
     }
-    struct span *argv = words->spans;
-    const char **role = words->roles;
-    reader_init(&r, words->bytes.data, words->bytes.len);
+    struct span *argv = args->spans;
+    const char **role = args->roles;
+    reader_init(&r, args->bytes.data, args->bytes.len);
     for (; records > 0; records--) {
         bool ok = read_request(&r, &in, argv, role, &n);
         ASSERT(ok);
         role[n] = NULL;
         in.user.roles = role;
-        accept_request(s, from, words, &in, argv);
+        accept_request(s, from, args, &in, argv);
         argv += in.argc;
         role += n + 1;
     }
-    kept_words_unref(words);
+    shared_args_unref(args);
     return true;
 }

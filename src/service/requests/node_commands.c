@@ -27,7 +27,7 @@ struct node_commands *node_commands_new(const struct service_options *o)
  * before the command finishes. */
 struct node_run {
     struct request proxy; /* The copy of the request that the script receives. */
-    struct kept_words *words;
+    struct shared_args *args;
     struct pending *pending;
     /* The client's session index, shared by the requests that the script makes. */
     uint64_t seen_index;
@@ -35,8 +35,8 @@ struct node_run {
 
 static void node_run_free(struct node_run *run)
 {
-    if (run->words != NULL) {
-        kept_words_unref(run->words);
+    if (run->args != NULL) {
+        shared_args_unref(run->args);
     }
     mem_free(run);
 }
@@ -52,19 +52,19 @@ static struct node_run *node_run_new(const struct request *r)
         buf_put(&bytes, r->argv[i].data, r->argv[i].len);
     }
     buf_put(&bytes, r->user.name.data, r->user.name.len);
-    run->words = bytes.failed ? NULL : kept_words_new(bytes.data, bytes.len, r->argc, 0);
+    run->args = bytes.failed ? NULL : shared_args_new(bytes.data, bytes.len, r->argc, 0);
     buf_free(&bytes);
-    if (run->words == NULL) {
+    if (run->args == NULL) {
         mem_free(run);
         return NULL;
     }
-    const char *p = (const char *)run->words->bytes.data;
+    const char *p = (const char *)run->args->bytes.data;
     for (size_t i = 0; i < r->argc; i++) {
-        run->words->spans[i] = span_make(p, r->argv[i].len);
+        run->args->spans[i] = span_make(p, r->argv[i].len);
         p += r->argv[i].len;
     }
     run->proxy = *r;
-    run->proxy.argv = run->words->spans;
+    run->proxy.argv = run->args->spans;
     run->seen_index = r->seen_index != NULL ? *r->seen_index : 0;
     run->proxy.seen_index = &run->seen_index;
     run->proxy.user.name = span_make(r->user.name.len > 0 ? p : "", r->user.name.len);
@@ -88,7 +88,7 @@ int node_command_run(struct pending *p, struct error *e)
         /* A command that streams output has no deadline; the client can cancel it. */
         p->deadline_ms = UINT64_MAX;
     }
-    pending_move(p, PENDING_NODE);
+    pending_set_state(p, PENDING_NODE);
     run->pending = p;
     run->proxy.impl = run;
     p->run = run;
@@ -129,7 +129,8 @@ void service_answer(struct service *s, struct request *r, int code, const struct
         (void)offer_put_from_hint(&offers, OFFER_POSSIBLE, span_of(e->hint));
     }
     struct span fields = offers.failed ? SPAN_EMPTY : buf_span(&offers);
-    pending_answer(p, &(struct answer){ .code = code, .error = e, .fields = fields, .json = json });
+    pending_respond(p,
+                    &(struct answer){ .code = code, .error = e, .fields = fields, .json = json });
     buf_free(&offers);
     p->run = NULL;
     pending_free(p);
@@ -138,7 +139,7 @@ void service_answer(struct service *s, struct request *r, int code, const struct
 
 /* ---- Output --------------------------------------------------------------------------- */
 
-static struct request *reader_of(struct request *r)
+static struct request *streaming_client(struct request *r)
 {
     const struct node_run *run = r->impl;
     struct request *to = run->pending->r; /* NULL if the client cancelled the request. */
@@ -147,17 +148,17 @@ static struct request *reader_of(struct request *r)
 
 bool node_command_output(struct service *s, struct request *r, const char *kind, struct span text)
 {
-    struct request *to = reader_of(r);
+    struct request *to = streaming_client(r);
     (void)s;
     if (to != NULL && text.data != NULL) {
         to->output(to, kind, text);
     }
-    to = reader_of(r);
+    to = streaming_client(r);
     return to == NULL || to->room == NULL || to->room(to);
 }
 
-bool node_command_is_heard(struct service *s, struct request *r)
+bool node_command_has_reader(struct service *s, struct request *r)
 {
     (void)s;
-    return reader_of(r) != NULL;
+    return streaming_client(r) != NULL;
 }

@@ -35,13 +35,13 @@ struct pending_pool {
     struct pending *free;
     struct pending_block *blocks;
     struct pending *all;
-    size_t count;                    /* Number of requests in `all`. */
-    uint64_t id_prefix, ids_counted; /* Random prefix and counter for generated request IDs. */
+    size_t count;                   /* Number of requests in `all`. */
+    uint64_t id_prefix, id_counter; /* Random prefix and counter for generated request IDs. */
 };
 
 #define TO(state) (1u << (state))
 
-static const unsigned moves[PENDING_STATES] = {
+static const unsigned transitions[PENDING_STATES] = {
     /* FREE to FREE occurs when a forwarded request arrives at a node that is no longer the
      * leader. */
     [PENDING_FREE] = TO(PENDING_QUEUED) | TO(PENDING_READ) | TO(PENDING_NODE) | TO(PENDING_FREE),
@@ -49,17 +49,17 @@ static const unsigned moves[PENDING_STATES] = {
         TO(PENDING_FREE) | TO(PENDING_FLIGHT) | TO(PENDING_FORWARDED) | TO(PENDING_READ),
     [PENDING_FLIGHT] = TO(PENDING_FREE) | TO(PENDING_QUEUED),
     [PENDING_FORWARDED] = TO(PENDING_FREE) | TO(PENDING_QUEUED) | TO(PENDING_READ),
-    [PENDING_READ] = TO(PENDING_FREE) | TO(PENDING_FLIGHT) | TO(PENDING_PROVING) |
+    [PENDING_READ] = TO(PENDING_FREE) | TO(PENDING_FLIGHT) | TO(PENDING_CONFIRMING) |
                      TO(PENDING_INDEX) | TO(PENDING_FORWARDED) | TO(PENDING_QUEUED),
-    [PENDING_PROVING] =
+    [PENDING_CONFIRMING] =
         TO(PENDING_FREE) | TO(PENDING_READ) | TO(PENDING_QUEUED) | TO(PENDING_FORWARDED),
     [PENDING_INDEX] = TO(PENDING_FREE) | TO(PENDING_READ),
     [PENDING_NODE] = TO(PENDING_FREE),
 };
 
-void pending_move(struct pending *p, enum pending_state to)
+void pending_set_state(struct pending *p, enum pending_state to)
 {
-    ASSERT((moves[p->state] & TO(to)) != 0);
+    ASSERT((transitions[p->state] & TO(to)) != 0);
     p->state = (uint8_t)to;
 }
 
@@ -146,15 +146,15 @@ static void unlink_from_all(struct pending_pool *pool, struct pending *p)
 void pending_free(struct pending *p)
 {
     struct pending_pool *pool = p->service->pool;
-    pending_move(p, PENDING_FREE);
+    pending_set_state(p, PENDING_FREE);
     if (p->call.arena.cap + p->call.argv.cap > CALL_BYTES_KEPT || pool->count > CALLS_KEPT) {
         call_free(&p->call);
     }
     if (p->r != NULL) {
         p->r->impl = NULL;
     }
-    if (p->words != NULL) {
-        kept_words_unref(p->words);
+    if (p->args != NULL) {
+        shared_args_unref(p->args);
     }
     unlink_from_all(pool, p);
     p->next = pool->free;
@@ -192,14 +192,14 @@ void service_start_tick(struct service *s)
     }
 }
 
-bool pending_give_back(struct pending *p)
+bool pending_return_to_sender(struct pending *p)
 {
-    if (p->origin->give_back == NULL) {
+    if (p->origin->return_to_sender == NULL) {
         return false;
     }
     if (!p->answered) {
         p->answered = true;
-        p->origin->give_back(p);
+        p->origin->return_to_sender(p);
     }
     pending_free(p);
     return true;
@@ -208,14 +208,14 @@ bool pending_give_back(struct pending *p)
 void pending_route(struct pending *p)
 {
     struct service *s = p->service;
-    if (!service_leads(s) && pending_give_back(p)) {
+    if (!service_leads(s) && pending_return_to_sender(p)) {
         return;
     }
     if (p->is_read) {
-        pending_move(p, PENDING_READ);
+        pending_set_state(p, PENDING_READ);
         pending_push(&s->reads, p);
     } else {
-        pending_move(p, PENDING_QUEUED);
+        pending_set_state(p, PENDING_QUEUED);
         pending_push(&s->queue, p);
     }
     service_start_tick(s);
@@ -272,7 +272,7 @@ const struct command_def *pending_find_command(struct pending *p, struct error *
 
 /* ---- Responses -------------------------------------------------------------------- */
 
-void pending_answer(struct pending *p, const struct answer *a)
+void pending_respond(struct pending *p, const struct answer *a)
 {
     struct service *s = p->service;
     if (p->answered) {
@@ -287,25 +287,25 @@ void pending_answer(struct pending *p, const struct answer *a)
         s->counters.refused++;
     }
     if (p->r != NULL) {
-        uint64_t now = s->answering_ns != 0 ? s->answering_ns : s->env->ops->mono_ns(s->env);
-        tell_answered(s, p->parsed != 0 ? p->call.def->name : "", a->code,
-                      now > p->begun_ns ? now - p->begun_ns : 0);
+        uint64_t now = s->responding_ns != 0 ? s->responding_ns : s->env->ops->mono_ns(s->env);
+        notify_answered(s, p->parsed != 0 ? p->call.def->name : "", a->code,
+                        now > p->begun_ns ? now - p->begun_ns : 0);
     }
     p->origin->answer(p, a);
 }
 
-void pending_refuse(struct pending *p, const struct error *e)
+void pending_reject(struct pending *p, const struct error *e)
 {
-    pending_answer(p, &(struct answer){ .code = e->code, .error = e });
+    pending_respond(p, &(struct answer){ .code = e->code, .error = e });
 }
 
-void pending_answer_unknown(struct pending *p, const char *why)
+void pending_respond_unknown(struct pending *p, const char *why)
 {
     struct error e;
     (void)error_set(&e, ERR_UNKNOWN, "%s: the outcome is not known", why);
     error_hint(&e, "ask again with the same --request id (it has one effect at most), or look "
                    "with `orders`");
-    pending_refuse(p, &e);
+    pending_reject(p, &e);
 }
 
 void pending_make_id(struct pending *p)
@@ -320,7 +320,7 @@ void pending_make_id(struct pending *p)
         p->id_text[n++] = digits[v & 31];
     }
     p->id_text[n++] = '.';
-    uint64_t v = ++pool->ids_counted;
+    uint64_t v = ++pool->id_counter;
     do {
         p->id_text[n++] = digits[v & 31];
         v >>= 5;
@@ -330,9 +330,9 @@ void pending_make_id(struct pending *p)
 
 /* ---- Copied arguments ----------------------------------------------------------------- */
 
-struct kept_words *kept_words_new(const uint8_t *data, size_t len, size_t spans, size_t roles)
+struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t spans, size_t roles)
 {
-    struct kept_words *w = mem_zalloc(sizeof *w);
+    struct shared_args *w = mem_zalloc(sizeof *w);
     if (w == NULL) {
         return NULL;
     }
@@ -341,13 +341,13 @@ struct kept_words *kept_words_new(const uint8_t *data, size_t len, size_t spans,
     w->roles = mem_alloc((roles + 1) * sizeof *w->roles);
     buf_put(&w->bytes, data, len);
     if (w->spans == NULL || w->roles == NULL || w->bytes.failed) {
-        kept_words_unref(w);
+        shared_args_unref(w);
         return NULL;
     }
     return w;
 }
 
-void kept_words_unref(struct kept_words *w)
+void shared_args_unref(struct shared_args *w)
 {
     if (--w->refs == 0) {
         buf_free(&w->bytes);

@@ -6,7 +6,7 @@
  * - FLIGHT: a response group. It is evaluated and waits for a commit or a leadership check.
  * - FORWARDED: forward.c. It was sent to the leader.
  * - READ: s->reads. It is evaluated in the next read window.
- * - PROVING: a response group. It is a read that waits for a leadership check.
+ * - CONFIRMING: a response group. It is a read that waits for a leadership check.
  * - INDEX: the cluster. It waits until this node reaches a log index.
  * - NODE: node_commands.c. A script is running it.
  *
@@ -24,7 +24,7 @@ enum pending_state {
     PENDING_FLIGHT,
     PENDING_FORWARDED,
     PENDING_READ,
-    PENDING_PROVING,
+    PENDING_CONFIRMING,
     PENDING_INDEX,
     PENDING_NODE,
     PENDING_STATES
@@ -32,7 +32,7 @@ enum pending_state {
 
 /* A reference-counted copy of request arguments. It is used when the original buffer may be freed
  * first: a frame from another node, or the request of a client that may disconnect. */
-struct kept_words {
+struct shared_args {
     unsigned refs;
     struct buf bytes;
     struct span *spans;
@@ -40,15 +40,15 @@ struct kept_words {
 };
 /* Copies `data` and allocates arrays for the given numbers of spans and roles. Returns the copy
  * with one reference, or NULL if memory runs out. */
-struct kept_words *kept_words_new(const uint8_t *data, size_t len, size_t spans, size_t roles);
-void kept_words_unref(struct kept_words *w);
+struct shared_args *shared_args_new(const uint8_t *data, size_t len, size_t spans, size_t roles);
+void shared_args_unref(struct shared_args *w);
 
 /* The callbacks that deliver a request's outcome to its sender. */
 struct pending_origin {
     void (*answer)(struct pending *p, const struct answer *a);
     /* Reports that the request was not evaluated, so that its sender retries. NULL for requests of
      * local clients. */
-    void (*give_back)(struct pending *p);
+    void (*return_to_sender)(struct pending *p);
 };
 
 struct pending {
@@ -57,8 +57,8 @@ struct pending {
     struct service *service;
     const struct pending_origin *origin;
     struct request *r; /* The local client's request. NULL if forwarded, cancelled or finished. */
-    struct asking_node *asker; /* The node that forwarded it, or NULL for a local request. */
-    struct kept_words *words; /* The copy that argv points into, or NULL if the client owns argv. */
+    struct forwarding_peer *peer; /* The node that forwarded it, or NULL for a local request. */
+    struct shared_args *args; /* The copy that argv points into, or NULL if the client owns argv. */
     const struct span *argv;
     size_t argc;
     struct policy_user user;
@@ -76,16 +76,16 @@ struct pending {
 
     /* FLIGHT: the stored response. The offset and lengths refer to the group's `text`. */
     int code, reason;
-    uint64_t answer_index;
-    uint32_t answer_at, json_len, message_len, hint_len, fields_len, facts_len;
+    uint64_t response_index;
+    uint32_t response_offset, json_len, message_len, hint_len, fields_len, facts_len;
 
     uint8_t state, resends;
     bool answered;
     bool wrote;            /* FLIGHT: its transaction is in the group's log entry. */
-    bool maybe;            /* An earlier attempt may already be in a log. */
+    bool may_be_in_log;    /* An earlier attempt may already be in a log. */
     bool is_read;          /* The command never writes. */
     bool is_admin;         /* It is a local request whose command needs admin access. */
-    bool proved;           /* It is a linearizable read and leadership has been confirmed. */
+    bool confirmed;        /* It is a linearizable read and leadership has been confirmed. */
     bool sent;             /* FORWARDED: it was included in a frame that was sent. */
     bool waits_for_others; /* INDEX: the index was returned to another client, not to this one. */
     bool waited_for_others;
@@ -106,7 +106,7 @@ struct pending *pending_first(const struct service *s);
 /* Allocates a request from the pool. Returns NULL if memory runs out. */
 struct pending *pending_new(struct service *s, const struct pending_origin *origin);
 void pending_free(struct pending *p);
-void pending_move(struct pending *p, enum pending_state to);
+void pending_set_state(struct pending *p, enum pending_state to);
 void pending_push(struct pending_list *l, struct pending *p);
 void pending_push_front(struct pending_list *l, struct pending *p);
 struct pending *pending_pop(struct pending_list *l); /* Returns NULL if the list is empty. */
@@ -126,13 +126,13 @@ void pending_make_id(struct pending *p);
 void pending_route(struct pending *p);
 /* Returns a forwarded request to its sender unevaluated, frees it, and returns true. For a local
  * client's request, it does nothing and returns false. */
-bool pending_give_back(struct pending *p);
+bool pending_return_to_sender(struct pending *p);
 
 /* These functions send the response or error. The request's container must still free it. */
-void pending_answer(struct pending *p, const struct answer *a);
-void pending_refuse(struct pending *p, const struct error *e);
+void pending_respond(struct pending *p, const struct answer *a);
+void pending_reject(struct pending *p, const struct error *e);
 /* Responds with UNKNOWN, the reason `why`, and a hint on how to retry safely. */
-void pending_answer_unknown(struct pending *p, const char *why);
+void pending_respond_unknown(struct pending *p, const char *why);
 
 /* Starts the timer that checks deadlines, unless it is already running. */
 void service_start_tick(struct service *s);

@@ -4,8 +4,8 @@
 #define USHER_SERVICE_REQUESTS_H
 
 #include "base/buf.h"
-#include "service/requests/answer_group.h"
 #include "service/requests/pending.h"
+#include "service/requests/response_group.h"
 #include "service/service_impl.h"
 
 /* ---- Event loop callbacks, whose argument is the service (service_turn.c) -------------------- */
@@ -37,8 +37,8 @@ struct batch {
     uint64_t index, time_ms, stop_ns;
     struct policy_answer *answer; /* Response to the request being evaluated. */
     struct buf *entry;
-    struct answer_group *decided;
-    struct answer_group *malformed; /* Rejections that are sent without waiting for a commit. */
+    struct response_group *evaluated;
+    struct response_group *immediate; /* Rejections that are sent without waiting for a commit. */
     uint32_t transactions, requests;
 };
 
@@ -54,16 +54,16 @@ void read_windows_free(struct read_windows *w);
 /* Evaluates the reads in s->reads until the time budget is used up. */
 void read_window_run(struct service *s);
 /* Rejects a read because this node did not reach the required log index in time. */
-void refuse_late_index(struct pending *p);
+void reject_index_timeout(struct pending *p);
 
 /* ---- Forwarding requests to the leader (forward.c) ------------------------------------------- */
 
 /* The first enum is the first byte of a frame. The second is the outcome that follows each request
- * number in FRAME_ANSWERS. */
-enum { FRAME_REQUESTS = 1, FRAME_ANSWERS = 2 };
-enum { ANSWERED, REFUSED, BACK };
+ * number in FRAME_RESPONSES. */
+enum { FRAME_REQUESTS = 1, FRAME_RESPONSES = 2 };
+enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
 
-/* No request has this number. An ANSWERED record with it holds the facts of the next record. */
+/* No request has this number. An OUTCOME_OK record with it holds the facts of the next record. */
 #define FACTS_NUMBER 0
 
 #define FORWARD_ROLES_MAX 64 /* Maximum number of roles sent for one user. */
@@ -75,31 +75,31 @@ void forwarding_free(struct forwarding *f);
 void forward_send(struct pending *p);
 void forward_flush(struct service *s); /* Sends that frame. */
 /* Moves all forwarded requests back to s->queue. Called when the leader changes. */
-void forward_take_back(struct service *s);
+void forward_requeue_all(struct service *s);
 /* Sends requests again if they could not be sent or their response is overdue. */
 void forward_resend(struct service *s, uint64_t now);
-/* Processes the body of a FRAME_ANSWERS frame. Returns false if it is malformed. */
-bool forward_take_answers(struct service *s, const uint8_t *data, size_t len);
+/* Processes the body of a FRAME_RESPONSES frame. Returns false if it is malformed. */
+bool forward_receive_responses(struct service *s, const uint8_t *data, size_t len);
 
 /* ---- Receiving forwarded requests (forwarded.c) ---------------------------------------------- */
 
 /* Processes the body of a FRAME_REQUESTS frame from the node at `address`. Returns false if it is
  * malformed. */
-bool forwarded_take(struct service *s, const char *address, const uint8_t *data, size_t len);
+bool forwarded_receive(struct service *s, const char *address, const uint8_t *data, size_t len);
 void forwarded_flush(struct service *s); /* Sends the responses of this iteration. */
 void forwarded_free(struct service *s);
 
-/* ---- Responses from an old leader (released_leader.c) ---------------------------------------- */
+/* ---- Responses from an old leader (old_leader.c) ---------------------------------------- */
 
 /* Compatibility with a leader before version 0.3.0, which sends no facts with its responses. This
  * is the only code that recovers facts from a response's JSON or message. It runs only during an
  * upgrade. */
 
 /* Appends to `facts` what a current leader would have sent with this successful response. */
-void released_leader_result(struct buf *facts, struct span json);
+void old_leader_result(struct buf *facts, struct span json);
 /* Does the same for an error. `code` is an enum error_code. */
-void released_leader_error(struct buf *facts, int code, struct span message, struct span hint,
-                           struct span fields);
+void old_leader_error(struct buf *facts, int code, struct span message, struct span hint,
+                      struct span fields);
 
 /* ---- Requests that cannot be served (deadlines.c) -------------------------------------------- */
 
@@ -129,6 +129,6 @@ void node_command_drop(struct pending *p);
 
 /* These functions implement request_sink.output and request_sink.listens for the scripts. */
 bool node_command_output(struct service *s, struct request *r, const char *kind, struct span text);
-bool node_command_is_heard(struct service *s, struct request *r);
+bool node_command_has_reader(struct service *s, struct request *r);
 
 #endif

@@ -39,35 +39,35 @@ bool resend_read(struct span id, struct resend *out)
     return strcmp(text, again) == 0 && out->window_ms > 0 && out->window_ms <= RESENDS_MS_MAX;
 }
 
-static struct span numbered(const struct resend *r, uint64_t words, uint64_t slice, uint64_t n,
-                            char out[RESEND_ID_BYTES])
+static struct span result_id(const struct resend *r, uint64_t args_digest, uint64_t slice,
+                             uint64_t n, char out[RESEND_ID_BYTES])
 {
     int len = snprintf(out, RESEND_ID_BYTES, "~%" PRIx64 ".%" PRIx64 ".%" PRIx64,
-                       hash_mix(words, r->name), slice, n);
+                       hash_mix(args_digest, r->name), slice, n);
     return span_make(out, (size_t)len);
 }
 
-static bool is_there(const struct store *store, struct span user, const struct resend *r,
-                     uint64_t words, uint64_t slice, uint64_t n)
+static bool has_result(const struct store *store, struct span user, const struct resend *r,
+                       uint64_t args_digest, uint64_t slice, uint64_t n)
 {
     char id[RESEND_ID_BYTES];
     struct result known;
-    return store_result(store, user, numbered(r, words, slice, n, id), &known);
+    return store_result(store, user, result_id(r, args_digest, slice, n, id), &known);
 }
 
 /* Returns the number of identical writes in the time slice. They are numbered from 0 without gaps,
  * so an exponential search finds the count. */
-static uint64_t count_equal(const struct store *store, struct span user, const struct resend *r,
-                            uint64_t words, uint64_t slice)
+static uint64_t count_identical(const struct store *store, struct span user, const struct resend *r,
+                                uint64_t args_digest, uint64_t slice)
 {
     uint64_t low = 0, high = 1;
-    while (is_there(store, user, r, words, slice, high - 1)) {
+    while (has_result(store, user, r, args_digest, slice, high - 1)) {
         low = high;
         high *= 2;
     }
     while (low + 1 < high) { /* The count is at least `low` and less than `high`. */
         uint64_t middle = low + (high - low) / 2;
-        if (is_there(store, user, r, words, slice, middle - 1)) {
+        if (has_result(store, user, r, args_digest, slice, middle - 1)) {
             low = middle;
         } else {
             high = middle;
@@ -77,15 +77,15 @@ static uint64_t count_equal(const struct store *store, struct span user, const s
 }
 
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
-                      uint64_t words, uint64_t time_ms, char out[RESEND_ID_BYTES])
+                      uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {
     struct result known;
     uint64_t slice = time_ms / r->window_ms, back = r->back;
     /* Only the current and previous slices can be within the window. */
     for (int i = 0; i < 2 && back > 0; i++, slice--) {
-        uint64_t n = count_equal(store, user, r, words, slice);
+        uint64_t n = count_identical(store, user, r, args_digest, slice);
         if (n >= back) {
-            struct span id = numbered(r, words, slice, n - back, out);
+            struct span id = result_id(r, args_digest, slice, n - back, out);
             bool recent =
                 store_result(store, user, id, &known) && known.time_ms + r->window_ms >= time_ms;
             return recent ? id : span_make("", 0);
@@ -96,8 +96,9 @@ struct span resend_of(const struct store *store, struct span user, const struct 
 }
 
 struct span resend_next(const struct store *store, struct span user, const struct resend *r,
-                        uint64_t words, uint64_t time_ms, char out[RESEND_ID_BYTES])
+                        uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES])
 {
     uint64_t slice = time_ms / r->window_ms;
-    return numbered(r, words, slice, count_equal(store, user, r, words, slice), out);
+    return result_id(r, args_digest, slice, count_identical(store, user, r, args_digest, slice),
+                     out);
 }

@@ -25,13 +25,13 @@ void resend_id(const struct resend *r, char out[RESEND_ID_BYTES]);
 /* Returns false if resend_id() did not make `id`. */
 bool resend_read(struct span id, struct resend *out);
 
-/* The leader calls the next two functions. `words` is the digest of the command and its arguments.
- * The returned ID points into `out`. */
+/* The leader calls the next two functions. `args_digest` is the digest of the command and its
+ * arguments. The returned ID points into `out`. */
 /* Returns the ID of the earlier result that `r` repeats, or an empty span if there is none. */
 struct span resend_of(const struct store *store, struct span user, const struct resend *r,
-                      uint64_t words, uint64_t time_ms, char out[RESEND_ID_BYTES]);
+                      uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES]);
 /* Returns the ID under which to store the result of `r`, so that a later retry finds it. */
 struct span resend_next(const struct store *store, struct span user, const struct resend *r,
-                        uint64_t words, uint64_t time_ms, char out[RESEND_ID_BYTES]);
+                        uint64_t args_digest, uint64_t time_ms, char out[RESEND_ID_BYTES]);
 
 #endif

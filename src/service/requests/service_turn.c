@@ -7,8 +7,8 @@
  * Client callbacks run only before and after the evaluation, never while a batch is open or the
  * store is rewound to the committed state. */
 #include "raftio/stages.h"
-#include "service/requests/answer_group.h"
 #include "service/requests/requests.h"
+#include "service/requests/response_group.h"
 #include "service/service_impl.h"
 #include "service/upkeep/upkeep.h"
 
@@ -23,7 +23,7 @@ static void forward_queue(struct service *s)
     while ((p = pending_pop(&all)) != NULL) {
         if (p->answered) {
             pending_free(p);
-        } else if (pending_give_back(p)) {
+        } else if (pending_return_to_sender(p)) {
             continue;
         } else if (s->leader[0] == 0) {
             pending_push(&s->queue, p);
@@ -33,12 +33,12 @@ static void forward_queue(struct service *s)
     }
 }
 
-static void answer_ready(struct service *s)
+static void send_ready_responses(struct service *s)
 {
-    struct answer_group *g;
+    struct response_group *g;
     enum stage before = stage_enter(STAGE_ANSWER);
-    while ((g = answer_groups_pop(&s->ready)) != NULL) {
-        answer_group_send(g);
+    while ((g = response_groups_pop(&s->ready)) != NULL) {
+        response_group_send(g);
     }
     stage_leave(before);
 }
@@ -50,19 +50,19 @@ void service_turn(void *arg)
         return;
     }
     s->in_turn = true;
-    answer_ready(s);
+    send_ready_responses(s);
     if (active_policy_update(s)) {
-        tell_policy(s, policy_version(s->policy));
+        notify_policy(s, policy_version(s->policy));
     }
     if (!service_leads(s)) {
         forward_queue(s);
-    } else if (!s->doubted && !active_policy_waits(s)) {
+    } else if (!s->leadership_in_doubt && !active_policy_is_pending(s)) {
         batch_run(s);
     }
     read_window_run(s);
     s->in_turn = false;
     /* The callbacks may submit new requests, which schedules another pass immediately. */
-    answer_ready(s);
+    send_ready_responses(s);
     forward_flush(s);
     forwarded_flush(s);
 }
@@ -71,7 +71,7 @@ void service_tick(void *arg)
 {
     struct service *s = arg;
     s->ticking = false;
-    s->doubted = false;
+    s->leadership_in_doubt = false;
     deadlines_check(s);
     forward_resend(s, service_now(s));
     service_wake(s);

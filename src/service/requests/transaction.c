@@ -9,8 +9,8 @@
 #include <stdio.h>
 
 #include "base/mem.h"
-#include "service/requests/answer_group.h"
 #include "service/requests/requests.h"
+#include "service/requests/response_group.h"
 
 enum { RECORD_GUARD, RECORD_COMMAND };
 
@@ -59,7 +59,7 @@ bool pending_is_transaction(const struct pending *p)
 
 /* ---- Collecting the responses ---------------------------------------------------------------- */
 
-static void respond(struct transaction *t, struct answer_group *g)
+static void respond(struct transaction *t, struct response_group *g)
 {
     struct policy_answer a = { .index = t->index };
     buf_put_u8(&a.json, TRANSACTION_RAN);
@@ -71,7 +71,7 @@ static void respond(struct transaction *t, struct answer_group *g)
         a.code = error_set(&a.error, ERR_UNKNOWN, "%s: the outcome is not known",
                            t->lost ? "leadership was lost" : "out of memory for the response");
     }
-    answer_group_add(g, t->request, &a);
+    response_group_add(g, t->request, &a);
     policy_answer_free(&a);
 }
 
@@ -85,21 +85,21 @@ static void finish_part(struct transaction *t)
     if (--t->open > 0) {
         return;
     }
-    if (t->lost && p->asker == NULL && !p->answered) {
-        p->maybe = true;
+    if (t->lost && p->peer == NULL && !p->answered) {
+        p->may_be_in_log = true;
         p->wrote = false;
         pending_route(p);
     } else {
-        struct answer_group *g = answer_group_new(s, GROUP_ROUND);
+        struct response_group *g = response_group_new(s, GROUP_ROUND);
         respond(t, g); /* A follower retries the transaction if this response is UNKNOWN. */
-        answer_groups_push(&s->ready, g);
+        response_groups_push(&s->ready, g);
         service_wake(s);
     }
     buf_free(&t->texts);
     mem_free(t);
 }
 
-static void on_part_answered(struct pending *part, const struct answer *a)
+static void on_part_response(struct pending *part, const struct answer *a)
 {
     struct transaction *t = part->transaction;
     char line[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 64];
@@ -117,26 +117,26 @@ static void on_part_lost(struct pending *part)
     finish_part(part->transaction);
 }
 
-static const struct pending_origin from_transaction = { on_part_answered, on_part_lost };
+static const struct pending_origin from_transaction = { on_part_response, on_part_lost };
 
 /* ---- Evaluation ------------------------------------------------------------------------------ */
 
 /* The result of one pass over an encoded transaction. */
-struct survey {
+struct transaction_scan {
     bool holds;
     uint64_t oldest; /* The lowest log index among the guards. */
     size_t first_at; /* The offset of the first command. */
-    size_t commands, words;
+    size_t commands, arg_count;
 };
 
 /* Checks the guards and counts the commands of an encoded transaction. For each guard, appends a
  * byte to `exists` that says whether its event exists. Returns false if the encoding is
  * malformed. */
-static bool survey(struct span encoded, const struct store *store, struct survey *out,
-                   struct buf *exists)
+static bool scan_transaction(struct span encoded, const struct store *store,
+                             struct transaction_scan *out, struct buf *exists)
 {
     struct reader r;
-    *out = (struct survey){ .holds = true, .oldest = UINT64_MAX };
+    *out = (struct transaction_scan){ .holds = true, .oldest = UINT64_MAX };
     reader_init(&r, encoded.data, encoded.len);
     while (reader_left(&r) > 0 && !r.failed) {
         uint8_t kind = reader_u8(&r);
@@ -155,7 +155,7 @@ static bool survey(struct span encoded, const struct store *store, struct survey
             return false;
         }
         out->commands++;
-        out->words += argc;
+        out->arg_count += argc;
         while (argc-- > 0) {
             (void)reader_bytes(&r);
         }
@@ -172,18 +172,20 @@ static void free_parts(struct pending_list *parts)
 
 /* Creates a request for each command. The parts share a copy of the arguments, because the client
  * may disconnect while they run. Returns false if memory runs out. */
-static bool make_parts(struct transaction *t, const struct survey *found, struct pending_list *out)
+static bool make_parts(struct transaction *t, const struct transaction_scan *found,
+                       struct pending_list *out)
 {
     const struct pending *p = t->request;
-    struct kept_words *words = kept_words_new((const uint8_t *)p->argv[1].data + found->first_at,
-                                              p->argv[1].len - found->first_at, found->words, 1);
-    if (words == NULL) {
+    struct shared_args *args =
+        shared_args_new((const uint8_t *)p->argv[1].data + found->first_at,
+                        p->argv[1].len - found->first_at, found->arg_count, 1);
+    if (args == NULL) {
         return false;
     }
-    struct span *argv = words->spans;
+    struct span *argv = args->spans;
     struct reader r;
     size_t made = 0;
-    reader_init(&r, words->bytes.data, words->bytes.len);
+    reader_init(&r, args->bytes.data, args->bytes.len);
     for (struct pending *part;
          made < t->count && (part = pending_new(p->service, &from_transaction)) != NULL; made++) {
         (void)reader_u8(&r);
@@ -192,23 +194,23 @@ static bool make_parts(struct transaction *t, const struct survey *found, struct
         for (size_t i = 0; i < part->argc; i++) {
             *argv++ = reader_bytes(&r);
         }
-        part->words = words;
-        words->refs++;
+        part->args = args;
+        args->refs++;
         part->transaction = t;
         part->number = made;
         part->user = p->user;
         part->deadline_ms = p->deadline_ms;
         (void)snprintf(part->id_text, sizeof part->id_text, "%.*s/%zx", SPAN_ARG(p->id), made);
         part->id = span_of(part->id_text);
-        pending_move(part, PENDING_QUEUED);
+        pending_set_state(part, PENDING_QUEUED);
         pending_push(out, part);
     }
-    kept_words_unref(words);
+    shared_args_unref(args);
     return made == t->count;
 }
 
 /* Returns whether an earlier attempt ran one of the parts after the guards were set. */
-static bool has_begun(const struct pending_list *parts, const struct store *store, uint64_t after)
+static bool ran_before(const struct pending_list *parts, const struct store *store, uint64_t after)
 {
     for (struct pending *part = parts->first; part != NULL; part = part->next) {
         struct result known;
@@ -225,7 +227,7 @@ static bool has_begun(const struct pending_list *parts, const struct store *stor
 
 /* Puts the parts at the front of the queue if the guards hold or an earlier attempt has begun, and
  * sets *started accordingly. Returns 0, ERR_BUSY or ERR_NOMEM. */
-static int start_parts(struct service *s, struct pending *p, const struct survey *found,
+static int start_parts(struct service *s, struct pending *p, const struct transaction_scan *found,
                        bool *started, struct error *e)
 {
     struct pending_list parts = { 0 };
@@ -239,7 +241,7 @@ static int start_parts(struct service *s, struct pending *p, const struct survey
     }
     bool made = t != NULL && make_parts(t, found, &parts);
     *started =
-        made && (found->holds || has_begun(&parts, cluster_store(s->cluster), found->oldest));
+        made && (found->holds || ran_before(&parts, cluster_store(s->cluster), found->oldest));
     if (!*started) {
         free_parts(&parts);
         mem_free(t);
@@ -252,14 +254,14 @@ static int start_parts(struct service *s, struct pending *p, const struct survey
     return 0;
 }
 
-void transaction_decide(struct service *s, struct batch *b, struct pending *p)
+void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
 {
     const struct store *store = cluster_store(s->cluster);
     struct policy_answer a = { .index = store_index_shown(store, false) };
-    struct survey found;
+    struct transaction_scan found;
     bool started = false;
     buf_put_u8(&a.json, TRANSACTION_BROKEN);
-    if (!survey(p->argv[1], store, &found, &a.json)) {
+    if (!scan_transaction(p->argv[1], store, &found, &a.json)) {
         a.code = error_set(&a.error, ERR_INTERNAL, "the transaction is malformed");
     } else if (a.json.failed) {
         a.code = error_set(&a.error, ERR_NOMEM, "out of memory; nothing was done");
@@ -269,7 +271,7 @@ void transaction_decide(struct service *s, struct batch *b, struct pending *p)
         a.json.data[0] = TRANSACTION_HELD;
     }
     if (!started) {
-        answer_group_add(b->decided, p, &a);
+        response_group_add(b->evaluated, p, &a);
     }
     policy_answer_free(&a);
 }

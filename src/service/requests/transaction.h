@@ -44,6 +44,6 @@ struct batch;
 bool pending_is_transaction(const struct pending *p);
 /* Checks the guards inside the open batch. If they hold, it puts the commands at the front of the
  * queue, and responds once all of them have their responses. */
-void transaction_decide(struct service *s, struct batch *b, struct pending *p);
+void transaction_evaluate(struct service *s, struct batch *b, struct pending *p);
 
 #endif

@@ -12,14 +12,14 @@
 #include "base/log.h"
 
 struct active_policy {
-    struct buf first;    /* Policy bundle for a new cluster, or empty. */
-    char *first_path;    /* The bundle's path, or NULL if unknown. */
-    bool first_checked;  /* The bundle is known to compile. */
-    uint32_t first_told; /* The last version that was compared with the bundle. */
+    struct buf first;          /* Policy bundle for a new cluster, or empty. */
+    char *first_path;          /* The bundle's path, or NULL if unknown. */
+    bool first_checked;        /* The bundle is known to compile. */
+    uint32_t compared_version; /* The last version that was compared with the bundle. */
 
-    bool stale;       /* The committed version may be newer than the loaded one. */
-    uint32_t refused; /* A committed version that failed to load on this node, or 0. */
-    uint32_t told;    /* The version last reported to the listeners. */
+    bool stale;                /* The committed version may be newer than the loaded one. */
+    uint32_t failed_version;   /* A committed version that failed to load on this node, or 0. */
+    uint32_t reported_version; /* The version last reported to the listeners. */
 
     /* Errors of the active policy, or the location of the load failure. */
     struct policy_errors errors;
@@ -55,25 +55,25 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
 {
     const struct active_policy *a = s->active;
     bool failed = policy_errors_are_recent(&a->errors, service_now(s));
-    v->policy_state = POLICY_KNOWN | (a->refused != 0 ? POLICY_REFUSED : 0) |
+    v->policy_state = POLICY_KNOWN | (a->failed_version != 0 ? POLICY_REFUSED : 0) |
                       (active_policy_missing(s) ? POLICY_UNRULED : 0) |
                       (failed ? POLICY_FAILED : 0);
-    if (a->refused == 0 && !failed) {
+    if (a->failed_version == 0 && !failed) {
         return;
     }
-    for (size_t i = 0; i < sizeof a->errors.place; i++) {
-        v->policy_place[i / 8] |= (uint64_t)(uint8_t)a->errors.place[i] << (i % 8 * 8);
+    for (size_t i = 0; i < sizeof a->errors.location; i++) {
+        v->policy_place[i / 8] |= (uint64_t)(uint8_t)a->errors.location[i] << (i % 8 * 8);
     }
 }
 
-void active_policy_complain(struct service *s, const struct error *e)
+void active_policy_report_error(struct service *s, const struct error *e)
 {
     struct active_policy *a = s->active;
-    if (a->refused == 0) {
+    if (a->failed_version == 0) {
         /* The location of a load failure takes priority and must not be overwritten. */
-        policy_errors_note_place(&a->errors, e);
+        policy_errors_set_location(&a->errors, e);
     }
-    policy_errors_tell(&a->errors, service_now(s), policy_version(s->policy), e);
+    policy_errors_log(&a->errors, service_now(s), policy_version(s->policy), e);
 }
 
 /* ---- The first policy of a cluster ----------------------------------------------------- */
@@ -126,13 +126,13 @@ bool first_policy_effect(struct service *s, struct effect *f, char sha[SHA256_HE
 }
 
 /* Logs, once per version, how to deploy the profile's policy if it differs from the active one. */
-static void tell_difference(struct active_policy *a, const struct policy_record *rec)
+static void log_if_profile_differs(struct active_policy *a, const struct policy_record *rec)
 {
     char sha[SHA256_HEX_BYTES];
-    if (a->first_path == NULL || a->first.len == 0 || a->first_told == rec->version) {
+    if (a->first_path == NULL || a->first.len == 0 || a->compared_version == rec->version) {
         return;
     }
-    a->first_told = rec->version;
+    a->compared_version = rec->version;
     hash_sha256_hex(a->first.data, a->first.len, sha);
     if (!span_is(rec->sha256, sha)) {
         log_info("the profile's policy %s differs from the active version %u; to deploy it: "
@@ -143,18 +143,18 @@ static void tell_difference(struct active_policy *a, const struct policy_record 
 
 /* ---- The committed policy ---------------------------------------------------------------- */
 
-uint32_t active_policy_refused(const struct service *s) { return s->active->refused; }
+uint32_t active_policy_failed_version(const struct service *s) { return s->active->failed_version; }
 
 bool active_policy_missing(const struct service *s)
 {
-    return s->active->refused != 0 && policy_version(s->policy) == 0;
+    return s->active->failed_version != 0 && policy_version(s->policy) == 0;
 }
 
-bool active_policy_waits(const struct service *s)
+bool active_policy_is_pending(const struct service *s)
 {
     struct policy_record rec;
     return store_policy(cluster_store(s->cluster), 0, &rec) &&
-           rec.version != policy_version(s->policy) && rec.version != s->active->refused;
+           rec.version != policy_version(s->policy) && rec.version != s->active->failed_version;
 }
 
 void active_policy_mark_stale(struct service *s) { s->active->stale = true; }
@@ -168,25 +168,25 @@ void active_policy_note_commit(struct service *s)
     }
 }
 
-/* Loads the policy in `rec` and logs the outcome. `again` is true when the active version is being
+/* Loads the policy in `rec` and logs the outcome. `reload` is true when the active version is being
  * reloaded. */
-static void load_policy(struct service *s, const struct policy_record *rec, bool again)
+static void load_policy(struct service *s, const struct policy_record *rec, bool reload)
 {
     struct active_policy *a = s->active;
     uint32_t version = rec->version;
     struct error e;
     error_clear(&e);
-    tell_difference(a, rec);
+    log_if_profile_differs(a, rec);
     if (policy_load(s->policy, version, rec->bundle, &e) == 0) {
-        a->refused = 0;
-        if (!again) {
+        a->failed_version = 0;
+        if (!reload) {
             a->errors.failed_ms = 0; /* The recorded errors belong to the previous policy. */
         }
         log_info("policy %u is active", (unsigned)version);
         return;
     }
-    a->refused = version;
-    policy_errors_note_place(&a->errors, &e);
+    a->failed_version = version;
+    policy_errors_set_location(&a->errors, &e);
     log_error("policy %u does not load, %s: %s", (unsigned)version,
               active_policy_missing(s) ? "nothing is sold until another one is deployed"
                                        : "the one before stays active",
@@ -198,23 +198,23 @@ bool active_policy_update(struct service *s)
     struct active_policy *a = s->active;
     struct store *store = cluster_store(s->cluster);
     struct policy_record rec;
-    bool again = policy_exhausted(s->policy);
-    if (!a->stale && !again) {
+    bool reload = policy_exhausted(s->policy);
+    if (!a->stale && !reload) {
         return false;
     }
     a->stale = false;
-    if (again) {
+    if (reload) {
         log_error("policy %u has filled its memory: it is loaded anew, what it kept is lost",
                   (unsigned)policy_version(s->policy));
     }
     /* Use the committed state, because a version that is still in flight may be undone. */
     store_rewind(store);
-    if (store_policy(store, 0, &rec) && (again || rec.version != policy_version(s->policy)) &&
-        rec.version != a->refused) {
-        load_policy(s, &rec, again);
+    if (store_policy(store, 0, &rec) && (reload || rec.version != policy_version(s->policy)) &&
+        rec.version != a->failed_version) {
+        load_policy(s, &rec, reload);
     }
     store_replay(store);
-    bool changed = policy_version(s->policy) != a->told;
-    a->told = policy_version(s->policy);
+    bool changed = policy_version(s->policy) != a->reported_version;
+    a->reported_version = policy_version(s->policy);
     return changed;
 }

@@ -119,7 +119,7 @@ static bool results_due(const struct store *store, uint64_t time_ms)
            (oldest != UINT64_MAX && oldest + RESULTS_KEEP_MS < time_ms);
 }
 
-static bool ended_due(const struct store *store, uint64_t time_ms)
+static bool ended_orders_due(const struct store *store, uint64_t time_ms)
 {
     const struct order *o = store_oldest_ended(store);
     return o != NULL && o->changed_ms + ENDED_KEEP_MS < time_ms;
@@ -146,9 +146,9 @@ static void drop_results(struct service *s, struct store *store, uint64_t time_m
     (void)add_effect(s, "drop-results", &f);
 }
 
-static void drop_ended(struct service *s, struct store *store, uint64_t time_ms)
+static void drop_ended_orders(struct service *s, struct store *store, uint64_t time_ms)
 {
-    for (uint32_t n = 0; n < BATCH_EXPIRE_MAX && ended_due(store, time_ms); n++) {
+    for (uint32_t n = 0; n < BATCH_EXPIRE_MAX && ended_orders_due(store, time_ms); n++) {
         const struct order *o = store_oldest_ended(store);
         char key[POLICY_NOTE_KEY_BYTES];
         struct span kept;
@@ -187,7 +187,7 @@ static void expire_holds(struct service *s, struct store *store, uint64_t index,
     h->failed =
         policy_expire(s->policy, store, time_ms, index, BATCH_EXPIRE_MAX, on_expired, s) == 0;
     if (policy_failed(s->policy, &e)) {
-        active_policy_complain(s, &e);
+        active_policy_report_error(s, &e);
     }
 }
 
@@ -212,7 +212,7 @@ static void run_tick(struct service *s, struct store *store, uint64_t index, uin
     }
     h->ticking = !policy_tick(s->policy, store, time_ms, index, !h->ticking, on_expired, s);
     if (policy_failed(s->policy, &e)) {
-        active_policy_complain(s, &e);
+        active_policy_report_error(s, &e);
     }
 }
 
@@ -230,7 +230,7 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
     if (results_due(store, time_ms)) {
         drop_results(s, store, time_ms);
     }
-    drop_ended(s, store, time_ms);
+    drop_ended_orders(s, store, time_ms);
     if (first_policy_is_due(s, store)) {
         put_first_policy(s);
     }
@@ -240,7 +240,7 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
 static bool anything_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     return expiry_due(store, time_ms) || policy_waiting_due(store) || results_due(store, time_ms) ||
-           ended_due(store, time_ms) || first_policy_is_due(s, store) ||
+           ended_orders_due(store, time_ms) || first_policy_is_due(s, store) ||
            tick_due(s, store, time_ms);
 }
 

@@ -2,8 +2,8 @@
  *
  * The client receives the full error, but the operator might never see it. An error message may
  * contain a customer or an access code, which must not be logged. Only the location (FILE:LINE) is
- * therefore logged, at most once per COMPLAIN_MS. The location is also sent to the other nodes with
- * the vitals, so that `doctor` shows it on any node. */
+ * therefore logged, at most once per LOG_INTERVAL_MS. The location is also sent to the other nodes
+ * with the vitals, so that `doctor` shows it on any node. */
 #include <string.h>
 
 #include "service/upkeep/upkeep.h"
@@ -11,28 +11,28 @@
 #define LOG_MODULE "policy"
 #include "base/log.h"
 
-#define COMPLAIN_MS      60000
-#define POLICY_FAILED_MS 300000 /* How long `doctor` reports an error. */
-#define PLACE_BYTES_MAX  120
+#define LOG_INTERVAL_MS    60000
+#define POLICY_FAILED_MS   300000 /* How long `doctor` reports an error. */
+#define LOCATION_BYTES_MAX 120
 
-static bool in_name(char c)
+static bool is_path_char(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
            c == '-' || c == '.' || c == '/';
 }
 
 /* Returns the first NAME.lua:LINE in a message, or an empty span if there is none. */
-static struct span place_in(const char *message)
+static struct span find_location(const char *message)
 {
     for (const char *at = message; (at = strstr(at, ".lua:")) != NULL; at += 5) {
         const char *begin = at, *end = at + 5;
-        while (begin > message && in_name(begin[-1])) {
+        while (begin > message && is_path_char(begin[-1])) {
             begin--;
         }
         while (*end >= '0' && *end <= '9') {
             end++;
         }
-        if (end > at + 5 && end - begin <= PLACE_BYTES_MAX) {
+        if (end > at + 5 && end - begin <= LOCATION_BYTES_MAX) {
             return span_make(begin, (size_t)(end - begin));
         }
     }
@@ -41,29 +41,29 @@ static struct span place_in(const char *message)
 
 /* Stores the location of an error. A long location is cut at the front, which keeps the file name
  * and line. */
-void policy_errors_note_place(struct policy_errors *all, const struct error *e)
+void policy_errors_set_location(struct policy_errors *all, const struct error *e)
 {
-    struct span place = place_in(e->message);
-    size_t len = place.len < sizeof all->place ? place.len : sizeof all->place - 1;
-    memset(all->place, 0, sizeof all->place);
+    struct span location = find_location(e->message);
+    size_t len = location.len < sizeof all->location ? location.len : sizeof all->location - 1;
+    memset(all->location, 0, sizeof all->location);
     if (len > 0) {
-        memcpy(all->place, place.data + place.len - len, len);
+        memcpy(all->location, location.data + location.len - len, len);
     }
 }
 
-void policy_errors_tell(struct policy_errors *all, uint64_t now_ms, uint32_t version,
-                        const struct error *e)
+void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
+                       const struct error *e)
 {
     all->failed_ms = now_ms;
-    if (now_ms < all->complain_ms) {
+    if (now_ms < all->next_log_ms) {
         return;
     }
-    all->complain_ms = now_ms + COMPLAIN_MS;
-    struct span place = place_in(e->message);
+    all->next_log_ms = now_ms + LOG_INTERVAL_MS;
+    struct span location = find_location(e->message);
     log_error("policy %u fails%s%.*s: `policy test` and a --dry-run of the request show how; "
               "`policy rollback` takes it back",
-              (unsigned)version, place.len > 0 ? " at " : "", (int)place.len,
-              place.data != NULL ? place.data : "");
+              (unsigned)version, location.len > 0 ? " at " : "", (int)location.len,
+              location.data != NULL ? location.data : "");
 }
 
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms)

@@ -25,16 +25,16 @@ bool active_policy_update(struct service *s);
 /* Returns whether a new policy has been proposed but is not loaded yet. The leader evaluates
  * nothing in that time, so that a policy applies to every request after the log entry that deploys
  * it. */
-bool active_policy_waits(const struct service *s);
+bool active_policy_is_pending(const struct service *s);
 
 /* Returns the committed version that failed to load on this node, or 0. */
-uint32_t active_policy_refused(const struct service *s);
+uint32_t active_policy_failed_version(const struct service *s);
 /* Returns whether the cluster has a policy but this node has none loaded, for example because it no
  * longer loads after an upgrade. The built-in commands would then run without the venue's rules, so
  * the leader accepts only `policy` commands. */
 bool active_policy_missing(const struct service *s);
 /* Records a runtime error of the policy and logs its location, at a limited rate. */
-void active_policy_complain(struct service *s, const struct error *e);
+void active_policy_report_error(struct service *s, const struct error *e);
 
 /* Returns whether the cluster is new and has no policy, and this node's profile provides one. */
 bool first_policy_is_due(const struct service *s, const struct store *store);
@@ -56,7 +56,8 @@ bool housekeeping_is_due(const struct service *s);
  * of transactions added to `entry`. */
 uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, uint64_t time_ms);
 
-/* ---- Rejected requests (refusal_recorder.c) -------------------------------------------------- */
+/* ---- Rejected requests (rejection_recorder.c) --------------------------------------------------
+ */
 
 /* The leader records rejected requests that are not in the log, so that policy rehearsals can
  * replay them (policy/trial/recorded_refusals.h). */
@@ -68,15 +69,15 @@ struct transport_peer;
  * functions below accept a NULL recorder. */
 struct recorder *recorder_new(struct service *s, struct env *env, const char *dir);
 /* Stops the timers and writes the buffered records with one last background job. */
-void recorder_end(struct recorder *r);
+void recorder_stop(struct recorder *r);
 void recorder_free(struct recorder *r); /* Call only after that job has finished. */
 /* Copies a rejection into the buffer. It never blocks or fails; if the buffer is full, the record
  * is dropped. */
-void recorder_note(struct recorder *r, const struct refusal *one);
+void recorder_add(struct recorder *r, const struct refusal *one);
 /* Passes `cb` the concatenated records of all nodes that respond within two seconds. */
-void refusals_gather(struct service *s, request_refusals_cb cb, void *arg);
+void recorder_collect(struct service *s, request_refusals_cb cb, void *arg);
 /* The frame kinds that request and carry records. recorder_frame() handles both. */
-enum { FRAME_REFUSALS_ASK = 3, FRAME_REFUSALS = 4 };
+enum { FRAME_REJECTIONS_REQUEST = 3, FRAME_REJECTIONS = 4 };
 void recorder_frame(struct recorder *r, const struct transport_peer *peer, const uint8_t *data,
                     size_t len);
 
@@ -85,14 +86,14 @@ void recorder_frame(struct recorder *r, const struct transport_peer *peer, const
 /* The most recent policy error. A zeroed struct means that there was none. */
 struct policy_errors {
     uint64_t failed_ms;   /* Monotonic time of the last error, or 0 if none. */
-    uint64_t complain_ms; /* Monotonic time before which no further error is logged. */
-    char place[POLICY_PLACE_WORDS * 8]; /* FILE:LINE of the error, NUL-terminated. */
+    uint64_t next_log_ms; /* Monotonic time before which no further error is logged. */
+    char location[POLICY_PLACE_WORDS * 8]; /* FILE:LINE of the error, NUL-terminated. */
 };
 
-void policy_errors_note_place(struct policy_errors *all, const struct error *e);
+void policy_errors_set_location(struct policy_errors *all, const struct error *e);
 /* Records that policy `version` failed and logs the location, at a limited rate. */
-void policy_errors_tell(struct policy_errors *all, uint64_t now_ms, uint32_t version,
-                        const struct error *e);
+void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
+                       const struct error *e);
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms);
 
 #endif

@@ -14,9 +14,9 @@
 
 #define BUCKETS 4096
 
-struct kept_change {
-    struct kept_change *newer;                       /* Next change in the list of all changes. */
-    struct kept_change *bucket_older, *bucket_newer; /* Neighbors in the hash bucket. */
+struct stored_change {
+    struct stored_change *newer;                       /* Next change in the list of all changes. */
+    struct stored_change *bucket_older, *bucket_newer; /* Neighbors in the hash bucket. */
     uint64_t index;
     char *json; /* NULL until a reader first needs the JSON. */
     size_t json_len;
@@ -26,8 +26,8 @@ struct kept_change {
 };
 
 struct change_history {
-    struct kept_change *oldest, *newest;
-    struct kept_change *buckets[BUCKETS]; /* The newest change in each bucket. */
+    struct stored_change *oldest, *newest;
+    struct stored_change *buckets[BUCKETS]; /* The newest change in each bucket. */
     size_t bytes;
     uint64_t from, reached;
     uint64_t drops; /* Number of changes dropped so far. A cursor from before a drop may dangle. */
@@ -36,19 +36,19 @@ struct change_history {
 
 struct change_history *history_new(void) { return mem_zalloc(sizeof(struct change_history)); }
 
-static size_t bytes_of(const struct kept_change *k)
+static size_t bytes_of(const struct stored_change *k)
 {
     return sizeof *k + k->id_len + k->record_len + k->json_len;
 }
 
 /* Estimates the bytes needed to send a change to a client, including the message around its
  * JSON. */
-static size_t text_bytes_of(const struct kept_change *k)
+static size_t text_bytes_of(const struct stored_change *k)
 {
     return sizeof *k + (k->json != NULL ? k->json_len : change_text_bytes(k->record_len));
 }
 
-static struct span id_of(const struct kept_change *k) { return span_make(k->bytes, k->id_len); }
+static struct span id_of(const struct stored_change *k) { return span_make(k->bytes, k->id_len); }
 
 static uint32_t bucket_of(struct span event)
 {
@@ -58,7 +58,7 @@ static uint32_t bucket_of(struct span event)
 /* Drops the oldest change, which is also the oldest in its bucket. */
 static void drop_oldest(struct change_history *h)
 {
-    struct kept_change *k = h->oldest;
+    struct stored_change *k = h->oldest;
     h->oldest = k->newer;
     if (h->oldest == NULL) {
         h->newest = NULL;
@@ -90,7 +90,7 @@ static void begin_history(struct change_history *h, uint64_t index)
     }
 }
 
-static bool keep_text(struct kept_change *k, struct span json)
+static bool copy_json(struct stored_change *k, struct span json)
 {
     k->json = mem_alloc(json.len);
     if (k->json != NULL) {
@@ -101,25 +101,25 @@ static bool keep_text(struct kept_change *k, struct span json)
 }
 
 /* Returns a copy of the change, or NULL if it is too large or memory runs out. */
-static struct kept_change *keep_change(const struct event_change *c)
+static struct stored_change *copy_change(const struct event_change *c)
 {
     if (c->record.len + c->json.len > CHANGES_KEPT_BYTES / 4) {
         return NULL;
     }
-    struct kept_change *k = mem_alloc(sizeof *k + c->event.len + c->record.len);
+    struct stored_change *k = mem_alloc(sizeof *k + c->event.len + c->record.len);
     if (k == NULL) {
         return NULL;
     }
-    *k = (struct kept_change){ .index = c->index,
-                               .bucket = bucket_of(c->event),
-                               .id_len = (uint32_t)c->event.len,
-                               .record_len = (uint32_t)c->record.len,
-                               .removed = c->removed };
+    *k = (struct stored_change){ .index = c->index,
+                                 .bucket = bucket_of(c->event),
+                                 .id_len = (uint32_t)c->event.len,
+                                 .record_len = (uint32_t)c->record.len,
+                                 .removed = c->removed };
     memcpy(k->bytes, c->event.data, c->event.len);
     if (c->record.len > 0) {
         memcpy(k->bytes + c->event.len, c->record.data, c->record.len);
     }
-    if (c->json.len > 0 && !keep_text(k, c->json)) {
+    if (c->json.len > 0 && !copy_json(k, c->json)) {
         mem_free(k);
         return NULL;
     }
@@ -129,9 +129,9 @@ static struct kept_change *keep_change(const struct event_change *c)
 void history_put(struct change_history *h, const struct event_change *c)
 {
     begin_history(h, c->index);
-    struct kept_change *k = keep_change(c);
+    struct stored_change *k = copy_change(c);
     if (k == NULL) {
-        history_cut(h, c->index);
+        history_discard_through(h, c->index);
         return;
     }
     k->bucket_older = h->buckets[k->bucket];
@@ -148,20 +148,20 @@ void history_put(struct change_history *h, const struct event_change *c)
     }
 }
 
-void history_reach(struct change_history *h, uint64_t index)
+void history_advance(struct change_history *h, uint64_t index)
 {
     begin_history(h, index);
     h->reached = index;
 }
 
-void history_cut(struct change_history *h, uint64_t index)
+void history_discard_through(struct change_history *h, uint64_t index)
 {
     begin_history(h, index);
     drop_all(h);
     h->from = index;
 }
 
-void history_forget(struct change_history *h)
+void history_reset(struct change_history *h)
 {
     drop_all(h);
     h->known = false;
@@ -174,31 +174,32 @@ bool history_range(const struct change_history *h, uint64_t *from, uint64_t *rea
     return h->known;
 }
 
-static struct kept_change *next_behind(const struct kept_change *at, struct span event)
+static struct stored_change *next_of_event(const struct stored_change *at, struct span event)
 {
-    struct kept_change *k = at->bucket_newer;
+    struct stored_change *k = at->bucket_newer;
     while (k != NULL && !span_eq(id_of(k), event)) {
         k = k->bucket_newer;
     }
     return k;
 }
 
-static struct kept_change *search(const struct change_history *h, struct span event, uint64_t after)
+static struct stored_change *find_first_after(const struct change_history *h, struct span event,
+                                              uint64_t after)
 {
-    struct kept_change *found = NULL;
-    for (struct kept_change *k = h->buckets[bucket_of(event)]; k != NULL && k->index > after;
+    struct stored_change *found = NULL;
+    for (struct stored_change *k = h->buckets[bucket_of(event)]; k != NULL && k->index > after;
          k = k->bucket_older) {
         found = span_eq(id_of(k), event) ? k : found;
     }
     return found;
 }
 
-static bool make_text(struct change_history *h, struct kept_change *k)
+static bool build_json(struct change_history *h, struct stored_change *k)
 {
     struct buf text = BUF_INIT;
-    change_record_text(&text, id_of(k), k->index, span_make(k->bytes + k->id_len, k->record_len),
+    change_record_json(&text, id_of(k), k->index, span_make(k->bytes + k->id_len, k->record_len),
                        k->removed);
-    bool made = !text.failed && keep_text(k, buf_span(&text));
+    bool made = !text.failed && copy_json(k, buf_span(&text));
     buf_free(&text);
     /* If this exceeds the limit, the next history_put() drops old changes. */
     h->bytes += k->json_len;
@@ -206,51 +207,53 @@ static bool make_text(struct change_history *h, struct kept_change *k)
 }
 
 /* Fills `out` with the change, building its JSON if necessary. Returns false if memory runs out. */
-static bool tell_change(struct change_history *h, struct kept_change *k, struct told_change *out)
+static bool view_change(struct change_history *h, struct stored_change *k, struct change_view *out)
 {
-    if (k->json == NULL && !make_text(h, k)) {
+    if (k->json == NULL && !build_json(h, k)) {
         /* Empty the range but free nothing, because other readers may still use their changes. */
         h->from = h->reached;
         return false;
     }
-    *out = (struct told_change){ .index = k->index,
+    *out = (struct change_view){ .index = k->index,
                                  .json = span_make(k->json, k->json_len),
                                  .removed = k->removed };
     return true;
 }
 
 bool history_next(struct change_history *h, struct span event, uint64_t after,
-                  struct history_place *place, struct told_change *out)
+                  struct history_cursor *cursor, struct change_view *out)
 {
-    bool stands = place->at != NULL && place->drops == h->drops && place->at->index == after;
-    struct kept_change *k = stands ? next_behind(place->at, event) : search(h, event, after);
-    if (k == NULL || !tell_change(h, k, out)) {
+    bool cursor_valid =
+        cursor->at != NULL && cursor->drops == h->drops && cursor->at->index == after;
+    struct stored_change *k =
+        cursor_valid ? next_of_event(cursor->at, event) : find_first_after(h, event, after);
+    if (k == NULL || !view_change(h, k, out)) {
         return false;
     }
-    *place = (struct history_place){ k, h->drops };
+    *cursor = (struct history_cursor){ k, h->drops };
     return true;
 }
 
-struct kept_change *history_next_of_all(struct change_history *h, struct kept_change *k,
-                                        uint64_t after, struct told_change *out)
+struct stored_change *history_next_of_all(struct change_history *h, struct stored_change *k,
+                                          uint64_t after, struct change_view *out)
 {
     k = k != NULL ? k->newer : h->oldest;
     while (k != NULL && k->index <= after) {
         k = k->newer;
     }
-    return k != NULL && tell_change(h, k, out) ? k : NULL;
+    return k != NULL && view_change(h, k, out) ? k : NULL;
 }
 
 bool history_has(const struct change_history *h, struct span event, uint64_t after)
 {
-    return search(h, event, after) != NULL;
+    return find_first_after(h, event, after) != NULL;
 }
 
 bool history_exceeds(const struct change_history *h, struct span event, uint64_t after,
                      size_t bytes)
 {
     size_t sum = 0;
-    for (const struct kept_change *k = h->buckets[bucket_of(event)];
+    for (const struct stored_change *k = h->buckets[bucket_of(event)];
          k != NULL && k->index > after && sum <= bytes; k = k->bucket_older) {
         /* Other events in the bucket count too, because skipping them takes time. */
         sum += text_bytes_of(k);

@@ -11,7 +11,7 @@
 struct change_history;
 
 /* The changes that one log entry made to one event. Valid until the history is next modified. */
-struct told_change {
+struct change_view {
     uint64_t index;
     struct span json;
     bool removed; /* The event was removed. */
@@ -20,7 +20,7 @@ struct told_change {
 struct change_history *history_new(void); /* Returns NULL if memory runs out. */
 void history_free(struct change_history *h);
 
-/* The input of history_put(). Add entries in log order, and call history_reach() with an entry's
+/* The input of history_put(). Add entries in log order, and call history_advance() with an entry's
  * index after adding all of its changes. */
 struct event_change {
     struct span event;
@@ -30,32 +30,32 @@ struct event_change {
     bool removed;       /* The event was removed. */
 };
 void history_put(struct change_history *h, const struct event_change *c);
-void history_reach(struct change_history *h, uint64_t index);
+void history_advance(struct change_history *h, uint64_t index);
 /* Discards the history up to and including `index`. */
-void history_cut(struct change_history *h, uint64_t index);
+void history_discard_through(struct change_history *h, uint64_t index);
 /* Discards the whole history after a snapshot has replaced the state. It starts again with the next
  * entry. */
-void history_forget(struct change_history *h);
+void history_reset(struct change_history *h);
 
 /* Gets the covered range: the history has every change with an index in (from, reached]. Returns
- * false if no entry has been added since creation or history_forget(). */
+ * false if no entry has been added since creation or history_reset(). */
 bool history_range(const struct change_history *h, uint64_t *from, uint64_t *reached);
 /* A reader's position, which lets history_next() continue without a search. Initialize it to
  * zero. */
-struct history_place {
-    const struct kept_change *at;
+struct history_cursor {
+    const struct stored_change *at;
     uint64_t drops;
 };
 /* Gets the oldest change of `event` with an index above `after`. Returns false if there is none. It
  * also returns false if there is no memory for the JSON; the covered range then becomes empty,
  * which the reader notices on its next check. */
 bool history_next(struct change_history *h, struct span event, uint64_t after,
-                  struct history_place *place, struct told_change *out);
+                  struct history_cursor *cursor, struct change_view *out);
 /* Iterates over the changes of all events with an index above `after`. Pass NULL as `k` to start,
  * and then the previous result. Returns NULL at the end. It scans the whole history, so use it to
  * catch up after a reconnect and not for each new change. */
-struct kept_change *history_next_of_all(struct change_history *h, struct kept_change *k,
-                                        uint64_t after, struct told_change *out);
+struct stored_change *history_next_of_all(struct change_history *h, struct stored_change *k,
+                                          uint64_t after, struct change_view *out);
 bool history_has(const struct change_history *h, struct span event, uint64_t after);
 /* Returns whether the changes of `event` above index `after` amount to more than roughly `bytes` of
  * JSON. */

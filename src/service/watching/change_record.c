@@ -37,7 +37,7 @@ static void put_place(struct buf *out, struct reader *r)
     buf_put_u8(out, '}');
 }
 
-void change_record_text(struct buf *out, struct span event, uint64_t index, struct span record,
+void change_record_json(struct buf *out, struct span event, uint64_t index, struct span record,
                         bool removed)
 {
     struct reader r;

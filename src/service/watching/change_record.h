@@ -15,7 +15,7 @@ struct place_change {
 
 void change_record_put(struct buf *record, const struct place_change *c);
 /* Appends the record as JSON: {"event":"1","index":42,"changes":[...]} */
-void change_record_text(struct buf *out, struct span event, uint64_t index, struct span record,
+void change_record_json(struct buf *out, struct span event, uint64_t index, struct span record,
                         bool removed);
 /* Estimates the size of the JSON for a record of this size. */
 size_t change_text_bytes(size_t record_bytes);

@@ -21,17 +21,18 @@ struct event_reader {
     event_reader_cb cb;
     void *arg;
     uint64_t after;
-    struct history_place place;
-    struct event_state *state; /* The state to deliver next. It may still be loading. */
-    struct event_state *shown; /* The state last delivered, kept alive until the next call. */
+    struct history_cursor cursor;
+    struct event_state *state;     /* The state to deliver next. It may still be loading. */
+    struct event_state *delivered; /* The state last delivered, kept alive until the next call. */
     /* Links in the state's list of waiting readers. */
     struct event_reader *next_waiting, **waiting_link;
-    uint64_t weighed; /* The backlog up to this index is known to be within the limit. */
+    uint64_t backlog_checked; /* The backlog up to this index is known to be within the limit. */
     int access;
-    bool checks;  /* The state was requested only to check that its index reaches `after`. */
-    bool joined;  /* The state was requested by another reader, so it may be older than `after`. */
-    bool genuine; /* `after` is known to be a valid index of this cluster. */
-    bool missing; /* This node does not have the event, but the leader might. */
+    bool validating;   /* The state was requested only to check that its index reaches `after`. */
+    bool state_shared; /* The state was requested by another reader, so it may be older than
+                          `after`. */
+    bool index_valid;  /* `after` is known to be a valid index of this cluster. */
+    bool missing;      /* This node does not have the event, but the leader might. */
     uint32_t id_len;
     char id[ID_BYTES_MAX];
 };
@@ -101,7 +102,7 @@ void event_reader_wake(struct event_reader *r)
     r->cb(r->arg);
 }
 
-static void give_back(struct event_state **st)
+static void release_state(struct event_state **st)
 {
     if (*st != NULL) {
         struct event_state *given = *st;
@@ -111,7 +112,7 @@ static void give_back(struct event_state **st)
 }
 
 /* Returns whether an error is transient, so that a retry could succeed. */
-static bool is_passing(int code)
+static bool is_transient(int code)
 {
     return code == ERR_NOTREADY || code == ERR_NOQUORUM || code == ERR_BUSY || code == ERR_NOMEM ||
            code == ERR_UNKNOWN || code == ERR_CANCELED || code == ERR_NOTLEADER;
@@ -121,33 +122,33 @@ static bool is_passing(int code)
  * deliver from it and the caller must decide again what the reader needs. */
 static enum event_news take_state(struct event_reader *r, struct event_news_item *out)
 {
-    r->shown = r->state;
+    r->delivered = r->state;
     r->state = NULL;
-    const struct event_state *st = r->shown;
-    if (st->error.code == ERR_NOTFOUND && (!st->newest || r->joined)) {
+    const struct event_state *st = r->delivered;
+    if (st->error.code == ERR_NOTFOUND && (!st->newest || r->state_shared)) {
         r->missing = true;
         return NEWS_NONE;
     }
     if (st->error.code != 0) {
         /* The event may be created later. Its changes will then wake the reader, so there is no
          * need to poll. */
-        r->genuine = r->genuine || st->error.code == ERR_NOTFOUND;
+        r->index_valid = r->index_valid || st->error.code == ERR_NOTFOUND;
         out->error = &st->error;
-        return is_passing(st->error.code) ? NEWS_LATER : NEWS_FAILED;
+        return is_transient(st->error.code) ? NEWS_LATER : NEWS_FAILED;
     }
     bool reaches = r->after == EVENT_READER_NEW || st->index >= r->after;
     /* A reader that got a usable state may share the next one too. */
-    r->joined = r->joined && !reaches;
-    if (r->checks && reaches) {
-        r->genuine = true;
+    r->state_shared = r->state_shared && !reaches;
+    if (r->validating && reaches) {
+        r->index_valid = true;
         return NEWS_NONE;
     }
-    if (!reaches && r->joined) {
+    if (!reaches && r->state_shared) {
         /* The shared state is too old, so the reader makes its own request next. */
         return NEWS_NONE;
     }
     r->after = st->index;
-    r->genuine = true;
+    r->index_valid = true;
     *out = (struct event_news_item){ .index = st->index, .json = buf_span(&st->json) };
     return NEWS_STATE;
 }
@@ -160,13 +161,13 @@ enum need {
 };
 
 /* Returns whether this node has neither the event nor any change to it after the reader's index. */
-static bool is_unheard_of(const struct event_reader *r)
+static bool is_unknown_event(const struct event_reader *r)
 {
     return store_event(cluster_store(r->service->cluster), event_of(r)) == NULL &&
            !history_has(watch_history(r->service), event_of(r), r->after);
 }
 
-static enum need need_of(struct event_reader *r)
+static enum need next_need(struct event_reader *r)
 {
     const struct change_history *h = watch_history(r->service);
     uint64_t from, reached;
@@ -177,43 +178,44 @@ static enum need need_of(struct event_reader *r)
     if (!watch_range(r->service, &from, &reached)) {
         return NEED_NOTHING; /* The node is starting. */
     }
-    if (!r->genuine && (r->after > reached || is_unheard_of(r))) {
+    if (!r->index_valid && (r->after > reached || is_unknown_event(r))) {
         return NEED_CHECK;
     }
-    if (r->after < from || (r->weighed != reached &&
+    if (r->after < from || (r->backlog_checked != reached &&
                             history_exceeds(h, event_of(r), r->after, EVENT_BACKLOG_BYTES_MAX))) {
         return state;
     }
-    r->weighed = reached;
+    r->backlog_checked = reached;
     return NEED_NOTHING;
 }
 
 /* Requests the event's full state. Returns NEWS_NONE if it is available immediately, NEWS_LATER if
  * the reader must wait, or NEWS_FAILED if the reader lacks access. */
-static enum event_news ask_state(struct event_reader *r, bool newest, struct event_news_item *out)
+static enum event_news request_state(struct event_reader *r, bool newest,
+                                     struct event_news_item *out)
 {
-    static const struct error refused = { .code = ERR_NOPERM,
-                                          .message = "you may not see this event's seats" };
+    static const struct error forbidden = { .code = ERR_NOPERM,
+                                            .message = "you may not see this event's seats" };
     const struct command_def *seats = registry_find(r->service->registry, span_of("seats"));
     if (seats != NULL && r->access < seats->access) {
-        out->error = &refused;
+        out->error = &forbidden;
         return NEWS_FAILED;
     }
     r->state = event_state_get(r->service, event_of(r), r->after == EVENT_READER_NEW ? 0 : r->after,
-                               newest, !r->joined);
-    r->joined = r->state != NULL && r->state->shared;
-    if (r->state != NULL && r->state->asked) {
+                               newest, !r->state_shared);
+    r->state_shared = r->state != NULL && r->state->shared;
+    if (r->state != NULL && r->state->loading) {
         start_waiting(r);
     }
-    return r->state == NULL || r->state->asked ? NEWS_LATER : NEWS_NONE;
+    return r->state == NULL || r->state->loading ? NEWS_LATER : NEWS_NONE;
 }
 
 /* ---- Delivering updates --------------------------------------------------------------------- */
 
 static enum event_news take_change(struct event_reader *r, struct event_news_item *out)
 {
-    struct told_change change;
-    if (!history_next(watch_history(r->service), event_of(r), r->after, &r->place, &change)) {
+    struct change_view change;
+    if (!history_next(watch_history(r->service), event_of(r), r->after, &r->cursor, &change)) {
         return NEWS_NONE;
     }
     r->after = change.index;
@@ -226,18 +228,18 @@ enum event_news event_reader_take(struct event_reader *r, struct event_news_item
     enum event_news news = NEWS_NONE;
     watch_pause(r->watch, false);
     while (news == NEWS_NONE) {
-        give_back(&r->shown);
+        release_state(&r->delivered);
         if (r->state != NULL) {
-            news = r->state->asked ? NEWS_LATER : take_state(r, out);
+            news = r->state->loading ? NEWS_LATER : take_state(r, out);
             continue;
         }
-        enum need need = need_of(r);
+        enum need need = next_need(r);
         if (need == NEED_NOTHING) {
-            r->genuine = r->genuine || r->service->cluster != NULL;
+            r->index_valid = r->index_valid || r->service->cluster != NULL;
             return take_change(r, out);
         }
-        r->checks = need == NEED_CHECK;
-        news = ask_state(r, need != NEED_STATE, out);
+        r->validating = need == NEED_CHECK;
+        news = request_state(r, need != NEED_STATE, out);
     }
     return news;
 }
@@ -245,8 +247,8 @@ enum event_news event_reader_take(struct event_reader *r, struct event_news_item
 void event_reader_close(struct event_reader *r)
 {
     stop_waiting(r);
-    give_back(&r->state);
-    give_back(&r->shown);
+    release_state(&r->state);
+    release_state(&r->delivered);
     service_unwatch(r->watch);
     mem_free(r);
 }

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "service/watching/seat_watch.h"
 
-static void destroy(struct event_state **at)
+static void free_state(struct event_state **at)
 {
     struct event_state *st = *at;
     *at = st->next;
@@ -20,28 +20,28 @@ static void destroy(struct event_state **at)
 void event_states_free(struct event_state **all)
 {
     while (*all != NULL) {
-        destroy(all);
+        free_state(all);
     }
 }
 
 /* Frees unused states that failed to load or exceed the cache limits. */
-static void drop_spare(struct service *s)
+static void evict_unused(struct service *s)
 {
     size_t bytes = 0, count = 0;
     for (struct event_state **at = watch_states(s); *at != NULL;) {
         const struct event_state *st = *at;
         bytes += st->json.cap;
         count++;
-        bool spare = st->readers == 0 && !st->asked;
+        bool spare = st->readers == 0 && !st->loading;
         if (spare && (st->error.code != 0 || bytes > STATES_KEPT_BYTES || count > STATES_KEPT)) {
-            destroy(at);
+            free_state(at);
         } else {
             at = &(*at)->next;
         }
     }
 }
 
-static void on_answer(struct request *r, const struct answer *a)
+static void on_response(struct request *r, const struct answer *a)
 {
     struct event_state *st = r->arg;
     if (a->code != 0) {
@@ -55,7 +55,7 @@ static void on_answer(struct request *r, const struct answer *a)
             (void)error_set(&st->error, ERR_NOMEM, "out of memory");
         }
     }
-    st->asked = false;
+    st->loading = false;
     st->readers++; /* Hold a reference, because the woken readers may release theirs. */
     while (st->waiting != NULL) {
         event_reader_wake(st->waiting);
@@ -63,31 +63,31 @@ static void on_answer(struct request *r, const struct answer *a)
     event_state_release(st);
 }
 
-static void ask_for_state(struct event_state *st)
+static void load_state(struct event_state *st)
 {
     const struct command_def *seats = registry_find(st->service->registry, span_of("seats"));
-    st->words[0] = span_of("seats");
-    st->words[1] = span_make(st->id, st->id_len);
-    st->words[2] = span_of("--linearizable");
-    st->asked = true;
+    st->argv[0] = span_of("seats");
+    st->argv[1] = span_make(st->id, st->id_len);
+    st->argv[2] = span_of("--linearizable");
+    st->loading = true;
     st->request = (struct request){
-        .argv = st->words,
+        .argv = st->argv,
         .argc = st->newest ? 3 : 2,
         .user = { .name = span_of(""), .access = seats != NULL ? seats->access : ACCESS_PUBLIC },
         .seen_index = &st->seen_index,
-        .cb = on_answer,
+        .cb = on_response,
         .arg = st,
     };
     service_submit(st->service, &st->request);
 }
 
-static bool serves(const struct event_state *st, struct span event, uint64_t index, bool newest)
+static bool can_reuse(const struct event_state *st, struct span event, uint64_t index, bool newest)
 {
     uint64_t from, reached;
     if (!span_eq(span_make(st->id, st->id_len), event) || (newest && !st->newest)) {
         return false;
     }
-    if (st->asked) {
+    if (st->loading) {
         return true;
     }
     const struct change_history *h = watch_history(st->service);
@@ -100,7 +100,7 @@ struct event_state *event_state_get(struct service *s, struct span event, uint64
                                     bool newest, bool shared)
 {
     for (struct event_state *st = *watch_states(s); shared && st != NULL; st = st->next) {
-        if (serves(st, event, index, newest)) {
+        if (can_reuse(st, event, index, newest)) {
             st->readers++;
             st->shared = true;
             return st;
@@ -115,7 +115,7 @@ struct event_state *event_state_get(struct service *s, struct span event, uint64
         memcpy(st->id, event.data, event.len);
         st->next = *watch_states(s);
         *watch_states(s) = st;
-        ask_for_state(st);
+        load_state(st);
     }
     return st;
 }
@@ -123,5 +123,5 @@ struct event_state *event_state_get(struct service *s, struct span event, uint64
 void event_state_release(struct event_state *st)
 {
     st->readers--;
-    drop_spare(st->service);
+    evict_unused(st->service);
 }

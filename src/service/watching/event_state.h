@@ -13,7 +13,7 @@ struct event_state {
     struct event_reader *waiting; /* Readers to wake when the response arrives. */
     unsigned readers;             /* Reference count. */
     bool shared;                  /* More than one reader has used it. */
-    bool asked;                   /* The response has not arrived yet. */
+    bool loading;                 /* The response has not arrived yet. */
     bool newest;        /* It is a linearizable read, so it includes all earlier commits. */
     struct error error; /* The code is 0 on success. */
     uint64_t index;
@@ -21,7 +21,7 @@ struct event_state {
     uint64_t seen_index;
     struct buf json;
     struct request request;
-    struct span words[3];
+    struct span argv[3];
     uint32_t id_len;
     char id[ID_BYTES_MAX];
 };

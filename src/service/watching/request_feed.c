@@ -12,16 +12,16 @@
 #include "base/text.h"
 #include "service/watching/seat_watch.h"
 
-#define WORDS_MAX      64 /* Arguments shown per request, which keeps the line readable. */
-#define WORD_BYTES_MAX 256
+#define ARGS_SHOWN      64 /* Arguments shown per request, which keeps the line readable. */
+#define ARG_BYTES_SHOWN 256
 
-static void put_word(struct buf *b, struct span word)
+static void put_argument(struct buf *b, struct span argument)
 {
     static const char mark[] = "...";
-    char text[WORD_BYTES_MAX + sizeof mark];
-    struct span shown = text_beginning(word, WORD_BYTES_MAX);
-    if (shown.len == word.len) {
-        json_put_string(b, word);
+    char text[ARG_BYTES_SHOWN + sizeof mark];
+    struct span shown = text_beginning(argument, ARG_BYTES_SHOWN);
+    if (shown.len == argument.len) {
+        json_put_string(b, argument);
         return;
     }
     memcpy(text, shown.data, shown.len);
@@ -29,23 +29,23 @@ static void put_word(struct buf *b, struct span word)
     json_put_string(b, span_make(text, shown.len + sizeof mark - 1));
 }
 
-static void put_words(struct buf *b, const struct request *r)
+static void put_arguments(struct buf *b, const struct request *r)
 {
     json_put_key(b, "words");
     buf_put_u8(b, '[');
-    for (size_t i = 1; i < r->argc && i <= WORDS_MAX; i++) {
-        struct span word = r->argv[i];
-        size_t keep = command_hides_after(word);
+    for (size_t i = 1; i < r->argc && i <= ARGS_SHOWN; i++) {
+        struct span argument = r->argv[i];
+        size_t keep = command_hides_after(argument);
         json_put_comma(b);
         if (command_hides_next(r->argv[i - 1])) {
             buf_put_str(b, "\"***\"");
         } else if (keep > 0) {
-            buf_printf(b, "\"%.*s***\"", (int)keep, word.data);
+            buf_printf(b, "\"%.*s***\"", (int)keep, argument.data);
         } else {
-            put_word(b, word);
+            put_argument(b, argument);
         }
     }
-    if (r->argc > WORDS_MAX + 1) {
+    if (r->argc > ARGS_SHOWN + 1) {
         json_put_comma(b);
         buf_put_str(b, "\"...\"");
     }
@@ -63,10 +63,10 @@ void request_feed_tell(struct service *s, const struct request *r)
     json_field_int(&b, "client", (int64_t)r->client);
     json_field_string(&b, "user", r->user.name.data != NULL ? r->user.name : span_of(""));
     json_field_string(&b, "command", r->argc > 0 ? r->argv[0] : span_of(""));
-    put_words(&b, r);
+    put_arguments(&b, r);
     buf_put_u8(&b, '}');
     if (!b.failed) {
-        feed_tell_request(s, span_make((const char *)b.data, b.len));
+        feed_notify_request(s, span_make((const char *)b.data, b.len));
     }
     buf_free(&b);
 }

@@ -49,7 +49,7 @@ struct watching {
     struct event_state *states;
     /* Scratch buffers for the entry being delivered, reused between entries. */
     struct buf changes, record, text;
-    bool telling, any_dead;
+    bool notifying, any_dead;
 };
 
 struct watching *watching_new(void)
@@ -137,15 +137,15 @@ struct watch *service_watch(struct service *s, struct span event, watch_cb cb, v
 
 /* Passes `cb` the changes of all events after index `after`. If some are no longer in the history,
  * it calls `cb` with index 0. */
-static void tell_missed(struct service *s, uint64_t after, feed_cb cb, void *arg)
+static void replay_missed(struct service *s, uint64_t after, feed_cb cb, void *arg)
 {
     uint64_t from, reached;
-    struct told_change change;
+    struct change_view change;
     if (!watch_range(s, &from, &reached) || after < from) {
         cb(arg, 0, SPAN_EMPTY);
         return;
     }
-    struct kept_change *k = NULL;
+    struct stored_change *k = NULL;
     while ((k = history_next_of_all(s->watching->history, k, after, &change)) != NULL) {
         cb(arg, change.index, change.json);
     }
@@ -161,7 +161,7 @@ struct watch *feed_open(struct service *s, int kind, struct span event, uint64_t
     if (w != NULL) {
         w->feed = cb;
         if (kind == FEED_CHANGES && event.len == 0 && after > 0) {
-            tell_missed(s, after, cb, arg);
+            replay_missed(s, after, cb, arg);
         }
     }
     return w;
@@ -189,7 +189,7 @@ void service_unwatch(struct watch *w)
     struct watching *all = w->service->watching;
     ASSERT(!w->dead);
     w->dead = true;
-    if (all->telling) {
+    if (all->notifying) {
         all->any_dead = true;
     } else {
         free_watch(w);
@@ -210,7 +210,7 @@ static void free_dead(struct watching *all)
     all->any_dead = false;
 }
 
-static void tell_one(struct watch *w, struct span event, uint64_t index, struct span json)
+static void notify_watch(struct watch *w, struct span event, uint64_t index, struct span json)
 {
     if (w->feed != NULL) {
         w->feed(w->arg, index, json);
@@ -219,32 +219,32 @@ static void tell_one(struct watch *w, struct span event, uint64_t index, struct 
     }
 }
 
-static void tell_list(struct watching *all, size_t list, uint64_t index, struct span json)
+static void notify_list(struct watching *all, size_t list, uint64_t index, struct span json)
 {
-    bool outer = all->telling;
-    all->telling = true;
+    bool outer = all->notifying;
+    all->notifying = true;
     for (struct watch *w = all->lists[list], *next; w != NULL; w = next) {
         next = w->next; /* The callback may pause this watch, which moves it to another list. */
         if (!w->dead) {
-            tell_one(w, span_make(w->id, w->id_len), index, json);
+            notify_watch(w, span_make(w->id, w->id_len), index, json);
         }
     }
-    all->telling = outer;
+    all->notifying = outer;
     if (!outer && all->any_dead) {
         free_dead(all);
     }
 }
 
-void feed_tell_request(struct service *s, struct span json)
+void feed_notify_request(struct service *s, struct span json)
 {
-    tell_list(s->watching, LIST_REQUESTS, 0, json);
+    notify_list(s->watching, LIST_REQUESTS, 0, json);
 }
 
-void feed_tell_commit(struct service *s, uint64_t index)
+void feed_notify_commit(struct service *s, uint64_t index)
 {
-    history_reach(s->watching->history, index);
+    history_advance(s->watching->history, index);
     if (s->watching->lists[LIST_COMMITS] != NULL) {
-        tell_list(s->watching, LIST_COMMITS, index, span_make("", 0));
+        notify_list(s->watching, LIST_COMMITS, index, span_make("", 0));
     }
 }
 
@@ -253,12 +253,12 @@ bool feed_has_requests(const struct service *s)
     return s->watching->lists[LIST_REQUESTS] != NULL;
 }
 
-void watch_lose(struct service *s)
+void watch_notify_gap(struct service *s)
 {
-    history_forget(s->watching->history);
+    history_reset(s->watching->history);
     for (size_t i = 0; i < LISTS; i++) {
         if (i != LIST_REQUESTS && i != LIST_PAUSED) {
-            tell_list(s->watching, i, 0, span_make("", 0));
+            notify_list(s->watching, i, 0, span_make("", 0));
         }
     }
 }
@@ -344,34 +344,34 @@ static void put_change(struct buf *record, const struct chart *chart, const stru
     }
 }
 
-static void tell_matching(struct watch *list, struct span event, uint64_t index, struct span json)
+static void notify_matching(struct watch *list, struct span event, uint64_t index, struct span json)
 {
     for (struct watch *w = list, *next; w != NULL; w = next) {
         next = w->next; /* The callback may pause this watch, which moves it to another list. */
         if (follows_event(w, event)) {
-            tell_one(w, event, index, json);
+            notify_watch(w, event, index, json);
         }
     }
 }
 
 /* Adds a change to the history and then notifies the watchers, which may read the history. */
-static void tell_all(struct service *s, struct event_change *c)
+static void publish_change(struct service *s, struct event_change *c)
 {
     struct watching *w = s->watching;
     bool watched = is_watched(s, c->event);
     buf_clear(&w->text);
     if (watched) {
-        change_record_text(&w->text, c->event, c->index, c->record, c->removed);
+        change_record_json(&w->text, c->event, c->index, c->record, c->removed);
         c->json = buf_span(&w->text);
     }
     if (w->text.failed || w->record.failed) {
-        history_cut(w->history, c->index);
+        history_discard_through(w->history, c->index);
         return;
     }
     history_put(w->history, c);
     if (watched) {
-        tell_matching(*list_of_event(w, c->event), c->event, c->index, c->json);
-        tell_matching(w->lists[LIST_ALL], c->event, c->index, c->json);
+        notify_matching(*list_of_event(w, c->event), c->event, c->index, c->json);
+        notify_matching(w->lists[LIST_ALL], c->event, c->index, c->json);
     }
 }
 
@@ -380,14 +380,16 @@ struct removal {
     uint64_t index;
 };
 
-static void tell_removed(void *arg, const struct event *ev)
+static void publish_removal(void *arg, const struct event *ev)
 {
     const struct removal *r = arg;
-    tell_all(r->s, &(struct event_change){
+    publish_change(r->s,
+                   &(struct event_change){
                        .event = ev->id, .index = r->index, .record = SPAN_EMPTY, .removed = true });
 }
 
-static void tell_event(struct service *s, uint64_t index, const struct seat_change *t, size_t count)
+static void publish_event_changes(struct service *s, uint64_t index, const struct seat_change *t,
+                                  size_t count)
 {
     const struct event *ev = store_event_number(cluster_store(s->cluster), t->event);
     struct buf *record = &s->watching->record;
@@ -395,18 +397,18 @@ static void tell_event(struct service *s, uint64_t index, const struct seat_chan
         return; /* The same entry removed the event. */
     }
     if (count > EVENT_CHANGES_MAX && !is_watched(s, ev->id)) {
-        history_cut(s->watching->history, index);
+        history_discard_through(s->watching->history, index);
         return;
     }
     buf_clear(record);
     for (size_t i = 0; i < count; i++) {
         put_change(record, ev->chart, &t[i]);
     }
-    tell_all(s,
-             &(struct event_change){ .event = ev->id, .index = index, .record = buf_span(record) });
+    publish_change(
+        s, &(struct event_change){ .event = ev->id, .index = index, .record = buf_span(record) });
 }
 
-void watch_tell(struct service *s, uint64_t index)
+void watch_notify_commit(struct service *s, uint64_t index)
 {
     struct watching *watching = s->watching;
     struct change_list g = { .all = &watching->changes };
@@ -414,21 +416,21 @@ void watch_tell(struct service *s, uint64_t index)
     store_changes(cluster_store(s->cluster), on_change, &g);
     size_t count = g.all->failed ? 0 : g.all->len / sizeof(struct seat_change);
     if (g.all->failed) {
-        history_cut(watching->history, index);
+        history_discard_through(watching->history, index);
     }
     /* The cast is safe because the array starts at the beginning of a malloc'd buffer. */
     struct seat_change *all = (struct seat_change *)(void *)g.all->data;
     if (g.mixed) {
         qsort(all, count, sizeof *all, by_event);
     }
-    watching->telling = true;
+    watching->notifying = true;
     for (size_t from = 0, to; from < count; from = to) {
         for (to = from + 1; to < count && all[to].event == all[from].event; to++) {
         }
-        tell_event(s, index, all + from, to - from);
+        publish_event_changes(s, index, all + from, to - from);
     }
-    store_events_removed(cluster_store(s->cluster), tell_removed, &(struct removal){ s, index });
-    watching->telling = false;
+    store_events_removed(cluster_store(s->cluster), publish_removal, &(struct removal){ s, index });
+    watching->notifying = false;
     if (watching->any_dead) {
         free_dead(watching);
     }

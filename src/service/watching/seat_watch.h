@@ -23,17 +23,17 @@ void watch_pause(struct watch *w, bool paused);
 
 /* Delivers the seat changes of the entry that has just committed. Call it from
  * cluster_events.committed. */
-void watch_tell(struct service *s, uint64_t index);
+void watch_notify_commit(struct service *s, uint64_t index);
 /* Notifies watchers that a snapshot replaced the state and that they have missed changes. */
-void watch_lose(struct service *s);
+void watch_notify_gap(struct service *s);
 
 /* Opens a feed for a script (request_sink.feed). Returns NULL if memory runs out or the event ID is
  * too long. */
 struct watch *feed_open(struct service *s, int kind, struct span event, uint64_t after, feed_cb cb,
                         void *arg);
-void feed_tell_commit(struct service *s, uint64_t index);
+void feed_notify_commit(struct service *s, uint64_t index);
 /* Returns whether FEED_REQUESTS has a subscriber. */
 bool feed_has_requests(const struct service *s);
-void feed_tell_request(struct service *s, struct span json);
+void feed_notify_request(struct service *s, struct span json);
 
 #endif

@@ -13,7 +13,7 @@
 #define COUNT(a) (sizeof(a) / sizeof(a)[0])
 
 /* A valid address yields its host, and its port as both text and number. */
-static void test_split(void **state)
+static void test_splits_host_and_port(void **state)
 {
     static const struct {
         const char *address, *host, *port;
@@ -33,7 +33,7 @@ static void test_split(void **state)
 }
 
 /* Malformed addresses are rejected, and so is a host that does not fit the buffer. */
-static void test_refused(void **state)
+static void test_rejects_malformed_addresses(void **state)
 {
     static const char *const cases[] = {
         "",        "host",    "host:",  ":1",   "host:0",      "host:65536",        "host:99999",
@@ -47,7 +47,7 @@ static void test_refused(void **state)
 }
 
 /* Only "localhost" has a built-in IP address. */
-static void test_fallback(void **state)
+static void test_only_localhost_has_a_fallback(void **state)
 {
     (void)state;
     assert_string_equal(address_fallback("localhost"), "127.0.0.1");
@@ -58,8 +58,8 @@ static void test_fallback(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(test_split),
-                                        cmocka_unit_test(test_refused),
-                                        cmocka_unit_test(test_fallback) };
+    const struct CMUnitTest tests[] = { cmocka_unit_test(test_splits_host_and_port),
+                                        cmocka_unit_test(test_rejects_malformed_addresses),
+                                        cmocka_unit_test(test_only_localhost_has_a_fallback) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

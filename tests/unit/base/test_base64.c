@@ -10,7 +10,7 @@
 #include "base/base64.h"
 
 /* The examples of RFC 4648. */
-static void test_examples(void **state)
+static void test_rfc_4648_examples(void **state)
 {
     static const char *const pairs[][2] = {
         { "", "" },        { "f", "Zg==" },        { "fo", "Zm8=" },
@@ -28,7 +28,7 @@ static void test_examples(void **state)
     }
 }
 
-static void test_refusals(void **state)
+static void test_rejects_invalid_input(void **state)
 {
     static const char *const wrong[] = { "Zg=",  "Z===", "Zg==Zg==", "Zm9!",
                                          "=m9v", "Zg=v", "Zm9\xff" };
@@ -42,7 +42,7 @@ static void test_refusals(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(test_examples),
-                                        cmocka_unit_test(test_refusals) };
+    const struct CMUnitTest tests[] = { cmocka_unit_test(test_rfc_4648_examples),
+                                        cmocka_unit_test(test_rejects_invalid_input) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -49,7 +49,7 @@ static void test_round_trip(void **state)
 }
 
 /* Reading truncated input fails permanently and never reads past the end. */
-static void test_truncated(void **state)
+static void test_truncated_input_fails(void **state)
 {
     (void)state;
     struct buf b = BUF_INIT;
@@ -73,7 +73,7 @@ static void test_truncated(void **state)
 }
 
 /* A varint is malformed if it has 11 bytes or its tenth byte overflows 64 bits. */
-static void test_varint_bounds(void **state)
+static void test_rejects_oversized_varints(void **state)
 {
     (void)state;
     static const uint8_t most[] = { 255, 255, 255, 255, 255, 255, 255, 255, 255, 1 };
@@ -92,7 +92,7 @@ static void test_varint_bounds(void **state)
 }
 
 /* A length that exceeds the input is rejected before any bytes are read, even near 2^64. */
-static void test_long_length(void **state)
+static void test_rejects_length_beyond_input(void **state)
 {
     (void)state;
     for (size_t i = 1; i < COUNT(values); i++) {
@@ -107,7 +107,7 @@ static void test_long_length(void **state)
 }
 
 /* After a failed allocation, writes do nothing until the buffer is cleared. */
-static void test_no_memory(void **state)
+static void test_allocation_failure_is_sticky(void **state)
 {
     (void)state;
     struct buf b = BUF_INIT;
@@ -132,7 +132,7 @@ static void test_no_memory(void **state)
 
 /* A copy has no spare capacity, and is marked as failed if the original is or the allocation
  * fails. */
-static void test_copy(void **state)
+static void test_copy_has_exact_size(void **state)
 {
     (void)state;
     struct buf b = BUF_INIT;
@@ -152,9 +152,12 @@ static void test_copy(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_copy),        cmocka_unit_test(test_round_trip),
-        cmocka_unit_test(test_truncated),   cmocka_unit_test(test_varint_bounds),
-        cmocka_unit_test(test_long_length), cmocka_unit_test(test_no_memory),
+        cmocka_unit_test(test_copy_has_exact_size),
+        cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_truncated_input_fails),
+        cmocka_unit_test(test_rejects_oversized_varints),
+        cmocka_unit_test(test_rejects_length_beyond_input),
+        cmocka_unit_test(test_allocation_failure_is_sticky),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

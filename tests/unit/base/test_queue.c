@@ -32,7 +32,7 @@ static void check_numbers(const struct post *p, const int *numbers, size_t count
 }
 
 /* Items leave in the order they were added, and an emptied queue can be reused. */
-static void test_order(void **state)
+static void test_first_in_first_out(void **state)
 {
     (void)state;
     struct post p = { 0 };
@@ -50,7 +50,7 @@ static void test_order(void **state)
 }
 
 /* The first, a middle, the last and the only item can each be removed. */
-static void test_remove(void **state)
+static void test_remove_from_any_position(void **state)
 {
     (void)state;
     struct post p = { 0 };
@@ -73,8 +73,8 @@ static void test_remove(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_order),
-        cmocka_unit_test(test_remove),
+        cmocka_unit_test(test_first_in_first_out),
+        cmocka_unit_test(test_remove_from_any_position),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

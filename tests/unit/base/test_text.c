@@ -13,7 +13,7 @@
 #define COUNT(a) (sizeof(a) / sizeof(a)[0])
 
 /* Of all 256 bytes, an ID may contain only printable characters that have no special meaning. */
-static void test_id_bytes(void **state)
+static void test_allowed_id_characters(void **state)
 {
     (void)state;
     for (int c = 0; c < 256; c++) {
@@ -26,7 +26,7 @@ static void test_id_bytes(void **state)
 }
 
 /* Truncation never splits a UTF-8 character. */
-static void test_beginning(void **state)
+static void test_truncation_keeps_whole_characters(void **state)
 {
     (void)state;
     assert_int_equal(3, text_beginning(span_of("abc"), 3).len);
@@ -39,7 +39,7 @@ static void test_beginning(void **state)
 }
 
 /* IDs may use any writing system, but not invisible characters or invalid UTF-8. */
-static void test_id_utf8(void **state)
+static void test_id_accepts_only_visible_utf8(void **state)
 {
     (void)state;
     static const char *const good[] = {
@@ -69,7 +69,7 @@ static void test_id_utf8(void **state)
 }
 
 /* The limits are counted in bytes and are exact. */
-static void test_id_length(void **state)
+static void test_id_length_limits(void **state)
 {
     (void)state;
     char text[ID_BYTES_MAX + 1];
@@ -81,7 +81,7 @@ static void test_id_length(void **state)
 }
 
 /* Durations accept a unit or plain seconds, up to ten years. */
-static void test_duration(void **state)
+static void test_parses_durations(void **state)
 {
     (void)state;
     static const struct {
@@ -103,7 +103,7 @@ static void test_duration(void **state)
 }
 
 /* Integers are accepted up to both 64-bit limits and rejected beyond them. */
-static void test_int64(void **state)
+static void test_parses_64_bit_integers(void **state)
 {
     (void)state;
     int64_t v;
@@ -118,7 +118,7 @@ static void test_int64(void **state)
 }
 
 /* "Did you mean" suggests a name for a typo, but not for an unrelated word. */
-static void test_nearest(void **state)
+static void test_suggests_names_for_typos(void **state)
 {
     (void)state;
     static const char *const names[] = { "confirm", "cancel", "cancel-seat", "book", NULL };
@@ -134,10 +134,13 @@ static void test_nearest(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_beginning), cmocka_unit_test(test_id_bytes),
-        cmocka_unit_test(test_id_utf8),   cmocka_unit_test(test_id_length),
-        cmocka_unit_test(test_duration),  cmocka_unit_test(test_int64),
-        cmocka_unit_test(test_nearest),
+        cmocka_unit_test(test_truncation_keeps_whole_characters),
+        cmocka_unit_test(test_allowed_id_characters),
+        cmocka_unit_test(test_id_accepts_only_visible_utf8),
+        cmocka_unit_test(test_id_length_limits),
+        cmocka_unit_test(test_parses_durations),
+        cmocka_unit_test(test_parses_64_bit_integers),
+        cmocka_unit_test(test_suggests_names_for_typos),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

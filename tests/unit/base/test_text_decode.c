@@ -25,7 +25,7 @@ static int decode(struct span bytes, enum text_legacy legacy, struct buf *out, s
     return text_decode(out, "plan.csv", legacy, e);
 }
 
-static void check(struct span bytes, struct span want)
+static void assert_decodes_to(struct span bytes, struct span want)
 {
     struct buf b;
     struct error e;
@@ -36,7 +36,7 @@ static void check(struct span bytes, struct span want)
 }
 
 /* UTF-8, UTF-16 and UTF-32 decode to the same text. */
-static void test_encodings(void **state)
+static void test_decodes_unicode_encodings(void **state)
 {
     static const struct span same[] = {
         BYTES("A,\u00e4\U0001F3AD\n"),
@@ -51,14 +51,14 @@ static void test_encodings(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(same); i++) {
-        check(same[i], same[0]);
+        assert_decodes_to(same[i], same[0]);
     }
-    check(span_of(""), span_of(""));
-    check(span_of("\xef\xbb\xbf"), span_of(""));
+    assert_decodes_to(span_of(""), span_of(""));
+    assert_decodes_to(span_of("\xef\xbb\xbf"), span_of(""));
 }
 
 /* Binary data is left unchanged. */
-static void test_binary(void **state)
+static void test_leaves_binary_data_unchanged(void **state)
 {
     static const struct span bytes[] = {
         BYTES("\x89PNG\r\n\x1a\n\0\0"),
@@ -68,13 +68,13 @@ static void test_binary(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(bytes); i++) {
-        check(bytes[i], bytes[i]);
+        assert_decodes_to(bytes[i], bytes[i]);
     }
 }
 
 /* A legacy code page cannot be identified. The error gives the location, the word's likely meaning
  * and a conversion command. */
-static void test_code_page(void **state)
+static void test_rejects_legacy_code_pages(void **state)
 {
     const struct span text = span_of("row,name\nA,\xc3\xa4\x62\nB,M\xfcller \x80");
     struct buf b;
@@ -93,7 +93,7 @@ static void test_code_page(void **state)
     buf_free(&b);
 }
 
-static void test_lines(void **state)
+static void test_converts_crlf_to_lf(void **state)
 {
     struct buf b = BUF_INIT;
     (void)state;
@@ -107,10 +107,10 @@ static void test_lines(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_encodings),
-        cmocka_unit_test(test_binary),
-        cmocka_unit_test(test_code_page),
-        cmocka_unit_test(test_lines),
+        cmocka_unit_test(test_decodes_unicode_encodings),
+        cmocka_unit_test(test_leaves_binary_data_unchanged),
+        cmocka_unit_test(test_rejects_legacy_code_pages),
+        cmocka_unit_test(test_converts_crlf_to_lf),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

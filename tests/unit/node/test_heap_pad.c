@@ -20,7 +20,7 @@ static bool is_resident(char *at)
 }
 
 /* Only the pages at the end of the heap are prefaulted, and their contents are preserved. */
-static void test_pad_is_touched(void **state)
+static void test_prefaults_end_of_heap(void **state)
 {
     (void)state;
     const intptr_t pad = HEAP_PAD_BYTES;
@@ -38,6 +38,6 @@ static void test_pad_is_touched(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { cmocka_unit_test(test_pad_is_touched) };
+    const struct CMUnitTest tests[] = { cmocka_unit_test(test_prefaults_end_of_heap) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

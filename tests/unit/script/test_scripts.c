@@ -83,7 +83,7 @@ static const char *read_file(struct env *env, const char *path)
 }
 
 /* Creates the test fixture. `script` is the source of the only node script, or NULL for none. */
-static struct world *begin(const char *script)
+static struct world *world_new(const char *script)
 {
     static const char *const files[] = { "node/hooks.lua", NULL };
     struct world *w = mem_zalloc(sizeof *w);
@@ -113,7 +113,7 @@ static struct world *begin(const char *script)
     return w;
 }
 
-static void end(struct world *w)
+static void world_free(struct world *w)
 {
     scripts_session_free(w->session);
     sim_run(w->sim, 10);
@@ -128,7 +128,7 @@ static void end(struct world *w)
 
 static bool is_done(void *arg) { return ((struct world *)arg)->status >= 0; }
 
-static void run(struct world *w, const char *text)
+static void run_script(struct world *w, const char *text)
 {
     w->status = -1;
     buf_clear(&w->out);
@@ -151,71 +151,71 @@ static bool printed(const struct buf *b, const char *text)
 
 /* A script's output, return value and exit status reach the client, and its globals do not outlive
  * it. */
-static void test_run(void **state)
+static void test_reports_output_and_status(void **state)
 {
     (void)state;
-    struct world *w = begin(NULL);
-    run(w, "x = 1 print('one', x) return { 2 }");
+    struct world *w = world_new(NULL);
+    run_script(w, "x = 1 print('one', x) return { 2 }");
     assert_int_equal(w->status, 0);
     assert_true(printed(&w->out, "one\t1\n[2]"));
-    run(w, "print(x) exit(7)");
+    run_script(w, "print(x) exit(7)");
     assert_int_equal(w->status, 7);
     assert_true(printed(&w->out, "nil\n"));
-    run(w, "local function f() error('no') end f()");
+    run_script(w, "local function f() error('no') end f()");
     assert_int_equal(w->status, 1);
     assert_string_equal(w->error.message, "test.lua:1: no");
-    end(w);
+    world_free(w);
 }
 
 /* The budget stops an endless loop, and the memory limit stops runaway allocation. The next script
  * gets the full limits again. */
-static void test_limits(void **state)
+static void test_enforces_budget_and_memory_limit(void **state)
 {
     (void)state;
-    struct world *w = begin(NULL);
-    run(w, "while true do pcall(function() while true do end end) end");
+    struct world *w = world_new(NULL);
+    run_script(w, "while true do pcall(function() while true do end end) end");
     assert_int_equal(w->error.code, ERR_LIMIT);
-    run(w, "local t = {} for i = 1, 1e9 do t[i] = ('x'):rep(100) .. i end");
+    run_script(w, "local t = {} for i = 1, 1e9 do t[i] = ('x'):rep(100) .. i end");
     assert_int_equal(w->error.code, ERR_LIMIT);
-    run(w, "local t = {} for i = 1, 1000 do t[i] = ('x'):rep(100) .. i end return #t");
+    run_script(w, "local t = {} for i = 1, 1000 do t[i] = ('x'):rep(100) .. i end return #t");
     assert_int_equal(w->status, 0);
-    end(w);
+    world_free(w);
 }
 
 /* sleep(0) yields to a later event loop iteration, so a loop of them cannot block the node. */
-static void test_sleep_nothing(void **state)
+static void test_sleep_zero_yields(void **state)
 {
     (void)state;
-    struct world *w = begin(NULL);
+    struct world *w = world_new(NULL);
     uint64_t before = sim_now(w->sim);
-    run(w, "for i = 1, 50 do sleep(0) end");
+    run_script(w, "for i = 1, 50 do sleep(0) end");
     assert_int_equal(w->status, 0);
     assert_true(sim_now(w->sim) >= before + 50);
-    end(w);
+    world_free(w);
 }
 
 /* A script finishes while another one is in an endless loop. */
-static void test_slices(void **state)
+static void test_endless_loop_does_not_block_others(void **state)
 {
     (void)state;
-    struct world *w = begin(NULL), other = { .status = -1 };
+    struct world *w = world_new(NULL), other = { .status = -1 };
     struct task *loop = scripts_run(w->session, span_of("loop"), span_of("while true do end"), NULL,
                                     0, &events, &other);
-    run(w, "local n = 0 for i = 1, 300000 do n = n + i end return n");
+    run_script(w, "local n = 0 for i = 1, 300000 do n = n + i end return n");
     assert_int_equal(w->status, 0);
     assert_int_equal(other.status, -1);
     scripts_kill(loop, "enough");
     assert_true(sim_run_until(w->sim, 1000, is_done, &other));
     assert_int_equal(other.status, 1);
     assert_string_equal(other.error.message, "enough");
-    end(w);
+    world_free(w);
 }
 
 /* A paused script runs until its next output and waits there. */
-static void test_pause(void **state)
+static void test_paused_script_waits_at_output(void **state)
 {
     (void)state;
-    struct world *w = begin(NULL);
+    struct world *w = world_new(NULL);
     w->status = -1;
     struct task *t = scripts_run(w->session, span_of("flood"),
                                  span_of("for i = 1, 1000 do print(i) end"), NULL, 0, &events, w);
@@ -225,7 +225,7 @@ static void test_pause(void **state)
     scripts_pause(t, false);
     assert_true(sim_run_until(w->sim, 1000, is_done, w));
     assert_int_equal(w->status, 0);
-    end(w);
+    world_free(w);
 }
 
 static const char *const member_hooks =
@@ -236,28 +236,28 @@ static const char *const member_hooks =
 
 /* Handlers receive every event in order. One that raises an error or loops forever does not affect
  * the others. */
-static void test_hooks(void **state)
+static void test_failing_handler_does_not_affect_others(void **state)
 {
     (void)state;
-    struct world *w = begin(member_hooks);
+    struct world *w = world_new(member_hooks);
     scripts_event(w->scripts, "member", span_of("{\"address\":\"a\"}"));
     scripts_event(w->scripts, "member", span_of("{\"address\":\"b\"}"));
     scripts_event(w->scripts, "policy", span_of("{}"));
     sim_run(w->sim, 60000);
     assert_string_equal(read_file(w->env, "node/files/m.txt"), "a 0\nb 0\n");
     assert_true(printed(&w->log, "node/hooks.lua:3: second"));
-    run(w, "return on('member')");
+    run_script(w, "return on('member')");
     assert_true(printed(&w->out, "\"at\":\"node/hooks.lua:3\",\"calls\":2,\"errors\":1"));
     assert_true(printed(&w->out, "\"at\":\"node/hooks.lua:4\",\"calls\":2,\"errors\":2"));
-    end(w);
+    world_free(w);
 }
 
 /* A full queue drops new events, and the handler receives their count. */
-static void test_missed(void **state)
+static void test_full_queue_reports_missed_events(void **state)
 {
     (void)state;
-    struct world *w = begin("on('member', function(m) if m.missed then "
-                            "append('m.txt', m.address .. ' ' .. m.missed) end end)");
+    struct world *w = world_new("on('member', function(m) if m.missed then "
+                                "append('m.txt', m.address .. ' ' .. m.missed) end end)");
     for (int i = 0; i < HOOK_QUEUE_MAX + 5; i++) {
         scripts_event(w->scripts, "member", span_of("{\"address\":\"x\"}"));
     }
@@ -266,7 +266,7 @@ static void test_missed(void **state)
     scripts_event(w->scripts, "member", span_of("{\"address\":\"last\"}"));
     sim_run(w->sim, 5000);
     assert_string_equal(read_file(w->env, "node/files/m.txt"), "last 5");
-    end(w);
+    world_free(w);
 }
 
 /* The `stop` handlers run and their files are written before the callback. A handler that hangs
@@ -275,30 +275,31 @@ static void stopped(void *arg) { *(bool *)arg = true; }
 
 static bool has_stopped(void *arg) { return *(bool *)arg; }
 
-static void test_stop(void **state)
+static void test_stop_waits_for_handlers(void **state)
 {
     (void)state;
     bool over = false;
-    struct world *w = begin("on('stop', function() sleep('300ms') append('s.txt', 'bye') end)");
+    struct world *w = world_new("on('stop', function() sleep('300ms') append('s.txt', 'bye') end)");
     scripts_stop(w->scripts, stopped, &over);
     assert_false(over);
     assert_true(sim_run_until(w->sim, HOOK_STOP_MS, has_stopped, &over));
     assert_string_equal(read_file(w->env, "node/files/s.txt"), "bye");
-    end(w);
-    w = begin("on('stop', function() sleep('1h') end)");
+    world_free(w);
+    w = world_new("on('stop', function() sleep('1h') end)");
     over = false;
     scripts_stop(w->scripts, stopped, &over);
     sim_run(w->sim, HOOK_STOP_MS - 100);
     assert_false(over);
     assert_true(sim_run_until(w->sim, 1000, has_stopped, &over));
-    end(w);
+    world_free(w);
 }
 
 /* A timer runs periodically, and skips a run while the previous one is still active. */
-static void test_every(void **state)
+static void test_timer_runs_never_overlap(void **state)
 {
     (void)state;
-    struct world *w = begin("every('100ms', function() append('t.txt', '.') sleep('250ms') end)");
+    struct world *w =
+        world_new("every('100ms', function() append('t.txt', '.') sleep('250ms') end)");
     sim_run(w->sim, 300);
     assert_string_equal(read_file(w->env, "node/files/t.txt"),
                         ""); /* The timers have not been started yet. */
@@ -306,41 +307,41 @@ static void test_every(void **state)
     sim_run(w->sim, 1050);
     size_t runs = strlen(read_file(w->env, "node/files/t.txt"));
     assert_true(runs >= 3 && runs <= 4);
-    end(w);
+    world_free(w);
 }
 
 /* A daily timer runs once per day at its time, regardless of when the node started. */
-static void test_every_day(void **state)
+static void test_daily_timer_runs_once_per_day(void **state)
 {
     (void)state;
     struct world *w =
-        begin("every('24h at 03:00', function() append('d.txt', date().time .. ' ') end)");
+        world_new("every('24h at 03:00', function() append('d.txt', date().time .. ' ') end)");
     scripts_start_timers(w->scripts);
     sim_run(w->sim, 3 * 24 * 3600000ull);
     assert_string_equal(read_file(w->env, "node/files/d.txt"), "03:00:00 03:00:00 03:00:00 ");
-    end(w);
+    world_free(w);
 }
 
 /* append() rejects names that could escape files/, and rotates files without splitting a text. */
-static void test_append(void **state)
+static void test_append_validates_names_and_rotates(void **state)
 {
     (void)state;
-    struct world *w = begin(NULL);
-    run(w, "for _, name in ipairs { '../x', 'a/b', '.x', '', ('x'):rep(101), 'a b' } do\n"
-           "  local ok, why = pcall(append, name, 'x') assert(not ok) print(why) end");
+    struct world *w = world_new(NULL);
+    run_script(w, "for _, name in ipairs { '../x', 'a/b', '.x', '', ('x'):rep(101), 'a b' } do\n"
+                  "  local ok, why = pcall(append, name, 'x') assert(not ok) print(why) end");
     assert_int_equal(w->status, 0);
     assert_true(printed(&w->out, "plain file name"));
-    run(w, "for i = 1, 3 do assert(append('f', ('x'):rep(600))) end");
+    run_script(w, "for i = 1, 3 do assert(append('f', ('x'):rep(600))) end");
     assert_int_equal(w->status, 0);
     assert_int_equal(strlen(read_file(w->env, "node/files/f")), 600);
     assert_int_equal(strlen(read_file(w->env, "node/files/f.1")), 600);
     assert_int_equal(strlen(read_file(w->env, "node/files/f.2")), 600);
     assert_int_equal(strlen(read_file(w->env, "node/files/f.3")), 0);
-    end(w);
+    world_free(w);
 }
 
 /* A script that fails to load is reported with its line number and registers nothing. */
-static void test_broken(void **state)
+static void test_load_errors_are_reported(void **state)
 {
     static const struct {
         const char *text, *wanted;
@@ -357,22 +358,22 @@ static void test_broken(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct world *w = begin(cases[i].text);
+        struct world *w = world_new(cases[i].text);
         assert_true(printed(&w->log, cases[i].wanted));
-        run(w, "return #on('member')");
+        run_script(w, "return #on('member')");
         assert_true(printed(&w->out, "0"));
-        end(w);
+        world_free(w);
     }
 }
 
 /* A session beyond the limit is rejected with a hint. Closing sessions allows new ones. */
-static void test_sessions(void **state)
+static void test_session_limit(void **state)
 {
     static struct session *open[SCRIPT_SESSIONS_MAX];
     const struct policy_user user = { .name = span_of("ann"), .access = ACCESS_OPERATOR };
     struct error e;
     (void)state;
-    struct world *w = begin(NULL); /* This opens the first session. */
+    struct world *w = world_new(NULL); /* This opens the first session. */
     for (size_t i = 1; i < SCRIPT_SESSIONS_MAX; i++) {
         open[i] = scripts_session_new(w->scripts, &user, &e);
         assert_non_null(open[i]);
@@ -388,19 +389,25 @@ static void test_sessions(void **state)
     open[1] = scripts_session_new(w->scripts, &user, &e);
     assert_non_null(open[1]);
     scripts_session_free(open[1]);
-    end(w);
+    world_free(w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_run),      cmocka_unit_test(test_limits),
-        cmocka_unit_test(test_slices),   cmocka_unit_test(test_sleep_nothing),
-        cmocka_unit_test(test_pause),    cmocka_unit_test(test_hooks),
-        cmocka_unit_test(test_missed),   cmocka_unit_test(test_stop),
-        cmocka_unit_test(test_every),    cmocka_unit_test(test_every_day),
-        cmocka_unit_test(test_append),   cmocka_unit_test(test_broken),
-        cmocka_unit_test(test_sessions),
+        cmocka_unit_test(test_reports_output_and_status),
+        cmocka_unit_test(test_enforces_budget_and_memory_limit),
+        cmocka_unit_test(test_endless_loop_does_not_block_others),
+        cmocka_unit_test(test_sleep_zero_yields),
+        cmocka_unit_test(test_paused_script_waits_at_output),
+        cmocka_unit_test(test_failing_handler_does_not_affect_others),
+        cmocka_unit_test(test_full_queue_reports_missed_events),
+        cmocka_unit_test(test_stop_waits_for_handlers),
+        cmocka_unit_test(test_timer_runs_never_overlap),
+        cmocka_unit_test(test_daily_timer_runs_once_per_day),
+        cmocka_unit_test(test_append_validates_names_and_rotates),
+        cmocka_unit_test(test_load_errors_are_reported),
+        cmocka_unit_test(test_session_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

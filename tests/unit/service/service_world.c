@@ -259,7 +259,7 @@ void ask_free(struct ask *a)
     a->json = NULL;
 }
 
-void granted(struct ask *a, struct node *n, const char *format, ...)
+void expect_ok(struct ask *a, struct node *n, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
@@ -271,7 +271,7 @@ void granted(struct ask *a, struct node *n, const char *format, ...)
     }
 }
 
-void refused(struct ask *a, struct node *n, int code, const char *format, ...)
+void expect_error(struct ask *a, struct node *n, int code, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
@@ -284,7 +284,7 @@ void refused(struct ask *a, struct node *n, int code, const char *format, ...)
     }
 }
 
-const char *field(const struct ask *a, const char *name, char out[200])
+const char *json_text(const struct ask *a, const char *name, char out[200])
 {
     char key[64];
     (void)snprintf(key, sizeof key, "\"%s\":\"", name);
@@ -299,7 +299,7 @@ const char *field(const struct ask *a, const char *name, char out[200])
     return out;
 }
 
-long long number(const struct ask *a, const char *name)
+long long json_number(const struct ask *a, const char *name)
 {
     char key[64];
     (void)snprintf(key, sizeof key, "\"%s\":", name);
@@ -311,11 +311,11 @@ long long number(const struct ask *a, const char *name)
 static void world_event(struct world *w)
 {
     struct ask a;
-    granted(&a, world_wait_leader(w),
-            "add-event 1 [{\"row\":\"A\",\"seats\":100},{\"row\":\"B\",\"seats\":100},"
-            "{\"row\":\"C\",\"seats\":100},{\"row\":\"D\",\"seats\":100},"
-            "{\"row\":\"E\",\"seats\":100},{\"row\":\"F\",\"seats\":100},"
-            "{\"row\":\"G\",\"seats\":100},{\"row\":\"H\",\"seats\":100}]");
+    expect_ok(&a, world_wait_leader(w),
+              "add-event 1 [{\"row\":\"A\",\"seats\":100},{\"row\":\"B\",\"seats\":100},"
+              "{\"row\":\"C\",\"seats\":100},{\"row\":\"D\",\"seats\":100},"
+              "{\"row\":\"E\",\"seats\":100},{\"row\":\"F\",\"seats\":100},"
+              "{\"row\":\"G\",\"seats\":100},{\"row\":\"H\",\"seats\":100}]");
     ask_free(&a);
 }
 
@@ -333,7 +333,7 @@ static bool all_caught_up(void *arg)
 
 static int64_t live_before;
 
-struct world *three(uint64_t seed)
+struct world *start_three_nodes(uint64_t seed)
 {
     live_before = mem_test_live();
     struct world *w = world_new(seed, 3);
@@ -343,7 +343,7 @@ struct world *three(uint64_t seed)
     return w;
 }
 
-void over(struct world *w, struct ask *asks, size_t n)
+void end_test(struct world *w, struct ask *asks, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         ask_free(&asks[i]);

@@ -82,19 +82,19 @@ void ask_free(struct ask *a);
 
 /* These two send a request as an admin, wait for the response, and assert success or the error
  * `code`. */
-__attribute__((format(printf, 3, 4))) void granted(struct ask *a, struct node *n,
-                                                   const char *format, ...);
-__attribute__((format(printf, 4, 5))) void refused(struct ask *a, struct node *n, int code,
-                                                   const char *format, ...);
+__attribute__((format(printf, 3, 4))) void expect_ok(struct ask *a, struct node *n,
+                                                     const char *format, ...);
+__attribute__((format(printf, 4, 5))) void expect_error(struct ask *a, struct node *n, int code,
+                                                        const char *format, ...);
 
 /* These two return a top-level field of the JSON response, or "" or -1 if it is absent. */
-const char *field(const struct ask *a, const char *name, char out[200]);
-long long number(const struct ask *a, const char *name);
+const char *json_text(const struct ask *a, const char *name, char out[200]);
+long long json_number(const struct ask *a, const char *name);
 
 /* ---- The first function starts three nodes with event 1. The second frees them and the given
  * requests, and asserts that no memory has leaked.  */
 
-struct world *three(uint64_t seed);
-void over(struct world *w, struct ask *asks, size_t n);
+struct world *start_three_nodes(uint64_t seed);
+void end_test(struct world *w, struct ask *asks, size_t n);
 
 #endif

@@ -4,34 +4,34 @@
 
 /* Bookings succeed through both the leader and a follower. A conflicting booking learns which seat
  * is taken, but not by whom. --min-index makes a write visible on any node. */
-static void test_book(void **state)
+static void test_books_through_any_node(void **state)
 {
     (void)state;
     struct ask a[6] = { 0 };
     char order[200];
-    struct world *w = three(1);
+    struct world *w = start_three_nodes(1);
     struct node *l = world_wait_leader(w), *f = world_follower(w);
-    granted(&a[0], l, "book 1 ann A1 A2");
-    assert_string_equal(field(&a[0], "status", order), "booked");
-    granted(&a[1], f, "hold 1 bob A3");
-    refused(&a[2], f, ERR_TAKEN, "book 1 cyd A1");
+    expect_ok(&a[0], l, "book 1 ann A1 A2");
+    assert_string_equal(json_text(&a[0], "status", order), "booked");
+    expect_ok(&a[1], f, "hold 1 bob A3");
+    expect_error(&a[2], f, ERR_TAKEN, "book 1 cyd A1");
     assert_non_null(strstr(a[2].e.message, "A1"));
     assert_null(strstr(a[2].e.message, "ann"));
-    refused(&a[3], l, ERR_TAKEN, "book 1 cyd A3");
-    granted(&a[4], f, "confirm %s", field(&a[1], "order", order));
-    granted(&a[5], f, "seats 1 --local --min-index %lld", number(&a[4], "index"));
-    assert_int_equal(number(&a[5], "booked"), 3);
-    assert_true(number(&a[5], "index") >= number(&a[4], "index"));
-    over(w, a, 6);
+    expect_error(&a[3], l, ERR_TAKEN, "book 1 cyd A3");
+    expect_ok(&a[4], f, "confirm %s", json_text(&a[1], "order", order));
+    expect_ok(&a[5], f, "seats 1 --local --min-index %lld", json_number(&a[4], "index"));
+    assert_int_equal(json_number(&a[5], "booked"), 3);
+    assert_true(json_number(&a[5], "index") >= json_number(&a[4], "index"));
+    end_test(w, a, 6);
 }
 
 /* Requests that arrive together are batched into a few log entries, and all get a response. */
-static void test_batches(void **state)
+static void test_batches_concurrent_requests(void **state)
 {
     (void)state;
     enum { N = 800 };
     static struct ask a[N];
-    struct world *w = three(2);
+    struct world *w = start_three_nodes(2);
     struct node *l = world_wait_leader(w), *f = world_follower(w);
     struct service_counters before, after;
     service_counters(l->service, &before);
@@ -46,16 +46,16 @@ static void test_batches(void **state)
     assert_true(after.batches - before.batches < 40);
     service_counters(f->service, &after);
     assert_int_equal(after.forwarded, N / 2);
-    over(w, a, N);
+    end_test(w, a, N);
 }
 
 /* While an entry is in flight, a few requests wait briefly to be batched, but not for a slow commit
  * to finish. */
-static void test_gathering(void **state)
+static void test_small_batches_wait_briefly(void **state)
 {
     (void)state;
     struct ask a[3] = { 0 };
-    struct world *w = three(2);
+    struct world *w = start_three_nodes(2);
     struct node *l = world_wait_leader(w);
     struct service_counters before, after;
     sim_set_job_latency(w->sim, 20000, 20000);
@@ -71,7 +71,7 @@ static void test_gathering(void **state)
         ask_wait(&a[i]);
         assert_int_equal(a[i].code, 0);
     }
-    over(w, a, 3);
+    end_test(w, a, 3);
 }
 
 /* Books seats one at a time. Returns the number of nodes that polled while the last booking
@@ -81,7 +81,7 @@ static unsigned count_awake(struct node *l, char row)
     struct world *w = l->w;
     struct ask a = { 0 };
     for (int seat = 1; seat < 20; seat++) {
-        granted(&a, l, "book 1 ann %c%d", row, seat);
+        expect_ok(&a, l, "book 1 ann %c%d", row, seat);
         ask_free(&a);
     }
     sim_run(w->sim, 50);
@@ -101,10 +101,10 @@ static unsigned count_awake(struct node *l, char row)
 }
 
 /* Nodes poll only while commits are fast, because polling gains nothing with slow disks. */
-static void test_awake_for_quick_commits_only(void **state)
+static void test_polls_only_for_fast_commits(void **state)
 {
     (void)state;
-    struct world *w = three(2);
+    struct world *w = start_three_nodes(2);
     struct node *l = world_wait_leader(w);
     sim_set_network(w->sim, &(struct sim_network){ 40, 60, 0, 0 });
     sim_set_job_latency(w->sim, 90, 110);
@@ -115,17 +115,17 @@ static void test_awake_for_quick_commits_only(void **state)
     assert_in_range(count_awake(l, 'E'), 2, 3);
     sim_set_job_latency(w->sim, 2000, 2000);
     assert_int_equal(count_awake(l, 'F'), 0);
-    over(w, NULL, 0);
+    end_test(w, NULL, 0);
 }
 
 /* Requests with the same ID and arguments have one effect and the same response, on any node and
  * even while the first is in flight. The same ID with other arguments gives CONFLICT. */
-static void test_request_ids(void **state)
+static void test_request_ids_deduplicate(void **state)
 {
     (void)state;
     struct ask a[9] = { 0 };
     char first[200], again[200];
-    struct world *w = three(3);
+    struct world *w = start_three_nodes(3);
     struct node *l = world_wait_leader(w), *f = world_follower(w);
     ask(&a[0], l, "book 1 ann A1 --request r1");
     ask(&a[1], l, "book 1 ann A1 --request r1");
@@ -133,46 +133,46 @@ static void test_request_ids(void **state)
     for (int i = 0; i < 3; i++) {
         ask_wait(&a[i]);
         assert_int_equal(a[i].code, 0);
-        assert_string_equal(field(&a[i], "order", again), field(&a[0], "order", first));
+        assert_string_equal(json_text(&a[i], "order", again), json_text(&a[0], "order", first));
     }
-    refused(&a[3], f, ERR_CONFLICT, "book 1 ann A2 --request r1");
-    refused(&a[4], l, ERR_TAKEN, "book 1 bob A1 --request r2");
-    refused(&a[8], f, ERR_TAKEN, "book 1 bob A1 --request r2");
+    expect_error(&a[3], f, ERR_CONFLICT, "book 1 ann A2 --request r1");
+    expect_error(&a[4], l, ERR_TAKEN, "book 1 bob A1 --request r2");
+    expect_error(&a[8], f, ERR_TAKEN, "book 1 bob A1 --request r2");
     assert_string_equal(a[8].e.message, a[4].e.message); /* The message is the same too. */
-    granted(&a[5], l, "cancel %s", field(&a[0], "order", first));
+    expect_ok(&a[5], l, "cancel %s", json_text(&a[0], "order", first));
     /* The seat is free now, but a retry still gets the stored rejection. */
-    refused(&a[6], f, ERR_TAKEN, "book 1 bob A1 --request r2");
-    granted(&a[7], l, "seats 1 --linearizable");
-    assert_int_equal(number(&a[7], "booked"), 0);
-    over(w, a, 9);
+    expect_error(&a[6], f, ERR_TAKEN, "book 1 bob A1 --request r2");
+    expect_ok(&a[7], l, "seats 1 --linearizable");
+    assert_int_equal(json_number(&a[7], "booked"), 0);
+    end_test(w, a, 9);
 }
 
 /* A dry run changes nothing and does not use up its request ID. */
-static void test_dry_run(void **state)
+static void test_dry_run_has_no_effect(void **state)
 {
     (void)state;
     struct ask a[3] = { 0 };
-    struct world *w = three(4);
+    struct world *w = start_three_nodes(4);
     struct node *f = world_follower(w);
-    granted(&a[0], f, "book 1 ann A1 --dry-run --request r1");
-    granted(&a[1], f, "seats 1 --linearizable");
-    assert_int_equal(number(&a[1], "booked"), 0);
-    granted(&a[2], f, "book 1 bob A1 --request r1");
-    over(w, a, 3);
+    expect_ok(&a[0], f, "book 1 ann A1 --dry-run --request r1");
+    expect_ok(&a[1], f, "seats 1 --linearizable");
+    assert_int_equal(json_number(&a[1], "booked"), 0);
+    expect_ok(&a[2], f, "book 1 bob A1 --request r1");
+    end_test(w, a, 3);
 }
 
 /* Malformed, unknown and forbidden requests are rejected immediately with a helpful error. */
-static void test_malformed(void **state)
+static void test_rejects_invalid_requests(void **state)
 {
     (void)state;
     struct ask a[5] = { 0 };
-    struct world *w = three(5);
+    struct world *w = start_three_nodes(5);
     struct node *f = world_follower(w);
     struct policy_user guest = { .name = { "gus", 3 }, .access = ACCESS_PUBLIC };
     struct policy_user nobody = { .name = { "", 0 }, .access = ACCESS_PUBLIC };
-    refused(&a[0], f, ERR_NOTFOUND, "bok 1 ann A1");
+    expect_error(&a[0], f, ERR_NOTFOUND, "bok 1 ann A1");
     assert_non_null(strstr(a[0].e.message, "bok"));
-    refused(&a[1], f, ERR_BADARG, "book 1");
+    expect_error(&a[1], f, ERR_BADARG, "book 1");
     assert_non_null(strstr(a[1].e.hint, "usage"));
     ask_as(&a[2], f, guest, "book 1 ann A1");
     assert_int_equal(a[2].code, ERR_NOPERM);
@@ -182,44 +182,44 @@ static void test_malformed(void **state)
     ask_as(&a[4], f, nobody, "seats 1 --linearizable");
     ask_wait(&a[4]);
     assert_int_equal(a[4].code, 0);
-    over(w, a, 5);
+    end_test(w, a, 5);
 }
 
 /* A linearizable read on a follower sees every write acknowledged before it began. */
-static void test_linearizable(void **state)
+static void test_linearizable_read_on_follower(void **state)
 {
     (void)state;
     struct ask a[21] = { 0 };
-    struct world *w = three(6);
+    struct world *w = start_three_nodes(6);
     struct node *l = world_wait_leader(w), *f = world_follower(w);
     for (int i = 0; i < 10; i++) {
-        granted(&a[2 * i], l, "book 1 ann A%d", i + 1);
-        granted(&a[2 * i + 1], f, "seats 1 --linearizable");
-        assert_int_equal(number(&a[2 * i + 1], "booked"), i + 1);
+        expect_ok(&a[2 * i], l, "book 1 ann A%d", i + 1);
+        expect_ok(&a[2 * i + 1], f, "seats 1 --linearizable");
+        assert_int_equal(json_number(&a[2 * i + 1], "booked"), i + 1);
     }
-    over(w, a, 21);
+    end_test(w, a, 21);
 }
 
 /* A local read on the leader shows committed state only, never speculative state. */
-static void test_local_read(void **state)
+static void test_local_read_shows_committed_state(void **state)
 {
     (void)state;
     struct ask a[4] = { 0 };
-    struct world *w = three(17);
+    struct world *w = start_three_nodes(17);
     struct node *l = world_wait_leader(w);
-    granted(&a[0], l, "book 1 ann A1");
+    expect_ok(&a[0], l, "book 1 ann A1");
     sim_isolate(w->sim, l->address);
     ask(&a[1], l, "book 1 ann A2 A3");
     sim_run(w->sim, 1);
-    granted(&a[2], l, "seats 1 --local");
+    expect_ok(&a[2], l, "seats 1 --local");
     assert_int_equal(a[1].answers, 0);
-    assert_int_equal(number(&a[2], "booked"), 1);
-    assert_int_equal(number(&a[2], "index"), number(&a[0], "index"));
+    assert_int_equal(json_number(&a[2], "booked"), 1);
+    assert_int_equal(json_number(&a[2], "index"), json_number(&a[0], "index"));
     sim_heal(w->sim);
     ask_wait(&a[1]);
-    granted(&a[3], l, "seats 1 --linearizable");
-    assert_int_equal(number(&a[3], "booked"), a[1].code == 0 ? 3 : 1);
-    over(w, a, 4);
+    expect_ok(&a[3], l, "seats 1 --linearizable");
+    assert_int_equal(json_number(&a[3], "booked"), a[1].code == 0 ? 3 : 1);
+    end_test(w, a, 4);
 }
 
 /* An isolated leader sends no response that depends on its leadership: no success, rejection or
@@ -230,7 +230,7 @@ static void test_isolated_leader(void **state)
     (void)state;
     struct ask a[8] = { 0 };
     char order[200];
-    struct world *w = three(7);
+    struct world *w = start_three_nodes(7);
     struct node *l = world_wait_leader(w);
     sim_isolate(w->sim, l->address);
     ask(&a[0], l, "book 1 ann A1");
@@ -245,7 +245,7 @@ static void test_isolated_leader(void **state)
     l->paused = true; /* This makes world_wait_leader() ignore the old leader. */
     struct node *other = world_wait_leader(w);
     assert_ptr_not_equal(other, l);
-    granted(&a[4], other, "book 1 cyd A1");
+    expect_ok(&a[4], other, "book 1 cyd A1");
     l->paused = false;
     sim_heal(w->sim);
     for (int i = 0; i < 4; i++) {
@@ -256,14 +256,14 @@ static void test_isolated_leader(void **state)
     assert_int_equal(a[1].code, 0);
     assert_int_equal(a[2].code, ERR_TAKEN);
     assert_true(a[2].answered_ms > a[4].answered_ms);
-    granted(&a[5], l, "book 1 ann A2 --request r1");
-    assert_string_equal(field(&a[5], "order", order), field(&a[1], "order", a[6].words));
-    granted(&a[6], l, "seats 1 --linearizable");
-    assert_int_equal(number(&a[6], "booked"), 2);
+    expect_ok(&a[5], l, "book 1 ann A2 --request r1");
+    assert_string_equal(json_text(&a[5], "order", order), json_text(&a[1], "order", a[6].words));
+    expect_ok(&a[6], l, "seats 1 --linearizable");
+    assert_int_equal(json_number(&a[6], "booked"), 2);
     /* The old leader has discarded its speculative state and agrees with the other nodes. */
-    granted(&a[7], l, "seats 1 --local --min-index %lld", number(&a[6], "index"));
-    assert_int_equal(number(&a[7], "booked"), 2);
-    over(w, a, 8);
+    expect_ok(&a[7], l, "seats 1 --local --min-index %lld", json_number(&a[6], "index"));
+    assert_int_equal(json_number(&a[7], "booked"), 2);
+    end_test(w, a, 8);
 }
 
 /* Sends bookings through a follower while the leader crashes. Each gets one response, and none is
@@ -272,7 +272,7 @@ static void kill_leader(uint64_t seed, enum sim_crash how)
 {
     enum { N = 300 };
     static struct ask a[N], all;
-    struct world *w = three(seed);
+    struct world *w = start_three_nodes(seed);
     struct node *l = world_wait_leader(w), *f = world_follower(w);
     unsigned granted_count = 0;
     for (int i = 0; i < N; i++) {
@@ -290,10 +290,10 @@ static void kill_leader(uint64_t seed, enum sim_crash how)
         granted_count += a[i].code == 0;
     }
     assert_true(granted_count > N / 2);
-    granted(&all, f, "seats 1 --linearizable");
-    assert_int_equal(number(&all, "booked"), granted_count);
+    expect_ok(&all, f, "seats 1 --linearizable");
+    assert_int_equal(json_number(&all, "booked"), granted_count);
     ask_free(&all);
-    over(w, a, N);
+    end_test(w, a, N);
 }
 
 static void test_kill_leader(void **state)
@@ -306,37 +306,37 @@ static void test_kill_leader(void **state)
 
 /* A booking succeeds even if the leader crashes after committing it and before responding, because
  * the follower retries it with the same ID. */
-static void test_lost_answer(void **state)
+static void test_lost_response_is_retried(void **state)
 {
     (void)state;
     struct ask a[2] = { 0 };
-    struct world *w = three(16);
+    struct world *w = start_three_nodes(16);
     struct node *l = world_wait_leader(w), *f = world_follower(w);
     sim_run(w->sim, 200);
     sim_block(w->sim, l->address, f->address, true);
     ask(&a[0], f, "best 1 ann 1 --book"); /* A second execution would book a second seat. */
     sim_run(w->sim, 50);
     struct ask seen = { 0 };
-    granted(&seen, l, "seats 1 --linearizable");
-    assert_int_equal(number(&seen, "booked"), 1);
+    expect_ok(&seen, l, "seats 1 --linearizable");
+    assert_int_equal(json_number(&seen, "booked"), 1);
     ask_free(&seen);
     assert_int_equal(a[0].answers, 0);
     node_crash(l, SIM_KILL);
     sim_heal(w->sim);
     ask_wait(&a[0]);
     assert_int_equal(a[0].code, 0);
-    granted(&a[1], f, "seats 1 --linearizable");
-    assert_int_equal(number(&a[1], "booked"), 1);
-    over(w, a, 2);
+    expect_ok(&a[1], f, "seats 1 --linearizable");
+    assert_int_equal(json_number(&a[1], "booked"), 1);
+    end_test(w, a, 2);
 }
 
 /* Without a majority, a write is rejected within two seconds with a hint that names the nodes to
  * start. Local reads still work. */
-static void test_no_quorum(void **state)
+static void test_rejects_writes_without_quorum(void **state)
 {
     (void)state;
     struct ask a[4] = { 0 };
-    struct world *w = three(8);
+    struct world *w = start_three_nodes(8);
     struct node *l = world_wait_leader(w), *f = world_follower(w), *third = NULL;
     for (unsigned i = 0; i < 3; i++) {
         third = &w->nodes[i] != l && &w->nodes[i] != f ? &w->nodes[i] : third;
@@ -357,16 +357,16 @@ static void test_no_quorum(void **state)
     assert_non_null(strstr(a[0].e.hint, l->address));
     assert_int_equal(a[1].code, ERR_BADARG);
     assert_int_equal(a[2].code, ERR_NOQUORUM);
-    granted(&a[3], f, "seats 1 --local");
-    over(w, a, 4);
+    expect_ok(&a[3], f, "seats 1 --local");
+    end_test(w, a, 4);
 }
 
 /* If the leader loses its majority, a write gets UNKNOWN at its deadline instead of hanging. */
-static void test_deadline(void **state)
+static void test_deadline_gives_unknown(void **state)
 {
     (void)state;
     struct ask a = { 0 };
-    struct world *w = three(9);
+    struct world *w = start_three_nodes(9);
     struct node *l = world_wait_leader(w);
     for (unsigned i = 0; i < 3; i++) {
         if (&w->nodes[i] != l) {
@@ -391,18 +391,18 @@ static void test_deadline(void **state)
     ask_wait(&a);
     assert_int_equal(a.code, ERR_UNKNOWN);
     assert_in_range(a.answered_ms - asked, 150, 300); /* The leader has not stepped down yet. */
-    over(w, &a, 1);
+    end_test(w, &a, 1);
 }
 
 /* A leader can stop while reads and rejections wait for a leadership check, and they all get an
  * error. */
-static void test_stop_with_reads(void **state)
+static void test_stops_with_pending_reads(void **state)
 {
     (void)state;
     struct ask a[4] = { 0 };
-    struct world *w = three(15);
+    struct world *w = start_three_nodes(15);
     struct node *l = world_wait_leader(w);
-    granted(&a[0], l, "book 1 ann A1");
+    expect_ok(&a[0], l, "book 1 ann A1");
     sim_isolate(w->sim, l->address);
     ask(&a[1], l, "seats 1 --linearizable");
     ask(&a[2], l, "book 1 bob A1"); /* A rejection waits for a leadership check. */
@@ -414,7 +414,7 @@ static void test_stop_with_reads(void **state)
         assert_int_not_equal(a[i].code, 0);
         assert_int_not_equal(a[i].code, ERR_TAKEN);
     }
-    over(w, a, 4);
+    end_test(w, a, 4);
 }
 
 /* The number of notifications that a watch has received, and the last one. */
@@ -438,19 +438,19 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
     on_any_change(arg, event, index, json);
 }
 
-static void test_expiry_and_watch(void **state)
+static void test_watchers_see_hold_expire(void **state)
 {
     (void)state;
     struct ask a[4] = { 0 };
     char order[200];
     struct seen here = { 0 }, other = { 0 };
-    struct world *w = three(10);
+    struct world *w = start_three_nodes(10);
     struct node *l = world_wait_leader(w), *f = world_follower(w);
     struct watch *watch = service_watch(f->service, span_of("1"), on_change, &here);
     struct watch *elsewhere = service_watch(f->service, span_of("2"), on_change, &other);
     struct watch *all = service_watch(l->service, span_of(""), on_change, &other);
-    granted(&a[0], f, "hold 1 ann A1 A2 --ttl 60");
-    granted(&a[1], f, "seats 1 --min-index %lld", number(&a[0], "index"));
+    expect_ok(&a[0], f, "hold 1 ann A1 A2 --ttl 60");
+    expect_ok(&a[1], f, "seats 1 --min-index %lld", json_number(&a[0], "index"));
     assert_int_equal(here.count, 1);
     assert_non_null(strstr(here.last, "\"changes\":[{\"seat\":\"A1\",\"status\":\"held\"},"
                                       "{\"seat\":\"A2\",\"status\":\"held\"}]"));
@@ -458,72 +458,72 @@ static void test_expiry_and_watch(void **state)
     assert_int_equal(here.count, 2);
     assert_non_null(strstr(here.last, "{\"seat\":\"A1\",\"status\":\"free\"}"));
     assert_int_equal(other.count, 2);
-    refused(&a[2], l, ERR_EXPIRED, "confirm %s", field(&a[0], "order", order));
-    granted(&a[3], f, "book 1 bob A1 A2");
+    expect_error(&a[2], l, ERR_EXPIRED, "confirm %s", json_text(&a[0], "order", order));
+    expect_ok(&a[3], f, "book 1 bob A1 A2");
     service_unwatch(watch);
     service_unwatch(elsewhere);
     service_unwatch(all);
-    over(w, a, 4);
+    end_test(w, a, 4);
 }
 
 /* Watchers are notified when their event is removed, whether or not it had sold seats. */
-static void test_watch_removed(void **state)
+static void test_watchers_see_event_removed(void **state)
 {
     (void)state;
     struct ask a[4] = { 0 };
     struct seen sold = { 0 }, empty = { 0 }, all = { 0 };
-    struct world *w = three(10);
+    struct world *w = start_three_nodes(10);
     struct node *l = world_wait_leader(w);
     struct watch *watches[] = { service_watch(l->service, span_of("1"), on_any_change, &sold),
                                 service_watch(l->service, span_of("tmp"), on_any_change, &empty),
                                 service_watch(l->service, span_of(""), on_any_change, &all) };
-    granted(&a[0], l, "book 1 ann A1 A2");
-    granted(&a[1], l, "add-event tmp [{\"row\":\"A\",\"seats\":4}]");
-    granted(&a[2], l, "remove-event tmp");
+    expect_ok(&a[0], l, "book 1 ann A1 A2");
+    expect_ok(&a[1], l, "add-event tmp [{\"row\":\"A\",\"seats\":4}]");
+    expect_ok(&a[2], l, "remove-event tmp");
     assert_int_equal(empty.count, 1);
     assert_non_null(strstr(empty.last, ",\"changes\":[],\"removed\":true}"));
-    granted(&a[3], l, "remove-event 1 --cancel-orders");
+    expect_ok(&a[3], l, "remove-event 1 --cancel-orders");
     assert_non_null(strstr(sold.last, "{\"event\":\"1\",\"index\":"));
     assert_non_null(strstr(sold.last, "\"removed\":true"));
     assert_string_equal(sold.last, all.last);
     for (size_t i = 0; i < 3; i++) {
         service_unwatch(watches[i]);
     }
-    over(w, a, 4);
+    end_test(w, a, 4);
 }
 
 /* The `tick` hook runs once per minute on the current leader. Without the hook, an idle cluster
  * writes nothing. */
-static void test_tick(void **state)
+static void test_tick_hook_runs_every_minute(void **state)
 {
     (void)state;
     struct ask a[7] = { 0 };
-    struct world *w = three(15);
+    struct world *w = start_three_nodes(15);
     struct node *l = world_wait_leader(w);
-    granted(&a[0], l, "keys --linearizable");
+    expect_ok(&a[0], l, "keys --linearizable");
     sim_run(w->sim, 180000);
-    granted(&a[1], world_wait_leader(w), "keys --linearizable");
+    expect_ok(&a[1], world_wait_leader(w), "keys --linearizable");
     assert_int_equal(a[0].index, a[1].index);
-    granted(&a[2], l, "%s",
-            "deploy-policy return(policy{hooks={tick=function(tx)"
-            "tx:set(\"n\",(tx:get(\"n\")or(0))+1)end}})");
+    expect_ok(&a[2], l, "%s",
+              "deploy-policy return(policy{hooks={tick=function(tx)"
+              "tx:set(\"n\",(tx:get(\"n\")or(0))+1)end}})");
     sim_run(w->sim, 600000);
-    granted(&a[3], world_wait_leader(w), "get n");
-    assert_in_range(number(&a[3], "value"), 10, 11);
+    expect_ok(&a[3], world_wait_leader(w), "get n");
+    assert_in_range(json_number(&a[3], "value"), 10, 11);
     node_crash(world_wait_leader(w), SIM_KILL);
-    granted(&a[4], world_wait_leader(w), "get n");
+    expect_ok(&a[4], world_wait_leader(w), "get n");
     sim_run(w->sim, 600000);
-    granted(&a[5], world_wait_leader(w), "get n");
-    assert_in_range(number(&a[5], "value") - number(&a[4], "value"), 9, 11);
-    over(w, a, 7);
+    expect_ok(&a[5], world_wait_leader(w), "get n");
+    assert_in_range(json_number(&a[5], "value") - json_number(&a[4], "value"), 9, 11);
+    end_test(w, a, 7);
 }
 
 /* A cancelled request gets no response, and has no effect if it was not evaluated yet. */
-static void test_cancel(void **state)
+static void test_cancelled_request_gets_no_response(void **state)
 {
     (void)state;
     struct ask a[4] = { 0 };
-    struct world *w = three(11);
+    struct world *w = start_three_nodes(11);
     struct node *l = world_wait_leader(w), *f = world_follower(w);
     ask(&a[0], l, "book 1 ann A1");
     service_cancel(l->service, &a[0].r);
@@ -534,16 +534,16 @@ static void test_cancel(void **state)
     service_cancel(l->service, &a[2].r);
     sim_run(w->sim, 1000);
     assert_int_equal(a[0].answers + a[1].answers + a[2].answers, 0);
-    granted(&a[3], l, "seats 1 --linearizable");
-    assert_true(number(&a[3], "booked") <= 1);
-    over(w, a, 4);
+    expect_ok(&a[3], l, "seats 1 --linearizable");
+    assert_true(json_number(&a[3], "booked") <= 1);
+    end_test(w, a, 4);
 }
 
 /* Requests beyond the queue limit get BUSY immediately. */
-static void test_busy(void **state)
+static void test_full_queue_gives_busy(void **state)
 {
     (void)state;
-    struct world *w = three(12);
+    struct world *w = start_three_nodes(12);
     struct node *l = world_wait_leader(w);
     size_t n = QUEUE_REQUESTS_MAX + 10, busy = 0;
     struct ask *a = calloc(n, sizeof *a);
@@ -557,15 +557,15 @@ static void test_busy(void **state)
         ask_free(&a[i]);
     }
     free(a);
-    over(w, NULL, 0);
+    end_test(w, NULL, 0);
 }
 
 /* Runs a random workload and returns the hash of the simulator's trace, which must depend only on
  * the seed. */
-static uint64_t traced(uint64_t seed)
+static uint64_t trace_hash_of_run(uint64_t seed)
 {
     struct ask a[20] = { 0 };
-    struct world *w = three(seed);
+    struct world *w = start_three_nodes(seed);
     for (int i = 0; i < 20; i++) {
         ask(&a[i], &w->nodes[i % 3], "hold 1 c%d A%d", i, (int)sim_rand(w->sim, 10) + 1);
         sim_run(w->sim, sim_rand(w->sim, 3));
@@ -574,41 +574,41 @@ static uint64_t traced(uint64_t seed)
         ask_wait(&a[i]);
     }
     uint64_t hash = sim_trace_hash(w->sim);
-    over(w, a, 20);
+    end_test(w, a, 20);
     return hash;
 }
 
-static void test_replay(void **state)
+static void test_simulation_is_deterministic(void **state)
 {
     (void)state;
-    assert_int_equal(traced(13), traced(13));
-    assert_int_not_equal(traced(13), traced(14));
+    assert_int_equal(trace_hash_of_run(13), trace_hash_of_run(13));
+    assert_int_not_equal(trace_hash_of_run(13), trace_hash_of_run(14));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_book),
-        cmocka_unit_test(test_batches),
-        cmocka_unit_test(test_gathering),
-        cmocka_unit_test(test_awake_for_quick_commits_only),
-        cmocka_unit_test(test_request_ids),
-        cmocka_unit_test(test_dry_run),
-        cmocka_unit_test(test_malformed),
-        cmocka_unit_test(test_linearizable),
-        cmocka_unit_test(test_local_read),
+        cmocka_unit_test(test_books_through_any_node),
+        cmocka_unit_test(test_batches_concurrent_requests),
+        cmocka_unit_test(test_small_batches_wait_briefly),
+        cmocka_unit_test(test_polls_only_for_fast_commits),
+        cmocka_unit_test(test_request_ids_deduplicate),
+        cmocka_unit_test(test_dry_run_has_no_effect),
+        cmocka_unit_test(test_rejects_invalid_requests),
+        cmocka_unit_test(test_linearizable_read_on_follower),
+        cmocka_unit_test(test_local_read_shows_committed_state),
         cmocka_unit_test(test_isolated_leader),
         cmocka_unit_test(test_kill_leader),
-        cmocka_unit_test(test_lost_answer),
-        cmocka_unit_test(test_no_quorum),
-        cmocka_unit_test(test_deadline),
-        cmocka_unit_test(test_stop_with_reads),
-        cmocka_unit_test(test_expiry_and_watch),
-        cmocka_unit_test(test_watch_removed),
-        cmocka_unit_test(test_tick),
-        cmocka_unit_test(test_cancel),
-        cmocka_unit_test(test_busy),
-        cmocka_unit_test(test_replay),
+        cmocka_unit_test(test_lost_response_is_retried),
+        cmocka_unit_test(test_rejects_writes_without_quorum),
+        cmocka_unit_test(test_deadline_gives_unknown),
+        cmocka_unit_test(test_stops_with_pending_reads),
+        cmocka_unit_test(test_watchers_see_hold_expire),
+        cmocka_unit_test(test_watchers_see_event_removed),
+        cmocka_unit_test(test_tick_hook_runs_every_minute),
+        cmocka_unit_test(test_cancelled_request_gets_no_response),
+        cmocka_unit_test(test_full_queue_gives_busy),
+        cmocka_unit_test(test_simulation_is_deterministic),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

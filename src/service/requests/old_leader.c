@@ -62,7 +62,7 @@ static void put_index(struct buf *facts, struct span json)
     }
 }
 
-void released_leader_result(struct buf *facts, struct span json)
+void old_leader_result(struct buf *facts, struct span json)
 {
     char next[NEXT_BYTES_MAX];
     struct span last = json_last_element(json), more;
@@ -74,8 +74,8 @@ void released_leader_result(struct buf *facts, struct span json)
     put_index(facts, json);
 }
 
-void released_leader_error(struct buf *facts, int code, struct span message, struct span hint,
-                           struct span fields)
+void old_leader_error(struct buf *facts, int code, struct span message, struct span hint,
+                      struct span fields)
 {
     struct span reused = span_of(RELEASED_ID_REUSED);
     struct buf all = BUF_INIT;

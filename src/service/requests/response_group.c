@@ -2,7 +2,7 @@
  *
  * A response is stored as bytes in the group's buffer, with offsets in the request. Once the
  * buffers have grown, a batch of a thousand bookings therefore needs no allocation. */
-#include "service/requests/answer_group.h"
+#include "service/requests/response_group.h"
 
 #include <string.h>
 
@@ -12,9 +12,9 @@
 /* A freed group keeps its buffer for reuse, unless the buffer has grown beyond this size. */
 #define SPARE_BYTES_MAX ((size_t)1024 * 1024)
 
-struct answer_group *answer_group_new(struct service *s, enum answer_group_kind kind)
+struct response_group *response_group_new(struct service *s, enum response_group_kind kind)
 {
-    struct answer_group *g = s->spare_groups;
+    struct response_group *g = s->spare_groups;
     if (g != NULL) {
         s->spare_groups = g->next;
     } else {
@@ -30,10 +30,10 @@ struct answer_group *answer_group_new(struct service *s, enum answer_group_kind 
     return g;
 }
 
-void answer_group_free(struct answer_group *g)
+void response_group_free(struct response_group *g)
 {
     struct service *s = g->service;
-    ASSERT(g->requests.first == NULL && !g->proving);
+    ASSERT(g->requests.first == NULL && !g->confirming);
     if (g->text.cap > SPARE_BYTES_MAX || g->text.failed) {
         buf_free(&g->text);
     }
@@ -41,11 +41,14 @@ void answer_group_free(struct answer_group *g)
     s->spare_groups = g;
 }
 
-void answer_groups_push(struct answer_groups *l, struct answer_group *g) { QUEUE_PUSH(l, g, next); }
-
-struct answer_group *answer_groups_pop(struct answer_groups *l)
+void response_groups_push(struct response_groups *l, struct response_group *g)
 {
-    struct answer_group *g = l->first;
+    QUEUE_PUSH(l, g, next);
+}
+
+struct response_group *response_groups_pop(struct response_groups *l)
+{
+    struct response_group *g = l->first;
     if (g != NULL) {
         QUEUE_POP(l, next);
         g->next = NULL;
@@ -53,17 +56,17 @@ struct answer_group *answer_groups_pop(struct answer_groups *l)
     return g;
 }
 
-void answer_groups_remove(struct answer_groups *l, struct answer_group *g)
+void response_groups_remove(struct response_groups *l, struct response_group *g)
 {
     QUEUE_REMOVE(l, g, next);
     g->next = NULL;
 }
 
-static void keep_answer(struct answer_group *g, struct pending *p, const struct answer *a)
+static void store_response(struct response_group *g, struct pending *p, const struct answer *a)
 {
     p->code = a->code;
-    p->answer_index = a->index;
-    p->answer_at = (uint32_t)g->text.len;
+    p->response_index = a->index;
+    p->response_offset = (uint32_t)g->text.len;
     p->json_len = (uint32_t)a->json.len;
     p->message_len = 0;
     p->hint_len = 0;
@@ -82,7 +85,7 @@ static void keep_answer(struct answer_group *g, struct pending *p, const struct 
     pending_push(&g->requests, p);
 }
 
-void answer_group_add(struct answer_group *g, struct pending *p, const struct policy_answer *a)
+void response_group_add(struct response_group *g, struct pending *p, const struct policy_answer *a)
 {
     struct answer kept = { .code = a->code, .facts = buf_span(&a->facts) };
     if (a->code == 0) {
@@ -92,31 +95,31 @@ void answer_group_add(struct answer_group *g, struct pending *p, const struct po
         kept.error = &a->error;
         kept.fields = span_make((const char *)a->fields.data, a->fields.len);
     }
-    keep_answer(g, p, &kept);
+    store_response(g, p, &kept);
 }
 
-void answer_group_refuse(struct answer_group *g, struct pending *p, const struct error *e)
+void response_group_reject(struct response_group *g, struct pending *p, const struct error *e)
 {
-    keep_answer(g, p, &(struct answer){ .code = e->code, .error = e });
+    store_response(g, p, &(struct answer){ .code = e->code, .error = e });
 }
 
-static void send_answer(struct answer_group *g, struct pending *p)
+static void send_response(struct response_group *g, struct pending *p)
 {
     if (p->answered) {
         return;
     }
     if (g->text.failed) {
-        pending_answer_unknown(p, "out of memory for the answer");
+        pending_respond_unknown(p, "out of memory for the answer");
         return;
     }
-    const char *text = g->text.data != NULL ? (const char *)g->text.data + p->answer_at : "";
+    const char *text = g->text.data != NULL ? (const char *)g->text.data + p->response_offset : "";
     struct span facts = span_make(text, p->facts_len);
     text += p->facts_len;
     if (p->code == 0) {
         struct answer granted = { .json = span_make(text, p->json_len),
-                                  .index = p->answer_index,
+                                  .index = p->response_index,
                                   .facts = facts };
-        pending_answer(p, &granted);
+        pending_respond(p, &granted);
         return;
     }
     struct error e;
@@ -132,35 +135,35 @@ static void send_answer(struct answer_group *g, struct pending *p)
                               .error = &e,
                               .fields = span_make(text + p->hint_len, p->fields_len),
                               .facts = facts };
-    pending_answer(p, &refused);
+    pending_respond(p, &refused);
 }
 
-void answer_group_send(struct answer_group *g)
+void response_group_send(struct response_group *g)
 {
     struct service *s = g->service;
     struct pending *p;
-    s->answering_ns = s->env->ops->mono_ns(s->env); /* Read the clock once for the whole group. */
+    s->responding_ns = s->env->ops->mono_ns(s->env); /* Read the clock once for the whole group. */
     while ((p = pending_pop(&g->requests)) != NULL) {
-        send_answer(g, p);
+        send_response(g, p);
         pending_free(p);
     }
-    s->answering_ns = 0;
-    answer_group_free(g);
+    s->responding_ns = 0;
+    response_group_free(g);
 }
 
-void answer_groups_free(struct answer_groups *l)
+void response_groups_free(struct response_groups *l)
 {
-    struct answer_group *g;
-    while ((g = answer_groups_pop(l)) != NULL) {
+    struct response_group *g;
+    while ((g = response_groups_pop(l)) != NULL) {
         buf_free(&g->text);
         mem_free(g);
     }
 }
 
-void answer_groups_free_spare(struct service *s)
+void response_groups_free_spare(struct service *s)
 {
     while (s->spare_groups != NULL) {
-        struct answer_group *next = s->spare_groups->next;
+        struct response_group *next = s->spare_groups->next;
         buf_free(&s->spare_groups->text);
         mem_free(s->spare_groups);
         s->spare_groups = next;

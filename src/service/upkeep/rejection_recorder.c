@@ -23,14 +23,14 @@
 #define LOG_MODULE "service"
 #include "base/log.h"
 
-#define FLUSH_MS  1000
-#define FLUSH_LEN (64 * 1024)
-#define GATHER_MS 2000
-#define PATH_LEN  4200
+#define FLUSH_MS           1000
+#define FLUSH_LEN          (64 * 1024)
+#define COLLECT_TIMEOUT_MS 2000
+#define PATH_LEN           4200
 
 /* A request for this node's records, from the local collection or from a peer. */
-struct refusal_reader {
-    struct refusal_reader *next;
+struct record_request {
+    struct record_request *next;
     uint64_t number;                     /* The number of the requester's collection. */
     char address[ADDRESS_BYTES_MAX + 1]; /* The peer's address, or "" for this node. */
 };
@@ -43,14 +43,14 @@ struct recorder {
     struct env_timer *timer;
     bool ticking, due;
     uint64_t dropped;
-    bool told;
+    bool error_logged;
     /* While `busy` is true, the background job owns `bytes`, `status` and `error`. */
     struct env_job job;
     bool busy, reading;
     struct buf bytes;
     int status;
     struct error error;
-    struct refusal_reader *readers, *served;
+    struct record_request *requests, *serving;
     /* The collection in progress, if `cb` is not NULL. */
     request_refusals_cb cb;
     void *arg;
@@ -71,7 +71,7 @@ static void on_timer(void *arg)
     start_job(r);
 }
 
-static void end_gathering(struct recorder *r)
+static void finish_collection(struct recorder *r)
 {
     request_refusals_cb cb = r->cb;
     r->cb = NULL;
@@ -84,7 +84,7 @@ static void on_deadline(void *arg)
 {
     struct recorder *r = arg;
     if (r->cb != NULL) {
-        end_gathering(r);
+        finish_collection(r);
     }
 }
 
@@ -105,16 +105,16 @@ struct recorder *recorder_new(struct service *s, struct env *env, const char *di
     return r;
 }
 
-static void free_readers(struct refusal_reader *w)
+static void free_record_requests(struct record_request *w)
 {
     while (w != NULL) {
-        struct refusal_reader *following = w->next;
+        struct record_request *following = w->next;
         mem_free(w);
         w = following;
     }
 }
 
-void recorder_end(struct recorder *r)
+void recorder_stop(struct recorder *r)
 {
     if (r != NULL) {
         r->env->ops->timer_stop(r->timer);
@@ -135,8 +135,8 @@ void recorder_free(struct recorder *r)
     if (r->deadline != NULL) {
         r->env->ops->timer_free(r->deadline);
     }
-    free_readers(r->readers);
-    free_readers(r->served);
+    free_record_requests(r->requests);
+    free_record_requests(r->serving);
     buf_free(&r->pending);
     buf_free(&r->bytes);
     buf_free(&r->all);
@@ -144,7 +144,7 @@ void recorder_free(struct recorder *r)
     mem_free(r);
 }
 
-void recorder_note(struct recorder *r, const struct refusal *one)
+void recorder_add(struct recorder *r, const struct refusal *one)
 {
     if (r == NULL) {
         return;
@@ -228,7 +228,7 @@ static void run_job(struct env_job *job)
 
 /* ---- On the event loop ----------------------------------------------------------------------- */
 
-static void give_records(struct recorder *r, const struct refusal_reader *w)
+static void send_records(struct recorder *r, const struct record_request *w)
 {
     if (w->address[0] == 0) {
         if (r->cb != NULL && w->number == r->number) {
@@ -238,7 +238,7 @@ static void give_records(struct recorder *r, const struct refusal_reader *w)
         return;
     }
     struct buf b = BUF_INIT;
-    buf_put_u8(&b, FRAME_REFUSALS);
+    buf_put_u8(&b, FRAME_REJECTIONS);
     buf_put_varint(&b, w->number);
     buf_put_bytes(&b, r->bytes.data, r->bytes.len);
     if (r->service->cluster != NULL) { /* The cluster is NULL while the node is stopping. */
@@ -251,28 +251,28 @@ static void end_job(struct env_job *job)
 {
     struct recorder *r = job->arg;
     r->busy = false;
-    if (r->status != 0 && !r->told) {
-        r->told = true;
+    if (r->status != 0 && !r->error_logged) {
+        r->error_logged = true;
         log_warn("refused requests cannot be kept for rehearsals: %s", r->error.message);
     }
-    for (const struct refusal_reader *w = r->reading ? r->served : NULL; w != NULL; w = w->next) {
-        give_records(r, w);
+    for (const struct record_request *w = r->reading ? r->serving : NULL; w != NULL; w = w->next) {
+        send_records(r, w);
     }
     if (r->reading) {
-        free_readers(r->served);
-        r->served = NULL;
+        free_record_requests(r->serving);
+        r->serving = NULL;
     }
     buf_clear(&r->bytes);
     if (r->cb != NULL && r->waiting == 0) {
-        end_gathering(r);
+        finish_collection(r);
     }
     start_job(r);
 }
 
 static void start_job(struct recorder *r)
 {
-    bool write = r->pending.len > 0 && (r->due || r->readers != NULL);
-    if (r->busy || (!write && r->readers == NULL)) {
+    bool write = r->pending.len > 0 && (r->due || r->requests != NULL);
+    if (r->busy || (!write && r->requests == NULL)) {
         return;
     }
     buf_clear(&r->bytes);
@@ -283,27 +283,27 @@ static void start_job(struct recorder *r)
         r->pending = empty;
         r->due = false;
     } else {
-        r->served = r->readers;
-        r->readers = NULL;
+        r->serving = r->requests;
+        r->requests = NULL;
     }
     r->busy = true;
     r->job = (struct env_job){ .run = run_job, .done = end_job, .arg = r };
     r->env->ops->job(r->env, &r->job);
 }
 
-static void add_reader(struct recorder *r, const char *address, uint64_t number)
+static void add_record_request(struct recorder *r, const char *address, uint64_t number)
 {
-    struct refusal_reader *w = mem_zalloc(sizeof *w);
+    struct record_request *w = mem_zalloc(sizeof *w);
     if (w != NULL) {
         w->number = number;
         (void)snprintf(w->address, sizeof w->address, "%s", address);
-        w->next = r->readers;
-        r->readers = w;
+        w->next = r->requests;
+        r->requests = w;
         start_job(r);
     }
 }
 
-void refusals_gather(struct service *s, request_refusals_cb cb, void *arg)
+void recorder_collect(struct service *s, request_refusals_cb cb, void *arg)
 {
     struct recorder *r = s->recorder;
     if (r == NULL || r->cb != NULL) {
@@ -321,7 +321,7 @@ void refusals_gather(struct service *s, request_refusals_cb cb, void *arg)
     for (size_t i = 0; i < status.members_count; i++) {
         if (!status.members[i].self) {
             struct buf b = BUF_INIT;
-            buf_put_u8(&b, FRAME_REFUSALS_ASK);
+            buf_put_u8(&b, FRAME_REJECTIONS_REQUEST);
             buf_put_varint(&b, r->number);
             if (cluster_send(r->service->cluster, status.members[i].address, &b)) {
                 r->waiting++;
@@ -331,8 +331,8 @@ void refusals_gather(struct service *s, request_refusals_cb cb, void *arg)
             buf_free(&b);
         }
     }
-    r->env->ops->timer_start(r->deadline, GATHER_MS);
-    add_reader(r, "", r->number);
+    r->env->ops->timer_start(r->deadline, COLLECT_TIMEOUT_MS);
+    add_record_request(r, "", r->number);
 }
 
 void recorder_frame(struct recorder *r, const struct transport_peer *peer, const uint8_t *data,
@@ -347,15 +347,15 @@ void recorder_frame(struct recorder *r, const struct transport_peer *peer, const
     if (in.failed) {
         return;
     }
-    if (data[0] == FRAME_REFUSALS_ASK) {
-        add_reader(r, peer->address, number);
+    if (data[0] == FRAME_REJECTIONS_REQUEST) {
+        add_record_request(r, peer->address, number);
     } else if (r->cb != NULL && number == r->number && r->waiting > 0) {
         struct span bytes = reader_bytes(&in);
         if (!in.failed) {
             buf_put(&r->all, bytes.data, bytes.len);
             r->waiting--;
             if (r->waiting == 0) {
-                end_gathering(r);
+                finish_collection(r);
             }
         }
     }
