@@ -365,15 +365,15 @@ describe("access", function()
     it("without users serves this machine alone and says so at the start", function()
         local alone = cluster.new { n = 1 }
         local log = alone.nodes[1].process:output()
-        assert.truthy(log:find("only this machine is served, and everybody is admin", 1, true), log)
+        assert.truthy(log:find("on this machine are accepted, and they all have admin access", 1, true), log)
         assert.equal("admin", alone:must(1, "whoami").access)
         local _, why = alone:call(1, "AUTH", "x", "y")
         assert.truthy(why:find("this node has no users", 1, true), why)
         alone:close()
         for _, case in ipairs {
-            { 'secret = "s"', "the profile has no users: only this machine is served, and everybody is admin" },
+            { 'secret = "s"', "has no users, so only clients on this machine are accepted, and they all have admin" },
             { 'users = { app = { password = "x", access = "client" } }',
-                "the profile has no secret: only this machine is served\n" },
+                "the profile has no secret, so only clients on this machine are accepted\n" },
         } do
             local half = cluster.new { n = 1, profile = case[1], start = false }
             half:start(1)

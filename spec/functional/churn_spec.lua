@@ -55,7 +55,7 @@ local function ready(c)
     process.wait_for("all members serve", 40, function()
         for i in ipairs(c.nodes) do
             local reply, why = c:call(i, "events", "--linearizable")
-            local outside = why and (why:find("removed", 1, true) or why:find("in no cluster yet", 1, true))
+            local outside = why and (why:find("removed", 1, true) or why:find("not joined a cluster", 1, true))
             if not reply and not outside then return nil, why end
         end
         return true
@@ -178,8 +178,8 @@ describe("a change", function()
         process.wait_for("it says how it is to be added", 20, function()
             local _, why = c:call(four, "book", "1", "ann", "A1")
             why = tostring(why)
-            return why:find("^NOTREADY this node is in no cluster yet: .*; to add it, run: usher add%-node "
-                .. c.nodes[four].address .. " %-%-at ") and not why:find("start the nodes", 1, true), why
+            return why:find("^NOTREADY this node has not joined a cluster yet: .*; to add it, run: usher add%-node "
+                .. c.nodes[four].address .. " %-%-at ") and not why:find("start the missing", 1, true), why
         end)
         local leader = c:leader()
         local learner = c.nodes[four].address .. " is a learner"

@@ -25,7 +25,7 @@ describe("the programs of a client", function()
     it("refuses a line with a zero byte, which would end its word", function()
         local status, _, err = usher({ "console" }, 'set zero "a\0b"\n')
         assert.equal(1, status)
-        assert.equal("BADARG the line holds a zero byte; leave it out: a word would end there\n", err)
+        assert.equal("BADARG the line contains a zero byte; remove it; arguments cannot contain zero bytes\n", err)
         status, _, err = usher { "get", "zero" }
         assert.equal(1, status, err)
     end)
@@ -90,10 +90,10 @@ describe("the programs of a client", function()
 
     it("says how a command is called in Lua, and shows only the user's own frames", function()
         local _, _, err = usher { "console", "-c", "hold(1)" }
-        assert.truthy(err:find("it is a command: in Lua usher.hold{...}, as a line `hold ...`", 1, true), err)
+        assert.truthy(err:find("it is a command: write usher.hold{...} in Lua, or `hold ...`", 1, true), err)
         assert.truthy(err:find("\n\tconsole:1: in main chunk\n$"), err)
         _, _, err = usher { "console", "-c", "function f() is_leader() end", "-c", "f()" }
-        assert.truthy(err:find("in Lua usher.is_leader{...}, as a line `is-leader ...`", 1, true), err)
+        assert.truthy(err:find("usher.is_leader{...} in Lua, or `is-leader ...`", 1, true), err)
         assert.truthy(err:find("\n\tconsole:1: in global 'f'\n\tconsole:1: in main chunk\n$"), err)
     end)
 

@@ -106,7 +106,7 @@ describe("a node inside another program", function()
                 assert.truthy(output:find("\nstop {}\n", 1, true), output:sub(-500))
                 assert.truthy(output:find("\nstopped\n", 1, true))
                 assert.is_nil(output:find("LeakSanitizer", 1, true), output:sub(-2000))
-                assert.is_nil(output:find("did not come to an end", 1, true))
+                assert.is_nil(output:find("shutdown did not finish", 1, true))
                 assert.are.equal(round == 1 and 2 or 1, #payloads(output, "commit"))
                 if round == 2 then
                     assert.truthy(output:find('"A1":"booked","A2":"booked"', 1, true), output:sub(-1500))

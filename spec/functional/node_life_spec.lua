@@ -108,7 +108,7 @@ describe("a node", function()
         cluster.write(c.dir .. "/own.lua", 'log.info("second edition")')
         c.nodes[1].process:signal "sighup"
         process.wait_for("the script is there", 10, function()
-            return c.nodes[1].process:output():find("SIGHUP: all scripts were read anew", 1, true)
+            return c.nodes[1].process:output():find("SIGHUP: reloaded all scripts", 1, true)
         end)
         assert.truthy(c.nodes[1].process:output():find("second edition", 1, true), c:logs())
         cluster.write(c.dir .. "/own.lua", "this is no Lua")

@@ -89,7 +89,7 @@ describe("an orderly stop", function()
                 return node.process:ended()
             end)
             assert.are.equal(0, node.process:ended(), node.process:output():sub(-2000))
-            assert.is_nil(node.process:output():find("did not come to an end", 1, true))
+            assert.is_nil(node.process:output():find("shutdown did not finish", 1, true))
             stops = stops + 1
             for _ = 1, 5 do load.step() end
             c:start(i)

@@ -20,9 +20,9 @@ describe("a policy that does not load any more", function()
         for _, line in ipairs { "book 1 bob A3", "hold 1 bob A3", "best 1 bob 1" } do
             local reply, why = c:call(1, line:match("(%S+) (%S+) (%S+) (%S+)"))
             assert.is_nil(reply)
-            assert.matches("^INTERNAL policy 1 does not load on the leader: its log says why; deploy one", why)
+            assert.matches("^INTERNAL policy 1 failed to load on the leader; see the leader's log; deploy a", why)
         end
-        assert.matches("policy 1 does not load, nothing is sold until another one is deployed: policy.lua:1: ",
+        assert.matches("failed to load, so nothing can be sold until another policy is deployed: policy.lua:1: ",
             c.nodes[1].process:output())
         assert.equal(0, c:must(1, "seats", "1").counts.booked)
     end)

@@ -16,13 +16,13 @@
     X(ERR_BADARG, "BADARG", 400, "bad argument")                                                   \
     X(ERR_NOTFOUND, "NOTFOUND", 404, "not found")                                                  \
     X(ERR_TAKEN, "TAKEN", 409, "the seat is taken")                                                \
-    X(ERR_LIMIT, "LIMIT", 422, "a limit is reached")                                               \
-    X(ERR_DENIED, "DENIED", 422, "a rule refuses this")                                            \
+    X(ERR_LIMIT, "LIMIT", 422, "a limit was reached")                                              \
+    X(ERR_DENIED, "DENIED", 422, "a rule rejected the request")                                    \
     X(ERR_EXPIRED, "EXPIRED", 410, "the hold has expired")                                         \
     X(ERR_CONFLICT, "CONFLICT", 409, "conflict")                                                   \
-    X(ERR_NOQUORUM, "NOQUORUM", 503, "no majority of voters answers")                              \
+    X(ERR_NOQUORUM, "NOQUORUM", 503, "a majority of the voters is unreachable")                    \
     X(ERR_NOTREADY, "NOTREADY", 503, "this node is not ready")                                     \
-    X(ERR_UNKNOWN, "UNKNOWN", 504, "the outcome is not known")                                     \
+    X(ERR_UNKNOWN, "UNKNOWN", 504, "the outcome is unknown")                                       \
     X(ERR_NOAUTH, "NOAUTH", 401, "authentication required")                                        \
     X(ERR_NOPERM, "NOPERM", 403, "not permitted")                                                  \
     X(ERR_BUSY, "BUSY", 429, "too much work in progress")                                          \
@@ -35,7 +35,7 @@
     X(ERR_NOMEM, "INTERNAL", 500, "out of memory")                                                 \
     X(ERR_IO, "INTERNAL", 500, "input/output error")                                               \
     X(ERR_CORRUPT, "INTERNAL", 500, "damaged data")                                                \
-    X(ERR_NOTLEADER, "NOTREADY", 503, "this node does not lead")                                   \
+    X(ERR_NOTLEADER, "NOTREADY", 503, "this node is not the leader")                               \
     X(ERR_UNREACHABLE, "NOTREADY", 503, "no node can be reached")                                  \
     X(ERR_CANCELED, "UNKNOWN", 504, "canceled")
 

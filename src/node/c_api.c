@@ -317,7 +317,7 @@ struct usher_node *usher_new(const struct usher_options *o, char *error, size_t 
     if (o->id < 0 || (size_t)o->id >= u->config.nodes_count) {
         (void)error_set(&e, ERR_BADARG, "id %d: profile %s in %s has %zu nodes", o->id,
                         u->config.profile, u->config.file, u->config.nodes_count);
-        error_hint(&e, "give a number from 0 to %zu", u->config.nodes_count - 1);
+        error_hint(&e, "use a number from 0 to %zu", u->config.nodes_count - 1);
     } else if (!choose_dir(u, o->data, u->config.nodes[o->id])) {
         (void)error_set(&e, ERR_BADARG, "the data directory's path is too long");
     }
@@ -348,7 +348,7 @@ static void close_calls(struct usher_node *u)
         struct error e;
         next = w->next;
         (void)error_set(&e, ERR_NOTREADY, "this node is stopping; nothing was done");
-        error_hint(&e, "ask another node");
+        error_hint(&e, "use another node");
         complete_call(w, &(struct answer){ .code = e.code, .error = &e });
     }
 }
@@ -392,7 +392,7 @@ int usher_start(struct usher_node *u, char *error, size_t error_size)
 {
     struct error e = { 0 };
     if (u->lifecycle != NODE_NEW) {
-        (void)error_set(&e, ERR_BADARG, "this node was started before");
+        (void)error_set(&e, ERR_BADARG, "this node has already been started");
         copy_error(&e, error, error_size);
         return -1;
     }
@@ -405,7 +405,7 @@ int usher_start(struct usher_node *u, char *error, size_t error_size)
     u->wake.data = u;
     u->lifecycle = NODE_RUNNING;
     if (u->mode == USHER_THREAD && start_thread(u) != 0) {
-        (void)error_set(&e, ERR_INTERNAL, "no thread can be made");
+        (void)error_set(&e, ERR_INTERNAL, "cannot create the node's thread");
         u->mode = USHER_CALLER;
         usher_stop(u);
         copy_error(&e, error, error_size);

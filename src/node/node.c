@@ -109,7 +109,8 @@ static void listener_closed(void *arg)
 static void on_deadline(uv_timer_t *timer)
 {
     struct node *n = timer->data;
-    log_warn("did not come to an end within %d ms: stopping at once (nothing acknowledged is lost)",
+    log_warn("shutdown did not finish within %d ms; stopping immediately (no acknowledged write is "
+             "lost)",
              STOP_MS);
     end_loop(n);
 }
@@ -140,7 +141,7 @@ static void scripts_stopped(void *arg) { stop_step(arg); }
 static void on_leadership_transferred(void *arg, int status)
 {
     if (status != 0) {
-        log_info("leadership could not be handed over: the others will elect");
+        log_info("the leadership transfer failed; the other nodes will elect a leader");
     }
     stop_step(arg);
 }
@@ -184,7 +185,7 @@ static const char *signal_text(int number)
 {
     switch (number) {
     case SIGINT: return "SIGINT";
-    case SIGHUP: return "the terminal is gone";
+    case SIGHUP: return "the terminal was closed";
     default: return "SIGTERM";
     }
 }
@@ -285,7 +286,7 @@ static int start_loop(struct node *n, struct error *e)
 {
     static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
     if (uv_loop_init(&n->loop) != 0) {
-        return error_set(e, ERR_INTERNAL, "cannot make an event loop");
+        return error_set(e, ERR_INTERNAL, "cannot create the event loop");
     }
     n->loop_ready = true;
     n->had_terminal = isatty(STDIN_FILENO) == 1;
@@ -549,16 +550,16 @@ static void log_local_only(const struct config *config)
     } else if (config->secret != NULL) {
         missing = "users";
     }
-    log_info("the profile has no %s: only this machine is served%s", missing,
-             users ? "" : ", and everybody is admin");
+    log_info("the profile has no %s, so only clients on this machine are accepted%s", missing,
+             users ? "" : ", and they all have admin access");
 }
 
 static void log_tls_mode(const struct config *config)
 {
     static const char *const texts[] = {
-        [PLAIN_FROM_HERE] = "clients need TLS; those on this machine may do without",
-        [PLAIN_FROM_ALL] = "clients may use TLS, and do without",
-        [PLAIN_FROM_NOBODY] = "clients need TLS",
+        [PLAIN_FROM_HERE] = "clients must use TLS, except those on this machine",
+        [PLAIN_FROM_ALL] = "TLS is optional for clients",
+        [PLAIN_FROM_NOBODY] = "clients must use TLS",
     };
     log_info("%s", texts[config->tls.plain]);
 }

@@ -117,7 +117,7 @@ int profile_web(const struct config *config, const char *address, struct profile
         out->names[count++] = mem_strndup(config->web.names[i], strlen(config->web.names[i]));
     }
     return port <= 65535 ? 0
-                         : error_set(e, ERR_BADARG, "%s: %s.web.listen: port %u is none",
+                         : error_set(e, ERR_BADARG, "%s: %s.web.listen: port %u is out of range",
                                      config->file, config->profile, port);
 }
 

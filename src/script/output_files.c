@@ -230,8 +230,9 @@ int host_append(lua_State *L)
     name.data = luaL_checklstring(L, 1, &name.len);
     text.data = luaL_checklstring(L, 2, &text.len);
     luaL_argcheck(L, name_allowed(name), 1,
-                  "a plain file name is wanted (letters, digits, . _ -, no folder, at most 100)");
-    luaL_argcheck(L, text.len <= APPEND_BYTES_MAX, 2, "at most 1 MiB at once");
+                  "expected a plain file name (at most 100 letters, digits, dots, underscores or "
+                  "hyphens, with no directory)");
+    luaL_argcheck(L, text.len <= APPEND_BYTES_MAX, 2, "at most 1 MiB can be appended in one call");
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "append cannot be called from inside a sort or gsub callback");
     }

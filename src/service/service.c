@@ -49,7 +49,7 @@ static const struct pending_origin from_client = { .answer = respond_to_client }
 static void respond_to_transaction(struct pending *p, const struct answer *a)
 {
     static const struct error unknown = { .code = ERR_UNKNOWN,
-                                          .message = "the leader changed: the outcome is not known",
+                                          .message = "the leader changed: the outcome is unknown",
                                           .hint = "check with `orders` before you try again" };
     bool open = p->may_be_in_log && transaction_is_unsupported(a->code);
     respond_to_client(p, open ? &(struct answer){ .code = unknown.code, .error = &unknown } : a);
@@ -60,7 +60,7 @@ static const struct pending_origin from_exec = { .answer = respond_to_transactio
 static void error_closing(struct error *e)
 {
     (void)error_set(e, ERR_NOTREADY, "this node is stopping; nothing was done");
-    error_hint(e, "ask another node");
+    error_hint(e, "use another node");
 }
 
 /* Rejects a request without queueing it, because the queue is full or the node is stopping. */
@@ -70,7 +70,7 @@ static void reject_unqueued(struct service *s, struct request *r)
     if (s->closing) {
         error_closing(&e);
     } else {
-        (void)error_set(&e, ERR_BUSY, "%zu requests wait on this node; nothing was done",
+        (void)error_set(&e, ERR_BUSY, "%zu requests are pending on this node; nothing was done",
                         pending_count(s));
         error_hint(&e, "slow down and try again");
     }
@@ -90,7 +90,7 @@ static int check_role(struct service *s, bool local_read, struct error *e)
     if (s->cluster != NULL && cluster_draining(s->cluster) && !service_leads(s)) {
         (void)error_set(e, ERR_NOTREADY,
                         "this node is draining before a restart; nothing was done");
-        error_hint(e, "ask another node; `drain off` ends it");
+        error_hint(e, "use another node, or stop draining with `drain off`");
         return e->code;
     }
     return 0;

@@ -46,13 +46,13 @@ int host_check(lua_State *L)
     luaL_checkstring(L, 1);
     luaL_checktype(L, 2, LUA_TFUNCTION);
     if (!vm->loading) {
-        return luaL_error(L, "check() belongs to the top level of a node script: a file named in "
-                             "the profile's `scripts`, then `scripts reload`");
+        return luaL_error(L, "check() must be called at the top level of a node script: add the "
+                             "file to the profile's `scripts`, then run `scripts reload`");
     }
     lua_rawgeti(L, LUA_REGISTRYINDEX, vm->checks);
     lua_pushvalue(L, 1);
     if (lua_rawget(L, -2) != LUA_TNIL) {
-        return luaL_error(L, "the check '%s' is there already", lua_tostring(L, 1));
+        return luaL_error(L, "the check '%s' is already defined", lua_tostring(L, 1));
     }
     lua_pop(L, 1);
     lua_pushvalue(L, 1);
@@ -78,9 +78,9 @@ static void put_check(struct buf *b, const struct script_call *q)
     buf_put_u8(b, '{');
     json_field_string(b, "name", span_of(q->name));
     json_field_string(b, "status", span_of("error"));
-    json_field_string(b, "text",
-                      span_of(q->error.code != 0 ? q->error.message : "the check said nothing"));
-    json_field_string(b, "advice", span_of("correct the script, then `scripts reload`"));
+    json_field_string(
+        b, "text", span_of(q->error.code != 0 ? q->error.message : "the check returned no result"));
+    json_field_string(b, "advice", span_of("fix the script, then run `scripts reload`"));
     buf_put_u8(b, '}');
 }
 
@@ -183,7 +183,7 @@ static void start_call(struct call_group *p, struct vm *vm, const char *what, co
     q->task = task_call(vm, what, function, fn, text, &p->user.user, &events, q);
     p->count++;
     if (q->task == NULL) {
-        (void)error_set(&q->error, ERR_BUSY, "too many scripts are at work on this node");
+        (void)error_set(&q->error, ERR_BUSY, "too many scripts are running on this node");
         return;
     }
     q->task->budget = SCRIPT_HOOK_INSTRUCTIONS;

@@ -50,7 +50,7 @@ int script_read(struct env *env, const struct script_file *file, struct buf *out
     }
     code = ops->file_size(f, &bytes, e);
     if (code == 0 && bytes > REQUEST_BYTES_MAX) {
-        code = error_set(e, ERR_TOOBIG, "%s: a script has at most %d bytes", file->path,
+        code = error_set(e, ERR_TOOBIG, "%s: the script exceeds the limit of %d bytes", file->path,
                          REQUEST_BYTES_MAX);
     }
     if (code == 0 && !buf_reserve(out, (size_t)bytes + 1)) {
@@ -95,7 +95,7 @@ static int end_protected(lua_State *L)
     lua_xmove(l->co, L, 1);
     if (!lua_istable(L, 1)) {
         return luaL_error(L,
-                          "%s: returns a %s; a script returns a command, a list of commands, "
+                          "%s: returns a %s; a script must return a command, a list of commands, "
                           "or nothing",
                           l->vm->name, luaL_typename(L, 1));
     }
@@ -120,11 +120,11 @@ static int load_failed(struct script_load *l, struct error *e)
     struct sandbox *sb = &l->vm->sandbox;
     const char *text = lua_tostring(l->co, -1);
     if (sb->no_memory) {
-        return error_set(e, ERR_LIMIT, "%s: needs more memory than a script may have", l->vm->name);
+        return error_set(e, ERR_LIMIT, "%s: exceeded the memory limit for scripts", l->vm->name);
     }
     return error_set(e, ERR_BADARG, "%s%s%s", text == NULL ? l->vm->name : "",
                      text == NULL ? ": " : "",
-                     text != NULL ? text : "raised an error without text");
+                     text != NULL ? text : "raised an error without a message");
 }
 
 int script_load_step(struct script_load *l, bool whole, struct error *e)
@@ -144,7 +144,7 @@ int script_load_step(struct script_load *l, bool whole, struct error *e)
     }
     l->done = true;
     if (rc == LUA_YIELD || sb->over) {
-        return error_set(e, ERR_LIMIT, "%s: %s: computes for too long while it is loaded",
+        return error_set(e, ERR_LIMIT, "%s: %s: exceeded the instruction limit while loading",
                          l->vm->name, sb->where);
     }
     if (rc != LUA_OK) {
@@ -211,7 +211,7 @@ static void load_at_startup(struct scripts *s, struct script_file *file)
         }
         (void)commands_publish(s, NULL);
         (void)snprintf(file->error, sizeof file->error, "%s", e.message);
-        log_error("%s; the node goes on without this script: correct it, then `scripts reload`",
+        log_error("%s; the node continues without this script: fix it, then run `scripts reload`",
                   e.message);
     }
     buf_free(&text);

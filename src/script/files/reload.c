@@ -110,7 +110,7 @@ static bool task_exists(const struct scripts *s, uint64_t id)
 static int reload_begin(lua_State *L, struct scripts *s, struct task *t)
 {
     if (s->reload != NULL && (s->reload->busy || task_exists(s, s->reload->owner))) {
-        return luaL_error(L, "a reload is under way");
+        return luaL_error(L, "a reload is already in progress");
     }
     reload_free(s);
     struct reload *r = mem_zalloc(sizeof *r);
@@ -235,7 +235,7 @@ static void on_reloaded(void *arg, int status, const struct error *e, struct spa
 {
     (void)arg, (void)traceback;
     if (status == 0) {
-        log_info("SIGHUP: all scripts were read anew");
+        log_info("SIGHUP: reloaded all scripts");
     } else {
         log_error("SIGHUP: %s", e->message);
     }
@@ -250,7 +250,7 @@ void scripts_reload(struct scripts *s)
         s->own = scripts_session_new(s, &s->user, &e);
     }
     if (s->own == NULL || scripts_line(s->own, span_of("scripts reload"), &events, s) == NULL) {
-        log_error("SIGHUP: the scripts cannot be read anew: %s",
+        log_error("SIGHUP: cannot reload the scripts: %s",
                   e.code != 0 ? e.message : "out of memory");
     }
 }
@@ -266,7 +266,7 @@ int node_reload(lua_State *L)
         return reload_begin(L, s, t);
     }
     if (s->reload == NULL || s->reload->owner != t->id || s->reload->busy) {
-        return luaL_error(L, "no reload of this task is under way");
+        return luaL_error(L, "this task has not started a reload");
     }
     return step == 1 ? reload_step(L, s) : reload_swap(L, s);
 }

@@ -63,7 +63,7 @@ static int publish_vm(struct scripts *s, const struct vm *vm, struct error *e)
         const struct command_def *old = registry_find(s->registry, span_of(def->name));
         const struct vm *other = old != NULL ? command_vm(s, old) : NULL;
         if (other != NULL && other != s->shipped && strcmp(old->name, def->name) == 0) {
-            return error_set(e, ERR_CONFLICT, "%s: the command '%s' is defined by %s already",
+            return error_set(e, ERR_CONFLICT, "%s: the command '%s' is already defined by %s",
                              vm->name, def->name, other->name);
         }
         def->refs++;
@@ -165,8 +165,8 @@ void scripts_node_command(void *arg, struct request *r, const struct call *call)
     struct task *t = vm != NULL ? task_new(vm, NULL, call->def->name, &r->user) : NULL;
     if (t == NULL) {
         (void)error_set(&e, vm != NULL ? ERR_BUSY : ERR_NOTFOUND,
-                        vm != NULL ? "too many scripts are at work on this node"
-                                   : "this command has just been taken away by `scripts reload`");
+                        vm != NULL ? "too many scripts are running on this node"
+                                   : "this command was just removed by `scripts reload`");
         s->sink.answer(s->sink.service, r, e.code, &e, span_make("", 0));
         return;
     }
@@ -184,7 +184,7 @@ void scripts_node_cancel(void *arg, struct request *r)
     struct scripts *s = arg;
     for (struct task *t = s->tasks; t != NULL; t = t->next) {
         if (t->node_request == r) {
-            task_kill(t, "its client went away");
+            task_kill(t, "its client disconnected");
         }
     }
 }

@@ -81,7 +81,8 @@ void handler_enqueue(struct handler *h, struct hook_payload *p)
                                : NULL;
     if (it == NULL) {
         if (h->missed_now++ == 0) {
-            log_warn("%s: on %s is behind by %zu; newer ones are left out until it has caught up",
+            log_warn("%s: the %s handler is %zu events behind; new events are dropped until it "
+                     "catches up",
                      h->where, h->name, h->queued);
         }
         h->missed++;
@@ -242,11 +243,12 @@ static void require_loading(lua_State *L, const char *what)
 {
     if (script_vm(L)->kind == VM_SESSION) {
         luaL_error(L,
-                   "%s belongs into a node script: a file named in the profile's `scripts`, "
-                   "then `scripts reload`",
+                   "%s can only be used in a node script: add the file to the profile's `scripts`, "
+                   "then run `scripts reload`",
                    what);
     } else if (!script_vm(L)->loading) {
-        luaL_error(L, "%s belongs at the top level of a node script, not into a function", what);
+        luaL_error(L, "%s must be called at the top level of a node script, not inside a function",
+                   what);
     }
 }
 
@@ -286,7 +288,7 @@ int host_on(lua_State *L)
     const char *name = luaL_checkstring(L, 1);
     if (!known_hook(name)) {
         return luaL_error(L,
-                          "there is no hook '%s'; hooks are commit, leader, member, start, "
+                          "there is no hook '%s'; the hooks are commit, leader, member, start, "
                           "stop, policy, restore, snapshot",
                           name);
     }
@@ -311,11 +313,11 @@ int host_on(lua_State *L)
 int host_every(lua_State *L)
 {
     lua_Integer ms = luaL_checkinteger(L, 1);
-    luaL_argcheck(L, ms >= 10 && ms <= 7 * 86400000LL, 1, "10 ms to 7 days");
+    luaL_argcheck(L, ms >= 10 && ms <= 7 * 86400000LL, 1, "the period must be 10 ms to 7 days");
     luaL_checktype(L, 2, LUA_TFUNCTION);
     require_loading(L, "every()");
     lua_Integer at = luaL_optinteger(L, 4, -1);
-    luaL_argcheck(L, at < ms, 4, "within the period");
+    luaL_argcheck(L, at < ms, 4, "the time of day must be within the period");
     const char *zone = luaL_optstring(L, 5, "UTC");
     struct handler *h = handler_new(L, "every", leader_option(L, 3));
     h->period_ms = (uint64_t)ms;

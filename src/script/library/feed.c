@@ -48,9 +48,9 @@ static void on_item(void *arg, uint64_t index, struct span json)
 {
     struct script_feed *f = arg;
     if (index == 0 && json.len == 0) {
-        lose_feed(f, "a snapshot replaced the state: changes went by unseen");
+        lose_feed(f, "a snapshot replaced the state, so some changes were missed");
     } else if (f->items.len - f->at + json.len > FEED_BYTES_MAX) {
-        lose_feed(f, "its reader is too slow: more came than is kept");
+        lose_feed(f, "the reader is too slow, so the buffer overflowed");
     } else {
         if (f->at > 0 && f->at == f->items.len) {
             buf_clear(&f->items);
@@ -155,7 +155,7 @@ static int feed_next(lua_State *L)
     struct script_feed *f = check_feed(L);
     struct task *t = f->task;
     lua_Integer ms = luaL_optinteger(L, 2, 1000);
-    luaL_argcheck(L, ms >= 0 && ms <= 60000, 2, "at most a minute");
+    luaL_argcheck(L, ms >= 0 && ms <= 60000, 2, "the timeout must be at most a minute");
     if (f->at < f->items.len || f->lost || !lua_isyieldable(L)) {
         return next_done(L, LUA_OK, 0);
     }

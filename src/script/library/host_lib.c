@@ -146,7 +146,7 @@ static int call_command(lua_State *L, bool raw)
     struct task *t = task_current(L);
     int n = lua_gettop(L);
     luaL_argcheck(L, n >= 1 && n <= REQUEST_ARGS_MAX, 1,
-                  "a command and at most 4,095 words are wanted");
+                  "expected a command and at most 4,095 arguments");
     for (int i = 1; i <= n; i++) {
         (void)luaL_checkstring(L, i);
     }
@@ -261,7 +261,8 @@ static int host_sleep(lua_State *L)
 {
     struct task *t = task_current(L);
     lua_Integer ms = luaL_checkinteger(L, 1);
-    luaL_argcheck(L, ms >= 0 && ms <= 7 * 86400000LL, 1, "at most 7 days");
+    luaL_argcheck(L, ms >= 0 && ms <= 7 * 86400000LL, 1,
+                  "the duration must be between 0 and 7 days");
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "cannot sleep inside a sort or gsub callback");
     }
@@ -276,7 +277,7 @@ static int host_exit(lua_State *L)
 {
     struct task *t = task_current(L);
     lua_Integer status = luaL_checkinteger(L, 1);
-    luaL_argcheck(L, status >= 0 && status <= 255, 1, "an exit status is 0 to 255");
+    luaL_argcheck(L, status >= 0 && status <= 255, 1, "the exit status must be 0 to 255");
     if (!lua_isyieldable(L)) {
         return luaL_error(L, "cannot exit inside a sort or gsub callback");
     }

@@ -60,8 +60,8 @@ static void on_snapshot(void *arg, int status)
     if (status != 0) {
         (void)error_set(&a->error, status, "no snapshot was written (%s)", error_text(status));
         error_hint(&a->error, "%s",
-                   status == ERR_NOSPACE ? "make room on this node's disk"
-                                         : "try again when this node serves: `status`");
+                   status == ERR_NOSPACE ? "free some space on this node's disk"
+                                         : "try again when `status` shows that this node is ready");
     } else {
         buf_put_str(&a->json, "true");
     }
@@ -84,7 +84,7 @@ int node_backup(lua_State *L)
     const char *name = luaL_checklstring(L, 1, &len);
     bool local = lua_toboolean(L, 2) != 0;
     lua_Integer keep = luaL_optinteger(L, 3, 0);
-    luaL_argcheck(L, keep >= 0 && keep <= 100000, 3, "0 to 100000");
+    luaL_argcheck(L, keep >= 0 && keep <= 100000, 3, "must be 0 to 100000");
     struct await *a = new_await(L);
     a->pending = true;
     cluster_backup_file(c, local, (unsigned)keep, span_make(name, len), on_backup, a);

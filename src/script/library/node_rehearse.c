@@ -253,7 +253,7 @@ static void on_slice(void *arg)
     struct run *r = arg;
     /* The caller was killed, and the cluster may already be closed. */
     if (r->await->task == NULL) {
-        fail_run(r, ERR_CANCELED, "nobody waits for the rehearsal");
+        fail_run(r, ERR_CANCELED, "the rehearsal was cancelled");
         return;
     }
     if (r->attempts == 0) {

@@ -38,9 +38,10 @@ static int check_session_limit(const struct scripts *s, struct error *e)
     if (s->sessions < SCRIPT_SESSIONS_MAX) {
         return 0;
     }
-    (void)error_set(e, ERR_BUSY, "%d consoles and scripts of clients are open on this node",
+    (void)error_set(e, ERR_BUSY,
+                    "this node has reached its limit of %d consoles and client scripts",
                     SCRIPT_SESSIONS_MAX);
-    error_hint(e, "close one, or ask another node of the cluster");
+    error_hint(e, "close one, or use another node of the cluster");
     return ERR_BUSY;
 }
 
@@ -197,8 +198,8 @@ static int split_arguments(struct span line, struct buf *out, struct error *e)
     /* The first line of a file saved on Windows may have a byte order mark. */
     line = text_without_mark(line);
     if (memchr(line.data, 0, line.len) != NULL) {
-        (void)error_set(e, ERR_BADARG, "the line holds a zero byte");
-        error_hint(e, "leave it out: a word would end there");
+        (void)error_set(e, ERR_BADARG, "the line contains a zero byte");
+        error_hint(e, "remove it; arguments cannot contain zero bytes");
         return -1;
     }
     while (true) {
@@ -212,7 +213,7 @@ static int split_arguments(struct span line, struct buf *out, struct error *e)
         i = json ? copy_json_argument(line, i, out) : copy_plain_argument(line, i, out);
         if (i == 0) {
             error_set(e, ERR_BADARG, json ? "a { or [ is not closed" : "a quote is not closed");
-            error_hint(e, "write \\\" for a plain quote");
+            error_hint(e, "write \\\" for a literal quote");
             return -1;
         }
         buf_put_u8(out, 0);
@@ -347,7 +348,7 @@ static int build_protected(lua_State *L)
         push_runtime(L, "command");
         push_remember(L, b->x);
         const char *word = b->line.data;
-        luaL_checkstack(L, b->words + 6, "too many words");
+        luaL_checkstack(L, b->words + 6, "too many arguments");
         for (int i = 0; i < b->words; i++) {
             lua_pushstring(L, word);
             word += strlen(word) + 1;
@@ -373,7 +374,7 @@ static int build_protected(lua_State *L)
     }
     int n = lua_gettop(L) - top;
     if (lua_checkstack(co, n + LUA_MINSTACK) == 0) {
-        return luaL_error(L, "too many words");
+        return luaL_error(L, "too many arguments");
     }
     lua_xmove(L, co, n);
     b->t->args = n - 1;
@@ -479,9 +480,9 @@ struct task *scripts_statement(struct session *x, struct span line, struct span 
     }
     if (again && b.request.len == 0 && !has_request((const char *)words.data, b.words)) {
         (void)error_set(&e, ERR_UNKNOWN,
-                        "the connection broke while this ran: it may have "
-                        "happened, in part or not at all");
-        error_hint(&e, "look before you run it again");
+                        "the connection was lost while this was running: it may have run fully, "
+                        "partly or not at all");
+        error_hint(&e, "check the result before you run it again");
         buf_free(&words);
         task_fail(t, 1, &e);
         return t;

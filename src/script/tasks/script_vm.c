@@ -129,7 +129,8 @@ int vm_protected(struct vm *vm, lua_CFunction f, void *arg, struct error *e)
         return 0;
     }
     const char *text = lua_tostring(L, -1);
-    (void)error_set(e, ERR_BADARG, "%s", text != NULL ? text : "a script failed without a text");
+    (void)error_set(e, ERR_BADARG, "%s",
+                    text != NULL ? text : "a script failed without an error message");
     lua_pop(L, 1);
     return ERR_BADARG;
 }

@@ -206,7 +206,8 @@ static void hint_at_command(const struct scripts *s, const char *raised, struct 
         *c = *c == '_' ? '-' : *c;
     }
     if (registry_find(s->registry, span_of(name)) != NULL) {
-        error_hint(e, "it is a command: in Lua usher.%s{...}, as a line `%s ...`", lua, name);
+        error_hint(e, "it is a command: write usher.%s{...} in Lua, or `%s ...` in the console",
+                   lua, name);
     }
 }
 
@@ -237,7 +238,7 @@ static void describe_raised(struct task *t, struct error *e)
         error_field(co, "code", code, sizeof code)) {
         int known = error_from_wire(code, strlen(code));
         bool has = error_field(co, "message", message, sizeof message);
-        (void)error_set(e, known != 0 ? known : ERR_INTERNAL, "%s", has ? message : "refused");
+        (void)error_set(e, known != 0 ? known : ERR_INTERNAL, "%s", has ? message : "rejected");
         if (error_field(co, "hint", hint, sizeof hint)) {
             error_hint(e, "%s", hint);
         }
@@ -248,7 +249,7 @@ static void describe_raised(struct task *t, struct error *e)
     lua_xmove(co, L, 1);
     const char *text = lua_pcall(L, 1, 1, 0) == LUA_OK ? lua_tostring(L, -1) : NULL;
     (void)error_set(e, t->vm->sandbox.no_memory ? ERR_LIMIT : ERR_BADARG, "%s",
-                    text != NULL ? text : "an error without text");
+                    text != NULL ? text : "an error without a message");
     if (text != NULL) {
         use_script_location(co, text, e);
         hint_at_command(t->vm->scripts, text, e);
@@ -332,7 +333,7 @@ static void finish_slice(struct task *t, int rc, int results)
         report_exit(t);
         finish_task(t, t->exit_status, NULL, span_make("", 0));
     } else if (sb->over) {
-        (void)error_set(&e, ERR_LIMIT, "%s: the script used up its budget", sb->where);
+        (void)error_set(&e, ERR_LIMIT, "%s: the script exceeded its instruction budget", sb->where);
         finish_error(t, &e);
     } else if (rc == LUA_YIELD) {
         lua_pop(t->co, results);
@@ -431,9 +432,9 @@ struct task *task_current(lua_State *L)
     struct task *t = script_vm(L)->scripts->running;
     if (t == NULL || t->co != L) {
         luaL_error(L, script_vm(L)->loading
-                          ? "nothing can be asked or waited for while a script is loaded; "
-                            "do it in on(\"start\", function() ... end)"
-                          : "not in a coroutine of its own");
+                          ? "a script cannot run commands or wait while it is loading; do that in "
+                            "on(\"start\", function() ... end)"
+                          : "this function cannot be called from a nested coroutine");
     }
     return t;
 }

@@ -218,7 +218,7 @@ static void reject_queued_writes(struct service *s, const struct error *e)
         }
         pending_set_state(p, PENDING_FLIGHT);
         if (p->may_be_in_log) {
-            pending_respond_unknown(p, "the disk of the leader is full");
+            pending_respond_unknown(p, "the leader's disk is full");
         }
         response_group_reject(g, p, e);
     }
@@ -338,7 +338,7 @@ static void retry_or_fail(struct pending *p)
     }
     bool has_id = p->id.len > 0 || (p->call.request.len > 0 && !p->call.dry_run);
     if (p->answered || !has_id || p->peer != NULL) {
-        pending_respond_unknown(p, "leadership was lost before a majority had it");
+        pending_respond_unknown(p, "leadership was lost before the request was committed");
         pending_free(p);
     } else {
         p->may_be_in_log = true;

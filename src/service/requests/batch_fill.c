@@ -132,7 +132,7 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
             return false;
         }
         set_rejection(b->answer, ERR_TOOBIG, "the request is too large for one log entry",
-                      "split it into smaller ones");
+                      "split it into smaller requests");
         return true;
     }
     struct entry_tx tx = {
@@ -190,9 +190,9 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
     if (!replay_known_result(s, b, p, id) && !replay_resent_result(s, b, p, id)) {
         if (active_policy_missing(s) && strcmp(p->call.def->group, "policy") != 0) {
             (void)error_set(&e, ERR_INTERNAL,
-                            "policy %u does not load on the leader: its log says why",
+                            "policy %u failed to load on the leader; see the leader's log",
                             (unsigned)active_policy_failed_version(s));
-            error_hint(&e, "deploy one that does, or `policy rollback`");
+            error_hint(&e, "deploy a working policy, or run `policy rollback`");
             response_group_reject(b->immediate, p, &e);
             return true;
         }
@@ -208,7 +208,7 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
             store_request_result(s, b, p, id, &e) != 0) {
             store_tx_undo(store);
             set_rejection(b->answer, ERR_INTERNAL, e.message,
-                          "nothing was done; tell the operator");
+                          "nothing was done; report this to the operator");
         } else if (!add_transaction(s, b, p, id)) {
             return false;
         }

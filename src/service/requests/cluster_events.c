@@ -89,7 +89,7 @@ static void on_frame(void *arg, const struct transport_peer *peer, const uint8_t
         good = data[0] == FRAME_RESPONSES && forward_receive_responses(s, data + 1, len - 1);
     }
     if (!good) {
-        log_warn("a frame of %s makes no sense and is dropped", peer->address);
+        log_warn("dropped a malformed frame from %s", peer->address);
     }
     service_wake(s);
 }

@@ -17,15 +17,16 @@ static void fail_at_deadline(struct pending *p)
     if (p->state == PENDING_INDEX) {
         reject_index_timeout(p);
     } else if (p->may_be_in_log || sent || (p->state == PENDING_FLIGHT && p->wrote)) {
-        pending_respond_unknown(p, sent ? "the leader did not answer in time"
-                                        : "the deadline passed before a majority had it");
+        pending_respond_unknown(p, sent ? "the leader did not respond in time"
+                                        : "the deadline passed before the request was committed");
     } else if (s->leader[0] != 0 && p->state == PENDING_QUEUED) {
-        (void)error_set(&e, ERR_BUSY, "the request waited until its deadline; nothing was done");
+        (void)error_set(&e, ERR_BUSY, "the request timed out in the queue; nothing was done");
         error_hint(&e, "slow down and try again");
         pending_reject(p, &e);
     } else {
-        (void)error_set(&e, ERR_NOQUORUM, "no majority answered in time; nothing was done");
-        error_hint(&e, "`status` shows who is reachable; then try again");
+        (void)error_set(&e, ERR_NOQUORUM,
+                        "a majority of the voters did not respond in time; nothing was done");
+        error_hint(&e, "run `status` to see which nodes are reachable, then try again");
         pending_reject(p, &e);
     }
 }
@@ -37,12 +38,13 @@ static void fail_unheard_by_leader(struct pending *p)
     struct service *s = p->service;
     struct error e;
     char why[ADDRESS_BYTES_MAX + 64];
-    (void)snprintf(why, sizeof why, "the leader, %s, does not hear this node", s->leader);
+    (void)snprintf(why, sizeof why, "the leader, %s, is not receiving this node's messages",
+                   s->leader);
     if (p->may_be_in_log || (p->sent && !p->is_read)) {
         pending_respond_unknown(p, why);
     } else {
         (void)error_set(&e, ERR_NOQUORUM, "%s; nothing was done", why);
-        error_hint(&e, "ask another node; look at the network from here to there");
+        error_hint(&e, "use another node, and check the network from this node to the leader");
         pending_reject(p, &e);
     }
 }
@@ -124,13 +126,13 @@ static void error_bootstrapping(const struct cluster_status *st, struct error *e
 {
     const char *waiting = st->waiting;
     if (st->waiting_hint[0] != 0) {
-        (void)error_set(e, ERR_NOTREADY, "this node is in no cluster yet: %.*s",
+        (void)error_set(e, ERR_NOTREADY, "this node has not joined a cluster yet: %.*s",
                         (int)st->waiting_cause_len, waiting);
         error_hint(e, "%s", st->waiting_hint);
     } else {
-        (void)error_set(e, ERR_NOTREADY, "the cluster is not founded yet%s%s",
+        (void)error_set(e, ERR_NOTREADY, "the cluster has not been bootstrapped yet%s%s",
                         waiting[0] != 0 ? ": " : "", waiting);
-        error_hint(e, "start the nodes that are missing");
+        error_hint(e, "start the missing nodes");
     }
 }
 
@@ -148,9 +150,9 @@ static void hint_unreachable(const struct cluster_status *st, struct error *e)
         }
     }
     if (used > 0) {
-        error_hint(e, "not reachable from here: %s; start them, then try again", names);
+        error_hint(e, "unreachable from this node: %s; start them, then try again", names);
     } else {
-        error_hint(e, "an election may be under way: try again in a moment");
+        error_hint(e, "an election may be in progress; try again in a moment");
     }
 }
 
@@ -170,10 +172,11 @@ void error_no_leader(struct service *s, struct error *e)
     if (s->role == ROLE_QUARANTINED || s->role == ROLE_REMOVED) {
         if (cluster_local_ready(s->cluster, e) == 0) {
             (void)error_set(e, ERR_NOTREADY, "this node is %s", cluster_role_name(s->role));
-            error_hint(e, "ask another node");
+            error_hint(e, "use another node");
         }
         return;
     }
-    (void)error_set(e, ERR_NOQUORUM, "no leader: no majority of voters answers; nothing was done");
+    (void)error_set(e, ERR_NOQUORUM,
+                    "no leader: a majority of the voters is unreachable; nothing was done");
     hint_unreachable(&st, e);
 }

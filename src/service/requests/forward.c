@@ -158,7 +158,8 @@ void forward_send(struct pending *p)
     p->resends = 0;
     p->sent = false;
     if (!acquire_slot(s->forwarding, p)) {
-        (void)error_set(&e, ERR_BUSY, "too many requests wait for the leader; nothing was done");
+        (void)error_set(&e, ERR_BUSY,
+                        "too many requests are waiting for the leader; nothing was done");
         pending_reject(p, &e);
         pending_free(p);
         return;

@@ -30,7 +30,7 @@ static void send_responses(struct service *s, struct forwarding_peer *to)
         return;
     }
     if (to->responses.failed || !cluster_send(s->cluster, to->address, &to->responses)) {
-        log_debug("answers to %s were dropped: it will ask again", to->address);
+        log_debug("dropped responses to %s; it will retry the requests", to->address);
     }
     buf_clear(&to->responses);
     to->responses.failed = false;
@@ -111,9 +111,10 @@ static void put_response(struct pending *p, const struct answer *a)
     struct error e;
     struct answer too_big = { .code = ERR_TOOBIG, .error = &e };
     if (a->code == 0 && a->json.len > RESPONSE_BYTES_MAX) {
-        (void)error_set(&e, ERR_TOOBIG, "the answer has %zu MiB, more than nodes pass on",
+        (void)error_set(&e, ERR_TOOBIG,
+                        "the response is %zu MiB, which is too large to forward between nodes",
                         a->json.len >> 20);
-        error_hint(&e, "ask the leader itself, or with --local");
+        error_hint(&e, "send the request directly to the leader, or use --local");
         a = &too_big;
     }
     struct buf *b = begin_with_facts(p, a);

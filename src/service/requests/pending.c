@@ -239,7 +239,7 @@ static int check_access(const struct command_def *def, const struct policy_user 
     (void)error_set(e, ERR_NOPERM, "`%s" RELEASED_NEEDS_ACCESS "`%s`; user %.*s has `%s`",
                     def->name, access_name(def->access), (int)user->name.len, user->name.data,
                     access_name(user->access));
-    error_hint(e, "an admin can raise `access` of this user in config.lua");
+    error_hint(e, "an admin can raise this user's `access` in config.lua");
     return e->code;
 }
 
@@ -302,9 +302,10 @@ void pending_reject(struct pending *p, const struct error *e)
 void pending_respond_unknown(struct pending *p, const char *why)
 {
     struct error e;
-    (void)error_set(&e, ERR_UNKNOWN, "%s: the outcome is not known", why);
-    error_hint(&e, "ask again with the same --request id (it has one effect at most), or look "
-                   "with `orders`");
+    (void)error_set(&e, ERR_UNKNOWN, "%s: the outcome is unknown", why);
+    error_hint(
+        &e,
+        "retry with the same --request ID (it takes effect at most once), or check with `orders`");
     pending_reject(p, &e);
 }
 

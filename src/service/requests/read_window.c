@@ -26,7 +26,8 @@
  * also waits for indexes returned to other sessions, which normally takes a few milliseconds. After
  * this timeout, a partitioned node serves the read anyway. */
 #define OTHERS_WAIT_MS   1000
-#define AHEAD_HINT       "ask another node; --local, without --min-index, takes what this one has"
+#define AHEAD_HINT                                                                                 \
+    "use another node, or read this node's current state with --local and no --min-index"
 
 struct read_windows {
     struct response_groups confirming; /* GROUP_READS groups that wait for a leadership check. */
@@ -63,7 +64,7 @@ static void open_window(struct window *w)
 void reject_index_timeout(struct pending *p)
 {
     struct error e;
-    (void)error_set(&e, ERR_NOTREADY, "this node has not reached index %llu in time",
+    (void)error_set(&e, ERR_NOTREADY, "this node did not reach index %llu in time",
                     (unsigned long long)p->min_index);
     error_hint(&e, AHEAD_HINT);
     pending_reject(p, &e);
@@ -83,7 +84,7 @@ static void on_index_reached(void *arg, int status)
         return;
     }
     if (status == ERR_BUSY) {
-        (void)error_set(&e, ERR_BUSY, "too many reads wait for this node to catch up");
+        (void)error_set(&e, ERR_BUSY, "too many reads are waiting for this node to catch up");
         error_hint(&e, AHEAD_HINT);
         pending_reject(p, &e);
     } else {

@@ -109,7 +109,7 @@ static void send_response(struct response_group *g, struct pending *p)
         return;
     }
     if (g->text.failed) {
-        pending_respond_unknown(p, "out of memory for the answer");
+        pending_respond_unknown(p, "out of memory for the response");
         return;
     }
     const char *text = g->text.data != NULL ? (const char *)g->text.data + p->response_offset : "";

@@ -68,7 +68,7 @@ static void respond(struct transaction *t, struct response_group *g)
         buf_put_bytes(&a.json, t->texts.data + t->results[i].at, t->results[i].len);
     }
     if (t->lost || t->texts.failed || a.json.failed) {
-        a.code = error_set(&a.error, ERR_UNKNOWN, "%s: the outcome is not known",
+        a.code = error_set(&a.error, ERR_UNKNOWN, "%s: the outcome is unknown",
                            t->lost ? "leadership was lost" : "out of memory for the response");
     }
     response_group_add(g, t->request, &a);
@@ -232,7 +232,8 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
 {
     struct pending_list parts = { 0 };
     if (pending_count(s) + found->commands > QUEUE_REQUESTS_MAX) {
-        return error_set(e, ERR_BUSY, "too many requests wait on the leader; nothing was done");
+        return error_set(e, ERR_BUSY,
+                         "too many requests are pending on the leader; nothing was done");
     }
     struct transaction *t = mem_zalloc(sizeof *t + found->commands * sizeof *t->results);
     if (t != NULL) {

@@ -94,7 +94,7 @@ static bool first_compiles(const struct active_policy *a)
     policy_free(p);
     registry_free(r);
     if (rc != 0) {
-        log_error("the profile's policy is not deployed: %s; correct it and deploy it", e.message);
+        log_error("the profile's policy was not deployed: %s; fix it and deploy it", e.message);
     }
     return rc == 0;
 }
@@ -187,9 +187,9 @@ static void load_policy(struct service *s, const struct policy_record *rec, bool
     }
     a->failed_version = version;
     policy_errors_set_location(&a->errors, &e);
-    log_error("policy %u does not load, %s: %s", (unsigned)version,
-              active_policy_missing(s) ? "nothing is sold until another one is deployed"
-                                       : "the one before stays active",
+    log_error("policy %u failed to load, so %s: %s", (unsigned)version,
+              active_policy_missing(s) ? "nothing can be sold until another policy is deployed"
+                                       : "the previous policy stays active",
               e.message);
 }
 
@@ -204,7 +204,7 @@ bool active_policy_update(struct service *s)
     }
     a->stale = false;
     if (reload) {
-        log_error("policy %u has filled its memory: it is loaded anew, what it kept is lost",
+        log_error("policy %u ran out of memory and is being reloaded, which resets its variables",
                   (unsigned)policy_version(s->policy));
     }
     /* Use the committed state, because a version that is still in flight may be undone. */

@@ -97,7 +97,7 @@ static bool add_effect(struct service *s, const char *command, const struct effe
     store_tx_begin(store);
     if (store_do(store, f, &e) != 0) {
         store_tx_undo(store);
-        log_error("%s was refused: %s", command, e.message);
+        log_error("the store rejected %s: %s", command, e.message);
         s->housekeeping->failed = true;
         return false;
     }

@@ -60,8 +60,8 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
     }
     all->next_log_ms = now_ms + LOG_INTERVAL_MS;
     struct span location = find_location(e->message);
-    log_error("policy %u fails%s%.*s: `policy test` and a --dry-run of the request show how; "
-              "`policy rollback` takes it back",
+    log_error("policy %u failed%s%.*s: run `policy test` or repeat the request with --dry-run for "
+              "details; `policy rollback` restores the previous version",
               (unsigned)version, location.len > 0 ? " at " : "", (int)location.len,
               location.data != NULL ? location.data : "");
 }

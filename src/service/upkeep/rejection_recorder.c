@@ -253,7 +253,7 @@ static void end_job(struct env_job *job)
     r->busy = false;
     if (r->status != 0 && !r->error_logged) {
         r->error_logged = true;
-        log_warn("refused requests cannot be kept for rehearsals: %s", r->error.message);
+        log_warn("cannot record rejected requests for rehearsals: %s", r->error.message);
     }
     for (const struct record_request *w = r->reading ? r->serving : NULL; w != NULL; w = w->next) {
         send_records(r, w);

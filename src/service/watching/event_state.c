@@ -47,7 +47,7 @@ static void on_response(struct request *r, const struct answer *a)
     if (a->code != 0) {
         st->error = *a->error;
     } else if (a->index == 0) {
-        (void)error_set(&st->error, ERR_NOTREADY, "the seats were told without their index");
+        (void)error_set(&st->error, ERR_NOTREADY, "the response of `seats` has no log index");
     } else {
         buf_put(&st->json, a->json.data, a->json.len);
         st->index = a->index;

@@ -399,7 +399,7 @@ static void test_again(void **state)
                 SIZED("USHER.LINE \"x = 1\" id-1 again\r\nUSHER.LINE help id-2 again\r\n"
                       "USHER.LINE \"= x\" id-3\r\n"));
     read_until(w, fd, &got, "done", 3);
-    assert_int_equal(count(&got, "UNKNOWN the connection broke while this ran"), 2);
+    assert_int_equal(count(&got, "UNKNOWN the connection was lost while this was running"), 2);
     assert_int_equal(count(&got, "$1\r\n1\r\n"), 0); /* x was not set */
     buf_free(&got);
     (void)close(fd);

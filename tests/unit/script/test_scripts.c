@@ -348,8 +348,8 @@ static void test_load_errors_are_reported(void **state)
     } cases[] = {
         { "local x = = 1", "node/hooks.lua:1:" },
         { "on('member', print)\nerror('late')", "node/hooks.lua:2: late" },
-        { "while true do end", "computes for too long" },
-        { "sleep(1)", "while a script is loaded" },
+        { "while true do end", "exceeded the instruction limit" },
+        { "sleep(1)", "while it is loading" },
         { "local t = {} for i = 1, 1e9 do t[i] = ('x'):rep(1000) .. i end", "node/hooks.lua" },
         { "return 'x'", "returns a string" },
         { "return command { name = 'x', kind = 'node', args = {} }", "`run` must be a function" },
