@@ -1,9 +1,12 @@
--- Keeps includes to the module order of the architecture: a module includes only
--- what stands above it. Also: who may include which outside library, and that a struct tag
--- and a file name stand for one thing in src/.
+-- Checks the #include lines in src/ against the architecture:
+--
+-- * A module may include only itself and the modules before it in `order`.
+-- * A submodule may include only the submodules that `submodules` lists for it.
+-- * An external library may be included only by the modules that `libraries` lists for it.
+-- * Each file name and each struct tag is unique within src/.
 local order = { "base", "store", "sandbox", "raftio", "command", "policy", "cluster", "script", "service", "net",
     "node", "console" }
--- What stands above in the list and is no business of the module all the same.
+-- Modules that come earlier in `order`, but that a module still may not include.
 local forbidden = {
     sandbox = { store = true },
     raftio = { store = true, sandbox = true },
@@ -17,12 +20,13 @@ for i, module in ipairs(order) do
     allowed[module] = {}
     for k = 1, i do allowed[module][order[k]] = not (forbidden[module] or {})[order[k]] end
 end
-allowed.node.usher = true -- its own header, include/usher/usher.h
+allowed.node.usher = true -- The node module implements include/usher/usher.h.
 
--- Rooms: the folders of a module, each with the other rooms that it may use. A file also includes
--- its own room and the headers at the module's top. When one room of a module is listed all must
--- be; the rooms of a module that is not here are free. ROOM/ROOM_room.h is for that room alone.
-local rooms = {
+-- Maps each submodule (a folder of a module) to the other submodules of that module that it may include.
+-- A file may always include its own submodule and the headers at the top of its module. If one submodule of
+-- a module is listed, all must be. Modules that are not listed have no such restrictions.
+-- A header named NAME/NAME_state.h is private to the submodule NAME.
+local submodules = {
     ["cluster/wire"] = {},
     ["cluster/core"] = { "cluster/wire" },
     ["cluster/raft"] = { "cluster/wire", "cluster/core" },
@@ -64,15 +68,15 @@ local rooms = {
     ["script/files"] = { "script/tasks", "script/hooks" },
     ["script/library"] = { "script/tasks", "script/hooks", "script/files" },
 }
-local has_rooms, doors = {}, {}
-for room, others in pairs(rooms) do
-    has_rooms[room:match("^[^/]+")] = true
-    doors[room] = { [room] = true }
-    for _, other in ipairs(others) do doors[room][other] = true end
+local has_submodules, dependencies = {}, {}
+for submodule, others in pairs(submodules) do
+    has_submodules[submodule:match("^[^/]+")] = true
+    dependencies[submodule] = { [submodule] = true }
+    for _, other in ipairs(others) do dependencies[submodule][other] = true end
 end
 
--- Outside header (prefix) -> modules that may use it; of raftio only the env_uv files.
-local outside = {
+-- Maps an external header, or its folder, to the modules that may include it. "env_uv" means src/raftio/env_uv.
+local libraries = {
     ["raft"] = { cluster = true },
     ["uv"] = { net = true, node = true, console = true, env_uv = true },
     ["lua"] = { sandbox = true, command = true, policy = true, script = true, console = true },
@@ -90,70 +94,74 @@ local outside = {
     ["libaio"] = { env_uv = true },
 }
 
-local files, bad, seen = 0, 0, {}
-local function complain(...)
-    bad = bad + 1
+local files, errors, seen = 0, 0, {}
+local function report(...)
+    errors = errors + 1
     io.stderr:write(string.format(...), "\n")
 end
 
--- What is wrong with a file of `room` including `header`; nil: nothing.
-local function closed_door(room, header)
+-- Returns an error message if a file in `submodule` may not include `header`, and nil otherwise.
+local function check_submodule(submodule, header)
     local module, other = header:match("^([^/]+)"), header:match("^([^/]+/[^/]+)/")
-    if not room or not has_rooms[module] or room:match("^[^/]+") ~= module then return end
-    if not doors[room] then return ("the room %s is not in the table of rooms"):format(room) end
-    local private = header:match("^[^/]+/([^/]+)/%1_room%.h$") and other ~= room
-    if private or (other and not doors[room][other]) then return ("%s may not include %s"):format(room, header) end
+    if not submodule or not has_submodules[module] or submodule:match("^[^/]+") ~= module then return end
+    if not dependencies[submodule] then return ("%s is missing from the table of submodules"):format(submodule) end
+    local private = header:match("^[^/]+/([^/]+)/%1_state%.h$") and other ~= submodule
+    if private or (other and not dependencies[submodule][other]) then
+        return ("%s may not include %s"):format(submodule, header)
+    end
 end
 
--- Where each struct tag and each file name of src/ stands.
-local homes = {}
-local function claim_name(name, path)
-    if homes[name] and homes[name] ~= path then
-        complain("%s: there is a %s in %s already: a reader cannot know which is meant", path, name, homes[name])
+-- Maps each struct tag and file name to the first file in src/ that has it.
+local first_path = {}
+local function check_unique(name, path)
+    if first_path[name] and first_path[name] ~= path then
+        report("%s: duplicate %s (also in %s); rename one of them", path, name, first_path[name])
     end
-    homes[name] = homes[name] or path
+    first_path[name] = first_path[name] or path
 end
 
 local pipe = assert(io.popen("git ls-files --cached --others --exclude-standard -- src include"))
 for path in pipe:lines() do
     local module = path:match("^src/([^/]+)/.+%.[ch]$")
-    local room = path:match("^src/([^/]+/[^/]+)/.+%.[ch]$")
-    if room then seen[room] = true end
+    local submodule = path:match("^src/([^/]+/[^/]+)/.+%.[ch]$")
+    if submodule then seen[submodule] = true end
     if path:match("%.[ch]$") then
         files = files + 1
         local n = 0
         local file = io.open(path)
-        if file and module then claim_name("file " .. path:match("[^/]+$"), path) end
+        if file and module then check_unique("file " .. path:match("[^/]+$"), path) end
         for line in (file and file:lines() or function() end) do
             n = n + 1
             local tag = module and line:match("^[%w%s]*struct ([%w_]+) {$")
-            if tag then claim_name("struct " .. tag, path) end
+            if tag then check_unique("struct " .. tag, path) end
             local quoted, angled = line:match('^%s*#%s*include%s+"([^"]+)"'), line:match("^%s*#%s*include%s+<([^>]+)>")
             if quoted and module then
                 local other = quoted:match("^([^/]+)/")
                 if not other then
-                    complain('%s:%d: include "%s" by its full path from src/', path, n, quoted)
+                    report('%s:%d: include "%s" by its full path from src/', path, n, quoted)
                 elseif not (allowed[module] or {})[other] then
-                    complain("%s:%d: %s may not include %s", path, n, module, quoted)
+                    report("%s:%d: %s may not include %s", path, n, module, quoted)
                 end
-                local closed = closed_door(room, quoted)
-                if closed then complain("%s:%d: %s", path, n, closed) end
+                local problem = check_submodule(submodule, quoted)
+                if problem then report("%s:%d: %s", path, n, problem) end
             end
             local library = angled and (angled:match("^([%w_]+)/") or angled:match("^([%w_]+)%.h$"))
-            local users = library and outside[library]
+            local users = library and libraries[library]
             local user = path:match("^src/raftio/env_uv") and "env_uv" or module
             if users and user and not users[user] then
-                complain("%s:%d: %s may not include <%s>", path, n, module, angled)
+                report("%s:%d: %s may not include <%s>", path, n, module, angled)
             end
         end
         if file then file:close() end
     end
 end
 pipe:close()
-for room in pairs(doors) do
-    for other in pairs(doors[room]) do
-        if not seen[other] then complain("the table of rooms names %s for %s: no such folder", other, room) end
+for submodule in pairs(dependencies) do
+    for other in pairs(dependencies[submodule]) do
+        if not seen[other] then
+            report("the table of submodules lists %s for %s, but it does not exist", other, submodule)
+        end
     end
 end
 print(("includes: %d files"):format(files))
-os.exit(files > 0 and bad == 0)
+os.exit(files > 0 and errors == 0)

@@ -140,8 +140,8 @@ return {
     {
         name = "vote-after-message", breaks = "no message leaves before its term and vote are durable",
         file = "src/cluster/raft/raft_send.c",
-        from = "if (room->outbox.first == NULL && room->votes_durable == room->votes_asked) {",
-        to = "if (room->outbox.first == NULL) {",
+        from = "if (state->outbox.first == NULL && state->votes_durable == state->votes_started) {",
+        to = "if (state->outbox.first == NULL) {",
         test = "test_cluster_order", case = "test_votes_before_messages",
     },
     {
@@ -173,13 +173,14 @@ return {
     {
         name = "read-without-round", breaks = "a linearizable read proves leadership by a majority's echoes",
         file = "src/cluster/reads/linearizable_reads.c",
-        from = "bool proved = room->round_open && round_proved(c);", to = "bool proved = room->round_open;",
+        from = "bool confirmed = state->round_open && round_has_majority(c);",
+        to = "bool confirmed = state->round_open;",
         test = "test_service", case = "test_isolated_leader",
     },
     {
         name = "read-by-old-round", breaks = "echoes of a round begun before the read prove nothing",
         file = "src/cluster/reads/linearizable_reads.c",
-        from = "w->round = room->round + 1;", to = "w->round = room->round;",
+        from = "w->round = state->round + 1;", to = "w->round = state->round;",
         test = "test_cluster_order", case = "test_old_echoes_prove_nothing",
     },
     {
@@ -204,7 +205,7 @@ return {
     },
     {
         name = "majority-founds", breaks = "a majority founds a cluster only with --found",
-        file = "src/cluster/members/founding.c",
+        file = "src/cluster/members/bootstrap.c",
         from = "return c->o.found && others + 1 > c->nodes_count / 2 &&",
         to = "return others + 1 > c->nodes_count / 2 &&",
         test = "test_founding", case = "test_late_third_node", seconds = 600,
@@ -224,7 +225,7 @@ return {
     {
         name = "rejection-in-transfer", breaks = "a snapshot under way is asked for once, not at every heartbeat",
         file = "src/cluster/raft/raft_receive.c",
-        from = "return p->send != NULL ||\n", to = "return (p->send == NULL && is_dead(c)) ||\n",
+        from = "return p->send != NULL ||\n", to = "return (p->send == NULL && is_halted(c)) ||\n",
         test = "test_cluster_order", case = "test_slow_snapshot_is_sent_once",
     },
     {
@@ -413,7 +414,7 @@ return {
     {
         name = "stuck-follower-keeps-leader", breaks = "who cannot campaign forgets a silent leader all the same",
         file = "src/cluster/raft/raft_receive.c",
-        from = "(learner || founder || stuck)", to = "(learner || founder)",
+        from = "(learner || founder || append_pending)", to = "(learner || founder)",
         test = "test_cluster", case = "test_full_follower",
     },
     {
@@ -426,7 +427,7 @@ return {
     {
         name = "replay-in-one-turn", breaks = "a long log is replayed in slices, with heartbeats between",
         file = "src/cluster/core/wake.c",
-        from = "    c->core_room->next_turn_waits = true;", to = "    c->core_room->next_turn_waits = false;",
+        from = "    c->core_state->yielding = true;", to = "    c->core_state->yielding = false;",
         test = "test_cluster", case = "test_replay_in_slices",
     },
     {
@@ -491,19 +492,19 @@ return {
     -- ---- Membership ----------------------------------------------------------------
     {
         name = "last-voter-removed", breaks = "the last voter can never be removed",
-        file = "src/cluster/members/member_answer.c",
+        file = "src/cluster/members/member_response.c",
         from = "if (voters == 1) {", to = "if (voters == 0) {",
         test = "test_member", case = "test_down_to_one",
     },
     {
         name = "quorum-removed", breaks = "a removal never leaves fewer reachable voters than are needed",
-        file = "src/cluster/members/member_answer.c",
+        file = "src/cluster/members/member_response.c",
         from = "if (left < quorum && !force) {", to = "if (false && left < quorum && !force) {",
         test = "test_member", case = "test_remove_would_lose_quorum",
     },
     {
         name = "address-not-asked", breaks = "nothing is logged before the new node has answered",
-        file = "src/cluster/members/member_answer.c",
+        file = "src/cluster/members/member_response.c",
         from = "rv = rv != 0 ? rv : candidate_check(c, address, &op->node_id, st);",
         to = "rv = rv != 0 ? rv : (candidate_check(c, address, &op->node_id, st), 0);",
         test = "test_member_join", case = "test_add_nobody",
@@ -511,13 +512,13 @@ return {
     {
         name = "no-deadline", breaks = "a learner that never catches up is dropped when its time is over",
         file = "src/cluster/members/member_operation.c",
-        from = "return time > op->deadline_ms || now > room->late_ms;", to = "return time > now && false;",
+        from = "return time > op->deadline_ms || now > state->timeout_at_ms;", to = "return time > now && false;",
         test = "test_member_join", case = "test_learner_never_catches_up",
     },
     {
         name = "deadline-by-cluster-time", breaks = "an operation ends though cluster time stands still",
         file = "src/cluster/members/member_operation.c",
-        from = " || now > room->late_ms;", to = " || now == 0;",
+        from = " || now > state->timeout_at_ms;", to = " || now == 0;",
         test = "test_member_join", case = "test_learner_while_time_stands",
     },
     {
@@ -540,8 +541,9 @@ return {
     },
     {
         name = "two-changes", breaks = "one change of the membership at a time",
-        file = "src/cluster/members/member_answer.c",
-        from = "    if (op.step != MEMBER_IDLE) {\n        wait_for_other(&op, st);\n        return;\n    }\n", to = "",
+        file = "src/cluster/members/member_response.c",
+        from = "    if (op.step != MEMBER_IDLE) {\n        report_other_change(&op, st);\n        return;\n    }\n",
+        to = "",
         test = "test_member", case = "test_two_at_once",
     },
     {
@@ -565,13 +567,15 @@ return {
     {
         name = "index-waits-unsorted", breaks = "whoever waits for an earlier index is told earlier",
         file = "src/cluster/reads/index_wait.c",
-        from = "    rise_wait(h, h->count++);", to = "    h->count++;",
+        from = "heap_put(&by_index, NULL, h->wait, h->count, h->count - 1, &w);",
+        to = "h->wait[h->count - 1] = w;",
         test = "test_service_session", case = "test_min_index_in_any_order",
     },
     {
         name = "local-reads-too-early", breaks = "a restarted cluster shows what it acknowledged",
         file = "src/cluster/raft/caught_up.c",
-        from = "log_cache_term(&c->log, room->told_commit) == room->told_commit_term", to = "room->told_commit > 0",
+        from = "log_cache_term(&c->log, state->leader_commit_index) == state->leader_commit_term",
+        to = "state->leader_commit_index > 0",
         test = "test_cluster", case = "test_local_after_restart",
     },
     {
@@ -589,13 +593,13 @@ return {
     {
         name = "slow-timers-tell-as-often", breaks = "housekeeping keeps pace with the heartbeat",
         file = "src/cluster/loop/cluster_start.c",
-        from = "clamp_ms(TELL_MS_MIN, c->heartbeat_ms, TELL_MS_MAX)", to = "TELL_MS_MIN",
+        from = "clamp_ms(REPORT_MS_MIN, c->heartbeat_ms, REPORT_MS_MAX)", to = "REPORT_MS_MIN",
         test = "test_cluster", case = "test_slow_timers",
     },
     {
         name = "stop-waits-for-a-slow-election", breaks = "a node stops within seconds",
         file = "src/cluster/loop/cluster_stop.c",
-        from = "(c->election_ms < HANDOVER_MS_MAX ? c->election_ms : HANDOVER_MS_MAX)",
+        from = "(c->election_ms < TRANSFER_MS_MAX ? c->election_ms : TRANSFER_MS_MAX)",
         to = "c->election_ms",
         test = "test_cluster", case = "test_slow_stop",
     },
@@ -614,32 +618,32 @@ return {
     {
         name = "refused-snapshot-sent-at-once", breaks = "a snapshot that was refused is sent again after a pause",
         file = "src/cluster/snapshot/snapshot_send.c",
-        from = "now_ms(c) < p->send_again_ms", to = "p->send_again_ms == UINT64_MAX",
+        from = "now_ms(c) < p->send_retry_ms", to = "p->send_retry_ms == UINT64_MAX",
         test = "test_cluster_order", case = "test_refused_snapshot_is_sent_after_a_pause",
     },
     {
         name = "new-link-waits-for-a-snapshot", breaks = "a follower's new life need not wait for its snapshot",
         file = "src/cluster/loop/dispatch.c",
-        from = "    snapshot_send_at_once(p);\n", to = "",
+        from = "    snapshot_send_reset_backoff(p);\n", to = "",
         test = "test_cluster_order", case = "test_refused_snapshot_is_sent_after_a_pause",
     },
     {
         name = "failed-snapshot-forgotten", breaks = "a snapshot that a full disk failed is tried again",
         file = "src/cluster/snapshot/snapshot_take.c",
-        from = "    c->snapshot_room->bytes_before -= s->log_bytes;\n", to = "    (void)s;\n",
+        from = "    c->snapshot_state->bytes_before -= s->log_bytes;\n", to = "    (void)s;\n",
         test = "test_cluster_order", case = "test_failed_snapshot_is_tried_again",
     },
     {
         name = "failed-snapshot-without-pause", breaks = "a full disk is not written to without end",
         file = "src/cluster/snapshot/snapshot_take.c",
-        from = " && now_ms(c) >= room->own_retry_ms", to = "",
+        from = " && now_ms(c) >= state->auto_retry_ms", to = "",
         test = "test_cluster_order", case = "test_failed_snapshot_is_tried_again",
     },
     {
         name = "stop-waits-for-space", breaks = "a node whose append waits for space stops in order",
         file = "src/cluster/loop/cluster_stop.c",
-        from = "if (c->jobs == 0 && !c->loop_room->journal_closing)",
-        to = "if (c->jobs == 0 && appends_oldest(c) == 0 && !c->loop_room->journal_closing)",
+        from = "if (c->jobs == 0 && !c->loop_state->journal_closing)",
+        to = "if (c->jobs == 0 && appends_oldest(c) == 0 && !c->loop_state->journal_closing)",
         test = "test_cluster_cut", case = "test_stop_without_space",
     },
     {
@@ -657,12 +661,12 @@ return {
     {
         name = "full-leader-stays", breaks = "a full leader hands over to one that has room",
         file = "src/cluster/health/leader_disk.c",
-        from = "now_ms(c) - room->full_since_ms >= FULL_MS", to = "false",
+        from = "now_ms(c) - state->full_since_ms >= FULL_MS", to = "false",
         test = "test_cluster_disk", case = "test_leader_is_full",
     },
     {
         name = "full-one-chosen", breaks = "hand-over picks a voter whose disk is well",
-        file = "src/cluster/log/handover.c",
+        file = "src/cluster/log/leader_transfer.c",
         from = "(p->vitals.disk != 0 ? 2u : 0u) + ", to = "",
         test = "test_cluster_disk", case = "test_hands_over_to_one_with_room",
     },
@@ -675,7 +679,7 @@ return {
     {
         name = "majority-full-unseen", breaks = "NOSPACE comes early where a majority of disks is full",
         file = "src/cluster/log/propose.c",
-        from = "up < majority || room >= majority", to = "up > 0 && room > 0 && majority > 0",
+        from = "up < majority || with_space >= majority", to = "up > 0 && with_space > 0 && majority > 0",
         test = "test_cluster_disk", case = "test_majority_is_full",
     },
 

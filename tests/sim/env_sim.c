@@ -146,7 +146,7 @@ static void node_undefer(struct env *env, struct env_defer *d)
     d->pending = false;
 }
 
-static void turn_end(struct node *n)
+static void iteration_end(struct node *n)
 {
     while (n->defer != NULL) {
         struct env_defer *d = n->defer;
@@ -191,7 +191,7 @@ static void dispatch(struct sim *sim, struct event *e)
         sim->turn = e->node;
         e->cb(e->node, e->a, e->b);
         if (e->node != NULL) {
-            turn_end(e->node);
+            iteration_end(e->node);
         }
         sim->turn = NULL;
         if (sim->turn_cb != NULL) {

@@ -121,8 +121,8 @@ static void outcome(struct op *o, int code, const struct error *e, const char *j
     struct sim_clients *c = o->all;
     o->code = code;
     o->known_ms = sim_now(c->w->sim);
-    if (o->asked_ms > c->last_served_ms) {
-        c->last_served_ms = o->asked_ms;
+    if (o->hello_requested_ms > c->last_served_ms) {
+        c->last_served_ms = o->hello_requested_ms;
     }
     if (code != 0) {
         read_refusal(o, e->message);
@@ -211,7 +211,7 @@ static struct op *op_new(struct sim_clients *c, enum op_kind kind)
     ASSERT(o != NULL && c->number + 1 < REQUESTS_MAX);
     o->all = c;
     o->kind = kind;
-    o->asked_ms = sim_now(c->w->sim);
+    o->hello_requested_ms = sim_now(c->w->sim);
     o->asked_index = oracle_index(c->oracle);
     o->known_ms = o->heard_ms = NEVER;
     o->refused_seat = -1;
@@ -508,7 +508,7 @@ uint64_t clients_heard_ms(const struct sim_clients *c, uint64_t ms)
 {
     uint64_t first = NEVER;
     for (const struct op *o = c->ops; o != NULL; o = o->next) {
-        if (o->asked_ms >= ms && o->heard_ms < first) {
+        if (o->hello_requested_ms >= ms && o->heard_ms < first) {
             first = o->heard_ms;
         }
     }

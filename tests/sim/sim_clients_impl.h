@@ -44,10 +44,10 @@ struct op {
     char customer[24];
     struct op *order; /* confirm, extend, move, give back, give, order: what was granted */
 
-    uint64_t asked_ms, known_ms; /* of the outcome; NEVER while unknown */
-    uint64_t asked_index;        /* newest committed index when it was asked */
-    int code;                    /* of the outcome */
-    bool judged;                 /* sim_history.c has seen the outcome */
+    uint64_t hello_requested_ms, known_ms; /* of the outcome; NEVER while unknown */
+    uint64_t asked_index;                  /* newest committed index when it was asked */
+    int code;                              /* of the outcome */
+    bool judged;                           /* sim_history.c has seen the outcome */
 
     /* Answers. */
     char id[40];                /* of a granted order */

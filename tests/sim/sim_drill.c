@@ -2,7 +2,7 @@
  * see; what the others bring about is judged by the run's end. */
 
 #include "sim_drill.h"
-#include "cluster/snapshot/snapshot_room.h"
+#include "cluster/snapshot/snapshot_state.h"
 
 #define CUT_MS_MAX     60000 /* until the log is cut behind the follower: else there is no drill */
 #define BACK_MS_MAX    60000
@@ -54,8 +54,8 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
     bool cut = push_log_past(w, clients, index);
     l = world_leader(w);
     uint64_t term = l != NULL ? l->cluster->raft.current_term : 0;
-    uint64_t asked = l != NULL ? l->cluster->snapshot_room->installs_asked : 0;
-    uint64_t sent = l != NULL ? l->cluster->snapshot_room->transfers : 0;
+    uint64_t asked = l != NULL ? l->cluster->snapshot_state->installs_requested : 0;
+    uint64_t sent = l != NULL ? l->cluster->snapshot_state->transfers : 0;
     sim_set_job_latency(w->sim, SLOW_MIN_US, SLOW_MAX_US);
     world_start(away);
     (void)sim_run_until(w->sim, BACK_MS_MAX, world_settled, w); /* the run's end judges it */
@@ -63,8 +63,8 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
     if (!cut || l == NULL || world_leader(w) != l || l->cluster->raft.current_term != term) {
         return;
     }
-    asked = l->cluster->snapshot_room->installs_asked - asked;
-    sent = l->cluster->snapshot_room->transfers - sent;
+    asked = l->cluster->snapshot_state->installs_requested - asked;
+    sent = l->cluster->snapshot_state->transfers - sent;
     if (sent > 0 && asked > sent + ASKED_MORE_MAX) {
         world_violation(w, "%s asked %llu times for %llu snapshots", l->address,
                         (unsigned long long)asked, (unsigned long long)sent);

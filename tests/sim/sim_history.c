@@ -251,7 +251,7 @@ static void put(struct seat_history *h, const struct op *o, enum linear_kind kin
         h->ops = mem_realloc(h->ops, h->cap * sizeof *h->ops);
         ASSERT(h->ops != NULL);
     }
-    h->ops[h->n++] = (struct linear_op){ o->asked_ms, o->known_ms, kind, order, status };
+    h->ops[h->n++] = (struct linear_op){ o->hello_requested_ms, o->known_ms, kind, order, status };
 }
 
 /* An expiry has no client: it was asked for when the hold was, and done when the log showed it. */

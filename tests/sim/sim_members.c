@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "cluster/members/member_record.h"
+#include "cluster/members/members.h"
 #include "sim_members.h"
 
 #define POLL_MS        100
@@ -66,7 +66,7 @@ static void wipe(struct sim_node *n)
 static void ask(struct members *m, int kind, const char *address, const char *other)
 {
     m->asking = true;
-    m->asked_ms = sim_now(m->w->sim);
+    m->hello_requested_ms = sim_now(m->w->sim);
     m->polled_ms = 0;
     m->state = (struct cluster_change_state){ 0 };
     m->change = (struct cluster_change){ .id = m->w->seed * 1000 + ++m->next_id,
@@ -76,8 +76,8 @@ static void ask(struct members *m, int kind, const char *address, const char *ot
                                          .timeout_ms = kind == CHANGE_REMOVE ? 15000 : 60000 };
     sim_count(m->w->sim, SIM_N_MEMBER);
     if (m->w->verbose) {
-        (void)fprintf(stderr, "%8llu member change %d %s %s\n", (unsigned long long)m->asked_ms,
-                      kind, address, other);
+        (void)fprintf(stderr, "%8llu member change %d %s %s\n",
+                      (unsigned long long)m->hello_requested_ms, kind, address, other);
     }
 }
 

@@ -11,7 +11,7 @@ struct members {
     struct cluster_change change;
     struct cluster_change_state state;
     bool asking;
-    uint64_t asked_ms, polled_ms, next_id;
+    uint64_t hello_requested_ms, polled_ms, next_id;
     unsigned asked_again;
 };
 

@@ -12,11 +12,11 @@
  *   including itself, and its clock is within CLOCK_APART_MS of their median. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/core/clock.h"
+#include "cluster/core/peers.h"
 
 #include <stdlib.h>
 
-#include "cluster/core/core_room.h"
+#include "cluster/core/core_state.h"
 
 #define CLOCK_FRESH_MS 10000
 #define CLOCK_APART_MS 10000
@@ -32,10 +32,10 @@ void clock_send(struct cluster *c, struct cluster_peer *p)
 
 void clock_tick(struct cluster *c)
 {
-    if (now_ms(c) - c->core_room->clock_sent_ms < c->tell_ms) {
+    if (now_ms(c) - c->core_state->clock_sent_ms < c->report_interval_ms) {
         return;
     }
-    c->core_room->clock_sent_ms = now_ms(c);
+    c->core_state->clock_sent_ms = now_ms(c);
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->member) {
             clock_send(c, p);
@@ -50,7 +50,7 @@ void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms
     }
     p->clock_ms = now_ms(c);
     p->clock_base_ms = (int64_t)(wall_ms - p->clock_ms);
-    c->again = true;
+    c->run_again = true;
 }
 
 int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p)
@@ -58,7 +58,7 @@ int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p)
     return p->clock_base_ms + (int64_t)now_ms(c) - (int64_t)c->env->ops->wall_ms(c->env);
 }
 
-static int by_value(const void *a, const void *b)
+static int compare_offsets(const void *a, const void *b)
 {
     int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
     return (x > y) - (x < y);
@@ -73,7 +73,7 @@ static bool has_fresh_clock(const struct cluster *c, const struct cluster_peer *
  * that is closer to the local clock, so that neither of two nodes can outvote the other. */
 static int64_t median_offset(int64_t *offsets, unsigned n)
 {
-    qsort(offsets, n, sizeof *offsets, by_value);
+    qsort(offsets, n, sizeof *offsets, compare_offsets);
     int64_t low = offsets[(n - 1) / 2], high = offsets[n / 2];
     return llabs(low) < llabs(high) ? low : high;
 }

@@ -19,18 +19,18 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "cluster/core/feature_check.h"
+#include "cluster/core/core.h"
 
 uint32_t feature_of_store(const struct store *s) { return store_feature_level(s); }
 
 uint32_t cluster_feature_level(const struct cluster *c) { return feature_of_store(c->store); }
 
-uint32_t feature_own(const struct cluster *c)
+uint32_t feature_supported_level(const struct cluster *c)
 {
     return c->o.feature_level != 0 ? c->o.feature_level : FEATURE_LEVEL;
 }
 
-static int too_old(uint32_t needed, uint32_t own, const char *what, struct error *e)
+static int binary_too_old(uint32_t needed, uint32_t own, const char *what, struct error *e)
 {
     error_set(e, ERR_CONFLICT, "%s of feature level %u; this program knows levels up to %u", what,
               needed, own);
@@ -41,7 +41,9 @@ static int too_old(uint32_t needed, uint32_t own, const char *what, struct error
 int feature_check_store(const struct cluster *c, const struct store *s, struct error *e)
 {
     uint32_t level = feature_of_store(s);
-    return level <= feature_own(c) ? 0 : too_old(level, feature_own(c), "the state is", e);
+    return level <= feature_supported_level(c)
+               ? 0
+               : binary_too_old(level, feature_supported_level(c), "the state is", e);
 }
 
 int feature_check_entry(const struct cluster *c, uint64_t index, const void *data, size_t len,
@@ -52,11 +54,11 @@ int feature_check_entry(const struct cluster *c, uint64_t index, const void *dat
     reader_init(&r, data, len);
     (void)reader_u32(&r); /* Skip the format version, which entry_open() validates. */
     uint32_t level = reader_u32(&r);
-    if (r.failed || level <= feature_own(c)) {
+    if (r.failed || level <= feature_supported_level(c)) {
         return 0;
     }
     (void)snprintf(what, sizeof what, "entry %llu is", (unsigned long long)index);
-    return too_old(level, feature_own(c), what, e);
+    return binary_too_old(level, feature_supported_level(c), what, e);
 }
 
 int feature_admit(const struct cluster *c, const struct transport_peer *peer, struct error *e)

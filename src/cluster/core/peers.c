@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cluster/core/life.h"
+#include "cluster/core/core.h"
 
 #define STRANGER_GONE_MS 30000
 
@@ -41,7 +41,7 @@ struct cluster_peer *peer_get(struct cluster *c, const char *address)
 
 bool peer_send(struct cluster *c, const struct cluster_peer *p, struct buf *b)
 {
-    bool sent = !b->failed && !is_dead(c) && p->up &&
+    bool sent = !b->failed && !is_halted(c) && p->up &&
                 transport_send(c->transport, p->address, CHANNEL_CLUSTER, b);
     buf_free(b);
     return sent;
@@ -103,12 +103,13 @@ bool is_voter(const struct cluster *c, uint64_t node_id)
     return s != NULL && s->role == RAFT_VOTER;
 }
 
-void peers_forget_strangers(struct cluster *c)
+void peers_drop_strangers(struct cluster *c)
 {
     for (struct cluster_peer **at = &c->peers; *at != NULL;) {
         struct cluster_peer *p = *at;
-        bool kept = p->member || (p->listed && !has_cluster(c)) || p->send != NULL ||
-                    (p->wanted_ms != 0 && now_ms(c) - p->wanted_ms < STRANGER_GONE_MS);
+        bool kept =
+            p->member || (p->listed && !has_cluster(c)) || p->send != NULL ||
+            (p->add_requested_ms != 0 && now_ms(c) - p->add_requested_ms < STRANGER_GONE_MS);
         if (!kept && now_ms(c) - p->heard_ms > STRANGER_GONE_MS) {
             transport_disconnect(c->transport, p->address);
             *at = p->next;

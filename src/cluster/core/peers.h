@@ -4,7 +4,7 @@
 #ifndef USHER_CLUSTER_PEERS_H
 #define USHER_CLUSTER_PEERS_H
 
-#include "cluster/core/state.h"
+#include "cluster/core/core.h"
 
 struct cluster_peer {
     struct cluster_peer *next;
@@ -14,7 +14,7 @@ struct cluster_peer {
     bool listed, member;
     uint64_t heard_ms;      /* Monotonic time of the last frame received, or 0 if none. */
     uint32_t feature_level; /* The feature level that the peer announced in the handshake. */
-    char refusal[ERROR_MESSAGE_BYTES]; /* Why the connection was rejected, or "" if it was not. */
+    char rejection[ERROR_MESSAGE_BYTES]; /* Why the connection was rejected, or "" if it was not. */
 
     /* pacing.c */
     struct {
@@ -23,20 +23,20 @@ struct cluster_peer {
         size_t held_bytes;
         uint64_t sent_ms, clients_until_ms; /* Monotonic times. */
         /* Value of the driver's progress_count when this peer last made progress. */
-        uint64_t stored_turn;
+        uint64_t progress_rank;
     } pace;
     /* commit_notice.c */
-    uint64_t commit_told; /* The commit index in the last message sent to the peer. */
+    uint64_t commit_sent; /* The commit index in the last message sent to the peer. */
     /* clock.c */
     int64_t clock_base_ms; /* The peer's wall clock minus this node's monotonic clock. */
     uint64_t clock_ms;     /* Monotonic time of the peer's last clock sample, or 0 if none. */
     /* linearizable_reads.c */
     uint64_t echoed; /* The highest read round that the peer has echoed in the current term. */
     /* quarantine.c */
-    /* The digest that the peer reported for its state before entry claim_index. */
-    uint64_t claim_index, claim_digest;
+    /* The digest that the peer reported for its state before entry reported_index. */
+    uint64_t reported_index, reported_digest;
     /* bootstrap.c */
-    bool hello, hello_same, promised;
+    bool hello, hello_same_list, promised;
     uint8_t hello_state;
     uint64_t hello_cluster, hello_founder;
     /* snapshot_send.c */
@@ -46,26 +46,28 @@ struct cluster_peer {
     uint64_t install_index;
     /* Time of the next attempt and current backoff after a failed transfer, or 0 (invariant SS3 in
      * snapshot_send.c). */
-    uint64_t send_again_ms, send_pause_ms;
-    struct log_limit refused_log;
+    uint64_t send_retry_ms, send_pause_ms;
+    struct log_limit rejected_log;
     /* member_candidate.c */
-    uint64_t wanted_ms; /* Monotonic time of the last request to add this peer to the cluster. */
-    uint64_t hello_ms;  /* Monotonic time of the last hello received from the peer. */
-    uint64_t asked_ms;  /* Monotonic time of the last hello sent to the peer while adding it. */
+    uint64_t
+        add_requested_ms; /* Monotonic time of the last request to add this peer to the cluster. */
+    uint64_t hello_ms;    /* Monotonic time of the last hello received from the peer. */
+    uint64_t
+        hello_requested_ms; /* Monotonic time of the last hello sent to the peer while adding it. */
     /* The error code for why the connection is down, or 0 if unknown. `down` holds the message. */
     int down_code;
     char down[ERROR_MESSAGE_BYTES];
-    /* Identity of the node that was rejected at this address. other_id is 0 if there is none. */
-    uint64_t other_id, other_cluster;
-    char other_address[ADDRESS_BYTES_MAX + 1];
+    /* Identity of the node that was rejected at this address. rejected_id is 0 if there is none. */
+    uint64_t rejected_id, rejected_cluster;
+    char rejected_address[ADDRESS_BYTES_MAX + 1];
     uint32_t version;
     uint64_t link_id; /* ID of the node that the outgoing connection reached. */
     /* member_removed.c */
-    uint64_t told_ms;
+    uint64_t removal_notice_ms;
     /* vitals.c */
     uint64_t rtt_us;
     /* Pings sent since the last pong. A new connection or a new term also resets it. */
-    unsigned unheard;
+    unsigned missed_pings;
     uint64_t vitals_ms; /* Monotonic time of the peer's last status report, or 0 if none. */
     struct cluster_vitals vitals;
 };
@@ -84,7 +86,7 @@ bool peer_is_live_voter(const struct cluster *c, const struct cluster_peer *p);
  * change. */
 void peers_sync(struct cluster *c);
 /* Frees the peers that are not members and have been silent for a while. */
-void peers_forget_strangers(struct cluster *c);
+void peers_drop_strangers(struct cluster *c);
 void peers_free(struct cluster *c);
 
 /* These two functions look up a server in the newest configuration, even if that is uncommitted.
@@ -93,5 +95,21 @@ const struct raft_server *member_by_id(const struct cluster *c, uint64_t node_id
 const struct raft_server *member_by_address(const struct cluster *c, const char *address);
 unsigned voters_count(const struct cluster *c);
 bool is_voter(const struct cluster *c, uint64_t node_id);
+
+/* ---- Comparing wall clocks (clock.c) --------------------------------------------------------- */
+
+void clock_tick(struct cluster *c);
+void clock_send(struct cluster *c, struct cluster_peer *p);
+void clock_on_sample(struct cluster *c, struct cluster_peer *p, uint64_t wall_ms);
+
+/* Returns the peer's current wall clock minus this node's, in ms. The peer must have sent a clock
+ * sample. */
+int64_t clock_offset(const struct cluster *c, const struct cluster_peer *p);
+/* Returns 0 if this node's clock agrees with the majority's. Returns ERR_NOTREADY with *apart set
+ * to true if it is more than CLOCK_APART_MS from their median, or with *apart set to false if no
+ * majority has sent recent samples. */
+int clock_agrees(const struct cluster *c, bool *apart, int64_t *median_ms);
+/* Returns the ID of the other voter whose clock is closest to the median, or 0 if there is none. */
+uint64_t clock_best_successor(const struct cluster *c);
 
 #endif

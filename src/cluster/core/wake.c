@@ -2,36 +2,34 @@
  * delivers. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/core/wake.h"
+#include "cluster/core/core.h"
 
 #include <stdarg.h>
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/announcements.h"
-#include "cluster/core/core_room.h"
-#include "cluster/core/life.h"
+#include "cluster/core/core_state.h"
 
-void cluster_later(struct cluster *c, cluster_read_cb cb, void *arg, int status)
+void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, int status)
 {
-    struct core_room *room = c->core_room;
-    struct later_answer *l = mem_must_alloc(sizeof *l);
-    *l = (struct later_answer){ NULL, cb, arg, status };
-    QUEUE_PUSH(&room->later, l, next);
-    c->again = true;
-    cluster_kick(c);
+    struct core_state *state = c->core_state;
+    struct deferred_callback *l = mem_must_alloc(sizeof *l);
+    *l = (struct deferred_callback){ NULL, cb, arg, status };
+    QUEUE_PUSH(&state->deferred, l, next);
+    c->run_again = true;
+    cluster_schedule(c);
 }
 
-static void answer_later(struct cluster *c)
+static void run_deferred_callbacks(struct cluster *c)
 {
-    struct core_room *room = c->core_room;
-    for (struct later_answer *l; (l = room->later.first) != NULL;) {
-        QUEUE_POP(&room->later, next);
+    struct core_state *state = c->core_state;
+    for (struct deferred_callback *l; (l = state->deferred.first) != NULL;) {
+        QUEUE_POP(&state->deferred, next);
         if (l->cb != NULL) {
             l->cb(l->arg, l->status);
         }
         mem_free(l);
-        c->again = true;
+        c->run_again = true;
     }
 }
 
@@ -39,100 +37,103 @@ static void answer_later(struct cluster *c)
  * run. */
 void cluster_wake(struct cluster *c)
 {
-    struct core_room *room = c->core_room;
-    if (room->pumping) {
-        c->again = true;
+    struct core_state *state = c->core_state;
+    if (state->in_work_loop) {
+        c->run_again = true;
         return;
     }
-    room->pumping = true;
+    state->in_work_loop = true;
     do {
-        c->again = false;
-        c->announce->pumped(c);
-        answer_later(c);
-    } while (c->again);
-    room->pumping = false;
-    c->announce->standstill(c);
+        c->run_again = false;
+        c->announce->work_pass(c);
+        run_deferred_callbacks(c);
+    } while (c->run_again);
+    state->in_work_loop = false;
+    c->announce->work_done(c);
 }
 
-void cluster_kick(struct cluster *c)
+void cluster_schedule(struct cluster *c)
 {
-    c->again = true;
-    if (!c->core_room->pumping) {
-        c->env->ops->defer(c->env, &c->core_room->kick);
+    c->run_again = true;
+    if (!c->core_state->in_work_loop) {
+        c->env->ops->defer(c->env, &c->core_state->scheduled);
     }
 }
 
-void cluster_next_turn(struct cluster *c)
+void cluster_yield(struct cluster *c)
 {
-    c->core_room->next_turn_waits = true;
-    c->env->ops->timer_start(c->core_room->next_turn_timer, 0);
+    c->core_state->yielding = true;
+    c->env->ops->timer_start(c->core_state->yield_timer, 0);
 }
 
-bool cluster_waits_for_turn(const struct cluster *c) { return c->core_room->next_turn_waits; }
+bool cluster_is_yielding(const struct cluster *c) { return c->core_state->yielding; }
 
-static void on_kick(void *arg) { cluster_wake(arg); }
+static void on_scheduled(void *arg) { cluster_wake(arg); }
 
-static void on_next_turn(void *arg)
+static void on_yield_timer(void *arg)
 {
     struct cluster *c = arg;
-    c->core_room->next_turn_waits = false;
+    c->core_state->yielding = false;
     cluster_wake(c);
 }
 
-int core_room_open(struct cluster *c)
+int core_state_open(struct cluster *c)
 {
-    struct core_room *room = mem_zalloc(sizeof *room);
-    if (room == NULL) {
+    struct core_state *state = mem_zalloc(sizeof *state);
+    if (state == NULL) {
         return ERR_NOMEM;
     }
-    c->core_room = room;
-    room->kick = (struct env_defer){ .cb = on_kick, .arg = c };
-    room->next_turn_timer = c->env->ops->timer_new(c->env, on_next_turn, c);
-    return room->next_turn_timer != NULL ? 0 : ERR_NOMEM;
+    c->core_state = state;
+    state->scheduled = (struct env_defer){ .cb = on_scheduled, .arg = c };
+    state->yield_timer = c->env->ops->timer_new(c->env, on_yield_timer, c);
+    return state->yield_timer != NULL ? 0 : ERR_NOMEM;
 }
 
-void core_room_close(struct cluster *c)
+void core_state_close(struct cluster *c)
 {
-    struct core_room *room = c->core_room;
-    if (c->core_room == NULL) {
+    struct core_state *state = c->core_state;
+    if (c->core_state == NULL) {
         return;
     }
-    c->env->ops->undefer(c->env, &room->kick);
-    if (room->next_turn_timer != NULL) {
-        c->env->ops->timer_free(room->next_turn_timer);
+    c->env->ops->undefer(c->env, &state->scheduled);
+    if (state->yield_timer != NULL) {
+        c->env->ops->timer_free(state->yield_timer);
     }
-    mem_free(c->core_room);
+    mem_free(c->core_state);
 }
 
 void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
 {
-    struct core_room *room = c->core_room;
-    if (!room->failed || (stop_process && !room->failure_stops)) {
+    struct core_state *state = c->core_state;
+    if (!state->failed || (stop_process && !state->failure_stops)) {
         va_list args;
         va_start(args, fmt);
-        error_clear(&room->failure);
-        error_vset(&room->failure, code, fmt, args);
+        error_clear(&state->failure);
+        error_vset(&state->failure, code, fmt, args);
         va_end(args);
-        room->failed = room->failure_pending = true;
-        room->failure_stops = stop_process;
-        log_error("%s", room->failure.message);
+        state->failed = state->failure_pending = true;
+        state->failure_stops = stop_process;
+        log_error("%s", state->failure.message);
     }
-    if (stop_process && !is_dead(c)) {
-        life_move(c, LIFE_FAILED);
+    if (stop_process && !is_halted(c)) {
+        set_lifecycle(c, LIFECYCLE_FAILED);
     }
-    cluster_kick(c);
+    cluster_schedule(c);
 }
 
-bool answers_wait(const struct cluster *c) { return c->core_room->later.first != NULL; }
-
-bool failure_take(struct cluster *c, struct error *e, bool *stop_process)
+bool has_deferred_callbacks(const struct cluster *c)
 {
-    struct core_room *room = c->core_room;
-    bool pending = room->failure_pending;
-    room->failure_pending = false;
-    *e = room->failure;
-    *stop_process = room->failure_stops;
+    return c->core_state->deferred.first != NULL;
+}
+
+bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_process)
+{
+    struct core_state *state = c->core_state;
+    bool pending = state->failure_pending;
+    state->failure_pending = false;
+    *e = state->failure;
+    *stop_process = state->failure_stops;
     return pending;
 }
 
-void failure_forget(struct cluster *c) { c->core_room->failed = false; }
+void allow_next_failure(struct cluster *c) { c->core_state->failed = false; }

@@ -15,15 +15,14 @@
  * 2: A node of an older version that does not report its disk state counts as healthy. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/health/leader_disk.h"
+#include "cluster/health/health.h"
 
 #include "base/log.h"
-#include "cluster/core/life.h"
+#include "cluster/core/core.h"
 #include "cluster/core/peers.h"
-#include "cluster/core/role.h"
-#include "cluster/health/health_room.h"
-#include "cluster/log/handover.h"
-#include "cluster/raft/raft_append.h"
+#include "cluster/health/health_state.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/raft/driver.h"
 
 #define HANG_ELECTIONS 3u
 /* Even healthy disks sometimes pause for a few hundred milliseconds, so a shorter delay never
@@ -46,61 +45,64 @@ uint64_t disk_state(const struct cluster *c)
 
 /* Returns true if the peer is a connected voter with a healthy disk that has stored the log up to
  * `up_to`. */
-static bool peer_stores(const struct cluster *c, const struct cluster_peer *p, uint64_t up_to)
+static bool peer_has_stored(const struct cluster *c, const struct cluster_peer *p, uint64_t up_to)
 {
     raft_index match = 0;
     return peer_is_live_voter(c, p) && p->vitals.disk == 0 &&
            raft_match_index(&c->raft, p->node_id, &match) == 0 && match >= up_to;
 }
 
-static bool others_go_on(const struct cluster *c)
+/* Returns true if a majority without this node, including the next leader, has healthy disks and
+ * has stored the log. */
+static bool others_can_take_over(const struct cluster *c)
 {
-    uint64_t up_to = c->commit, next = handover_choose(c);
-    unsigned well = 0;
-    bool next_well = false;
+    uint64_t up_to = c->commit, next = transfer_choose_target(c);
+    unsigned healthy = 0;
+    bool next_is_healthy = false;
     if (disk_hangs(c) && appends_oldest(c) > up_to) {
         up_to = appends_oldest(c);
     }
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        if (peer_stores(c, p, up_to)) {
-            well++;
-            next_well = next_well || p->node_id == next;
+        if (peer_has_stored(c, p, up_to)) {
+            healthy++;
+            next_is_healthy = next_is_healthy || p->node_id == next;
         }
     }
-    return next_well && well > voters_count(c) / 2;
+    return next_is_healthy && healthy > voters_count(c) / 2;
 }
 
-static bool full_for_long(struct cluster *c)
+/* Returns true if the disk has been full for FULL_MS. */
+static bool disk_stays_full(struct cluster *c)
 {
-    struct health_room *room = c->health_room;
+    struct health_state *state = c->health_state;
     if (journal_has_space(c->journal)) {
-        room->full_since_ms = 0;
+        state->full_since_ms = 0;
         return false;
     }
-    if (room->full_since_ms == 0) {
-        room->full_since_ms = now_ms(c);
+    if (state->full_since_ms == 0) {
+        state->full_since_ms = now_ms(c);
     }
-    return now_ms(c) - room->full_since_ms >= FULL_MS;
+    return now_ms(c) - state->full_since_ms >= FULL_MS;
 }
 
-static bool may_try(const struct cluster *c)
+static bool may_try_transfer(const struct cluster *c)
 {
-    return handover_possible(c) &&
-           (c->health_room->disk_tried_ms == 0 ||
-            now_ms(c) - c->health_room->disk_tried_ms >= (uint64_t)TRY_ELECTIONS * c->election_ms);
+    return transfer_can_start(c) &&
+           (c->health_state->disk_tried_ms == 0 ||
+            now_ms(c) - c->health_state->disk_tried_ms >= (uint64_t)TRY_ELECTIONS * c->election_ms);
 }
 
 void disk_run(struct cluster *c)
 {
-    if (!cluster_leads(c) || is_handing_over(c)) {
-        c->health_room->full_since_ms = 0;
+    if (!cluster_is_leader(c) || is_transferring_to_stop(c)) {
+        c->health_state->full_since_ms = 0;
         return;
     }
-    bool full = full_for_long(c);
-    if ((!full && !disk_hangs(c)) || !may_try(c) || !others_go_on(c)) {
+    bool full = disk_stays_full(c);
+    if ((!full && !disk_hangs(c)) || !may_try_transfer(c) || !others_can_take_over(c)) {
         return;
     }
-    c->health_room->disk_tried_ms = now_ms(c);
+    c->health_state->disk_tried_ms = now_ms(c);
     if (disk_hangs(c)) {
         log_warn("this node's disk has not finished a write for %llu ms: it hands over leadership",
                  (unsigned long long)appends_age_ms(c));

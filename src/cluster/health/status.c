@@ -3,22 +3,21 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cluster/core/clock.h"
-#include "cluster/core/life.h"
-#include "cluster/core/role.h"
-#include "cluster/health/health_room.h"
-#include "cluster/health/vitals.h"
-#include "cluster/log/propose.h"
-#include "cluster/log/quarantine.h"
-#include "cluster/members/founding_status.h"
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+#include "cluster/health/health.h"
+#include "cluster/health/health_state.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/members/members.h"
 
 /* Fills in the fields of a member that come from its connection and its status reports. */
-static void fill_seen(struct cluster *c, const struct cluster_peer *p, struct cluster_member *m)
+static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
+                           struct cluster_member *m)
 {
     uint64_t mine = 0;
     m->heard_ms = p->heard_ms != 0 ? now_ms(c) - p->heard_ms : UINT64_MAX;
     m->rtt_us = p->up ? p->rtt_us : 0;
-    m->deaf = p->up && peer_is_deaf(p);
+    m->deaf = p->up && peer_misses_pings(p);
     m->clock_known = p->clock_ms != 0;
     m->clock_ms = m->clock_known ? clock_offset(c, p) : 0;
     if (!p->up) {
@@ -47,34 +46,34 @@ static void fill_member(struct cluster *c, const struct raft_server *s, struct c
     m->reachable = m->self || (p != NULL && p->up && p->link_id == s->id);
     m->vitals_ms = m->heard_ms = UINT64_MAX;
     if (m->self) {
-        m->vitals = c->health_room->vitals;
+        m->vitals = c->health_state->vitals;
         m->vitals_ms = m->heard_ms = 0;
         m->clock_known = true;
         m->digest_agrees = 1;
     } else if (p != NULL) {
-        fill_seen(c, p, m);
+        fill_from_peer(c, p, m);
     }
-    if (cluster_leads(c) && raft_match_index(&c->raft, s->id, &match) == 0) {
+    if (cluster_is_leader(c) && raft_match_index(&c->raft, s->id, &match) == 0) {
         m->match = match;
     }
 }
 
 static void fill_members(struct cluster *c, struct cluster_status *out)
 {
-    struct health_room *room = c->health_room;
+    struct health_state *state = c->health_state;
     unsigned n = has_cluster(c) ? c->raft.configuration.n : 0;
-    mem_free(room->members);
-    room->members = n > 0 ? mem_alloc(n * sizeof *room->members) : NULL;
-    out->members = room->members;
-    for (unsigned i = 0; room->members != NULL && i < n; i++) {
-        fill_member(c, &c->raft.configuration.servers[i], &room->members[i]);
+    mem_free(state->members);
+    state->members = n > 0 ? mem_alloc(n * sizeof *state->members) : NULL;
+    out->members = state->members;
+    for (unsigned i = 0; state->members != NULL && i < n; i++) {
+        fill_member(c, &c->raft.configuration.servers[i], &state->members[i]);
         out->members_count++;
     }
 }
 
 void cluster_status(struct cluster *c, struct cluster_status *out)
 {
-    struct health_room *room = c->health_room;
+    struct health_state *state = c->health_state;
     memset(out, 0, sizeof *out);
     out->address = c->o.address;
     out->leader = leader_address(c);
@@ -87,41 +86,41 @@ void cluster_status(struct cluster *c, struct cluster_status *out)
     out->digest = store_digest(c->store);
     out->snapshot_index = c->log.snapshot_index;
     out->role = own_role(c);
-    out->ready = cluster_leads(c) && c->ready;
+    out->ready = cluster_is_leader(c) && c->ready;
     size_t hint_at = 0;
-    buf_clear(&room->waiting);
+    buf_clear(&state->waiting);
     if (!has_cluster(c)) {
-        hint_at = founding_waiting(c, &room->waiting);
+        hint_at = bootstrap_describe_wait(c, &state->waiting);
     } else if (is_quarantined(c)) {
-        buf_put_str(&room->waiting, quarantine_text(c));
+        buf_put_str(&state->waiting, quarantine_text(c));
     }
-    buf_put_u8(&room->waiting, 0);
-    out->waiting = room->waiting.failed ? "" : (const char *)room->waiting.data;
-    bool has_hint = hint_at > 0 && !room->waiting.failed;
+    buf_put_u8(&state->waiting, 0);
+    out->waiting = state->waiting.failed ? "" : (const char *)state->waiting.data;
+    bool has_hint = hint_at > 0 && !state->waiting.failed;
     out->waiting_cause_len = has_hint ? hint_at - strlen("; ") : strlen(out->waiting);
     out->waiting_hint = has_hint ? out->waiting + hint_at : "";
     out->log_bytes = journal_log_bytes(c->journal);
-    out->entries_in_flight = groups_in_flight(c);
+    out->entries_in_flight = batches_in_flight(c);
     fill_members(c, out);
 }
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
 
-int health_room_open(struct cluster *c)
+int health_state_open(struct cluster *c)
 {
-    c->health_room = mem_zalloc(sizeof *c->health_room);
-    if (c->health_room == NULL) {
+    c->health_state = mem_zalloc(sizeof *c->health_state);
+    if (c->health_state == NULL) {
         return ERR_NOMEM;
     }
-    c->health_room->started_ms = now_ms(c);
+    c->health_state->started_ms = now_ms(c);
     return 0;
 }
 
-void health_room_close(struct cluster *c)
+void health_state_close(struct cluster *c)
 {
-    if (c->health_room != NULL) {
-        mem_free(c->health_room->members);
-        buf_free(&c->health_room->waiting);
-        mem_free(c->health_room);
+    if (c->health_state != NULL) {
+        mem_free(c->health_state->members);
+        buf_free(&c->health_state->waiting);
+        mem_free(c->health_state);
     }
 }

@@ -12,18 +12,15 @@
  * the network works in only one direction. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/health/vitals.h"
+#include "cluster/health/health.h"
 
 #include <string.h>
 
 #include "base/hash.h"
-#include "cluster/core/life.h"
-#include "cluster/core/role.h"
-#include "cluster/health/health_room.h"
-#include "cluster/health/leader_disk.h"
-#include "cluster/log/quarantine.h"
-#include "cluster/raft/caught_up.h"
-#include "cluster/raft/raft_append.h"
+#include "cluster/core/core.h"
+#include "cluster/health/health_state.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/raft/driver.h"
 
 #define WORDS (sizeof(struct cluster_vitals) / sizeof(uint64_t))
 
@@ -52,7 +49,7 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
         v->write_us = appends_age_ms(c) * 1000;
     }
     v->free_bytes = journal_free_bytes(c->journal);
-    v->uptime_ms = now_ms(c) - c->health_room->started_ms;
+    v->uptime_ms = now_ms(c) - c->health_state->started_ms;
     v->version = c->o.version;
     v->draining = cluster_draining(c);
     v->disk = disk_state(c);
@@ -67,22 +64,23 @@ static void fill_vitals(struct cluster *c, struct cluster_vitals *v)
 
 void vitals_tick(struct cluster *c)
 {
-    struct health_room *room = c->health_room;
+    struct health_state *state = c->health_state;
     uint64_t words[WORDS];
-    bool due = room->vitals_sent_ms == 0 || now_ms(c) - room->vitals_sent_ms >= c->tell_ms ||
+    bool due = state->vitals_sent_ms == 0 ||
+               now_ms(c) - state->vitals_sent_ms >= c->report_interval_ms ||
                /* A change of the draining flag is reported immediately. */
-               room->vitals.draining != cluster_draining(c);
-    if (cluster_leads(c) && c->ready) {
-        caught_up_by_leading(c);
+               state->vitals.draining != cluster_draining(c);
+    if (cluster_is_leader(c) && c->ready) {
+        caught_up_as_leader(c);
     }
     if (!has_cluster(c) || !due) {
         return;
     }
-    room->vitals_sent_ms = now_ms(c);
-    fill_vitals(c, &room->vitals);
-    memcpy(words, &room->vitals, sizeof words);
+    state->vitals_sent_ms = now_ms(c);
+    fill_vitals(c, &state->vitals);
+    memcpy(words, &state->vitals, sizeof words);
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        p->unheard = p->member ? p->unheard + (p->unheard < UNHEARD_MAX) : 0;
+        p->missed_pings = p->member ? p->missed_pings + (p->missed_pings < MISSED_PINGS_MAX) : 0;
         if (!p->member || !p->up) {
             continue;
         }
@@ -103,11 +101,11 @@ void vitals_tick(struct cluster *c)
 void vitals_new_term(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        p->unheard = 0;
+        p->missed_pings = 0;
     }
 }
 
-bool peer_is_deaf(const struct cluster_peer *p) { return p->unheard >= UNHEARD_MAX; }
+bool peer_misses_pings(const struct cluster_peer *p) { return p->missed_pings >= MISSED_PINGS_MAX; }
 
 void vitals_on_ping(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
 {
@@ -120,21 +118,21 @@ void vitals_on_pong(struct cluster *c, struct cluster_peer *p, uint64_t stamp)
 {
     uint64_t now = c->env->ops->mono_ns(c->env);
     p->rtt_us = stamp <= now ? (now - stamp) / 1000 : 0;
-    p->unheard = 0;
+    p->missed_pings = 0;
 }
 
 bool cluster_leader_deaf(struct cluster *c)
 {
     const char *leader = leader_address(c);
     const struct cluster_peer *p = leader[0] != '\0' ? peer_find(c, leader) : NULL;
-    return p != NULL && peer_is_deaf(p);
+    return p != NULL && peer_misses_pings(p);
 }
 
 int cluster_check_current(struct cluster *c, struct error *e)
 {
     int rc = cluster_local_ready(c, e);
     /* A ready leader needs no check, because it steps down if it is cut off. */
-    if (rc != 0 || (cluster_leads(c) && c->ready)) {
+    if (rc != 0 || (cluster_is_leader(c) && c->ready)) {
         return rc;
     }
     if (caught_up_age_ms(c) > CUT_OFF_MS + (uint64_t)CUT_OFF_ELECTIONS * c->election_ms) {

@@ -22,22 +22,15 @@
  * A3: Another leader's entry is applied only while the store has no speculative changes (P2). */
 #define LOG_MODULE "cluster"
 
-#include "cluster/log/apply.h"
+#include "cluster/log/cluster_log.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "cluster/core/announcements.h"
-#include "cluster/core/feature_check.h"
-#include "cluster/core/life.h"
-#include "cluster/core/wake.h"
-#include "cluster/log/apply_wait.h"
-#include "cluster/log/log_room.h"
-#include "cluster/log/propose.h"
-#include "cluster/log/quarantine.h"
-#include "cluster/log/write_probe.h"
-#include "cluster/raft/raft_step.h"
+#include "cluster/core/core.h"
+#include "cluster/log/log_state.h"
+#include "cluster/raft/driver.h"
 #include "raftio/stages.h"
 
 /* Limits on the entries applied in one event loop iteration. They amount to about 2 ms at 150,000
@@ -46,7 +39,8 @@
 #define SLICE_BYTES   (1024 * 1024)
 #define SLICE_NS      2000000
 
-static void tell_committed(struct cluster *c, uint64_t index, const struct log_entry *e, bool mine)
+static void notify_committed(struct cluster *c, uint64_t index, const struct log_entry *e,
+                             bool mine)
 {
     struct span bytes = { NULL, 0 };
     if (e->type == RAFT_COMMAND) {
@@ -67,6 +61,7 @@ void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t 
     }
 }
 
+/* Applies a committed configuration, and notices if it removes this node. */
 static void apply_change(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
     struct buf before = c->conf;
@@ -97,6 +92,8 @@ static void apply_change(struct cluster *c, uint64_t index, const struct log_ent
     }
 }
 
+/* Applies the effects of one transaction. If the store rejects one, undoes them all and returns
+ * false. */
 static bool salvage_tx(struct cluster *c, const struct entry_tx *tx, struct buf *scratch)
 {
     struct reader r;
@@ -118,6 +115,8 @@ static bool salvage_tx(struct cluster *c, const struct entry_tx *tx, struct buf 
     return true;
 }
 
+/* Applies those transactions of an entry that the store accepts, ignoring the entry's digest. This
+ * is for an entry that was computed on a diverged state. */
 static void salvage_entry(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
     struct reader r;
@@ -141,22 +140,22 @@ static void salvage_entry(struct cluster *c, uint64_t index, const struct log_en
     log_error("entry %llu was computed on a state that the majority does not have: %u of its "
               "transactions were applied, %u contradict the majority's state",
               (unsigned long long)index, kept, lost);
-    tell_committed(c, index, e, false);
+    notify_committed(c, index, e, false);
     store_group_commit(c->store);
 }
 
 /* Applies a batch that is not in the store yet. Returns false if applying must pause before this
  * entry. */
-static bool apply_foreign(struct cluster *c, uint64_t index, const struct log_entry *e)
+static bool apply_replicated(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
-    struct log_room *room = c->log_room;
-    if (room->suspect_index == index && !room->suspect_right) {
+    struct log_state *state = c->log_state;
+    if (state->mismatch_index == index && !state->majority_agrees) {
         return false;
     }
-    ASSERT(room->own_count == 0); /* Invariant A3. */
-    if (room->suspect_index == index) {
-        room->suspect_index = 0;
-        room->suspect_right = false;
+    ASSERT(state->own_count == 0); /* Invariant A3. */
+    if (state->mismatch_index == index) {
+        state->mismatch_index = 0;
+        state->majority_agrees = false;
         salvage_entry(c, index, e);
         return true;
     }
@@ -165,7 +164,7 @@ static bool apply_foreign(struct cluster *c, uint64_t index, const struct log_en
         cluster_fail(c, true, err.code, "%s; %s", err.message, err.hint);
         return false;
     }
-    digest_keep(c, index, store_digest(c->store));
+    digest_remember(c, index, store_digest(c->store));
     int rv = entry_apply(c->store, e->data, e->len, index, &err);
     if (rv == ERR_NOMEM) {
         cluster_fail(c, true, rv, "entry %llu: %s", (unsigned long long)index, err.message);
@@ -174,10 +173,10 @@ static bool apply_foreign(struct cluster *c, uint64_t index, const struct log_en
     if (rv != 0) {
         log_error("entry %llu does not fit this node's state: %s", (unsigned long long)index,
                   err.message);
-        suspect_begin(c, index);
+        mismatch_begin(c, index);
         return false;
     }
-    tell_committed(c, index, e, false);
+    notify_committed(c, index, e, false);
     store_group_commit(c->store);
     return true;
 }
@@ -185,7 +184,7 @@ static bool apply_foreign(struct cluster *c, uint64_t index, const struct log_en
 /* Applies the next committed entry. Returns false if it cannot be applied now. */
 static bool apply_one(struct cluster *c)
 {
-    struct log_room *room = c->log_room;
+    struct log_state *state = c->log_state;
     uint64_t index = c->applied + 1;
     const struct log_entry *found = log_cache_get(&c->log, index);
     if (found == NULL) {
@@ -195,18 +194,18 @@ static bool apply_one(struct cluster *c)
     /* Keep the payload alive, because a callback may change the log cache. */
     payload_ref(e.payload);
     bool done = true;
-    if (e.type == RAFT_COMMAND && propose_own(c, index)) {
-        ASSERT(room->own[0].term == e.term); /* Invariant C1 in cluster.h. */
-        bool internal = room->own[0].internal;
+    if (e.type == RAFT_COMMAND && is_oldest_own_batch(c, index)) {
+        ASSERT(state->own[0].term == e.term); /* Invariant C1 in cluster.h. */
+        bool internal = state->own[0].internal;
         c->applied = index;
-        propose_own_done(c);
+        pop_own_batch(c);
         if (internal) {
             c->announce->record_applied(c);
         }
-        tell_committed(c, index, &e, !internal);
+        notify_committed(c, index, &e, !internal);
         store_group_commit(c->store);
     } else if (e.type == RAFT_COMMAND) {
-        done = apply_foreign(c, index, &e);
+        done = apply_replicated(c, index, &e);
         if (done) {
             c->applied = index;
         }
@@ -216,12 +215,12 @@ static bool apply_one(struct cluster *c)
             apply_change(c, index, &e);
         } else {
             write_probe_applied(c, index);
-            tell_committed(c, index, &e, false);
+            notify_committed(c, index, &e, false);
         }
     }
     if (done) {
-        room->applied_bytes += e.len;
-        c->again = true;
+        state->applied_bytes += e.len;
+        c->run_again = true;
     }
     payload_unref(e.payload);
     return done;
@@ -229,30 +228,31 @@ static bool apply_one(struct cluster *c)
 
 static bool may_apply(const struct cluster *c)
 {
-    return raft_runs(c) && !c->installing && !c->log_room->in_apply && !cluster_waits_for_turn(c) &&
-           c->applied < c->commit;
+    return raft_is_running(c) && !c->installing && !c->log_state->in_apply &&
+           !cluster_is_yielding(c) && c->applied < c->commit;
 }
 
+/* Applies committed entries until the limits for one event loop iteration are reached. */
 static void apply_slice(struct cluster *c)
 {
-    struct log_room *room = c->log_room;
+    struct log_state *state = c->log_state;
     uint64_t began = c->env->ops->mono_ns(c->env), bytes = 0;
     for (unsigned n = 0; may_apply(c); n++) {
         if (n >= SLICE_ENTRIES || bytes >= SLICE_BYTES ||
             c->env->ops->mono_ns(c->env) - began >= SLICE_NS) {
-            cluster_next_turn(c);
+            cluster_yield(c);
             return;
         }
-        uint64_t before = room->applied_bytes;
+        uint64_t before = state->applied_bytes;
         enum stage stage = stage_enter(STAGE_APPLY);
-        room->in_apply = true;
+        state->in_apply = true;
         bool done = apply_one(c);
-        room->in_apply = false;
+        state->in_apply = false;
         stage_leave(stage);
         if (!done) {
             return;
         }
-        bytes += room->applied_bytes - before;
+        bytes += state->applied_bytes - before;
     }
 }
 
@@ -268,14 +268,34 @@ void apply_run(struct cluster *c)
 
 void apply_own_committed(struct cluster *c)
 {
-    struct log_room *room = c->log_room;
+    struct log_state *state = c->log_state;
     /* This call is nested in an apply if a committed configuration has just removed this leader. */
-    bool inside = room->in_apply;
-    room->in_apply = true;
-    while (room->own_count > 0 && room->own[0].index <= c->commit && c->applied < c->commit &&
+    bool inside = state->in_apply;
+    state->in_apply = true;
+    while (state->own_count > 0 && state->own[0].index <= c->commit && c->applied < c->commit &&
            !c->installing && apply_one(c)) {
     }
-    room->in_apply = inside;
+    state->in_apply = inside;
 }
 
-uint64_t applied_bytes(const struct cluster *c) { return c->log_room->applied_bytes; }
+uint64_t applied_bytes(const struct cluster *c) { return c->log_state->applied_bytes; }
+
+/* ---- Reading applied entries that are still in memory ---------------------------------------- */
+
+bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry *out)
+{
+    const struct log_entry *e = index <= c->applied ? log_cache_get(&c->log, index) : NULL;
+    if (e == NULL) {
+        return false;
+    }
+    *out = (struct cluster_entry){ .term = e->term,
+                                   .command = e->type == RAFT_COMMAND,
+                                   .change = e->type == RAFT_CHANGE,
+                                   .data = span_make(e->data, e->len) };
+    return true;
+}
+
+uint64_t cluster_first(const struct cluster *c)
+{
+    return c->log.count > 0 ? c->log.first : log_cache_last(&c->log) + 1;
+}

@@ -8,24 +8,22 @@
  * The states are NONE, WRITE (waiting for a pending append, if there is one), SEND (waiting for the
  * end of the event loop iteration, when the response is sent) and DUE. A follower waits for one
  * write only, and does not wait again until it has applied all committed entries. */
-#include "cluster/log/apply_wait.h"
+#include "cluster/log/log_state.h"
 
-#include "cluster/core/role.h"
-#include "cluster/core/wake.h"
-#include "cluster/log/log_room.h"
-#include "cluster/raft/raft_append.h"
+#include "cluster/core/core.h"
+#include "cluster/raft/driver.h"
 
 static void on_due(void *cluster)
 {
     struct cluster *c = cluster;
-    c->log_room->wait.state = APPLY_WAIT_DUE;
+    c->log_state->wait.state = APPLY_WAIT_DUE;
     cluster_wake(c);
 }
 
 bool apply_is_due(struct cluster *c)
 {
-    struct apply_wait *w = &c->log_room->wait;
-    if (w->state == APPLY_WAIT_DUE || cluster_leads(c)) {
+    struct apply_wait *w = &c->log_state->wait;
+    if (w->state == APPLY_WAIT_DUE || cluster_is_leader(c)) {
         return true;
     }
     uint64_t write = appends_oldest(c);
@@ -34,33 +32,33 @@ bool apply_is_due(struct cluster *c)
         w->write = write;
         c->env->ops->timer_start(w->timer, APPLY_WAIT_MS);
     } else if (w->state != APPLY_WAIT_WRITE || write != w->write) {
-        w->state = APPLY_WAIT_TURN;
-        c->env->ops->defer(c->env, &w->turn_end);
+        w->state = APPLY_WAIT_SEND;
+        c->env->ops->defer(c->env, &w->iteration_end);
     }
     return false;
 }
 
 void apply_wait_reset(struct cluster *c)
 {
-    struct apply_wait *w = &c->log_room->wait;
+    struct apply_wait *w = &c->log_state->wait;
     if (w->state != APPLY_WAIT_NONE) {
         w->state = APPLY_WAIT_NONE;
         c->env->ops->timer_stop(w->timer);
-        c->env->ops->undefer(c->env, &w->turn_end);
+        c->env->ops->undefer(c->env, &w->iteration_end);
     }
 }
 
 int apply_wait_open(struct cluster *c)
 {
-    struct apply_wait *w = &c->log_room->wait;
-    w->turn_end = (struct env_defer){ .cb = on_due, .arg = c, .late = true };
+    struct apply_wait *w = &c->log_state->wait;
+    w->iteration_end = (struct env_defer){ .cb = on_due, .arg = c, .late = true };
     w->timer = c->env->ops->timer_new(c->env, on_due, c);
     return w->timer != NULL ? 0 : ERR_NOMEM;
 }
 
 void apply_wait_close(struct cluster *c)
 {
-    struct apply_wait *w = &c->log_room->wait;
+    struct apply_wait *w = &c->log_state->wait;
     if (w->timer != NULL) {
         apply_wait_reset(c);
         c->env->ops->timer_free(w->timer);

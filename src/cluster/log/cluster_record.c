@@ -3,11 +3,10 @@
  * docs/internals/storage-formats.md). */
 #define LOG_MODULE "cluster"
 
-#include "cluster/log/cluster_record.h"
+#include "cluster/log/cluster_log.h"
 
 #include "base/log.h"
 #include "cluster/core/feature.h"
-#include "cluster/log/propose.h"
 
 /* Adds a transaction that sets the record to the open batch, and encodes the batch into `entry`. */
 static int fill_batch(struct cluster *c, const char *name, struct span bytes, uint64_t time_ms,

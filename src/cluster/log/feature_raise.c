@@ -5,31 +5,29 @@
  * the leader and has announced at least that level. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/log/feature_raise.h"
+#include "cluster/log/cluster_log.h"
 
 #include "base/log.h"
-#include "cluster/core/feature_check.h"
+#include "cluster/core/core.h"
 #include "cluster/core/peers.h"
-#include "cluster/core/role.h"
-#include "cluster/log/cluster_record.h"
-#include "cluster/log/log_room.h"
+#include "cluster/log/log_state.h"
 
-#define SAY_EVERY_MS 60000
+#define LOG_EVERY_MS 60000
 
 /* Returns the highest feature level that all members support, or 0 if a member is not connected. If
  * another member limits the level, *oldest is set to its address. */
 static uint32_t common_level(const struct cluster *c, const char **oldest)
 {
-    uint32_t level = feature_own(c);
+    uint32_t level = feature_supported_level(c);
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
         if (s->id == c->raft.id) {
             continue;
         }
         const struct cluster_peer *p = peer_find(c, s->address);
-        uint32_t shown = p != NULL && p->up ? p->feature_level : 0;
-        if (shown < level) {
-            level = shown;
+        uint32_t announced = p != NULL && p->up ? p->feature_level : 0;
+        if (announced < level) {
+            level = announced;
             *oldest = s->address;
         }
     }
@@ -40,15 +38,16 @@ void feature_raise_run(struct cluster *c)
 {
     uint32_t level = cluster_feature_level(c);
     const char *oldest = "";
-    if (feature_own(c) <= level || !c->ready || !cluster_leads(c) || c->log_room->batch) {
+    if (feature_supported_level(c) <= level || !c->ready || !cluster_is_leader(c) ||
+        c->log_state->batch) {
         return;
     }
     uint32_t common = common_level(c, &oldest);
     if (common <= level) {
-        if (common != 0 && log_allowed(&c->log_room->feature_log, now_ms(c), SAY_EVERY_MS)) {
+        if (common != 0 && log_allowed(&c->log_state->feature_log, now_ms(c), LOG_EVERY_MS)) {
             log_info("entries are written with feature level %u, as %s knows no higher one; this "
                      "program knows %u",
-                     level, oldest, feature_own(c));
+                     level, oldest, feature_supported_level(c));
         }
         return;
     }

@@ -17,89 +17,80 @@
  *     opened. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/log/propose.h"
+#include "cluster/log/cluster_log.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/clock.h"
-#include "cluster/core/life.h"
-#include "cluster/core/role.h"
-#include "cluster/core/wake.h"
-#include "cluster/log/apply.h"
-#include "cluster/log/apply_wait.h"
-#include "cluster/log/handover.h"
-#include "cluster/log/log_room.h"
-#include "cluster/log/quarantine.h"
-#include "cluster/log/write_probe.h"
-#include "cluster/raft/caught_up.h"
-#include "cluster/raft/raft_append.h"
-#include "cluster/raft/raft_step.h"
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+#include "cluster/log/log_state.h"
+#include "cluster/raft/driver.h"
 
-bool batch_is_open(const struct cluster *c) { return c->log_room->batch; }
+bool batch_is_open(const struct cluster *c) { return c->log_state->batch; }
 
-unsigned groups_in_flight(const struct cluster *c) { return c->log_room->own_count; }
+unsigned batches_in_flight(const struct cluster *c) { return c->log_state->own_count; }
 
-bool propose_own(const struct cluster *c, uint64_t index)
+bool is_oldest_own_batch(const struct cluster *c, uint64_t index)
 {
-    return c->log_room->own_count > 0 && c->log_room->own[0].index == index;
+    return c->log_state->own_count > 0 && c->log_state->own[0].index == index;
 }
 
-void propose_own_done(struct cluster *c)
+void pop_own_batch(struct cluster *c)
 {
-    struct log_room *room = c->log_room;
-    ASSERT(room->own_count > 0);
-    room->own_count--;
-    memmove(room->own, room->own + 1, room->own_count * sizeof room->own[0]);
+    struct log_state *state = c->log_state;
+    ASSERT(state->own_count > 0);
+    state->own_count--;
+    memmove(state->own, state->own + 1, state->own_count * sizeof state->own[0]);
 }
 
 /* The digests that were remembered for the undone batches are discarded too, because those states
  * never committed. */
 void propose_undo(struct cluster *c)
 {
-    struct log_room *room = c->log_room;
-    if (room->own_count == 0) {
+    struct log_state *state = c->log_state;
+    if (state->own_count == 0) {
         return;
     }
-    if (!room->undone_pending || room->own[0].index < room->undone_first) {
-        room->undone_first = room->own[0].index;
+    if (!state->undone_pending || state->own[0].index < state->undone_first) {
+        state->undone_first = state->own[0].index;
     }
-    room->undone_pending = true;
-    for (unsigned i = 0; i < room->own_count; i++) {
-        digest_forget(c, room->own[i].index);
+    state->undone_pending = true;
+    for (unsigned i = 0; i < state->own_count; i++) {
+        digest_forget(c, state->own[i].index);
     }
-    room->own_count = 0;
+    state->own_count = 0;
     store_undo_all(c->store);
 }
 
-void propose_tell_undone(struct cluster *c)
+void propose_notify_undone(struct cluster *c)
 {
-    struct log_room *room = c->log_room;
-    if (!room->undone_pending) {
+    struct log_state *state = c->log_state;
+    if (!state->undone_pending) {
         return;
     }
-    room->undone_pending = false;
+    state->undone_pending = false;
     if (c->o.on.undone != NULL) {
-        c->o.on.undone(c->o.arg, room->undone_first);
+        c->o.on.undone(c->o.arg, state->undone_first);
     }
-    c->again = true;
+    c->run_again = true;
 }
 
 /* libraft's state has already changed when this runs. Batches that committed while this node led
  * are kept, and the others are undone. */
 void propose_state_changed(struct cluster *c, bool led)
 {
-    struct log_room *room = c->log_room;
+    struct log_state *state = c->log_state;
     c->ready = false;
-    room->ready_wanted = true;
-    room->barrier_sent = false;
-    write_probe_forget(c);
+    state->ready_wanted = true;
+    state->barrier_sent = false;
+    write_probe_reset(c);
     if (!led) {
         return;
     }
-    ASSERT(!room->batch);
+    ASSERT(!state->batch);
     apply_own_committed(c);
     propose_undo(c);
 }
@@ -111,22 +102,22 @@ void propose_state_changed(struct cluster *c, bool led)
  * docs/internals/raft.md). */
 static void submit_barrier(struct cluster *c)
 {
-    if (c->log_room->barrier_sent ||
+    if (c->log_state->barrier_sent ||
         log_cache_term(&c->log, log_cache_last(&c->log)) == raft_current_term(&c->raft)) {
         return;
     }
-    c->log_room->barrier_sent = driver_submit_barrier(c) == 0;
+    c->log_state->barrier_sent = driver_submit_barrier(c) == 0;
 }
 
-static bool place_free(const struct cluster *c)
+static bool pipeline_has_slot(const struct cluster *c)
 {
-    return c->log_room->own_count < PIPELINE_ENTRIES_MAX;
+    return c->log_state->own_count < PIPELINE_ENTRIES_MAX;
 }
 
 /* Returns 0 if this node is a ready leader whose clock agrees with the majority's. */
 static int check_ready(struct cluster *c, struct error *e)
 {
-    if (!cluster_leads(c)) {
+    if (!cluster_is_leader(c)) {
         return error_set(e, ERR_NOTLEADER, "this node does not lead");
     }
     if (!c->ready) {
@@ -146,30 +137,30 @@ static int check_ready(struct cluster *c, struct error *e)
  * space. Returns true if no majority is connected, because disk space is not the problem then. */
 static bool majority_has_space(const struct cluster *c)
 {
-    unsigned up = 1, room = journal_has_space(c->journal) ? 1 : 0;
+    unsigned up = 1, with_space = journal_has_space(c->journal) ? 1 : 0;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (peer_is_live_voter(c, p)) {
             up++;
-            room += (p->vitals.disk & DISK_FULL) == 0 ? 1 : 0;
+            with_space += (p->vitals.disk & DISK_FULL) == 0 ? 1 : 0;
         }
     }
     unsigned majority = voters_count(c) / 2 + 1;
-    return up < majority || room >= majority;
+    return up < majority || with_space >= majority;
 }
 
 /* Returns 0 if a batch can be opened. That requires a ready leader, no leadership transfer, a free
  * slot in the pipeline, and disks that keep up and have space. */
-static int open_allowed(struct cluster *c, struct error *e)
+static int check_can_open(struct cluster *c, struct error *e)
 {
     int rv = check_ready(c, e);
     if (rv != 0) {
         return rv;
     }
-    if (raft_transferee(&c->raft) != 0 || is_handing_over(c)) {
+    if (raft_transferee(&c->raft) != 0 || is_transferring_to_stop(c)) {
         /* libraft would reject the entry as "not leader", so report BUSY instead. */
         return error_set(e, ERR_BUSY, "leadership is being handed over");
     }
-    if (!place_free(c)) {
+    if (!pipeline_has_slot(c)) {
         return error_set(e, ERR_BUSY, "%d entries are in flight", PIPELINE_ENTRIES_MAX);
     }
     if (appends_bytes(c) >= UNSTORED_BYTES_MAX) {
@@ -194,32 +185,32 @@ static int open_allowed(struct cluster *c, struct error *e)
 
 void propose_run(struct cluster *c)
 {
-    if (!cluster_leads(c)) {
+    if (!cluster_is_leader(c)) {
         return;
     }
     if (!c->ready) {
         submit_barrier(c);
-        if (is_dead(c)) {
+        if (is_halted(c)) {
             return;
         }
         uint64_t last = log_cache_last(&c->log);
         c->ready = c->applied == last && log_cache_term(&c->log, last) == c->raft.current_term;
         if (c->ready) {
-            caught_up_by_leading(c);
+            caught_up_as_leader(c);
         }
     }
     bool apart = false;
     int64_t median = 0;
     if (clock_agrees(c, &apart, &median) != 0 && apart) {
-        handover_for_clock(c, median);
+        transfer_for_bad_clock(c, median);
         return;
     }
-    if (c->log_room->ready_wanted && open_allowed(c, NULL) == 0) {
-        c->log_room->ready_wanted = false;
+    if (c->log_state->ready_wanted && check_can_open(c, NULL) == 0) {
+        c->log_state->ready_wanted = false;
         if (c->o.on.ready != NULL) {
             c->o.on.ready(c->o.arg);
         }
-        c->again = true;
+        c->run_again = true;
     }
 }
 
@@ -227,27 +218,27 @@ void propose_run(struct cluster *c)
 
 int cluster_batch_open(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e)
 {
-    struct log_room *room = c->log_room;
-    ASSERT(!room->batch);
-    int rv = open_allowed(c, e);
+    struct log_state *state = c->log_state;
+    ASSERT(!state->batch);
+    int rv = check_can_open(c, e);
     if (rv != 0) {
-        room->ready_wanted = true;
+        state->ready_wanted = true;
         return rv;
     }
     uint64_t wall = c->env->ops->wall_ms(c->env), newest = store_time_ms(c->store);
     *index = log_cache_last(&c->log) + 1;
     *time_ms = newest > wall ? newest : wall; /* The store's time never goes backward. */
-    room->batch = true;
-    room->batch_index = *index;
-    room->batch_digest = store_digest(c->store);
+    state->batch = true;
+    state->batch_index = *index;
+    state->batch_digest = store_digest(c->store);
     store_group_begin(c->store, *time_ms, *index);
     return 0;
 }
 
 uint64_t cluster_batch_digest(const struct cluster *c)
 {
-    ASSERT(c->log_room->batch);
-    return c->log_room->batch_digest;
+    ASSERT(c->log_state->batch);
+    return c->log_state->batch_digest;
 }
 
 /* Validates an entry before it is proposed. An entry with a wrong digest would stall every other
@@ -263,10 +254,10 @@ static int check_entry(const struct cluster *c, const struct buf *entry, struct 
         return error_set(e, ERR_TOOBIG, "one entry holds at most %d bytes", ENTRY_BYTES_MAX);
     }
     if (entry_open(&r, entry->data, entry->len, &head, e) != 0 ||
-        head.digest_before != c->log_room->batch_digest) {
+        head.digest_before != c->log_state->batch_digest) {
         return error_set(e, ERR_INTERNAL, "the entry was not made for this batch");
     }
-    if (!cluster_leads(c)) {
+    if (!cluster_is_leader(c)) {
         return error_set(e, ERR_NOTLEADER, "this node does not lead any more");
     }
     return 0;
@@ -274,21 +265,21 @@ static int check_entry(const struct cluster *c, const struct buf *entry, struct 
 
 static int propose_batch(struct cluster *c, struct buf *entry, bool internal, struct error *e)
 {
-    struct log_room *room = c->log_room;
-    ASSERT(room->batch);
-    room->batch = false;
+    struct log_state *state = c->log_state;
+    ASSERT(state->batch);
+    state->batch = false;
     int rv = check_entry(c, entry, e);
     if (rv != 0) {
         buf_free(entry);
         store_group_cancel(c->store);
         return rv;
     }
-    ASSERT(log_cache_last(&c->log) + 1 == room->batch_index); /* Invariant P3. */
+    ASSERT(log_cache_last(&c->log) + 1 == state->batch_index); /* Invariant P3. */
     size_t len = entry->len;
     const void *data = entry->data;
     struct log_payload *payload = payload_of_buf(entry);
     rv = driver_submit(c, RAFT_COMMAND, payload, data, len);
-    cluster_kick(c);
+    cluster_schedule(c);
     if (rv != 0) {
         payload_unref(payload);
         store_group_cancel(c->store);
@@ -298,12 +289,12 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
         return error_set(e, ERR_NOTLEADER, "this node does not lead any more");
     }
     store_group_seal(c->store);
-    digest_keep(c, room->batch_index, room->batch_digest);
-    room->own[room->own_count].index = room->batch_index;
-    room->own[room->own_count].term = c->raft.current_term;
-    room->own[room->own_count].internal = internal;
-    room->own_count++;
-    room->ready_wanted = true;
+    digest_remember(c, state->batch_index, state->batch_digest);
+    state->own[state->own_count].index = state->batch_index;
+    state->own[state->own_count].term = c->raft.current_term;
+    state->own[state->own_count].internal = internal;
+    state->own_count++;
+    state->ready_wanted = true;
     return 0;
 }
 
@@ -319,28 +310,28 @@ int propose_internal(struct cluster *c, struct buf *entry, struct error *e)
 
 void cluster_batch_abandon(struct cluster *c)
 {
-    ASSERT(c->log_room->batch);
-    c->log_room->batch = false;
+    ASSERT(c->log_state->batch);
+    c->log_state->batch = false;
     store_group_cancel(c->store);
-    cluster_kick(c);
+    cluster_schedule(c);
 }
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
 
-int log_room_open(struct cluster *c)
+int log_state_open(struct cluster *c)
 {
-    c->log_room = mem_zalloc(sizeof *c->log_room);
-    if (c->log_room == NULL) {
+    c->log_state = mem_zalloc(sizeof *c->log_state);
+    if (c->log_state == NULL) {
         return ERR_NOMEM;
     }
-    c->log_room->ready_wanted = true;
+    c->log_state->ready_wanted = true;
     return apply_wait_open(c);
 }
 
-void log_room_close(struct cluster *c)
+void log_state_close(struct cluster *c)
 {
-    if (c->log_room != NULL) {
+    if (c->log_state != NULL) {
         apply_wait_close(c);
-        mem_free(c->log_room);
+        mem_free(c->log_state);
     }
 }

@@ -19,48 +19,46 @@
  * Q2: Only a majority of the voters, which may include this node, resolves a mismatch. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/log/quarantine.h"
+#include "cluster/log/cluster_log.h"
 
 #include <string.h>
 
 #include "base/log.h"
-#include "cluster/core/announcements.h"
-#include "cluster/core/life.h"
-#include "cluster/core/wake.h"
-#include "cluster/log/log_room.h"
-#include "cluster/log/propose.h"
+#include "cluster/core/core.h"
+#include "cluster/log/log_state.h"
 
-#define ASK_EVERY_MS 200
+#define REQUEST_EVERY_MS 200
 
-void digest_keep(struct cluster *c, uint64_t index, uint64_t digest)
+void digest_remember(struct cluster *c, uint64_t index, uint64_t digest)
 {
-    struct digest_mark *m = &c->log_room->ring[index % DIGEST_RING];
+    struct digest_mark *m = &c->log_state->ring[index % DIGEST_RING];
     m->index = index;
     m->digest = digest;
-    c->log_room->newest_digest = index;
+    c->log_state->newest_digest = index;
 }
 
 void digest_forget(struct cluster *c, uint64_t index)
 {
-    struct digest_mark *m = &c->log_room->ring[index % DIGEST_RING];
+    struct digest_mark *m = &c->log_state->ring[index % DIGEST_RING];
     m->index = m->index == index ? 0 : m->index;
 }
 
 bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest)
 {
-    const struct digest_mark *m = &c->log_room->ring[index % DIGEST_RING];
+    const struct digest_mark *m = &c->log_state->ring[index % DIGEST_RING];
     *digest = m->digest;
     return index != 0 && m->index == index;
 }
 
-static void ask_all(struct cluster *c)
+static void request_digests(struct cluster *c)
 {
-    struct log_room *room = c->log_room;
-    room->suspect_asked_ms = now_ms(c);
+    struct log_state *state = c->log_state;
+    state->mismatch_requested_ms = now_ms(c);
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->member) {
             struct buf b = BUF_INIT;
-            wire_put_words(&b, WIRE_DIGEST_ASK, 2, room->suspect_index, room->suspect_digest, 0);
+            wire_put_words(&b, WIRE_DIGEST_REQUEST, 2, state->mismatch_index,
+                           state->mismatch_digest, 0);
             peer_send(c, p, &b);
         }
     }
@@ -68,46 +66,46 @@ static void ask_all(struct cluster *c)
 
 /* Returns the number of voters, including this node, that had `digest` before the entry at
  * `index`. */
-static unsigned count_claims(const struct cluster *c, uint64_t index, uint64_t digest)
+static unsigned count_voters_with_digest(const struct cluster *c, uint64_t index, uint64_t digest)
 {
     uint64_t mine;
     unsigned n = digest_known(c, index, &mine) && mine == digest && is_voter(c, c->raft.id);
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        n += p->claim_index == index && p->claim_digest == digest && is_voter(c, p->node_id);
+        n += p->reported_index == index && p->reported_digest == digest && is_voter(c, p->node_id);
     }
     return n;
 }
 
 static void quarantine_enter(struct cluster *c, const char *why)
 {
-    struct log_room *room = c->log_room;
+    struct log_state *state = c->log_state;
     if (is_quarantined(c)) {
         return;
     }
-    standing_move(c, is_removed(c) ? STANDING_EXPELLED : STANDING_QUARANTINED);
-    snprintf(room->quarantine_text, sizeof room->quarantine_text,
+    set_membership(c, is_removed(c) ? MEMBERSHIP_EXPELLED : MEMBERSHIP_QUARANTINED);
+    snprintf(state->quarantine_text, sizeof state->quarantine_text,
              "%s; it serves nothing and votes for nobody. Rebuild it from the others: stop it, and "
              "start it again with --rebuild (its files in %s are moved aside)",
              why, c->o.dir);
     c->ready = false;
     propose_undo(c);
     c->announce->quarantined(c);
-    cluster_fail(c, false, ERR_NOTREADY, "%s", room->quarantine_text);
+    cluster_fail(c, false, ERR_NOTREADY, "%s", state->quarantine_text);
 }
 
 /* Checks whether a majority agrees on the digest before `index`. If so, this node either
  * quarantines itself or resumes applying. */
-static void compare_claims(struct cluster *c, uint64_t index)
+static void compare_digests(struct cluster *c, uint64_t index)
 {
-    struct log_room *room = c->log_room;
+    struct log_state *state = c->log_state;
     uint64_t mine;
     if (is_quarantined(c) || !digest_known(c, index, &mine)) {
         return;
     }
     unsigned majority = voters_count(c) / 2 + 1;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        if (p->claim_index == index && p->claim_digest != mine &&
-            count_claims(c, index, p->claim_digest) >= majority) {
+        if (p->reported_index == index && p->reported_digest != mine &&
+            count_voters_with_digest(c, index, p->reported_digest) >= majority) {
             char why[160];
             snprintf(why, sizeof why,
                      "this node's state before entry %llu differs from the majority's",
@@ -116,39 +114,40 @@ static void compare_claims(struct cluster *c, uint64_t index)
             return;
         }
     }
-    if (room->suspect_index == index && !room->suspect_right &&
-        count_claims(c, index, mine) >= majority) {
-        room->suspect_right = true;
-        c->again = true;
+    if (state->mismatch_index == index && !state->majority_agrees &&
+        count_voters_with_digest(c, index, mine) >= majority) {
+        state->majority_agrees = true;
+        c->run_again = true;
     }
 }
 
-void suspect_begin(struct cluster *c, uint64_t index)
+void mismatch_begin(struct cluster *c, uint64_t index)
 {
-    struct log_room *room = c->log_room;
-    room->suspect_index = index;
-    room->suspect_digest = store_digest(c->store);
-    room->suspect_right = false;
-    ask_all(c);
-    compare_claims(c, index);
+    struct log_state *state = c->log_state;
+    state->mismatch_index = index;
+    state->mismatch_digest = store_digest(c->store);
+    state->majority_agrees = false;
+    request_digests(c);
+    compare_digests(c, index);
 }
 
-void suspect_tick(struct cluster *c)
+void mismatch_tick(struct cluster *c)
 {
-    if (c->log_room->suspect_index != 0 && !is_quarantined(c) &&
-        now_ms(c) - c->log_room->suspect_asked_ms >= ASK_EVERY_MS) {
-        ask_all(c);
+    if (c->log_state->mismatch_index != 0 && !is_quarantined(c) &&
+        now_ms(c) - c->log_state->mismatch_requested_ms >= REQUEST_EVERY_MS) {
+        request_digests(c);
     }
 }
 
-static void note_claim(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
+static void record_peer_digest(struct cluster *c, struct cluster_peer *p, uint64_t index,
+                               uint64_t digest)
 {
-    p->claim_index = index;
-    p->claim_digest = digest;
-    compare_claims(c, index);
+    p->reported_index = index;
+    p->reported_digest = digest;
+    compare_digests(c, index);
 }
 
-void digest_on_ask(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
+void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
 {
     uint64_t mine;
     if (!p->member || !has_cluster(c)) {
@@ -161,20 +160,20 @@ void digest_on_ask(struct cluster *c, struct cluster_peer *p, uint64_t index, ui
         /* If the digest is too new or too old to be known here, the requester retries or relies on
          * other nodes. */
     }
-    note_claim(c, p, index, digest);
+    record_peer_digest(c, p, index, digest);
 }
 
-void digest_on_answer(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
+void digest_on_response(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest)
 {
     if (p->member && has_cluster(c)) {
-        note_claim(c, p, index, digest);
+        record_peer_digest(c, p, index, digest);
     }
 }
 
-uint64_t digest_newest(const struct cluster *c) { return c->log_room->newest_digest; }
+uint64_t digest_newest(const struct cluster *c) { return c->log_state->newest_digest; }
 
-uint64_t suspect_index(const struct cluster *c) { return c->log_room->suspect_index; }
+uint64_t mismatch_index(const struct cluster *c) { return c->log_state->mismatch_index; }
 
-void suspect_end(struct cluster *c) { c->log_room->suspect_index = 0; }
+void mismatch_end(struct cluster *c) { c->log_state->mismatch_index = 0; }
 
-const char *quarantine_text(const struct cluster *c) { return c->log_room->quarantine_text; }
+const char *quarantine_text(const struct cluster *c) { return c->log_state->quarantine_text; }

@@ -8,18 +8,18 @@
  * Invariant: A requester that keeps polling keeps its slot until it has received the result. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/log/write_probe.h"
+#include "cluster/log/cluster_log.h"
 
 #include <string.h>
 
-#include "cluster/log/log_room.h"
-#include "cluster/raft/raft_step.h"
+#include "cluster/log/log_state.h"
+#include "cluster/raft/driver.h"
 
-#define ASKER_GONE_MS 2000
+#define REQUESTER_GONE_MS 2000
 
 static bool submit_barrier(struct cluster *c, uint64_t *index)
 {
-    if (c->log_room->batch || raft_transferee(&c->raft) != 0) {
+    if (c->log_state->batch || raft_transferee(&c->raft) != 0) {
         return false;
     }
     *index = log_cache_last(&c->log) + 1;
@@ -29,21 +29,21 @@ static bool submit_barrier(struct cluster *c, uint64_t *index)
 static struct write_probe *find_probe(struct cluster *c, uint64_t id)
 {
     for (unsigned i = 0; i < PROBES_KEPT; i++) {
-        if (c->log_room->probes[i].id == id) {
-            return &c->log_room->probes[i];
+        if (c->log_state->probes[i].id == id) {
+            return &c->log_state->probes[i];
         }
     }
     return NULL;
 }
 
 /* Returns a probe slot that no requester is waiting on, or NULL if all are in use. */
-static struct write_probe *find_place(struct cluster *c)
+static struct write_probe *find_free_slot(struct cluster *c)
 {
-    struct log_room *room = c->log_room;
+    struct log_state *state = c->log_state;
     for (unsigned i = 0; i < PROBES_KEPT; i++) {
-        struct write_probe *p = &room->probes[(room->probe_next + i) % PROBES_KEPT];
-        if (p->id == 0 || p->told || now_ms(c) - p->polled_ms >= ASKER_GONE_MS) {
-            room->probe_next += i + 1;
+        struct write_probe *p = &state->probes[(state->probe_next + i) % PROBES_KEPT];
+        if (p->id == 0 || p->reported || now_ms(c) - p->polled_ms >= REQUESTER_GONE_MS) {
+            state->probe_next += i + 1;
             return p;
         }
     }
@@ -54,20 +54,22 @@ static struct write_probe *find_place(struct cluster *c)
  * because it commits after the request arrived. */
 static const struct write_probe *find_pending(const struct cluster *c)
 {
-    const struct log_room *room = c->log_room;
+    const struct log_state *state = c->log_state;
     for (unsigned i = 0; i < PROBES_KEPT; i++) {
-        if (room->probes[i].id != 0 && room->probes[i].took_us == 0) {
-            return &room->probes[i];
+        if (state->probes[i].id != 0 && state->probes[i].took_us == 0) {
+            return &state->probes[i];
         }
     }
     return NULL;
 }
 
+/* Starts a probe that shares the pending barrier or submits a new one. Returns NULL if that is not
+ * possible now. */
 static struct write_probe *begin_probe(struct cluster *c, uint64_t id)
 {
     struct write_probe fresh = { .id = id, .began_ns = c->env->ops->mono_ns(c->env) };
     const struct write_probe *pending = find_pending(c);
-    struct write_probe *p = find_place(c);
+    struct write_probe *p = find_free_slot(c);
     if (p == NULL) {
         return NULL;
     }
@@ -81,7 +83,7 @@ static struct write_probe *begin_probe(struct cluster *c, uint64_t id)
     return p;
 }
 
-void write_probe_answer(struct cluster *c, uint64_t id, struct cluster_change_state *st)
+void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_state *st)
 {
     struct write_probe *p = find_probe(c, id);
     p = p != NULL ? p : begin_probe(c, id);
@@ -91,7 +93,7 @@ void write_probe_answer(struct cluster *c, uint64_t id, struct cluster_change_st
     }
     p->polled_ms = now_ms(c);
     if (p->took_us > 0) {
-        p->told = true;
+        p->reported = true;
         st->stage = STAGE_DONE;
         st->match = p->took_us;
         st->last = p->index;
@@ -100,16 +102,16 @@ void write_probe_answer(struct cluster *c, uint64_t id, struct cluster_change_st
 
 void write_probe_applied(struct cluster *c, uint64_t index)
 {
-    struct log_room *room = c->log_room;
+    struct log_state *state = c->log_state;
     for (unsigned i = 0; i < PROBES_KEPT; i++) {
-        if (room->probes[i].index == index && room->probes[i].took_us == 0) {
-            room->probes[i].took_us =
-                (c->env->ops->mono_ns(c->env) - room->probes[i].began_ns) / 1000 + 1;
+        if (state->probes[i].index == index && state->probes[i].took_us == 0) {
+            state->probes[i].took_us =
+                (c->env->ops->mono_ns(c->env) - state->probes[i].began_ns) / 1000 + 1;
         }
     }
 }
 
-void write_probe_forget(struct cluster *c)
+void write_probe_reset(struct cluster *c)
 {
-    memset(c->log_room->probes, 0, sizeof c->log_room->probes);
+    memset(c->log_state->probes, 0, sizeof c->log_state->probes);
 }

@@ -15,17 +15,11 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/feature_check.h"
-#include "cluster/core/life.h"
-#include "cluster/core/wake.h"
-#include "cluster/loop/cluster_stop.h"
-#include "cluster/loop/dispatch.h"
-#include "cluster/loop/loop_room.h"
-#include "cluster/loop/pump.h"
-#include "cluster/loop/rooms.h"
-#include "cluster/members/founding.h"
-#include "cluster/raft/raft_start.h"
-#include "cluster/snapshot/snapshot_take.h"
+#include "cluster/core/core.h"
+#include "cluster/loop/loop_state.h"
+#include "cluster/members/members.h"
+#include "cluster/raft/driver.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 #include "cluster/wire/raft_message.h"
 
 #define ELECTION_MS     500
@@ -34,8 +28,8 @@
  * timers uses less CPU when idle. */
 #define TICK_MS_MIN     50
 #define TICK_MS_MAX     1000
-#define TELL_MS_MIN     1000
-#define TELL_MS_MAX     3000
+#define REPORT_MS_MIN   1000
+#define REPORT_MS_MAX   3000
 
 static unsigned clamp_ms(unsigned least, unsigned ms, unsigned most)
 {
@@ -47,37 +41,38 @@ static unsigned clamp_ms(unsigned least, unsigned ms, unsigned most)
 
 static int copy_options(struct cluster *c, const struct cluster_options *o)
 {
-    struct loop_room *room = c->loop_room;
-    room->dir = mem_strndup(o->dir, strlen(o->dir));
-    room->address = mem_strndup(o->address, strlen(o->address));
-    room->secret = mem_strndup(o->secret.len > 0 ? o->secret.data : "", o->secret.len);
+    struct loop_state *state = c->loop_state;
+    state->dir = mem_strndup(o->dir, strlen(o->dir));
+    state->address = mem_strndup(o->address, strlen(o->address));
+    state->secret = mem_strndup(o->secret.len > 0 ? o->secret.data : "", o->secret.len);
     size_t n = 0;
     while (o->nodes != NULL && o->nodes[n] != NULL) {
         n++;
     }
-    room->nodes = mem_zalloc((n + 1) * sizeof *room->nodes);
-    if (room->dir == NULL || room->address == NULL || room->secret == NULL || room->nodes == NULL) {
+    state->nodes = mem_zalloc((n + 1) * sizeof *state->nodes);
+    if (state->dir == NULL || state->address == NULL || state->secret == NULL ||
+        state->nodes == NULL) {
         return ERR_NOMEM;
     }
     for (; c->nodes_count < n; c->nodes_count++) {
         const char *a = o->nodes[c->nodes_count];
-        room->nodes[c->nodes_count] = mem_strndup(a, strlen(a));
-        if (room->nodes[c->nodes_count] == NULL) {
+        state->nodes[c->nodes_count] = mem_strndup(a, strlen(a));
+        if (state->nodes[c->nodes_count] == NULL) {
             return ERR_NOMEM;
         }
     }
     c->o = *o;
-    c->o.dir = room->dir;
-    c->o.address = room->address;
-    c->o.secret = span_make(room->secret, o->secret.len);
-    c->o.nodes = (const char *const *)room->nodes;
+    c->o.dir = state->dir;
+    c->o.address = state->address;
+    c->o.secret = span_make(state->secret, o->secret.len);
+    c->o.nodes = (const char *const *)state->nodes;
     c->election_ms = o->election_timeout_ms != 0 ? o->election_timeout_ms : ELECTION_MS;
     if (c->election_ms < ELECTION_MS_MIN) {
         c->election_ms = ELECTION_MS_MIN;
     }
     c->heartbeat_ms = c->election_ms / 10;
-    c->loop_room->tick_ms = clamp_ms(TICK_MS_MIN, c->heartbeat_ms, TICK_MS_MAX);
-    c->tell_ms = clamp_ms(TELL_MS_MIN, c->heartbeat_ms, TELL_MS_MAX);
+    c->loop_state->tick_ms = clamp_ms(TICK_MS_MIN, c->heartbeat_ms, TICK_MS_MAX);
+    c->report_interval_ms = clamp_ms(REPORT_MS_MIN, c->heartbeat_ms, REPORT_MS_MAX);
     return 0;
 }
 
@@ -185,8 +180,7 @@ static int recover_state(struct cluster *c, uint64_t *term, uint64_t *vote, stru
 }
 
 /* Starts libraft if this node already belongs to a cluster, and starts bootstrapping otherwise. */
-static int start_member_or_founding(struct cluster *c, uint64_t term, uint64_t vote,
-                                    struct error *e)
+static int start_raft_or_bootstrap(struct cluster *c, uint64_t term, uint64_t vote, struct error *e)
 {
     for (size_t i = 0; i < c->nodes_count; i++) {
         struct cluster_peer *p = peer_get(c, c->o.nodes[i]);
@@ -198,7 +192,7 @@ static int start_member_or_founding(struct cluster *c, uint64_t term, uint64_t v
     bool joined = c->identity.cluster_id != 0 && (term > 0 || vote == 0);
     int rv = 0;
     if (has_log || joined) {
-        founding_skip(c);
+        bootstrap_skip(c);
         /* The node crashed after writing entry 1 but before writing its term. */
         if (has_log && term == 0) {
             term = 1;
@@ -209,7 +203,7 @@ static int start_member_or_founding(struct cluster *c, uint64_t term, uint64_t v
             rv = driver_start(c, term, vote, e);
         }
     } else {
-        founding_begin(c, term, vote);
+        bootstrap_begin(c, term, vote);
     }
     for (struct cluster_peer *p = c->peers; p != NULL && rv == 0; p = p->next) {
         if (!has_cluster(c) || p->member || c->raft.configuration.n == 0) {
@@ -236,8 +230,8 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     c->env = env;
-    if (rooms_open(c) != 0) {
-        rooms_close(c);
+    if (submodules_open(c) != 0) {
+        submodules_close(c);
         mem_free(c);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
@@ -248,9 +242,9 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
     rv = rv != 0 ? rv : recover_state(c, &term, &vote, e);
     rv = rv != 0 ? rv : driver_open(c, e);
     rv = rv != 0 ? rv : dispatch_open(c, e);
-    rv = rv != 0 ? rv : start_member_or_founding(c, term, vote, e);
+    rv = rv != 0 ? rv : start_raft_or_bootstrap(c, term, vote, e);
     if (rv != 0) {
-        life_move(c, LIFE_STOPPING);
+        set_lifecycle(c, LIFECYCLE_STOPPING);
         /* The caller gets the error as the return value, so no callback may run. */
         memset(&c->o.on, 0, sizeof c->o.on);
         if (c->transport != NULL) {
@@ -260,7 +254,7 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
         }
         return rv;
     }
-    pump_start(c);
+    work_loop_start(c);
     *out = c;
     return 0;
 }

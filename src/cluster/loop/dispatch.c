@@ -9,7 +9,7 @@
  * is limited, and silent ones are forgotten. Malformed frames are dropped. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/loop/dispatch.h"
+#include "cluster/loop/loop_state.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -17,16 +17,11 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/clock.h"
-#include "cluster/core/feature_check.h"
-#include "cluster/core/life.h"
-#include "cluster/core/wake.h"
-#include "cluster/loop/frames.h"
-#include "cluster/members/founding.h"
-#include "cluster/members/member_removed.h"
-#include "cluster/raft/pacing.h"
-#include "cluster/raft/raft_receive.h"
-#include "cluster/snapshot/snapshot_send.h"
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+#include "cluster/members/members.h"
+#include "cluster/raft/driver.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 
 #define STRANGERS_MAX 16 /* Limit on peers that are neither members nor listed in the profile. */
 
@@ -71,11 +66,11 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
 
 static void link_up(struct cluster *c, struct cluster_peer *p, const struct transport_peer *peer)
 {
-    p->unheard = 0;
-    snapshot_send_at_once(p);
-    p->refusal[0] = '\0';
+    p->missed_pings = 0;
+    snapshot_send_reset_backoff(p);
+    p->rejection[0] = '\0';
     p->down_code = 0;
-    p->other_id = p->hello_ms = 0;
+    p->rejected_id = p->hello_ms = 0;
     p->feature_level = 0;
     if (peer != NULL) {
         p->version = peer->version;
@@ -85,7 +80,7 @@ static void link_up(struct cluster *c, struct cluster_peer *p, const struct tran
     if (peer != NULL && !p->member) {
         p->node_id = peer->node_id;
     }
-    founding_link(c, p);
+    bootstrap_on_connect(c, p);
     clock_send(c, p);
 }
 
@@ -97,15 +92,15 @@ static void link_down(struct cluster *c, struct cluster_peer *p, const struct tr
     p->promised = false;
     p->hello = has_cluster(c) && p->hello;
     if (why != NULL && why->code == ERR_CONFLICT) {
-        snprintf(p->refusal, sizeof p->refusal, "%s", why->message);
+        snprintf(p->rejection, sizeof p->rejection, "%s", why->message);
     }
     p->down_code = why != NULL ? why->code : ERR_IO;
     snprintf(p->down, sizeof p->down, "%s", why != NULL ? why->message : "no answer");
-    p->other_id = 0;
+    p->rejected_id = 0;
     if (peer != NULL && p->down_code == ERR_CONFLICT) {
-        p->other_id = peer->node_id;
-        p->other_cluster = peer->cluster_id;
-        snprintf(p->other_address, sizeof p->other_address, "%s", peer->address);
+        p->rejected_id = peer->node_id;
+        p->rejected_cluster = peer->cluster_id;
+        snprintf(p->rejected_address, sizeof p->rejected_address, "%s", peer->address);
     }
     snapshot_send_abort(p, "the link is down");
 }
@@ -115,7 +110,7 @@ static void on_link(void *arg, const char *address, bool up, const struct transp
 {
     struct cluster *c = arg;
     struct cluster_peer *p = peer_find(c, address);
-    if (p == NULL || is_dead(c)) {
+    if (p == NULL || is_halted(c)) {
         return;
     }
     p->up = up;
@@ -172,25 +167,25 @@ static void on_frame(void *arg, const struct transport_peer *from, enum transpor
 {
     struct cluster *c = arg;
     bool other = false;
-    struct cluster_peer *p = is_dead(c) ? NULL : find_sender(c, from, &other);
-    bool inside = has_cluster(c) && from->cluster_id == c->identity.cluster_id;
+    struct cluster_peer *p = is_halted(c) ? NULL : find_sender(c, from, &other);
+    bool same_cluster = has_cluster(c) && from->cluster_id == c->identity.cluster_id;
     if (p == NULL) {
         return;
     }
-    if (inside && (other || !p->member)) {
-        removed_tell(c, p, from->node_id);
+    if (same_cluster && (other || !p->member)) {
+        removed_notify(c, p, from->node_id);
     }
     switch (ch) {
     case CHANNEL_RAFT: receive_raft(c, from, data, len); break;
     case CHANNEL_CLUSTER:
-        if (len > 0 && (inside || data[0] <= WIRE_CLOCK) &&
-            (!other || frame_is_for_laggards(data[0]))) {
+        if (len > 0 && (same_cluster || data[0] <= WIRE_CLOCK) &&
+            (!other || frame_is_for_lagging_node(data[0]))) {
             frame_deliver(c, p, data, len);
         }
         break;
     case CHANNEL_SERVICE:
         pacing_on_clients(c, p);
-        if (inside && c->o.on.frame != NULL) {
+        if (same_cluster && c->o.on.frame != NULL) {
             c->o.on.frame(c->o.arg, from, data, len);
         }
         break;
@@ -205,7 +200,7 @@ int dispatch_open(struct cluster *c, struct error *e)
                                    .node_id = c->identity.node_id,
                                    .address = c->o.address,
                                    .version = c->o.version,
-                                   .feature_level = feature_own(c),
+                                   .feature_level = feature_supported_level(c),
                                    .cluster_id = on_cluster_id,
                                    .admit = on_admit,
                                    .frame = on_frame,
@@ -218,7 +213,7 @@ int dispatch_open(struct cluster *c, struct error *e)
 
 void cluster_accept(struct cluster *c, struct env_stream *stream)
 {
-    if (c->transport == NULL || is_dead(c)) {
+    if (c->transport == NULL || is_halted(c)) {
         c->env->ops->stream_close(stream);
         return;
     }
@@ -228,7 +223,7 @@ void cluster_accept(struct cluster *c, struct env_stream *stream)
 bool cluster_send(struct cluster *c, const char *address, struct buf *b)
 {
     struct cluster_peer *p = peer_find(c, address);
-    bool sent = p != NULL && p->member && p->up && !is_dead(c) && !b->failed &&
+    bool sent = p != NULL && p->member && p->up && !is_halted(c) && !b->failed &&
                 transport_send(c->transport, address, CHANNEL_SERVICE, b);
     buf_free(b);
     return sent;

@@ -2,22 +2,17 @@
  * three 64-bit numbers and are routed by a table. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/loop/frames.h"
+#include "cluster/loop/loop_state.h"
 
 #include "base/log.h"
-#include "cluster/core/clock.h"
-#include "cluster/core/life.h"
-#include "cluster/health/vitals.h"
-#include "cluster/log/quarantine.h"
-#include "cluster/members/founding.h"
-#include "cluster/members/member_removed.h"
-#include "cluster/members/member_request.h"
-#include "cluster/raft/busy_leader.h"
-#include "cluster/raft/commit_notice.h"
-#include "cluster/reads/linearizable_reads.h"
-#include "cluster/reads/read_index.h"
-#include "cluster/snapshot/snapshot_receive.h"
-#include "cluster/snapshot/snapshot_send.h"
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+#include "cluster/health/health.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/members/members.h"
+#include "cluster/raft/driver.h"
+#include "cluster/reads/reads.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 
 struct number_frame {
     uint8_t kind;
@@ -29,20 +24,20 @@ struct number_frame {
 };
 
 static const struct number_frame number_frames[] = {
-    { WIRE_ASK, false, .one = founding_on_ask },
-    { WIRE_PROMISE, false, .one = founding_on_promise },
+    { WIRE_PROMISE_REQUEST, false, .one = bootstrap_on_promise_request },
+    { WIRE_PROMISE, false, .one = bootstrap_on_promise },
     { WIRE_CLOCK, false, .one = clock_on_sample },
-    { WIRE_INDEX_ASK, false, .one = read_index_on_ask },
-    { WIRE_LEADING, true, .one = busy_leader_on_told },
+    { WIRE_INDEX_REQUEST, false, .one = read_index_on_request },
+    { WIRE_LEADING, true, .one = busy_leader_on_frame },
     { WIRE_PING, true, .one = vitals_on_ping },
     { WIRE_PONG, true, .one = vitals_on_pong },
     { WIRE_ROUND, true, .two = reads_on_round },
     { WIRE_ECHO, true, .two = reads_on_echo },
     { WIRE_COMMIT, true, .two = commit_on_notice },
-    { WIRE_DIGEST_ASK, true, .two = digest_on_ask },
-    { WIRE_DIGEST, true, .two = digest_on_answer },
-    { WIRE_INDEX, true, .two = read_index_on_answer },
-    { WIRE_REMOVED, false, .two = removed_on_told },
+    { WIRE_DIGEST_REQUEST, true, .two = digest_on_request },
+    { WIRE_DIGEST, true, .two = digest_on_response },
+    { WIRE_INDEX, true, .two = read_index_on_response },
+    { WIRE_REMOVED, false, .two = removed_on_notice },
     { WIRE_SNAP_ACK, false, .three = snapshot_send_ack },
 };
 
@@ -75,14 +70,14 @@ static bool deliver_record(struct cluster *c, struct cluster_peer *p, uint8_t ki
     struct wire_change change;
     struct wire_change_state state;
     switch (kind) {
-    case WIRE_CONFIG: founding_on_config(c, p, r); return true;
+    case WIRE_CONFIG: bootstrap_on_config(c, p, r); return true;
     case WIRE_SNAP_CHUNK: snapshot_receive_chunk(c, p, r); return true;
     case WIRE_VITALS: vitals_on_frame(c, p, r); return true;
     case WIRE_HELLO:
         if (wire_get_hello(r, &hello) != 0) {
             return false;
         }
-        founding_on_hello(c, p, &hello);
+        bootstrap_on_hello(c, p, &hello);
         return true;
     case WIRE_SNAP_BEGIN:
         if (wire_get_snapshot(r, &snapshot) != 0) {
@@ -90,11 +85,11 @@ static bool deliver_record(struct cluster *c, struct cluster_peer *p, uint8_t ki
         }
         snapshot_receive_begin(c, p, &snapshot);
         return true;
-    case WIRE_CHANGE_ASK:
+    case WIRE_CHANGE_REQUEST:
         if (wire_get_change(r, &change) != 0) {
             return false;
         }
-        member_on_ask(c, p, &change);
+        member_on_request(c, p, &change);
         return true;
     case WIRE_CHANGE_STATE:
         if (wire_get_change_state(r, &state) != 0) {
@@ -119,14 +114,14 @@ void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *dat
         numbers != NULL ? deliver_numbers(c, p, numbers, &r) : deliver_record(c, p, kind, &r);
     /* Dropped read rounds are not logged, because a node with an outdated configuration gets many
      * from a leader that it does not know. */
-    if (!done && !is_dead(c) && kind != WIRE_ROUND && kind != WIRE_ECHO) {
+    if (!done && !is_halted(c) && kind != WIRE_ROUND && kind != WIRE_ECHO) {
         log_debug("a frame of kind %u from %s was dropped", kind, p->address);
     }
 }
 
 /* These are the frames that a leader sends to a node that was disconnected for a long time. None of
  * them counts toward a majority. */
-bool frame_is_for_laggards(uint8_t kind)
+bool frame_is_for_lagging_node(uint8_t kind)
 {
     return kind == WIRE_HELLO || kind == WIRE_ROUND || kind == WIRE_SNAP_BEGIN ||
            kind == WIRE_SNAP_CHUNK || kind == WIRE_CHANGE_STATE || kind == WIRE_REMOVED;

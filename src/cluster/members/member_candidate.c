@@ -12,29 +12,28 @@
  * The peer is forgotten some time after the last poll. */
 #define LOG_MODULE "member"
 
-#include "cluster/members/member_candidate.h"
+#include "cluster/members/members_state.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "base/released_texts.h"
-#include "cluster/members/founding.h"
-#include "cluster/members/member_answer.h"
+#include "cluster/members/members.h"
 
-#define FRESH_MS 3000 /* A hello from the candidate stays valid for this long. */
-#define GREET_MS 300
+#define FRESH_MS       3000 /* A hello from the candidate stays valid for this long. */
+#define HELLO_EVERY_MS 300
 
-static void wait_for(struct cluster_change_state *st, const char *text)
+static void report_waiting(struct cluster_change_state *st, const char *text)
 {
     st->stage = STAGE_REACHING;
     (void)snprintf(st->text, sizeof st->text, "%s", text);
     st->hint[0] = 0;
 }
 
-static void wait_for_start(struct cluster_change_state *st, const char *text)
+static void report_not_started(struct cluster_change_state *st, const char *text)
 {
-    wait_for(st, text);
+    report_waiting(st, text);
     (void)snprintf(st->hint, sizeof st->hint, "start it there");
 }
 
@@ -45,23 +44,23 @@ static bool is_fresh(const struct cluster *c, uint64_t at_ms)
 
 /* Explains in `st` why a node that knows the secret was rejected in the handshake. Returns
  * ERR_CONFLICT. */
-static int judge_refused(struct cluster *c, const struct cluster_peer *p,
-                         struct cluster_change_state *st)
+static int explain_rejected(struct cluster *c, const struct cluster_peer *p,
+                            struct cluster_change_state *st)
 {
-    const struct raft_server *known = member_by_id(c, p->other_id);
-    if (p->other_id == c->raft.id || (known != NULL && known->id == p->other_id)) {
-        const char *name = p->other_id == c->raft.id ? c->o.address : known->address;
+    const struct raft_server *known = member_by_id(c, p->rejected_id);
+    if (p->rejected_id == c->raft.id || (known != NULL && known->id == p->rejected_id)) {
+        const char *name = p->rejected_id == c->raft.id ? c->o.address : known->address;
         change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
                     "%s is %s, which is a member already; nothing was changed", p->address, name);
-    } else if (strcmp(p->other_address, p->address) != 0) {
+    } else if (strcmp(p->rejected_address, p->address) != 0) {
         change_fail(st, ERR_CONFLICT, "use the address that the node itself uses",
                     "the node at %s calls itself %s; nothing was changed", p->address,
-                    p->other_address);
-    } else if (p->other_cluster != 0 && p->other_cluster != c->identity.cluster_id) {
+                    p->rejected_address);
+    } else if (p->rejected_cluster != 0 && p->rejected_cluster != c->identity.cluster_id) {
         change_fail(st, ERR_CONFLICT,
                     "stop it, remove its data directory, start it again and repeat this command",
                     "%s belongs to another cluster (%016llx); nothing was changed", p->address,
-                    (unsigned long long)p->other_cluster);
+                    (unsigned long long)p->rejected_cluster);
     } else {
         change_fail(st, ERR_CONFLICT, "the node's own log says more", "%s: %s; nothing was changed",
                     p->address, p->down);
@@ -69,11 +68,12 @@ static int judge_refused(struct cluster *c, const struct cluster_peer *p,
     return ERR_CONFLICT;
 }
 
-static int judge_down(struct cluster *c, const struct cluster_peer *p,
-                      struct cluster_change_state *st)
+/* Explains in `st` why the candidate is not connected. Returns ERR_NOTREADY if waiting may help. */
+static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
+                                struct cluster_change_state *st)
 {
-    if (p->other_id != 0) {
-        return judge_refused(c, p, st);
+    if (p->rejected_id != 0) {
+        return explain_rejected(c, p, st);
     }
     if (p->down_code == ERR_NOAUTH) {
         change_fail(st, ERR_NOAUTH, "give both profiles the same `secret` and start the node again",
@@ -81,14 +81,15 @@ static int judge_down(struct cluster *c, const struct cluster_peer *p,
         return ERR_NOAUTH;
     }
     if (p->down_code == ERR_CORRUPT) {
-        wait_for(st, "what answers there is no usher node");
+        report_waiting(st, "what answers there is no usher node");
     } else {
-        wait_for_start(st, p->down_code != 0 ? p->down : RELEASED_NO_ANSWER " yet");
+        report_not_started(st, p->down_code != 0 ? p->down : RELEASED_NO_ANSWER " yet");
     }
     return ERR_NOTREADY;
 }
 
-static int judge_hello(struct cluster *c, struct cluster_peer *p, uint64_t *node_id,
+/* Returns 0 and the candidate's ID if its version and state allow it to join. */
+static int check_hello(struct cluster *c, struct cluster_peer *p, uint64_t *node_id,
                        struct cluster_change_state *st)
 {
     if (p->version / 1000000 != c->o.version / 1000000) {
@@ -117,20 +118,20 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
                     "%s is this node itself; nothing was changed", address);
         return ERR_CONFLICT;
     }
-    p->wanted_ms = now_ms(c);
+    p->add_requested_ms = now_ms(c);
     transport_connect(c->transport, p->address);
     if (!p->up) {
-        return judge_down(c, p, st);
+        return explain_disconnected(c, p, st);
     }
     if (!is_fresh(c, p->hello_ms)) {
-        if (now_ms(c) - p->asked_ms >= GREET_MS) {
-            p->asked_ms = now_ms(c);
-            founding_greet(c, p, true);
+        if (now_ms(c) - p->hello_requested_ms >= HELLO_EVERY_MS) {
+            p->hello_requested_ms = now_ms(c);
+            bootstrap_send_hello(c, p, true);
         }
-        wait_for(st, "it was reached and has not answered yet");
+        report_waiting(st, "it was reached and has not answered yet");
         return ERR_NOTREADY;
     }
-    return judge_hello(c, p, node_id, st);
+    return check_hello(c, p, node_id, st);
 }
 
 /* The connection to the new node is rejected as long as the old identity is a member, so this check
@@ -151,14 +152,14 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
         *node_id = p->link_id;
         return 0;
     }
-    if (p == NULL || p->other_id == 0 || p->other_id == old->id ||
-        strcmp(p->other_address, old->address) != 0) {
-        wait_for_start(st, RELEASED_NO_ANSWER " yet from a node with an empty data directory");
+    if (p == NULL || p->rejected_id == 0 || p->rejected_id == old->id ||
+        strcmp(p->rejected_address, old->address) != 0) {
+        report_not_started(st, RELEASED_NO_ANSWER " yet from a node with an empty data directory");
         return ERR_NOTREADY;
     }
-    if (p->other_cluster != 0 && p->other_cluster != c->identity.cluster_id) {
-        return judge_refused(c, p, st);
+    if (p->rejected_cluster != 0 && p->rejected_cluster != c->identity.cluster_id) {
+        return explain_rejected(c, p, st);
     }
-    *node_id = p->other_id;
+    *node_id = p->rejected_id;
     return 0;
 }

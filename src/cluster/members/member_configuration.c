@@ -10,19 +10,16 @@
  * MC2: Each configuration differs from the previous one in one server. */
 #define LOG_MODULE "member"
 
-#include "cluster/members/member_configuration.h"
+#include "cluster/members/members.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/life.h"
-#include "cluster/core/role.h"
-#include "cluster/log/propose.h"
-#include "cluster/members/member_removed.h"
-#include "cluster/raft/raft_start.h"
-#include "cluster/raft/raft_step.h"
+#include "cluster/core/core.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/raft/driver.h"
 
 unsigned conf_reachable(const struct cluster *c, uint64_t without_id)
 {
@@ -51,12 +48,12 @@ static int build_conf(const struct cluster *c, uint64_t node_id, const char *add
     raft_configuration_init(&next);
     for (unsigned i = 0; i < now->n && rv == 0; i++) {
         const struct raft_server *s = &now->servers[i];
-        bool it = s->id == node_id;
-        int as = it ? role : s->role;
-        found = found || it;
-        if (as >= 0) {
-            rv = raft_configuration_add(&next, s->id, s->address, as);
-            voters += as == RAFT_VOTER;
+        bool is_target = s->id == node_id;
+        int new_role = is_target ? role : s->role;
+        found = found || is_target;
+        if (new_role >= 0) {
+            rv = raft_configuration_add(&next, s->id, s->address, new_role);
+            voters += new_role == RAFT_VOTER;
         }
     }
     if (rv == 0 && !found && role >= 0) {
@@ -76,7 +73,7 @@ static int build_conf(const struct cluster *c, uint64_t node_id, const char *add
 bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int role)
 {
     struct raft_buffer bytes = { NULL, 0 };
-    if (!cluster_leads(c) || batch_is_open(c) || raft_transferee(&c->raft) != 0 ||
+    if (!cluster_is_leader(c) || batch_is_open(c) || raft_transferee(&c->raft) != 0 ||
         c->raft.configuration_uncommitted_index != 0) {
         return false;
     }
@@ -98,7 +95,7 @@ bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int r
 
 /* ---- Reporting changes ----------------------------------------------------------------------- */
 
-static bool open_conf(struct span bytes, struct raft_configuration *conf)
+static bool decode_conf(struct span bytes, struct raft_configuration *conf)
 {
     struct raft_buffer b = { (void *)(uintptr_t)bytes.data, bytes.len };
     raft_configuration_init(conf);
@@ -115,11 +112,11 @@ static const struct raft_server *server_in(const struct raft_configuration *conf
     return NULL;
 }
 
-static void tell_change(struct cluster *c, uint64_t index, const struct raft_server *s,
-                        const char *change, unsigned voters)
+static void report_change(struct cluster *c, uint64_t index, const struct raft_server *s,
+                          const char *change, unsigned voters)
 {
     struct cluster_member_change m = { s->address, change, s->id, index, voters };
-    if (driver_had_entry(c, index)) {
+    if (driver_had_entry_at_start(c, index)) {
         /* The entry is being replayed after a restart, and was reported when it first committed. */
         return;
     }
@@ -133,29 +130,29 @@ static void tell_change(struct cluster *c, uint64_t index, const struct raft_ser
     }
 }
 
-void conf_tell(struct cluster *c, uint64_t index, struct span before, struct span after)
+void conf_report_changes(struct cluster *c, uint64_t index, struct span before, struct span after)
 {
     struct raft_configuration old, new;
     unsigned voters = 0;
-    if (!open_conf(after, &new)) {
+    if (!decode_conf(after, &new)) {
         return;
     }
-    if (open_conf(before, &old)) {
+    if (decode_conf(before, &old)) {
         for (unsigned i = 0; i < new.n; i++) {
             voters += new.servers[i].role == RAFT_VOTER;
         }
         for (unsigned i = 0; i < new.n; i++) {
             const struct raft_server *s = &new.servers[i], *was = server_in(&old, s->id);
             if (was == NULL || was->role != s->role) {
-                tell_change(c, index, s, s->role == RAFT_VOTER ? "voter" : "learner", voters);
+                report_change(c, index, s, s->role == RAFT_VOTER ? "voter" : "learner", voters);
             }
         }
         for (unsigned i = 0; i < old.n; i++) {
             if (server_in(&new, old.servers[i].id) == NULL) {
-                tell_change(c, index, &old.servers[i], "removed", voters);
+                report_change(c, index, &old.servers[i], "removed", voters);
                 struct cluster_peer *p = peer_find(c, old.servers[i].address);
                 if (p != NULL) {
-                    removed_tell(c, p, old.servers[i].id);
+                    removed_notify(c, p, old.servers[i].id);
                 }
             }
         }

@@ -22,22 +22,17 @@
  *      transferred. */
 #define LOG_MODULE "member"
 
-#include "cluster/members/member_operation.h"
+#include "cluster/members/members.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/log.h"
-#include "cluster/core/life.h"
-#include "cluster/core/role.h"
-#include "cluster/core/wake.h"
-#include "cluster/log/handover.h"
-#include "cluster/log/propose.h"
-#include "cluster/members/founding.h"
-#include "cluster/members/member_configuration.h"
-#include "cluster/members/members_room.h"
-#include "cluster/snapshot/snapshot_send.h"
+#include "cluster/core/core.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/members/members_state.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 
 uint64_t member_time(const struct cluster *c)
 {
@@ -48,19 +43,19 @@ uint64_t member_time(const struct cluster *c)
 /* Returns true if the membership change has passed its deadline. Cluster time stops advancing if
  * the wall clocks are set back, so the remaining time is also measured with the monotonic clock,
  * from when this node first saw the record. */
-static bool member_is_late(struct cluster *c, const struct member_op *op)
+static bool change_has_timed_out(struct cluster *c, const struct member_op *op)
 {
-    struct members_room *room = c->members_room;
+    struct members_state *state = c->members_state;
     uint64_t time = member_time(c), now = now_ms(c);
-    if (room->timed_id != op->id || room->timed_deadline_ms != op->deadline_ms) {
-        room->timed_id = op->id;
-        room->timed_deadline_ms = op->deadline_ms;
-        room->late_ms = now + (op->deadline_ms > time ? op->deadline_ms - time : 0);
+    if (state->timed_id != op->id || state->timed_deadline_ms != op->deadline_ms) {
+        state->timed_id = op->id;
+        state->timed_deadline_ms = op->deadline_ms;
+        state->timeout_at_ms = now + (op->deadline_ms > time ? op->deadline_ms - time : 0);
     }
-    return time > op->deadline_ms || now > room->late_ms;
+    return time > op->deadline_ms || now > state->timeout_at_ms;
 }
 
-static bool match_of(const struct cluster *c, uint64_t node_id, uint64_t *match)
+static bool get_match_index(const struct cluster *c, uint64_t node_id, uint64_t *match)
 {
     raft_index at = 0;
     int rv = raft_match_index(&c->raft, node_id, &at);
@@ -73,14 +68,15 @@ static bool match_of(const struct cluster *c, uint64_t node_id, uint64_t *match)
 static void save_record(struct cluster *c, const struct member_op *op)
 {
     if (member_save(c, op) != 0) {
-        c->members_room->due = true; /* The pipeline is full. Try again when it has a free slot. */
+        c->members_state->due = true; /* The pipeline is full. Try again when it has a free slot. */
     }
 }
 
-static void end_operation(struct cluster *c, struct member_op *op, const struct member_result *how)
+static void end_operation(struct cluster *c, struct member_op *op,
+                          const struct member_result *result)
 {
     memmove(op->results + 1, op->results, (MEMBER_RESULTS_KEPT - 1) * sizeof op->results[0]);
-    op->results[0] = *how;
+    op->results[0] = *result;
     op->results[0].id = op->id;
     op->step = MEMBER_IDLE;
     op->kind = CHANGE_NONE;
@@ -90,76 +86,78 @@ static void end_operation(struct cluster *c, struct member_op *op, const struct 
     save_record(c, op);
 }
 
-static void end_well(struct cluster *c, struct member_op *op)
+static void end_successfully(struct cluster *c, struct member_op *op)
 {
-    struct member_result how = { .failed = MEMBER_DONE };
-    end_operation(c, op, &how);
+    struct member_result result = { .failed = MEMBER_DONE };
+    end_operation(c, op, &result);
 }
 
 /* Fills `how` with an enum member_failure value and a formatted message. */
-static void set_result(struct member_result *how, uint8_t failed, const char *fmt, ...)
+static void set_result(struct member_result *result, uint8_t failed, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-static void set_result(struct member_result *how, uint8_t failed, const char *fmt, ...)
+static void set_result(struct member_result *result, uint8_t failed, const char *fmt, ...)
 {
     va_list args;
-    memset(how, 0, sizeof *how);
-    how->failed = failed;
+    memset(result, 0, sizeof *result);
+    result->failed = failed;
     va_start(args, fmt);
-    (void)vsnprintf(how->text, sizeof how->text, fmt, args);
+    (void)vsnprintf(result->text, sizeof result->text, fmt, args);
     va_end(args);
 }
 
 /* Fills `how` with the result for a new node that did not become a voter before the deadline. */
-static void fail_to_join(const struct cluster *c, const struct member_op *op,
-                         struct member_result *how)
+static void set_join_timeout_result(const struct cluster *c, const struct member_op *op,
+                                    struct member_result *result)
 {
     if (op->kind == CHANGE_REPLACE && member_by_id(c, op->old_id) == NULL) {
-        set_result(how, MEMBER_HALF,
+        set_result(result, MEMBER_HALF_DONE,
                    "the old identity was removed, but the new node did not catch up in time; %u "
                    "voters are left: run add-node %.80s",
                    voters_count(c), op->address);
     } else {
-        set_result(how, MEMBER_LATE,
+        set_result(result, MEMBER_FAILED,
                    "%s did not catch up in time and was dropped again; the voters are as they were",
                    op->address);
     }
 }
 
 /* Fills `how` with the result for a node that could not be removed before the deadline. */
-static void fail_to_leave(const struct cluster *c, const struct member_op *op,
-                          struct member_result *how)
+static void set_removal_timeout_result(const struct cluster *c, const struct member_op *op,
+                                       struct member_result *result)
 {
     const struct raft_server *s = op->kind == CHANGE_REPLACE ? member_by_id(c, op->node_id) : NULL;
     if (s != NULL && s->role == RAFT_VOTER) {
-        set_result(how, MEMBER_HALF,
+        set_result(result, MEMBER_HALF_DONE,
                    "the new node is a voter, but %s could not be removed in time: run remove-node",
                    op->old);
     } else {
-        set_result(how, MEMBER_LATE, "%s could not be removed in time; the voters are as they were",
-                   op->old);
+        set_result(result, MEMBER_FAILED,
+                   "%s could not be removed in time; the voters are as they were", op->old);
     }
 }
 
 /* ---- Steps --------------------------------------------------------------------------------- */
 
-static bool caught_up(struct cluster *c, const struct member_op *op)
+/* Returns true if the learner has the whole log, or has just finished a catch-up round within an
+ * election timeout. Starts the next round when one ends. */
+static bool learner_has_caught_up(struct cluster *c, const struct member_op *op)
 {
-    struct members_room *room = c->members_room;
+    struct members_state *state = c->members_state;
     uint64_t match = 0, last = log_cache_last(&c->log), now = now_ms(c);
-    if (!match_of(c, op->node_id, &match)) {
+    if (!get_match_index(c, op->node_id, &match)) {
         return false;
     }
-    if (room->round_of != op->id) {
-        room->round_of = op->id;
-        room->round_goal = last;
-        room->round_began_ms = now;
+    if (state->round_change_id != op->id) {
+        state->round_change_id = op->id;
+        state->round_goal = last;
+        state->round_began_ms = now;
     }
-    if (match < room->round_goal) {
+    if (match < state->round_goal) {
         return false;
     }
-    bool quick = now - room->round_began_ms < c->election_ms;
-    room->round_goal = last;
-    room->round_began_ms = now;
+    bool quick = now - state->round_began_ms < c->election_ms;
+    state->round_goal = last;
+    state->round_began_ms = now;
     return quick || match == last;
 }
 
@@ -170,21 +168,21 @@ static bool step_add(struct cluster *c, struct member_op *op)
     if (s != NULL && s->role == RAFT_VOTER) {
         return true;
     }
-    if (member_is_late(c, op)) {
+    if (change_has_timed_out(c, op)) {
         op->step = MEMBER_UNDOING;
-        fail_to_join(c, op, &op->now);
+        set_join_timeout_result(c, op, &op->now);
         save_record(c, op);
     } else if (s == NULL) {
-        c->members_room->round_of = 0;
+        c->members_state->round_change_id = 0;
         if (member_by_address(c, op->address) == NULL) {
             (void)conf_submit(c, op->node_id, op->address, RAFT_STANDBY);
             struct cluster_peer *p = peer_find(c, op->address);
             if (p != NULL) {
                 /* The hello tells the node that it is now a member, which makes it join. */
-                founding_greet(c, p, false);
+                bootstrap_send_hello(c, p, false);
             }
         }
-    } else if (caught_up(c, op)) {
+    } else if (learner_has_caught_up(c, op)) {
         (void)conf_submit(c, op->node_id, op->address, RAFT_VOTER);
     }
     return false;
@@ -197,16 +195,16 @@ static bool step_remove(struct cluster *c, struct member_op *op)
     if (s == NULL) {
         return true;
     }
-    struct member_result how;
-    if (member_is_late(c, op)) {
-        fail_to_leave(c, op, &how);
-        end_operation(c, op, &how);
+    struct member_result result;
+    if (change_has_timed_out(c, op)) {
+        set_removal_timeout_result(c, op, &result);
+        end_operation(c, op, &result);
     } else if (s->role == RAFT_VOTER && voters_count(c) == 1) {
-        set_result(&how, MEMBER_LATE,
+        set_result(&result, MEMBER_FAILED,
                    "%s is the last voter and can never be removed; nothing was changed", op->old);
-        end_operation(c, op, &how);
+        end_operation(c, op, &result);
     } else if (s->id == c->raft.id) {
-        if (handover_possible(c)) {
+        if (transfer_can_start(c)) {
             cluster_transfer(c, "", NULL, NULL);
         }
     } else {
@@ -215,14 +213,15 @@ static bool step_remove(struct cluster *c, struct member_op *op)
     return false;
 }
 
+/* Removes the new node of a failed change if it is still a learner, and then records the result. */
 static void step_undo(struct cluster *c, struct member_op *op)
 {
     const struct raft_server *s = op->node_id != 0 ? member_by_id(c, op->node_id) : NULL;
     if (s != NULL && s->role != RAFT_VOTER) {
         (void)conf_submit(c, s->id, s->address, -1);
     } else {
-        struct member_result how = op->now;
-        end_operation(c, op, &how);
+        struct member_result result = op->now;
+        end_operation(c, op, &result);
     }
 }
 
@@ -232,7 +231,7 @@ static void step_replace(struct cluster *c, struct member_op *op)
     if (first) {
         (void)step_remove(c, op);
     } else if (step_add(c, op) && step_remove(c, op)) {
-        end_well(c, op);
+        end_successfully(c, op);
     }
 }
 
@@ -252,18 +251,18 @@ static void drop_learners(struct cluster *c)
 
 void cluster_drain(struct cluster *c, bool on)
 {
-    c->members_room->draining = on;
-    c->members_room->due = true;
-    cluster_kick(c);
+    c->members_state->draining = on;
+    c->members_state->due = true;
+    cluster_schedule(c);
 }
 
-bool cluster_draining(const struct cluster *c) { return c->members_room->draining; }
+bool cluster_draining(const struct cluster *c) { return c->members_state->draining; }
 
 /* Transfers leadership if this leader is draining and another voter can take over. Returns true in
  * that case. */
-static bool hand_over_drained(struct cluster *c)
+static bool transfer_if_draining(struct cluster *c)
 {
-    uint64_t next = c->members_room->draining ? handover_choose(c) : 0;
+    uint64_t next = c->members_state->draining ? transfer_choose_target(c) : 0;
     if (next == 0) {
         return false;
     }
@@ -272,28 +271,28 @@ static bool hand_over_drained(struct cluster *c)
             return false; /* The best successor is draining too, so keep leading. */
         }
     }
-    if (handover_possible(c)) {
+    if (transfer_can_start(c)) {
         cluster_transfer(c, "", NULL, NULL);
     }
     return true;
 }
 
-void member_look(struct cluster *c) { c->members_room->due = true; }
+void member_recheck(struct cluster *c) { c->members_state->due = true; }
 
 void member_run(struct cluster *c)
 {
-    struct members_room *room = c->members_room;
+    struct members_state *state = c->members_state;
     struct member_op op;
-    if (!room->due || !cluster_leads(c) || !c->ready || batch_is_open(c) || room->hands_off ||
-        is_handing_over(c)) {
+    if (!state->due || !cluster_is_leader(c) || !c->ready || batch_is_open(c) ||
+        state->paused_for_test || is_transferring_to_stop(c)) {
         return;
     }
-    if (c->applied < room->record_index || c->raft.configuration_uncommitted_index != 0 ||
+    if (c->applied < state->record_index || c->raft.configuration_uncommitted_index != 0 ||
         raft_transferee(&c->raft) != 0) {
         return; /* Wait for the previous step to commit (invariants MR1 and MR2). */
     }
-    room->due = false;
-    if (hand_over_drained(c)) {
+    state->due = false;
+    if (transfer_if_draining(c)) {
         return;
     }
     member_load(c, &op);
@@ -303,11 +302,11 @@ void member_run(struct cluster *c)
         step_undo(c, &op);
     } else if (op.kind == CHANGE_ADD) {
         if (step_add(c, &op)) {
-            end_well(c, &op);
+            end_successfully(c, &op);
         }
     } else if (op.kind == CHANGE_REMOVE) {
         if (step_remove(c, &op)) {
-            end_well(c, &op);
+            end_successfully(c, &op);
         }
     } else {
         step_replace(c, &op);
@@ -322,12 +321,12 @@ void member_progress(struct cluster *c, const struct member_op *op, struct clust
     const struct cluster_peer *p = op->node_id != 0 ? peer_find(c, op->address) : NULL;
     st->last = log_cache_last(&c->log);
     if (new != NULL) {
-        (void)match_of(c, op->node_id, &st->match);
+        (void)get_match_index(c, op->node_id, &st->match);
     }
     if (p != NULL && p->send != NULL) {
         snapshot_send_progress(p, &st->sent, &st->total);
     }
-    if (c->applied < c->members_room->record_index) {
+    if (c->applied < c->members_state->record_index) {
         st->stage = STAGE_LOGGING;
     } else if (op->step == MEMBER_UNDOING) {
         st->stage = STAGE_UNDOING;

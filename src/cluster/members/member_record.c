@@ -12,14 +12,14 @@
  * not a concern here, because it would have changed the digest. */
 #define LOG_MODULE "member"
 
-#include "cluster/members/member_record.h"
+#include "cluster/members/members.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/log.h"
-#include "cluster/log/cluster_record.h"
-#include "cluster/members/members_room.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/members/members_state.h"
 
 #define RECORD_NAME    "membership"
 #define RECORD_VERSION 1
@@ -115,7 +115,7 @@ int member_save(struct cluster *c, const struct member_op *op)
     int rv = bytes.failed
                  ? ERR_NOMEM
                  : record_save(c, RECORD_NAME, span_make((const char *)bytes.data, bytes.len),
-                               &c->members_room->record_index, &e);
+                               &c->members_state->record_index, &e);
     buf_free(&bytes);
     return rv;
 }

@@ -13,70 +13,71 @@
  * None of this is stored. A removed node that restarts is notified again. */
 #define LOG_MODULE "member"
 
-#include "cluster/members/member_removed.h"
+#include "cluster/members/members.h"
 
 #include <stdio.h>
 #include <unistd.h>
 
 #include "base/log.h"
-#include "cluster/core/life.h"
-#include "cluster/core/role.h"
-#include "cluster/core/wake.h"
-#include "cluster/members/members_room.h"
-#include "cluster/raft/caught_up.h"
-#include "cluster/raft/raft_receive.h"
+#include "cluster/core/core.h"
+#include "cluster/members/members_state.h"
+#include "cluster/raft/driver.h"
 
-#define TELL_EVERY_MS 500
+#define NOTICE_EVERY_MS 500
 
-void removed_tell(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
+void removed_notify(struct cluster *c, struct cluster_peer *p, uint64_t node_id)
 {
     if (!is_serving(c) || node_id == 0) {
         return;
     }
     bool settled = c->conf_index != 0 && c->raft.configuration_uncommitted_index == 0 &&
                    c->raft.configuration_committed_index == c->conf_index;
-    bool we_are_in = member_by_id(c, c->raft.id) != NULL;
-    if (!settled || !we_are_in || member_by_id(c, node_id) != NULL) {
+    bool is_member = member_by_id(c, c->raft.id) != NULL;
+    if (!settled || !is_member || member_by_id(c, node_id) != NULL) {
         return;
     }
     uint64_t now = now_ms(c);
-    if (p->told_ms != 0 && now - p->told_ms < TELL_EVERY_MS) {
+    if (p->removal_notice_ms != 0 && now - p->removal_notice_ms < NOTICE_EVERY_MS) {
         return;
     }
     struct buf b = BUF_INIT;
     wire_put_words(&b, WIRE_REMOVED, 2, c->conf_index, c->raft.current_term, 0);
     if (peer_send(c, p, &b)) {
-        p->told_ms = now;
+        p->removal_notice_ms = now;
     }
 }
 
+/* Returns true if the pending removal notice is newer than any configuration that this node
+ * knows. */
 static bool is_removal_new(const struct cluster *c)
 {
     uint64_t known = c->raft.configuration_uncommitted_index > c->raft.configuration_committed_index
                          ? c->raft.configuration_uncommitted_index
                          : c->raft.configuration_committed_index;
-    return has_cluster(c) && !is_dead(c) && !is_removed(c) && c->members_room->told_index > known &&
-           c->members_room->told_term >= c->raft.current_term && !cluster_leads(c);
+    return has_cluster(c) && !is_halted(c) && !is_removed(c) &&
+           c->members_state->notice_index > known &&
+           c->members_state->notice_term >= c->raft.current_term && !cluster_is_leader(c);
 }
 
-void removed_on_told(struct cluster *c, struct cluster_peer *p, uint64_t conf_index, uint64_t term)
+void removed_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t conf_index,
+                       uint64_t term)
 {
-    struct members_room *room = c->members_room;
-    room->told_index = conf_index;
-    room->told_term = term;
-    (void)snprintf(room->told_by, sizeof room->told_by, "%s", p->address);
+    struct members_state *state = c->members_state;
+    state->notice_index = conf_index;
+    state->notice_term = term;
+    (void)snprintf(state->notice_sender, sizeof state->notice_sender, "%s", p->address);
 }
 
 void removed_tick(struct cluster *c)
 {
-    struct members_room *room = c->members_room;
-    if (room->told_index == 0 || leader_silent_ms(c) < c->election_ms / 2) {
+    struct members_state *state = c->members_state;
+    if (state->notice_index == 0 || leader_silent_ms(c) < c->election_ms / 2) {
         return;
     }
-    bool counts = is_removal_new(c);
-    room->told_index = 0;
-    if (counts) {
-        removed_enter(c, room->told_by);
+    bool is_new = is_removal_new(c);
+    state->notice_index = 0;
+    if (is_new) {
+        removed_enter(c, state->notice_sender);
     }
 }
 
@@ -85,25 +86,25 @@ void removed_enter(struct cluster *c, const char *by)
     if (is_removed(c)) {
         return;
     }
-    standing_move(c, is_quarantined(c) ? STANDING_EXPELLED : STANDING_REMOVED);
+    set_membership(c, is_quarantined(c) ? MEMBERSHIP_EXPELLED : MEMBERSHIP_REMOVED);
     c->ready = false;
-    failure_forget(c);
+    allow_next_failure(c);
     cluster_fail(
         c, false, ERR_NOTREADY,
         "this node, %s, was removed from the cluster%s%s and serves nothing any more; "
         "stop it with `kill %ld`, or in its terminal with Ctrl-D and then Ctrl-C, and take "
         "it out of the profile",
         c->o.address, by[0] != '\0' ? ", says " : "", by, (long)getpid());
-    c->again = true;
+    c->run_again = true;
 }
 
-void removed_leader_heard(struct cluster *c)
+void removed_on_leader_contact(struct cluster *c)
 {
-    c->members_room->told_index = 0;
-    if (is_removed(c) && !is_dead(c) && !is_quarantined(c)) {
+    c->members_state->notice_index = 0;
+    if (is_removed(c) && !is_halted(c) && !is_quarantined(c)) {
         log_info("this node is a member again");
-        standing_move(c, STANDING_MEMBER);
-        caught_up_forget(c);
-        c->again = true;
+        set_membership(c, MEMBERSHIP_MEMBER);
+        caught_up_reset(c);
+        c->run_again = true;
     }
 }

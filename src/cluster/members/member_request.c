@@ -13,58 +13,57 @@
  * - If the caller stops polling for GONE_MS, the change is cancelled. */
 #define LOG_MODULE "member"
 
-#include "cluster/members/member_request.h"
+#include "cluster/members/members.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "base/list.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/life.h"
-#include "cluster/core/role.h"
-#include "cluster/core/wake.h"
-#include "cluster/members/member_answer.h"
-#include "cluster/members/members_room.h"
+#include "cluster/core/core.h"
+#include "cluster/members/members_state.h"
 
-#define SEND_EVERY_MS    100
-#define GONE_MS          2000
-#define GRACE_MS         10000
+#define SEND_EVERY_MS       100
+#define GONE_MS             2000
+#define GRACE_MS            10000
 /* A request fails if a known leader does not respond for this long. */
-#define LEADER_SILENT_MS 3000
+#define LEADER_SILENT_MS    3000
 /* Limit on concurrent requests on one node. They come from operators, so there are few. */
-#define ASKS_MAX         64
+#define CHANGE_REQUESTS_MAX 64
 
-struct member_ask {
-    struct member_ask *next;
+struct change_request {
+    struct change_request *next, *prev;
     struct wire_change change;
     char address[ADDRESS_BYTES_MAX + 1], other[ADDRESS_BYTES_MAX + 1];
     /* For CHANGE_TRANSFER, the address of the leader that is giving up leadership. */
-    char led[ADDRESS_BYTES_MAX + 1];
-    uint64_t touched_ms, sent_ms, deadline_ms;
+    char old_leader[ADDRESS_BYTES_MAX + 1];
+    uint64_t polled_ms, sent_ms, deadline_ms;
     /* Time of the leader's last response, or of the first poll if there has been none. */
-    uint64_t answered_ms;
+    uint64_t response_ms;
     bool logged; /* The change may already be in the log. */
     struct cluster_change_state state;
 };
 
-static struct member_ask *find_ask(struct cluster *c, uint64_t id)
+static struct change_request *find_request(struct cluster *c, uint64_t id)
 {
-    struct member_ask *a = c->members_room->asks;
+    struct change_request *a = c->members_state->requests;
     while (a != NULL && a->change.id != id) {
         a = a->next;
     }
     return a;
 }
 
-static struct member_ask *find_or_make(struct cluster *c, const struct cluster_change *change)
+static struct change_request *find_or_create_request(struct cluster *c,
+                                                     const struct cluster_change *change)
 {
-    struct members_room *room = c->members_room;
-    struct member_ask *a = find_ask(c, change->id);
+    struct members_state *state = c->members_state;
+    struct change_request *a = find_request(c, change->id);
     unsigned n = 0;
-    for (const struct member_ask *other = room->asks; other != NULL; other = other->next) {
+    for (const struct change_request *other = state->requests; other != NULL; other = other->next) {
         n++;
     }
-    if (a != NULL || n >= ASKS_MAX || (a = mem_zalloc(sizeof *a)) == NULL) {
+    if (a != NULL || n >= CHANGE_REQUESTS_MAX || (a = mem_zalloc(sizeof *a)) == NULL) {
         return a;
     }
     uint64_t now = now_ms(c);
@@ -76,36 +75,35 @@ static struct member_ask *find_or_make(struct cluster *c, const struct cluster_c
                                       .address = span_of(a->address),
                                       .other = span_of(a->other) };
     a->deadline_ms = now + change->timeout_ms;
-    a->answered_ms = now;
-    a->next = room->asks;
-    room->asks = a;
+    a->response_ms = now;
+    LIST_PUSH(&state->requests, a);
     return a;
 }
 
 /* Remembers which node started a leadership transfer, because that node stops reporting itself as
  * the leader during the transfer. */
-static void note_handing(struct member_ask *a, int stage, const char *by)
+static void remember_old_leader(struct change_request *a, int stage, const char *by)
 {
-    if (stage == STAGE_HANDING && a->led[0] == '\0') {
-        (void)snprintf(a->led, sizeof a->led, "%s", by);
+    if (stage == STAGE_HANDING && a->old_leader[0] == '\0') {
+        (void)snprintf(a->old_leader, sizeof a->old_leader, "%s", by);
     }
 }
 
-static void take_state(struct cluster *c, struct member_ask *a,
-                       const struct cluster_change_state *st)
+static void update_request_state(struct cluster *c, struct change_request *a,
+                                 const struct cluster_change_state *st)
 {
     if (a->state.stage == STAGE_DONE) {
         return;
     }
     /* STAGE_ASKING does not count as a response, because it means that the leader is not ready. */
     if (st->stage != STAGE_ASKING) {
-        a->answered_ms = now_ms(c);
+        a->response_ms = now_ms(c);
     }
     a->logged = a->logged || (st->stage >= STAGE_LOGGING && a->change.kind < CHANGE_TRANSFER);
     a->state = *st;
 }
 
-static void send_to_leader(struct cluster *c, struct member_ask *a, bool cancel)
+static void send_to_leader(struct cluster *c, struct change_request *a, bool cancel)
 {
     struct cluster_peer *p = peer_find(c, leader_address(c));
     uint64_t now = now_ms(c);
@@ -120,20 +118,20 @@ static void send_to_leader(struct cluster *c, struct member_ask *a, bool cancel)
     peer_send(c, p, &b);
 }
 
-static void judge_here(struct cluster *c, struct member_ask *a, bool cancel)
+static void evaluate_locally(struct cluster *c, struct change_request *a, bool cancel)
 {
     struct cluster_change_state st;
     uint64_t now = now_ms(c);
     a->change.timeout_ms = a->deadline_ms > now ? a->deadline_ms - now : 0;
     a->change.cancel = cancel;
-    member_answer(c, &a->change, &st);
-    note_handing(a, st.stage, c->o.address);
-    take_state(c, a, &st);
+    member_respond(c, &a->change, &st);
+    remember_old_leader(a, st.stage, c->o.address);
+    update_request_state(c, a, &st);
 }
 
 /* ---- Ending a request locally ---------------------------------------------------------------- */
 
-static void end_silent(struct member_ask *a)
+static void fail_without_leader(struct change_request *a)
 {
     if (a->logged) {
         change_fail(&a->state, ERR_NOQUORUM,
@@ -147,7 +145,7 @@ static void end_silent(struct member_ask *a)
     }
 }
 
-static void end_late(struct member_ask *a)
+static void fail_after_deadline(struct change_request *a)
 {
     char why[ERROR_MESSAGE_BYTES];
     (void)snprintf(why, sizeof why, "%s", a->state.text);
@@ -166,18 +164,18 @@ static void end_late(struct member_ask *a)
         change_fail(&a->state, ERR_CONFLICT, "wait for it to end, then repeat this",
                     "%s; nothing was changed", why);
     } else {
-        end_silent(a);
+        fail_without_leader(a);
     }
 }
 
 /* Returns true if the request is finished. It also finishes a request whose outcome this node can
  * see directly: leadership has moved, or this node has been removed as requested. */
-static bool done_here(struct cluster *c, struct member_ask *a)
+static bool check_done_locally(struct cluster *c, struct change_request *a)
 {
     const char *leader = leader_address(c);
-    bool moved = a->address[0] == '\0'
-                     ? leader[0] != '\0' && a->led[0] != '\0' && strcmp(leader, a->led) != 0
-                     : strcmp(leader, a->address) == 0;
+    bool moved = a->address[0] == '\0' ? leader[0] != '\0' && a->old_leader[0] != '\0' &&
+                                             strcmp(leader, a->old_leader) != 0
+                                       : strcmp(leader, a->address) == 0;
     bool out = is_removed(c) && a->logged && a->change.kind != CHANGE_ADD &&
                strcmp(a->address, c->o.address) == 0;
     if (a->state.stage != STAGE_DONE && (a->change.kind == CHANGE_TRANSFER ? moved : out)) {
@@ -187,20 +185,21 @@ static bool done_here(struct cluster *c, struct member_ask *a)
     return a->state.stage == STAGE_DONE;
 }
 
-static void look_at_clock(struct cluster *c, struct member_ask *a)
+/* Fails a request if its deadline has passed or no leader has responded for too long. */
+static void check_deadlines(struct cluster *c, struct change_request *a)
 {
     uint64_t now = now_ms(c);
-    bool led = leader_address(c)[0] != '\0';
-    uint64_t silent = now - a->answered_ms;
+    bool has_leader = leader_address(c)[0] != '\0';
+    uint64_t silent = now - a->response_ms;
     if (now >= a->deadline_ms + (a->logged ? GRACE_MS : 0)) {
-        end_late(a);
-    } else if (silent >= (led ? LEADER_SILENT_MS : LEADERLESS_MS) &&
+        fail_after_deadline(a);
+    } else if (silent >= (has_leader ? LEADER_SILENT_MS : LEADERLESS_MS) &&
                (!a->logged || now >= a->deadline_ms)) {
-        end_silent(a);
+        fail_without_leader(a);
     }
 }
 
-static bool refuse_here(struct cluster *c, struct cluster_change_state *st)
+static bool reject_if_not_serving(struct cluster *c, struct cluster_change_state *st)
 {
     struct error e = { 0 };
     if (is_serving(c)) {
@@ -216,44 +215,44 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
                          struct cluster_change_state *out)
 {
     memset(out, 0, sizeof *out);
-    cluster_kick(c);
-    struct member_ask *a = find_ask(c, change->id);
-    if (a != NULL && done_here(c, a)) {
-        a->touched_ms = now_ms(c);
+    cluster_schedule(c);
+    struct change_request *a = find_request(c, change->id);
+    if (a != NULL && check_done_locally(c, a)) {
+        a->polled_ms = now_ms(c);
         *out = a->state;
         return;
     }
-    if (refuse_here(c, out)) {
+    if (reject_if_not_serving(c, out)) {
         return;
     }
-    a = find_or_make(c, change);
+    a = find_or_create_request(c, change);
     if (a == NULL) {
         change_fail(out, ERR_BUSY, "wait for them to end", "too many changes are asked for");
         return;
     }
-    a->touched_ms = now_ms(c);
+    a->polled_ms = now_ms(c);
     if (a->state.stage != STAGE_DONE) {
-        if (cluster_leads(c)) {
-            judge_here(c, a, false);
+        if (cluster_is_leader(c)) {
+            evaluate_locally(c, a, false);
         } else {
             send_to_leader(c, a, false);
         }
     }
     if (a->state.stage != STAGE_DONE) {
-        look_at_clock(c, a);
+        check_deadlines(c, a);
     }
     *out = a->state;
 }
 
 /* ---- Frames and periodic work ---------------------------------------------------------------- */
 
-void member_on_ask(struct cluster *c, struct cluster_peer *p, const struct wire_change *a)
+void member_on_request(struct cluster *c, struct cluster_peer *p, const struct wire_change *a)
 {
     struct cluster_change_state st;
-    if (!has_cluster(c) || is_dead(c) || !p->member) {
+    if (!has_cluster(c) || is_halted(c) || !p->member) {
         return;
     }
-    member_answer(c, a, &st);
+    member_respond(c, a, &st);
     if (st.stage == STAGE_ASKING) {
         return; /* This node is not a ready leader, so it sends no response. */
     }
@@ -273,9 +272,9 @@ void member_on_ask(struct cluster *c, struct cluster_peer *p, const struct wire_
 
 void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wire_change_state *s)
 {
-    struct member_ask *a = find_ask(c, s->id);
+    struct change_request *a = find_request(c, s->id);
     if (a != NULL) {
-        note_handing(a, s->stage, p->address);
+        remember_old_leader(a, s->stage, p->address);
     }
     if (a == NULL || strcmp(leader_address(c), p->address) != 0 || s->stage > STAGE_DONE ||
         s->code >= ERR_COUNT_) {
@@ -289,52 +288,50 @@ void member_on_state(struct cluster *c, struct cluster_peer *p, const struct wir
                                        .total = s->total };
     (void)snprintf(st.text, sizeof st.text, "%.*s", (int)s->text.len, s->text.data);
     (void)snprintf(st.hint, sizeof st.hint, "%.*s", (int)s->hint.len, s->hint.data);
-    take_state(c, a, &st);
+    update_request_state(c, a, &st);
 }
 
+/* Cancels and frees the requests whose callers have stopped polling. */
 void member_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
-    c->members_room->due = true;
-    for (struct member_ask **at = &c->members_room->asks; *at != NULL;) {
-        struct member_ask *a = *at;
-        uint64_t silent = now - a->touched_ms;
+    c->members_state->due = true;
+    for (struct change_request *a = c->members_state->requests, *next; a != NULL; a = next) {
+        next = a->next;
+        uint64_t silent = now - a->polled_ms;
         if (silent < GONE_MS) {
-            at = &a->next;
             continue;
         }
         bool over = a->state.stage == STAGE_DONE || !a->logged || silent >= 2 * GONE_MS;
-        if (!over && cluster_leads(c)) {
-            judge_here(c, a, true);
+        if (!over && cluster_is_leader(c)) {
+            evaluate_locally(c, a, true);
         } else if (!over) {
             /* The cancellation is sent on several ticks, because a frame may be lost. */
             send_to_leader(c, a, true);
         }
         if (over) {
-            *at = a->next;
+            LIST_UNLINK(&c->members_state->requests, a);
             mem_free(a);
-        } else {
-            at = &a->next;
         }
     }
 }
 
-int members_room_open(struct cluster *c)
+int members_state_open(struct cluster *c)
 {
-    c->members_room = mem_zalloc(sizeof *c->members_room);
-    return c->members_room != NULL ? 0 : ERR_NOMEM;
+    c->members_state = mem_zalloc(sizeof *c->members_state);
+    return c->members_state != NULL ? 0 : ERR_NOMEM;
 }
 
-void members_room_close(struct cluster *c)
+void members_state_close(struct cluster *c)
 {
-    struct members_room *room = c->members_room;
-    if (room == NULL) {
+    struct members_state *state = c->members_state;
+    if (state == NULL) {
         return;
     }
-    while (room->asks != NULL) {
-        struct member_ask *a = room->asks;
-        room->asks = a->next;
+    while (state->requests != NULL) {
+        struct change_request *a = state->requests;
+        state->requests = a->next;
         mem_free(a);
     }
-    mem_free(room);
+    mem_free(state);
 }

@@ -7,27 +7,25 @@
  * called in the middle of a transaction.
  *
  * Older versions ignore the frame and may still start an election. */
-#include "cluster/raft/busy_leader.h"
+#include "cluster/raft/driver.h"
 
-#include "cluster/core/life.h"
+#include "cluster/core/core.h"
 #include "cluster/core/peers.h"
-#include "cluster/core/role.h"
-#include "cluster/raft/raft_receive.h"
-#include "cluster/raft/raft_room.h"
+#include "cluster/raft/raft_state.h"
 
 void cluster_still_busy(struct cluster *c)
 {
-    if (!raft_runs(c) || !cluster_leads(c)) {
+    if (!raft_is_running(c) || !cluster_is_leader(c)) {
         return;
     }
-    struct raft_room *room = c->raft_room;
+    struct driver_state *state = c->driver_state;
     uint64_t now = now_ms(c);
-    uint64_t told =
-        room->busy_told_ms > room->leader_timeout_ms ? room->busy_told_ms : room->leader_timeout_ms;
-    if (now - told < c->heartbeat_ms) {
+    uint64_t last_sent = state->busy_sent_ms > state->leader_timeout_ms ? state->busy_sent_ms
+                                                                        : state->leader_timeout_ms;
+    if (now - last_sent < c->heartbeat_ms) {
         return;
     }
-    room->busy_told_ms = now;
+    state->busy_sent_ms = now;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         if (p->member) {
             struct buf b = BUF_INIT;
@@ -39,11 +37,11 @@ void cluster_still_busy(struct cluster *c)
     }
 }
 
-void busy_leader_on_told(struct cluster *c, struct cluster_peer *p, uint64_t term)
+void busy_leader_on_frame(struct cluster *c, struct cluster_peer *p, uint64_t term)
 {
-    if (raft_runs(c) && c->raft.state == RAFT_FOLLOWER && c->raft.current_term == term &&
+    if (raft_is_running(c) && c->raft.state == RAFT_FOLLOWER && c->raft.current_term == term &&
         p->node_id != 0 && c->raft.follower_state.current_leader.id == p->node_id) {
         c->raft.election_timer_start = now_ms(c);
-        leader_heard(c);
+        record_leader_contact(c);
     }
 }

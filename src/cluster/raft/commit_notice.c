@@ -9,27 +9,26 @@
  * index only from the leader of its current term, and only as far as its log is known to match that
  * leader's. c->commit may thus be ahead of libraft's commit index, which catches up with the next
  * heartbeat. */
-#include "cluster/raft/commit_notice.h"
+#include "cluster/raft/driver.h"
 
-#include "cluster/core/life.h"
-#include "cluster/core/role.h"
-#include "cluster/raft/raft_room.h"
+#include "cluster/core/core.h"
+#include "cluster/raft/raft_state.h"
 
-#define TELL_AFTER_MS 1
+#define NOTICE_DELAY_MS 1
 
 static void on_timer(void *arg)
 {
     struct cluster *c = arg;
-    struct raft_room *room = c->raft_room;
-    room->notice_timer_on = false;
-    if (!cluster_leads(c)) {
+    struct driver_state *state = c->driver_state;
+    state->notice_timer_on = false;
+    if (!cluster_is_leader(c)) {
         return;
     }
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         /* Skip a follower that has held-back entries, because that message will carry the commit
          * index. */
-        if (p->member && p->commit_told < c->commit && p->pace.held.n_entries == 0) {
-            p->commit_told = c->commit;
+        if (p->member && p->commit_sent < c->commit && p->pace.held.n_entries == 0) {
+            p->commit_sent = c->commit;
             struct buf b = BUF_INIT;
             wire_put_words(&b, WIRE_COMMIT, 2, c->raft.current_term, c->commit, 0);
             peer_send(c, p, &b);
@@ -39,29 +38,29 @@ static void on_timer(void *arg)
 
 int notice_open(struct cluster *c)
 {
-    c->raft_room->notice_timer = c->env->ops->timer_new(c->env, on_timer, c);
-    return c->raft_room->notice_timer != NULL ? 0 : ERR_NOMEM;
+    c->driver_state->notice_timer = c->env->ops->timer_new(c->env, on_timer, c);
+    return c->driver_state->notice_timer != NULL ? 0 : ERR_NOMEM;
 }
 
 void notice_close(struct cluster *c)
 {
-    if (c->raft_room->notice_timer != NULL) {
-        c->env->ops->timer_free(c->raft_room->notice_timer);
+    if (c->driver_state->notice_timer != NULL) {
+        c->env->ops->timer_free(c->driver_state->notice_timer);
     }
 }
 
 void commit_advanced(struct cluster *c)
 {
-    struct raft_room *room = c->raft_room;
-    if (cluster_leads(c) && !room->notice_timer_on) {
-        room->notice_timer_on = true;
-        c->env->ops->timer_start(room->notice_timer, TELL_AFTER_MS);
+    struct driver_state *state = c->driver_state;
+    if (cluster_is_leader(c) && !state->notice_timer_on) {
+        state->notice_timer_on = true;
+        c->env->ops->timer_start(state->notice_timer, NOTICE_DELAY_MS);
     }
 }
 
 void commit_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t index)
 {
-    if (!raft_runs(c) || c->installing || c->raft.state != RAFT_FOLLOWER ||
+    if (!raft_is_running(c) || c->installing || c->raft.state != RAFT_FOLLOWER ||
         term != c->raft.current_term || c->raft.follower_state.current_leader.id != p->node_id) {
         return;
     }
@@ -69,6 +68,6 @@ void commit_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t term, 
     uint64_t commit = index < match ? index : match;
     if (commit > c->commit) {
         c->commit = commit;
-        c->again = true;
+        c->run_again = true;
     }
 }

@@ -17,11 +17,10 @@
  *      message.
  * PA2: Held-back entries are sent only while this node leads in the same term, which guarantees
  *      that the log still has the same entries. */
-#include "cluster/raft/pacing.h"
+#include "cluster/raft/driver.h"
 
-#include "cluster/core/life.h"
-#include "cluster/core/role.h"
-#include "cluster/raft/raft_send.h"
+#include "cluster/core/core.h"
+#include "cluster/raft/raft_state.h"
 
 /* Entries are not held back beyond these limits, because they are then worth a message and a disk
  * write of their own. */
@@ -34,26 +33,29 @@
 static uint64_t match_index(const struct cluster *c, const struct cluster_peer *p)
 {
     raft_index match = 0;
-    return cluster_leads(c) && raft_match_index(&c->raft, p->node_id, &match) == 0 ? match : 0;
+    return cluster_is_leader(c) && raft_match_index(&c->raft, p->node_id, &match) == 0 ? match : 0;
 }
 
-static bool is_quicker(const struct cluster *c, const struct cluster_peer *a,
-                       const struct cluster_peer *b)
+/* Returns true if follower `a` has more of the log than `b`, or reached the same index first. */
+static bool is_faster(const struct cluster *c, const struct cluster_peer *a,
+                      const struct cluster_peer *b)
 {
     uint64_t of_a = match_index(c, a), of_b = match_index(c, b);
-    return of_a != of_b ? of_a > of_b : a->pace.stored_turn < b->pace.stored_turn;
+    return of_a != of_b ? of_a > of_b : a->pace.progress_rank < b->pace.progress_rank;
 }
 
-static bool is_needed(const struct cluster *c, const struct cluster_peer *p)
+/* Returns true if the leader and the followers that are faster than `p` are not yet a majority. */
+static bool is_needed_for_commit(const struct cluster *c, const struct cluster_peer *p)
 {
     /* A leader that is being removed does not count toward the majority. */
     unsigned votes = is_voter(c, c->raft.id) ? 1 : 0;
     for (const struct cluster_peer *other = c->peers; other != NULL; other = other->next) {
-        votes += peer_is_live_voter(c, other) && is_quicker(c, other, p) ? 1 : 0;
+        votes += peer_is_live_voter(c, other) && is_faster(c, other, p) ? 1 : 0;
     }
     return votes <= voters_count(c) / 2;
 }
 
+/* Sends the entries that are held back for a follower, if there are any. */
 static void send_held(struct cluster *c, struct cluster_peer *p)
 {
     struct raft_message m = { .type = RAFT_APPEND_ENTRIES,
@@ -62,7 +64,7 @@ static void send_held(struct cluster *c, struct cluster_peer *p)
                               .append_entries = p->pace.held };
     p->pace.held.n_entries = 0;
     p->pace.held_bytes = 0;
-    if (m.append_entries.n_entries > 0 && raft_runs(c) && cluster_leads(c) &&
+    if (m.append_entries.n_entries > 0 && raft_is_running(c) && cluster_is_leader(c) &&
         m.append_entries.term == c->raft.current_term) { /* Invariant PA2. */
         m.append_entries.leader_commit = raft_commit_index(&c->raft);
         p->pace.sent_ms = now_ms(c);
@@ -80,6 +82,8 @@ static size_t entries_bytes(const struct cluster *c, const struct raft_append_en
     return bytes;
 }
 
+/* Adds the entries of `a` to the range that is held back for a follower. If they cannot extend that
+ * range, the old range is sent first. */
 static void hold_entries(struct cluster *c, struct cluster_peer *p,
                          const struct raft_append_entries *a)
 {
@@ -103,7 +107,7 @@ static bool is_due(const struct cluster *c, const struct cluster_peer *p)
     uint64_t now = now_ms(c);
     return now >= p->pace.sent_ms + PACE_MS - 1 || now < p->pace.clients_until_ms ||
            p->pace.held_bytes >= HELD_BYTES_MAX || p->pace.held.n_entries >= HELD_ENTRIES_MAX ||
-           is_needed(c, p);
+           is_needed_for_commit(c, p);
 }
 
 static void arm_timer(struct cluster *c)
@@ -115,10 +119,10 @@ static void arm_timer(struct cluster *c)
         }
     }
     if (at == UINT64_MAX) {
-        c->env->ops->timer_stop(c->raft_room->pace_timer);
+        c->env->ops->timer_stop(c->driver_state->pace_timer);
     } else {
         at = now + PACE_LULL_MS < at ? now + PACE_LULL_MS : at;
-        c->env->ops->timer_start(c->raft_room->pace_timer, at > now ? at - now : 0);
+        c->env->ops->timer_start(c->driver_state->pace_timer, at > now ? at - now : 0);
     }
 }
 
@@ -133,7 +137,7 @@ static void on_timer(void *cluster) { pacing_flush(cluster); }
 
 void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
 {
-    struct cluster_peer *p = cluster_leads(c) ? peer_find(c, m->server_address) : NULL;
+    struct cluster_peer *p = cluster_is_leader(c) ? peer_find(c, m->server_address) : NULL;
     if (p == NULL) {
         send_message(c, m, stale);
         return;
@@ -156,7 +160,7 @@ void pacing_send(struct cluster *c, struct raft_message *m, bool stale)
 void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index)
 {
     if (index > match_index(c, p)) {
-        p->pace.stored_turn = ++c->raft_room->stored_turns;
+        p->pace.progress_rank = ++c->driver_state->progress_count;
     }
 }
 
@@ -168,13 +172,13 @@ void pacing_on_clients(struct cluster *c, struct cluster_peer *p)
 
 int pacing_open(struct cluster *c)
 {
-    c->raft_room->pace_timer = c->env->ops->timer_new(c->env, on_timer, c);
-    return c->raft_room->pace_timer != NULL ? 0 : ERR_NOMEM;
+    c->driver_state->pace_timer = c->env->ops->timer_new(c->env, on_timer, c);
+    return c->driver_state->pace_timer != NULL ? 0 : ERR_NOMEM;
 }
 
 void pacing_close(struct cluster *c)
 {
-    if (c->raft_room->pace_timer != NULL) {
-        c->env->ops->timer_free(c->raft_room->pace_timer);
+    if (c->driver_state->pace_timer != NULL) {
+        c->env->ops->timer_free(c->driver_state->pace_timer);
     }
 }

@@ -6,15 +6,13 @@
  * AP2: If a truncation cuts a pending append, only the entries before the cut are reported. An old
  *      write can therefore never confirm a newer entry at the same index.
  * AP3: A truncation reaches the journal before the append that follows it. */
-#include "cluster/raft/raft_append.h"
+#include "cluster/raft/driver.h"
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "cluster/core/life.h"
+#include "cluster/core/core.h"
 #include "cluster/core/peers.h"
-#include "cluster/core/wake.h"
-#include "cluster/raft/raft_room.h"
-#include "cluster/raft/raft_step.h"
+#include "cluster/raft/raft_state.h"
 #include "raftio/stages.h"
 
 static void append_free(struct append *a)
@@ -30,14 +28,14 @@ static void on_append_durable(void *arg, int status)
 {
     struct append *a = arg;
     struct cluster *c = a->c;
-    struct raft_room *room = c->raft_room;
-    ASSERT(room->appends.first == a); /* Appends complete in order (invariant AP1). */
-    QUEUE_POP(&room->appends, next);
-    room->unstored_bytes -= a->bytes;
+    struct driver_state *state = c->driver_state;
+    ASSERT(state->appends.first == a); /* Appends complete in order (invariant AP1). */
+    QUEUE_POP(&state->appends, next);
+    state->unstored_bytes -= a->bytes;
     if (stages_measured) {
         stage_waited(WAIT_DISK, c->env->ops->mono_ns(c->env) - a->since_ns, 1);
     }
-    if (status == 0 && a->n > 0 && raft_runs(c)) {
+    if (status == 0 && a->n > 0 && raft_is_running(c)) {
         struct raft_event event = { .type = RAFT_PERSISTED_ENTRIES };
         event.persisted_entries.index = a->index + a->n - 1;
         driver_must_step(c, &event, "persisted entries");
@@ -50,7 +48,7 @@ static void on_append_durable(void *arg, int status)
  * AP2). */
 static void cut_appends(struct cluster *c, uint64_t index)
 {
-    for (struct append *a = c->raft_room->appends.first; a != NULL; a = a->next) {
+    for (struct append *a = c->driver_state->appends.first; a != NULL; a = a->next) {
         if (a->index >= index) {
             a->n = 0;
         } else if (a->index + a->n > index) {
@@ -61,7 +59,7 @@ static void cut_appends(struct cluster *c, uint64_t index)
 
 void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry *entries, size_t n)
 {
-    struct raft_room *room = c->raft_room;
+    struct driver_state *state = c->driver_state;
     bool change = false;
     if (index <= log_cache_last(&c->log)) {
         change = true; /* The truncation may roll back a configuration. */
@@ -70,13 +68,13 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
         journal_truncate(c->journal, index); /* Invariant AP3. */
     }
     ASSERT(index == log_cache_last(&c->log) + 1);
-    struct log_payload *payload = room->submitting;
+    struct log_payload *payload = state->submitting;
     if (payload == NULL) {
         /* The entries were received, or are libraft's own barrier. They share one block, which the
          * log now owns. */
         payload = payload_of_raft(entries[0].batch);
     }
-    room->submitting = NULL;
+    state->submitting = NULL;
     struct append *a = mem_must_alloc(sizeof *a + n * sizeof a->entries[0]);
     a->c = c;
     a->index = index;
@@ -97,8 +95,8 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
         change = change || e.type == RAFT_CHANGE;
     }
     payload_unref(payload);
-    QUEUE_PUSH(&room->appends, a, next);
-    room->unstored_bytes += a->bytes;
+    QUEUE_PUSH(&state->appends, a, next);
+    state->unstored_bytes += a->bytes;
     journal_append(c->journal, index, a->entries, n, on_append_durable, a);
     if (change) {
         peers_sync(c); /* A configuration takes effect as soon as it is in the log. */
@@ -107,16 +105,16 @@ void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry 
 
 uint64_t appends_age_ms(const struct cluster *c)
 {
-    const struct append *oldest = c->raft_room->appends.first;
+    const struct append *oldest = c->driver_state->appends.first;
     return oldest != NULL ? (c->env->ops->mono_ns(c->env) - oldest->since_ns) / 1000000 : 0;
 }
 
 uint64_t appends_oldest(const struct cluster *c)
 {
-    const struct append *oldest = c->raft_room->appends.first;
+    const struct append *oldest = c->driver_state->appends.first;
     return oldest != NULL ? oldest->index : 0;
 }
 
-uint64_t appends_bytes(const struct cluster *c) { return c->raft_room->unstored_bytes; }
+uint64_t appends_bytes(const struct cluster *c) { return c->driver_state->unstored_bytes; }
 
-void appends_forget(struct cluster *c) { cut_appends(c, 0); }
+void appends_invalidate(struct cluster *c) { cut_appends(c, 0); }

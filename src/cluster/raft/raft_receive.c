@@ -21,25 +21,20 @@
  *     is rewritten to refer to that snapshot (workaround 16). */
 #define LOG_MODULE "cluster"
 
-#include "cluster/raft/raft_receive.h"
+#include "cluster/raft/driver.h"
 
 #include <string.h>
 
 #include "base/log.h"
-#include "cluster/core/announcements.h"
-#include "cluster/core/life.h"
+#include "cluster/core/core.h"
 #include "cluster/core/peers.h"
-#include "cluster/raft/caught_up.h"
-#include "cluster/raft/pacing.h"
-#include "cluster/raft/raft_append.h"
-#include "cluster/raft/raft_room.h"
-#include "cluster/raft/raft_step.h"
+#include "cluster/raft/raft_state.h"
 #include "cluster/wire/raft_message.h"
 
 /* Each election adds one to the term, so a jump of four billion indicates corruption. */
-#define TERM_JUMP_MAX    (UINT64_C(1) << 32)
+#define TERM_JUMP_MAX   (UINT64_C(1) << 32)
 /* Limits how often invalid messages are logged, because a faulty peer tends to send many. */
-#define REFUSED_EVERY_MS 10000
+#define REJECTED_LOG_MS 10000
 
 static uint64_t message_term(const struct raft_message *m)
 {
@@ -57,7 +52,7 @@ static uint64_t message_term(const struct raft_message *m)
 /* Moves the start of an AppendEntries up to the commit index if it refers to entries that this node
  * has compacted (invariant R4). This is safe because committed entries are identical on all nodes.
  * libraft knows the term of the entry just before the log only if the snapshot ends there. */
-static void skip_forgotten(struct cluster *c, struct raft_append_entries *a)
+static void skip_compacted_entries(struct cluster *c, struct raft_append_entries *a)
 {
     if (a->prev_log_index >= c->log.first || a->prev_log_index == c->log.snapshot_index) {
         return;
@@ -82,15 +77,16 @@ static void skip_forgotten(struct cluster *c, struct raft_append_entries *a)
 /* Returns true if this node is a candidate that is waiting for this kind of vote result. libraft
  * reads its candidate state even when it is not a candidate, so a late pre-vote result could
  * otherwise raise the term of a follower that already has a leader. */
-static bool vote_result_fits(const struct cluster *c, const struct raft_request_vote_result *r)
+static bool vote_result_is_expected(const struct cluster *c,
+                                    const struct raft_request_vote_result *r)
 {
     return c->raft.state == RAFT_CANDIDATE && r->pre_vote == c->raft.candidate_state.in_pre_vote;
 }
 
 /* Returns true if a follower's rejection must be hidden from libraft, because a snapshot is being
  * sent (invariant R2) or because the rejection is outdated (invariant R6). */
-static bool rejection_is_void(const struct cluster *c, const struct cluster_peer *p,
-                              uint64_t follower_id, uint64_t rejected)
+static bool should_ignore_rejection(const struct cluster *c, const struct cluster_peer *p,
+                                    uint64_t follower_id, uint64_t rejected)
 {
     raft_index match = 0;
     return p->send != NULL ||
@@ -107,7 +103,7 @@ static void adjust_result(const struct cluster *c, struct cluster_peer *p, uint6
         if (r->last_log_index >= p->install_index) {
             p->install_index = 0;
         }
-    } else if (rejection_is_void(c, p, follower_id, r->rejected)) {
+    } else if (should_ignore_rejection(c, p, follower_id, r->rejected)) {
         r->rejected = 0;
         r->last_log_index = 0;
     } else if (p->install_index != 0) {
@@ -119,10 +115,12 @@ static void adjust_result(const struct cluster *c, struct cluster_peer *p, uint6
     }
 }
 
+/* Returns false if a decoded message must be dropped. Otherwise it adjusts the message for
+ * libraft. */
 static bool accept_message(struct cluster *c, struct raft_message *m, struct cluster_peer *p)
 {
     if (message_term(m) > raft_current_term(&c->raft) + TERM_JUMP_MAX) {
-        if (log_allowed(&c->raft_room->refused_log, now_ms(c), REFUSED_EVERY_MS)) {
+        if (log_allowed(&c->driver_state->rejected_log, now_ms(c), REJECTED_LOG_MS)) {
             log_warn("%s sent a message of term %llu, far beyond %llu: dropped", p->address,
                      (unsigned long long)message_term(m),
                      (unsigned long long)raft_current_term(&c->raft));
@@ -137,7 +135,7 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
             return false;
         }
         if (m->append_entries.term >= raft_current_term(&c->raft)) {
-            skip_forgotten(c, &m->append_entries);
+            skip_compacted_entries(c, &m->append_entries);
         }
         return true;
     case RAFT_APPEND_ENTRIES_RESULT:
@@ -145,7 +143,7 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
         pacing_on_stored(c, p, m->append_entries_result.last_log_index);
         return true;
     case RAFT_REQUEST_VOTE: return m->request_vote.candidate_id == m->server_id;
-    case RAFT_REQUEST_VOTE_RESULT: return vote_result_fits(c, &m->request_vote_result);
+    case RAFT_REQUEST_VOTE_RESULT: return vote_result_is_expected(c, &m->request_vote_result);
     /* snapshot_receive.c creates this message locally once all chunks have arrived. */
     case RAFT_INSTALL_SNAPSHOT: return false;
     case RAFT_TIMEOUT_NOW: return true;
@@ -155,7 +153,7 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
 
 /* Changes this node's role in libraft's configuration from `from` to `to`. Returns false if it did
  * not have the role `from`. */
-static bool play_role(struct cluster *c, int from, int to)
+static bool swap_own_role(struct cluster *c, int from, int to)
 {
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         struct raft_server *s = &c->raft.configuration.servers[i];
@@ -167,7 +165,7 @@ static bool play_role(struct cluster *c, int from, int to)
     return false;
 }
 
-static void forget_conf(struct cluster *c)
+static void clear_conf(struct cluster *c)
 {
     raft_configuration_close(&c->raft.configuration);
     raft_configuration_init(&c->raft.configuration);
@@ -176,7 +174,7 @@ static void forget_conf(struct cluster *c)
 /* Gives a node with an empty log a temporary configuration of itself and the candidate, because
  * libraft does not vote without one. Returns true if it did so. Voting is safe here: a node ID is
  * created with its data directory, so a node without entries has never acknowledged any. */
-static bool play_founder(struct cluster *c, const struct raft_message *m)
+static bool use_temporary_conf(struct cluster *c, const struct raft_message *m)
 {
     struct raft_configuration *conf = &c->raft.configuration;
     if (conf->n > 0 || log_cache_last(&c->log) > 0 || c->installing) {
@@ -184,7 +182,7 @@ static bool play_founder(struct cluster *c, const struct raft_message *m)
     }
     if (raft_configuration_add(conf, c->raft.id, c->o.address, RAFT_VOTER) != 0 ||
         raft_configuration_add(conf, m->server_id, m->server_address, RAFT_VOTER) != 0) {
-        forget_conf(c); /* Out of memory. The candidate will ask again. */
+        clear_conf(c); /* Out of memory. The candidate will ask again. */
         return false;
     }
     return true;
@@ -200,24 +198,25 @@ static int deliver_message(struct cluster *c, struct raft_message *m)
 {
     struct raft_event event = { .type = RAFT_RECEIVE };
     event.receive.message = m;
-    bool asked = m->type == RAFT_REQUEST_VOTE;
-    bool learner = asked && play_role(c, RAFT_STANDBY, RAFT_VOTER);
-    bool founder = asked && play_founder(c, m);
-    bool stuck = asked && appends_oldest(c) != 0;
-    if ((learner || founder || stuck) && c->raft.state == RAFT_FOLLOWER &&
+    bool vote_request = m->type == RAFT_REQUEST_VOTE;
+    bool learner = vote_request && swap_own_role(c, RAFT_STANDBY, RAFT_VOTER);
+    bool founder = vote_request && use_temporary_conf(c, m);
+    bool append_pending = vote_request && appends_oldest(c) != 0;
+    if ((learner || founder || append_pending) && c->raft.state == RAFT_FOLLOWER &&
         leader_silent_ms(c) > c->election_ms) {
         c->raft.follower_state.current_leader.id = 0;
     }
     int rv = driver_step(c, &event);
     if (learner) {
-        (void)play_role(c, RAFT_VOTER, RAFT_STANDBY);
+        (void)swap_own_role(c, RAFT_VOTER, RAFT_STANDBY);
     }
     if (founder) {
-        forget_conf(c);
+        clear_conf(c);
     }
     return rv;
 }
 
+/* Passes a message to libraft, split before each configuration entry, and frees it. */
 static void deliver_parts(struct cluster *c, struct raft_message *m)
 {
     struct raft_message part = *m, rest;
@@ -233,11 +232,11 @@ static void deliver_parts(struct cluster *c, struct raft_message *m)
         uint64_t commit = append ? part.append_entries.leader_commit : 0;
         int rv = deliver_message(c, &part);
         if (append) {
-            caught_up_told(c, term, commit);
+            caught_up_on_commit(c, term, commit);
         }
-        bool stop = c->raft_room->step_rejected;
+        bool stop = c->driver_state->step_rejected;
         message_consumed(&part);
-        if (rv != 0 || stop || is_dead(c) || !more) {
+        if (rv != 0 || stop || is_halted(c) || !more) {
             if (more) {
                 message_release(&rest);
             }
@@ -253,7 +252,7 @@ static void deliver_parts(struct cluster *c, struct raft_message *m)
 void receive_raft(struct cluster *c, const struct transport_peer *from, const uint8_t *data,
                   size_t len)
 {
-    if (!raft_runs(c) || from->cluster_id != c->identity.cluster_id) {
+    if (!raft_is_running(c) || from->cluster_id != c->identity.cluster_id) {
         return;
     }
     struct cluster_peer *p = peer_get(c, from->address);
@@ -263,7 +262,7 @@ void receive_raft(struct cluster *c, const struct transport_peer *from, const ui
         return;
     }
     if (message_decode(data, len, &m, &e) != 0) {
-        if (log_allowed(&c->raft_room->refused_log, now_ms(c), REFUSED_EVERY_MS)) {
+        if (log_allowed(&c->driver_state->rejected_log, now_ms(c), REJECTED_LOG_MS)) {
             log_warn("%s sent a message that was refused: %s", from->address, e.message);
         }
         return;
@@ -271,7 +270,7 @@ void receive_raft(struct cluster *c, const struct transport_peer *from, const ui
     m.server_id = from->node_id;
     m.server_address = from->address;
     if (m.type == RAFT_APPEND_ENTRIES && m.append_entries.term >= raft_current_term(&c->raft)) {
-        leader_heard(c);
+        record_leader_contact(c);
     }
     if (is_removed(c) || !accept_message(c, &m, p)) {
         message_release(&m);
@@ -280,13 +279,13 @@ void receive_raft(struct cluster *c, const struct transport_peer *from, const ui
     deliver_parts(c, &m);
 }
 
-void leader_heard(struct cluster *c)
+void record_leader_contact(struct cluster *c)
 {
-    c->raft_room->leader_heard_ms = now_ms(c);
-    c->announce->leader_heard(c);
+    c->driver_state->leader_contact_ms = now_ms(c);
+    c->announce->leader_contact(c);
 }
 
 uint64_t leader_silent_ms(const struct cluster *c)
 {
-    return now_ms(c) - c->raft_room->leader_heard_ms;
+    return now_ms(c) - c->driver_state->leader_contact_ms;
 }

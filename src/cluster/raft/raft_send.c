@@ -5,24 +5,24 @@
  * replicates entries while it is still writing them to its own disk. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/raft/raft_send.h"
+#include "cluster/raft/raft_state.h"
 
 #include <stdio.h>
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/announcements.h"
-#include "cluster/core/life.h"
+#include "cluster/core/core.h"
 #include "cluster/core/peers.h"
 #include "cluster/wire/raft_message.h"
 
+/* Sends the queued frames whose term and vote have become durable. */
 static void outbox_flush(struct cluster *c)
 {
-    struct raft_room *room = c->raft_room;
+    struct driver_state *state = c->driver_state;
     struct outbound *o;
-    while ((o = room->outbox.first) != NULL && o->needs <= room->votes_durable) {
-        QUEUE_POP(&room->outbox, next);
-        if (!is_dead(c) && !is_quarantined(c)) {
+    while ((o = state->outbox.first) != NULL && o->needs <= state->votes_durable) {
+        QUEUE_POP(&state->outbox, next);
+        if (!is_halted(c) && !is_quarantined(c)) {
             transport_send(c->transport, o->address, CHANNEL_RAFT, &o->frame);
         }
         buf_free(&o->frame);
@@ -30,33 +30,35 @@ static void outbox_flush(struct cluster *c)
     }
 }
 
+/* Sends a frame now, or queues it if a term or vote is still being written. Takes ownership of
+ * `frame`. */
 static void outbox_put(struct cluster *c, const char *address, struct buf *frame)
 {
-    struct raft_room *room = c->raft_room;
-    if (room->outbox.first == NULL && room->votes_durable == room->votes_asked) {
+    struct driver_state *state = c->driver_state;
+    if (state->outbox.first == NULL && state->votes_durable == state->votes_started) {
         transport_send(c->transport, address, CHANNEL_RAFT, frame);
         buf_free(frame);
         return;
     }
     struct outbound *o = mem_must_alloc(sizeof *o);
-    o->needs = room->votes_asked;
+    o->needs = state->votes_started;
     o->frame = *frame;
     snprintf(o->address, sizeof o->address, "%s", address);
-    QUEUE_PUSH(&room->outbox, o, next);
+    QUEUE_PUSH(&state->outbox, o, next);
 }
 
 static void on_vote_durable(void *arg, int status)
 {
     struct cluster *c = arg;
     if (status == 0) {
-        c->raft_room->votes_durable++;
+        c->driver_state->votes_durable++;
         outbox_flush(c);
     }
 }
 
 void persist_vote(struct cluster *c)
 {
-    c->raft_room->votes_asked++;
+    c->driver_state->votes_started++;
     journal_set_vote(c->journal, raft_current_term(&c->raft), raft_voted_for(&c->raft),
                      on_vote_durable, c);
 }
@@ -91,7 +93,7 @@ static bool fill_entries(struct cluster *c, struct raft_append_entries *a)
 
 /* Corrects last_log_index in an outgoing AppendEntries result. libraft leaves it uninitialized when
  * it responds to an older term, and may set it beyond the rejected index. */
-static void tidy_result(struct raft_append_entries_result *r, bool stale)
+static void fix_last_log_index(struct raft_append_entries_result *r, bool stale)
 {
     if (stale) {
         r->last_log_index = 0;
@@ -104,7 +106,7 @@ static void tidy_result(struct raft_append_entries_result *r, bool stale)
 /* Puts this node's term into a rejected pre-vote if it is higher than the candidate's. libraft
  * would repeat the candidate's term, so the candidate would never learn the higher one and could
  * never win (workaround 12 in docs/internals/raft.md). */
-static void tell_own_term(const struct cluster *c, struct raft_request_vote_result *r)
+static void fix_pre_vote_term(const struct cluster *c, struct raft_request_vote_result *r)
 {
     uint64_t own = raft_current_term(&c->raft);
     if (r->pre_vote && !r->vote_granted && r->term < own) {
@@ -114,7 +116,7 @@ static void tell_own_term(const struct cluster *c, struct raft_request_vote_resu
 
 void send_message(struct cluster *c, struct raft_message *m, bool stale)
 {
-    struct raft_room *room = c->raft_room;
+    struct driver_state *state = c->driver_state;
     if (m->server_id == c->raft.id) {
         /* Drop the response to the vote request that this node sent to itself in raft_timer.c. */
         return;
@@ -126,17 +128,17 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale)
     struct cluster_peer *p =
         m->type == RAFT_APPEND_ENTRIES ? peer_find(c, m->server_address) : NULL;
     if (p != NULL) {
-        p->commit_told = m->append_entries.leader_commit;
+        p->commit_sent = m->append_entries.leader_commit;
     }
     if (m->type == RAFT_APPEND_ENTRIES && !fill_entries(c, &m->append_entries)) {
         return;
     }
     if (m->type == RAFT_APPEND_ENTRIES_RESULT) {
-        tidy_result(&m->append_entries_result, stale);
-        room->step_rejected = room->step_rejected || m->append_entries_result.rejected > 0;
+        fix_last_log_index(&m->append_entries_result, stale);
+        state->step_rejected = state->step_rejected || m->append_entries_result.rejected > 0;
     }
     if (m->type == RAFT_REQUEST_VOTE_RESULT) {
-        tell_own_term(c, &m->request_vote_result);
+        fix_pre_vote_term(c, &m->request_vote_result);
     }
     struct buf frame = BUF_INIT;
     int rv = message_encode(m, &frame);

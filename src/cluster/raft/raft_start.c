@@ -4,33 +4,29 @@
  * their array. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/raft/raft_start.h"
+#include "cluster/raft/driver.h"
 
 #include <string.h>
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/life.h"
-#include "cluster/core/wake.h"
-#include "cluster/raft/commit_notice.h"
-#include "cluster/raft/pacing.h"
-#include "cluster/raft/raft_step.h"
-#include "cluster/raft/raft_timer.h"
+#include "cluster/core/core.h"
+#include "cluster/raft/raft_state.h"
 
-int raft_room_open(struct cluster *c)
+int driver_state_open(struct cluster *c)
 {
-    c->raft_room = mem_zalloc(sizeof *c->raft_room);
-    return c->raft_room != NULL && notice_open(c) == 0 ? pacing_open(c) : ERR_NOMEM;
+    c->driver_state = mem_zalloc(sizeof *c->driver_state);
+    return c->driver_state != NULL && notice_open(c) == 0 ? pacing_open(c) : ERR_NOMEM;
 }
 
 int driver_open(struct cluster *c, struct error *e)
 {
-    struct raft_room *room = c->raft_room;
+    struct driver_state *state = c->driver_state;
     if (raft_init(&c->raft, NULL, NULL, c->identity.node_id, c->o.address) != 0) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     c->raft.tracer = NULL; /* The default tracer wastes time formatting every message. */
-    room->opened = true;
+    state->opened = true;
     unsigned seed;
     c->env->ops->random(c->env, &seed, sizeof seed);
     raft_seed(&c->raft, seed);
@@ -63,7 +59,8 @@ static bool newest_conf(const struct cluster *c, struct raft_configuration *out)
 /* If this node is the only voter, advances the term and stores a vote for itself before libraft
  * starts. libraft would otherwise lead in the old term, in which the node may have sent different
  * entries before it crashed (workaround 2 in docs/internals/raft.md). */
-static int sole_voter_term(struct cluster *c, uint64_t *term, uint64_t *vote, struct error *e)
+static int advance_term_if_sole_voter(struct cluster *c, uint64_t *term, uint64_t *vote,
+                                      struct error *e)
 {
     struct raft_configuration conf;
     if (!newest_conf(c, &conf)) {
@@ -87,7 +84,7 @@ static int sole_voter_term(struct cluster *c, uint64_t *term, uint64_t *vote, st
 /* Fills a RAFT_START event with the entries of the in-memory log. libraft frees the array and the
  * entries' batch if it fails to start, so it gets a new array and a dummy batch. On success it
  * keeps only terms and decoded configurations. */
-static int start_entries(const struct cluster *c, struct raft_event *event)
+static int fill_start_entries(const struct cluster *c, struct raft_event *event)
 {
     size_t n = c->log.count;
     event->start.start_index = c->log.first;
@@ -115,7 +112,7 @@ static int start_entries(const struct cluster *c, struct raft_event *event)
 
 int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *e)
 {
-    if (sole_voter_term(c, &term, &vote, e) != 0) {
+    if (advance_term_if_sole_voter(c, &term, &vote, e) != 0) {
         return e != NULL && e->code != 0 ? e->code : ERR_IO;
     }
     struct raft_event event = { .type = RAFT_START };
@@ -133,7 +130,7 @@ int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *
         }
         event.start.metadata = &meta;
     }
-    if (start_entries(c, &event) != 0) {
+    if (fill_start_entries(c, &event) != 0) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     struct raft_entry *entries = event.start.entries;
@@ -145,21 +142,21 @@ int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *
     }
     raft_free(entries);
     raft_free(dummy);
-    c->raft_room->started_last = log_cache_last(&c->log);
-    standing_move(c, STANDING_MEMBER);
+    c->driver_state->started_last = log_cache_last(&c->log);
+    set_membership(c, MEMBERSHIP_MEMBER);
     peers_sync(c);
-    cluster_kick(c);
+    cluster_schedule(c);
     return 0;
 }
 
-bool driver_had_entry(const struct cluster *c, uint64_t index)
+bool driver_had_entry_at_start(const struct cluster *c, uint64_t index)
 {
-    return index <= c->raft_room->started_last;
+    return index <= c->driver_state->started_last;
 }
 
-void raft_room_close(struct cluster *c)
+void driver_state_close(struct cluster *c)
 {
-    struct raft_room *r = c->raft_room;
+    struct driver_state *r = c->driver_state;
     if (r == NULL) {
         return;
     }

@@ -23,7 +23,7 @@
  *     stays the same. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/raft/raft_step.h"
+#include "cluster/raft/driver.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -31,13 +31,8 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/announcements.h"
-#include "cluster/core/wake.h"
-#include "cluster/raft/commit_notice.h"
-#include "cluster/raft/pacing.h"
-#include "cluster/raft/raft_append.h"
-#include "cluster/raft/raft_send.h"
-#include "cluster/raft/raft_timer.h"
+#include "cluster/core/core.h"
+#include "cluster/raft/raft_state.h"
 #include "raftio/stages.h"
 
 /* Limit on the unacknowledged bytes sent to one follower. It allows a few batches in flight, and is
@@ -45,6 +40,7 @@
 #define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
 #define INFLIGHT_MIN       8 /* This many entries may be in flight regardless of their size. */
 
+/* Derives libraft's limit on the entries in flight from the average entry size. */
 static void limit_inflight(struct cluster *c)
 {
     uint64_t average = c->log.count > 0 ? c->log.bytes / c->log.count + 1 : 1;
@@ -54,6 +50,7 @@ static void limit_inflight(struct cluster *c)
     raft_set_max_inflight_entries(&c->raft, (unsigned)n);
 }
 
+/* Returns true if the event is a message from the leader of an older term. */
 static bool event_is_stale(const struct cluster *c, const struct raft_event *event)
 {
     if (event->type != RAFT_RECEIVE) {
@@ -66,24 +63,25 @@ static bool event_is_stale(const struct cluster *c, const struct raft_event *eve
 
 static void state_changed(struct cluster *c)
 {
-    struct raft_room *room = c->raft_room;
-    bool led = room->state_seen == RAFT_LEADER, new_term = room->term_seen != c->raft.current_term;
-    room->state_seen = c->raft.state;
-    room->term_seen = c->raft.current_term;
-    c->again = true;
+    struct driver_state *state = c->driver_state;
+    bool led = state->state_seen == RAFT_LEADER,
+         new_term = state->term_seen != c->raft.current_term;
+    state->state_seen = c->raft.state;
+    state->term_seen = c->raft.current_term;
+    c->run_again = true;
     c->announce->state_changed(c, led, new_term);
 }
 
 static int run_step(struct cluster *c, struct raft_event *event)
 {
-    struct raft_room *room = c->raft_room;
+    struct driver_state *state = c->driver_state;
     struct raft_update update;
     memset(&update, 0, sizeof update);
     event->time = now_ms(c);
     event->capacity = 0;
     bool stale = event_is_stale(c, event);
     limit_inflight(c);
-    room->step_rejected = false;
+    state->step_rejected = false;
     int rv = raft_step(&c->raft, event, &update);
     if (rv != 0) {
         return rv;
@@ -106,12 +104,12 @@ static int run_step(struct cluster *c, struct raft_event *event)
      * the state change before the commit index. A deposed leader must decide which of its batches
      * committed from its own commit index, not from that of the leader that may have replaced
      * them. */
-    if (c->raft.state != room->state_seen || c->raft.current_term != room->term_seen) {
+    if (c->raft.state != state->state_seen || c->raft.current_term != state->term_seen) {
         state_changed(c);
     }
     if (raft_commit_index(&c->raft) > c->commit) {
         c->commit = raft_commit_index(&c->raft);
-        c->again = true;
+        c->run_again = true;
         commit_advanced(c);
     }
     timer_arm(c);
@@ -149,9 +147,9 @@ int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, 
     struct raft_event event = { .type = RAFT_SUBMIT };
     event.submit.entries = &entry;
     event.submit.n = 1;
-    c->raft_room->submitting = payload;
+    c->driver_state->submitting = payload;
     int rv = driver_step(c, &event);
-    c->raft_room->submitting = NULL;
+    c->driver_state->submitting = NULL;
     return rv;
 }
 

@@ -1,33 +1,32 @@
 /* Runs the timer that triggers libraft's elections and heartbeats. */
-#include "cluster/raft/raft_timer.h"
+#include "cluster/raft/raft_state.h"
 
-#include "cluster/core/life.h"
+#include "cluster/core/core.h"
 #include "cluster/core/peers.h"
-#include "cluster/core/wake.h"
-#include "cluster/raft/raft_append.h"
-#include "cluster/raft/raft_step.h"
+#include "cluster/raft/driver.h"
 
 /* Returns the time of the next RAFT_TIMEOUT event. A leader gets at most one per heartbeat
  * interval, because libraft treats a follower that was silent between two events as unreachable
  * (workaround 14 in docs/internals/raft.md). */
 static uint64_t timeout_at(const struct cluster *c)
 {
-    uint64_t at = raft_timeout(&c->raft), least = c->raft_room->leader_timeout_ms + c->heartbeat_ms;
+    uint64_t at = raft_timeout(&c->raft),
+             least = c->driver_state->leader_timeout_ms + c->heartbeat_ms;
     return c->raft.state == RAFT_LEADER && at < least ? least : at;
 }
 
 void timer_arm(struct cluster *c)
 {
-    struct raft_room *room = c->raft_room;
+    struct driver_state *state = c->driver_state;
     uint64_t now = now_ms(c), at = timeout_at(c);
     if (at <= now) {
         at = now + 1;
     }
-    if (room->timer_at != 0 && room->timer_at <= at) {
+    if (state->timer_at != 0 && state->timer_at <= at) {
         return;
     }
-    room->timer_at = at;
-    c->env->ops->timer_start(room->timer, at - now);
+    state->timer_at = at;
+    c->env->ops->timer_start(state->timer, at - now);
 }
 
 static bool is_sole_voter(const struct cluster *c)
@@ -39,7 +38,7 @@ static bool is_sole_voter(const struct cluster *c)
  * itself. A follower that has become the only voter would otherwise lead in a term that may already
  * have had another leader (workaround 2 in docs/internals/raft.md). raft_start.c handles the same
  * case at startup. */
-static void raise_term(struct cluster *c)
+static void vote_for_self_in_new_term(struct cluster *c)
 {
     struct raft_message m = { .type = RAFT_REQUEST_VOTE };
     m.server_id = c->raft.id;
@@ -58,27 +57,27 @@ static void raise_term(struct cluster *c)
 /* Returns true if the timer fired more than a heartbeat late, but never twice in a row. Messages
  * from peers may still be unread in that case, so the caller lets the event loop read them before
  * it reports a timeout. */
-static bool comes_late(struct cluster *c, uint64_t due, uint64_t now)
+static bool fired_late(struct cluster *c, uint64_t due, uint64_t now)
 {
-    struct raft_room *room = c->raft_room;
-    bool late = !room->timer_was_late && due != 0 && now > due + c->heartbeat_ms;
-    room->timer_was_late = late;
+    struct driver_state *state = c->driver_state;
+    bool late = !state->timer_was_late && due != 0 && now > due + c->heartbeat_ms;
+    state->timer_was_late = late;
     return late;
 }
 
 static void on_timer(void *arg)
 {
     struct cluster *c = arg;
-    struct raft_room *room = c->raft_room;
-    uint64_t now = now_ms(c), due = room->timer_at;
-    room->timer_at = 0;
+    struct driver_state *state = c->driver_state;
+    uint64_t now = now_ms(c), due = state->timer_at;
+    state->timer_at = 0;
     if (!is_serving(c)) {
         /* A removed node starts no elections. Entries from a leader will arm the timer again. */
         return;
     }
-    if (comes_late(c, due, now)) {
-        room->timer_at = now + 1;
-        c->env->ops->timer_start(room->timer, 1);
+    if (fired_late(c, due, now)) {
+        state->timer_at = now + 1;
+        c->env->ops->timer_start(state->timer, 1);
         return;
     }
     if (timeout_at(c) > now) {
@@ -86,11 +85,11 @@ static void on_timer(void *arg)
         return;
     }
     if (c->raft.state == RAFT_LEADER) {
-        room->leader_timeout_ms = now;
+        state->leader_timeout_ms = now;
     }
     if (raft_state(&c->raft) == RAFT_FOLLOWER && is_sole_voter(c) && appends_oldest(c) == 0 &&
         !c->installing) {
-        raise_term(c);
+        vote_for_self_in_new_term(c);
         struct raft_event again = { .type = RAFT_TIMEOUT };
         /* The vote restarted the election timer, so expire it again. */
         c->raft.election_timer_start = 0;
@@ -101,23 +100,23 @@ static void on_timer(void *arg)
     }
     /* A server that became a spare keeps its old "last sent" time, which puts every deadline in the
      * past. Wait half a heartbeat to avoid a busy loop. */
-    if (!is_dead(c) && raft_timeout(&c->raft) <= now) {
+    if (!is_halted(c) && raft_timeout(&c->raft) <= now) {
         uint64_t after = c->heartbeat_ms / 2 + 1;
-        room->timer_at = now + after;
-        c->env->ops->timer_start(room->timer, after);
+        state->timer_at = now + after;
+        c->env->ops->timer_start(state->timer, after);
     }
     cluster_wake(c);
 }
 
 int timer_open(struct cluster *c)
 {
-    c->raft_room->timer = c->env->ops->timer_new(c->env, on_timer, c);
-    return c->raft_room->timer != NULL ? 0 : ERR_NOMEM;
+    c->driver_state->timer = c->env->ops->timer_new(c->env, on_timer, c);
+    return c->driver_state->timer != NULL ? 0 : ERR_NOMEM;
 }
 
 void timer_close(struct cluster *c)
 {
-    if (c->raft_room->timer != NULL) {
-        c->env->ops->timer_free(c->raft_room->timer);
+    if (c->driver_state->timer != NULL) {
+        c->env->ops->timer_free(c->driver_state->timer);
     }
 }

@@ -7,84 +7,74 @@
  * Adding a wait fails with ERR_NOMEM, or with ERR_BUSY if there are already INDEX_WAITS_MAX. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/reads/index_wait.h"
+#include "cluster/reads/reads_state.h"
 
+#include "base/heap.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "cluster/core/life.h"
-#include "cluster/core/wake.h"
-#include "cluster/reads/reads_room.h"
+#include "cluster/core/core.h"
 
-static void swap_waits(struct index_wait *a, struct index_wait *b)
+static bool has_lower_index(const void *context, const void *a, const void *b)
 {
-    struct index_wait w = *a;
-    *a = *b;
-    *b = w;
+    (void)context;
+    return ((const struct index_wait *)a)->index < ((const struct index_wait *)b)->index;
 }
 
-static void sink_wait(struct index_waits *h, size_t i)
+static const struct heap_rules by_index = { sizeof(struct index_wait), has_lower_index, NULL };
+
+/* Adds a wait to the heap, which must have capacity for it. */
+static void push_wait(struct index_waits *h, struct index_wait w)
 {
-    for (size_t child; (child = 2 * i + 1) < h->count; i = child) {
-        if (child + 1 < h->count && h->wait[child + 1].index < h->wait[child].index) {
-            child++;
-        }
-        if (h->wait[i].index <= h->wait[child].index) {
-            return;
-        }
-        swap_waits(&h->wait[i], &h->wait[child]);
-    }
+    h->count++;
+    heap_put(&by_index, NULL, h->wait, h->count, h->count - 1, &w);
 }
 
-static void rise_wait(struct index_waits *h, size_t i)
+/* Removes and returns the wait with the lowest index. The heap must not be empty. */
+static struct index_wait pop_wait(struct index_waits *h)
 {
-    for (size_t up; i > 0 && h->wait[up = (i - 1) / 2].index > h->wait[i].index; i = up) {
-        swap_waits(&h->wait[i], &h->wait[up]);
+    struct index_wait first = h->wait[0], last = h->wait[--h->count];
+    if (h->count > 0) {
+        heap_put(&by_index, NULL, h->wait, h->count, 0, &last);
     }
+    return first;
 }
 
 void index_waits_run(struct cluster *c)
 {
-    struct index_waits *h = &c->reads_room->waits;
+    struct index_waits *h = &c->reads_state->waits;
     while (h->count > 0 && h->wait[0].index <= c->applied) {
-        struct index_wait w = h->wait[0];
-        h->wait[0] = h->wait[--h->count];
-        sink_wait(h, 0);
-        cluster_later(c, w.cb, w.arg, 0);
+        struct index_wait w = pop_wait(h);
+        cluster_defer_callback(c, w.cb, w.arg, 0);
     }
 }
 
 void index_waits_expire(struct cluster *c, uint64_t now)
 {
-    struct index_waits *h = &c->reads_room->waits;
-    size_t left = 0;
-    for (size_t i = 0; i < h->count; i++) {
+    struct index_waits *h = &c->reads_state->waits;
+    size_t count = h->count;
+    /* Rebuild the heap in place from the waits that have not expired. */
+    h->count = 0;
+    for (size_t i = 0; i < count; i++) {
         if (now >= h->wait[i].deadline_ms) {
-            cluster_later(c, h->wait[i].cb, h->wait[i].arg, ERR_UNKNOWN);
+            cluster_defer_callback(c, h->wait[i].cb, h->wait[i].arg, ERR_UNKNOWN);
         } else {
-            h->wait[left++] = h->wait[i];
+            push_wait(h, h->wait[i]);
         }
-    }
-    if (left == h->count) {
-        return;
-    }
-    h->count = left;
-    for (size_t i = left / 2; i-- > 0;) {
-        sink_wait(h, i);
     }
 }
 
 void index_waits_cancel(struct cluster *c)
 {
-    struct index_waits *h = &c->reads_room->waits;
+    struct index_waits *h = &c->reads_state->waits;
     while (h->count > 0) {
         const struct index_wait *w = &h->wait[--h->count];
-        cluster_later(c, w->cb, w->arg, ERR_CANCELED);
+        cluster_defer_callback(c, w->cb, w->arg, ERR_CANCELED);
     }
     mem_free(h->wait);
     *h = (struct index_waits){ 0 };
 }
 
-static int make_room(struct index_waits *h)
+static int reserve_slot(struct index_waits *h)
 {
     if (h->count >= INDEX_WAITS_MAX) {
         return ERR_BUSY;
@@ -104,17 +94,16 @@ static int make_room(struct index_waits *h)
 void cluster_wait_index(struct cluster *c, uint64_t index, uint64_t timeout_ms, cluster_read_cb cb,
                         void *arg)
 {
-    struct index_waits *h = &c->reads_room->waits;
-    cluster_kick(c);
+    struct index_waits *h = &c->reads_state->waits;
+    cluster_schedule(c);
     if (c->applied >= index) {
-        cluster_later(c, cb, arg, 0);
+        cluster_defer_callback(c, cb, arg, 0);
         return;
     }
-    int status = is_dead(c) ? ERR_CANCELED : make_room(h);
+    int status = is_halted(c) ? ERR_CANCELED : reserve_slot(h);
     if (status != 0) {
-        cluster_later(c, cb, arg, status);
+        cluster_defer_callback(c, cb, arg, status);
         return;
     }
-    h->wait[h->count] = (struct index_wait){ cb, arg, index, now_ms(c) + timeout_ms };
-    rise_wait(h, h->count++);
+    push_wait(h, (struct index_wait){ cb, arg, index, now_ms(c) + timeout_ms });
 }

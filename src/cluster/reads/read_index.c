@@ -15,92 +15,84 @@
  * RI2: Each request's callback runs exactly once, at the latest when the cluster stops. */
 #define LOG_MODULE "cluster"
 
-#include "cluster/reads/read_index.h"
+#include "cluster/reads/reads.h"
 
 #include <string.h>
 
+#include "base/list.h"
 #include "base/mem.h"
-#include "cluster/core/life.h"
-#include "cluster/core/role.h"
-#include "cluster/core/wake.h"
-#include "cluster/raft/pacing.h"
-#include "cluster/reads/reads_room.h"
+#include "cluster/core/core.h"
+#include "cluster/raft/driver.h"
+#include "cluster/reads/reads_state.h"
 
-#define ASK_MS       2000
-#define ASK_EVERY_MS 400
-#define APPLY_MS     10000
+#define REQUEST_TIMEOUT_MS 2000
+#define RETRY_INTERVAL_MS  400
+#define APPLY_TIMEOUT_MS   10000
 
-struct index_ask {
-    struct index_ask *next;
+struct index_request {
+    struct index_request *next, *prev;
     struct cluster *c;
     cluster_index_cb cb;
     void *arg;
-    uint64_t serial, index, deadline_ms, again_ms;
+    uint64_t serial, index, deadline_ms, retry_ms;
     /* A read or an index wait still points to this request, so it must not be freed. */
     bool waiting;
     int status;
 };
 
 /* A follower's read index request, kept by the leader while it confirms its leadership. */
-struct index_answer {
+struct peer_index_request {
     struct cluster *c;
     uint64_t serial;
     char address[ADDRESS_BYTES_MAX + 1];
 };
 
-static void unlink_ask(struct index_ask *a)
+static void complete_request(void *arg, int status)
 {
-    struct index_ask **at = &a->c->reads_room->index_asks;
-    while (*at != a) {
-        at = &(*at)->next;
-    }
-    *at = a->next;
-}
-
-static void call_asker(void *arg, int status)
-{
-    struct index_ask *a = arg;
+    struct index_request *a = arg;
     a->cb(a->arg, status != 0 ? status : a->status, a->index);
     mem_free(a);
 }
 
-static void end_ask(struct index_ask *a, int status)
+static void finish_request(struct index_request *a, int status)
 {
     a->status = status;
-    unlink_ask(a);
-    cluster_later(a->c, call_asker, a, status);
+    LIST_UNLINK(&a->c->reads_state->index_requests, a);
+    cluster_defer_callback(a->c, complete_request, a, status);
 }
 
 static void on_applied(void *arg, int status)
 {
-    struct index_ask *a = arg;
+    struct index_request *a = arg;
     a->waiting = false;
-    end_ask(a, status == ERR_UNKNOWN ? ERR_NOQUORUM : status);
+    finish_request(a, status == ERR_UNKNOWN ? ERR_NOQUORUM : status);
 }
 
-static void wait_until_applied(struct index_ask *a, uint64_t index)
+static void wait_until_applied(struct index_request *a, uint64_t index)
 {
     a->index = index;
     a->waiting = true;
-    cluster_wait_index(a->c, index, APPLY_MS, on_applied, a);
+    cluster_wait_index(a->c, index, APPLY_TIMEOUT_MS, on_applied, a);
 }
 
 static void on_own_read(void *arg, int status)
 {
-    struct index_ask *a = arg;
+    struct index_request *a = arg;
     a->waiting = false;
     if (status == 0) {
         wait_until_applied(a, a->c->applied);
-    } else if (status == ERR_CANCELED || is_dead(a->c)) {
-        end_ask(a, ERR_CANCELED);
+    } else if (status == ERR_CANCELED || is_halted(a->c)) {
+        finish_request(a, ERR_CANCELED);
     } /* After any other error, read_index_tick() retries with the current leader. */
 }
 
-static void ask_leader(struct index_ask *a)
+/* Confirms leadership locally if this node is the leader, and otherwise asks the leader for a read
+ * index. */
+static void request_from_leader(struct index_request *a)
 {
     struct cluster *c = a->c;
-    a->again_ms = now_ms(c) + ASK_EVERY_MS;
-    if (cluster_leads(c)) {
+    a->retry_ms = now_ms(c) + RETRY_INTERVAL_MS;
+    if (cluster_is_leader(c)) {
         a->waiting = true;
         cluster_read(c, on_own_read, a);
         return;
@@ -109,48 +101,49 @@ static void ask_leader(struct index_ask *a)
     struct cluster_peer *p = leader[0] != '\0' ? peer_find(c, leader) : NULL;
     if (p != NULL) {
         struct buf b = BUF_INIT;
-        a->serial = ++c->reads_room->index_serial; /* Invariant RI1. */
-        wire_put_words(&b, WIRE_INDEX_ASK, 1, a->serial, 0, 0);
+        a->serial = ++c->reads_state->index_serial; /* Invariant RI1. */
+        wire_put_words(&b, WIRE_INDEX_REQUEST, 1, a->serial, 0, 0);
         peer_send(c, p, &b);
     }
 }
 
 void cluster_read_index(struct cluster *c, cluster_index_cb cb, void *arg)
 {
-    struct index_ask *a = mem_must_alloc(sizeof *a);
-    *a = (struct index_ask){ .c = c, .cb = cb, .arg = arg, .deadline_ms = now_ms(c) + ASK_MS };
-    a->next = c->reads_room->index_asks;
-    c->reads_room->index_asks = a;
-    cluster_kick(c);
+    struct index_request *a = mem_must_alloc(sizeof *a);
+    *a = (struct index_request){
+        .c = c, .cb = cb, .arg = arg, .deadline_ms = now_ms(c) + REQUEST_TIMEOUT_MS
+    };
+    LIST_PUSH(&c->reads_state->index_requests, a);
+    cluster_schedule(c);
     if (!is_serving(c)) {
-        end_ask(a, is_dead(c) ? ERR_CANCELED : ERR_NOTREADY);
+        finish_request(a, is_halted(c) ? ERR_CANCELED : ERR_NOTREADY);
     } else {
-        ask_leader(a);
+        request_from_leader(a);
     }
 }
 
 void read_index_tick(struct cluster *c)
 {
     uint64_t now = now_ms(c);
-    for (struct index_ask *a = c->reads_room->index_asks, *next; a != NULL; a = next) {
+    for (struct index_request *a = c->reads_state->index_requests, *next; a != NULL; a = next) {
         next = a->next;
         if (a->waiting) {
             continue;
         }
         if (now >= a->deadline_ms) {
-            end_ask(a, ERR_NOQUORUM);
-        } else if (now >= a->again_ms) {
-            ask_leader(a);
+            finish_request(a, ERR_NOQUORUM);
+        } else if (now >= a->retry_ms) {
+            request_from_leader(a);
         }
     }
 }
 
 void read_index_cancel(struct cluster *c)
 {
-    for (struct index_ask *a = c->reads_room->index_asks, *next; a != NULL; a = next) {
+    for (struct index_request *a = c->reads_state->index_requests, *next; a != NULL; a = next) {
         next = a->next;
         if (!a->waiting) {
-            end_ask(a, ERR_CANCELED);
+            finish_request(a, ERR_CANCELED);
         }
     }
 }
@@ -159,7 +152,7 @@ void read_index_cancel(struct cluster *c)
 
 static void on_read_for_peer(void *arg, int status)
 {
-    struct index_answer *x = arg;
+    struct peer_index_request *x = arg;
     struct cluster_peer *p = peer_find(x->c, x->address);
     if (status == 0 && p != NULL) {
         struct buf b = BUF_INIT;
@@ -169,9 +162,9 @@ static void on_read_for_peer(void *arg, int status)
     mem_free(x);
 }
 
-void read_index_on_ask(struct cluster *c, struct cluster_peer *p, uint64_t serial)
+void read_index_on_request(struct cluster *c, struct cluster_peer *p, uint64_t serial)
 {
-    struct index_answer *x = cluster_leads(c) && p->member ? mem_zalloc(sizeof *x) : NULL;
+    struct peer_index_request *x = cluster_is_leader(c) && p->member ? mem_zalloc(sizeof *x) : NULL;
     if (x == NULL) {
         return; /* Ignore the request. The follower will retry with the current leader. */
     }
@@ -182,11 +175,11 @@ void read_index_on_ask(struct cluster *c, struct cluster_peer *p, uint64_t seria
     cluster_read(c, on_read_for_peer, x);
 }
 
-void read_index_on_answer(struct cluster *c, struct cluster_peer *p, uint64_t serial,
-                          uint64_t index)
+void read_index_on_response(struct cluster *c, struct cluster_peer *p, uint64_t serial,
+                            uint64_t index)
 {
     (void)p;
-    for (struct index_ask *a = c->reads_room->index_asks; a != NULL; a = a->next) {
+    for (struct index_request *a = c->reads_state->index_requests; a != NULL; a = a->next) {
         if (!a->waiting && a->serial == serial && serial != 0) {
             wait_until_applied(a, index);
             return;

@@ -14,7 +14,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/wake.h"
+#include "cluster/core/core.h"
 #include "cluster/recovery/backup_stream.h"
 
 #define FILE_NAME_BYTES_MAX 200
@@ -58,10 +58,10 @@ static void end_backup(struct backup_file *f, int status, const struct error *e)
 static int open_part(struct backup_file *f, struct error *e)
 {
     const struct env_ops *ops = f->c->env->ops;
-    struct env_file *there = NULL;
-    int rc = ops->file_open(f->c->env, f->path, ENV_READ, &there, e);
+    struct env_file *existing = NULL;
+    int rc = ops->file_open(f->c->env, f->path, ENV_READ, &existing, e);
     if (rc == 0) {
-        ops->file_close(there);
+        ops->file_close(existing);
         error_set(e, ERR_CONFLICT, "%s is there already", f->path);
         error_hint(e, "choose another name, or remove that file on the node");
         return ERR_CONFLICT;
@@ -80,7 +80,7 @@ struct siblings {
     unsigned count;
 };
 
-static void look_at_sibling(void *arg, const char *other)
+static void count_sibling(void *arg, const char *other)
 {
     struct siblings *s = arg;
     const char *a = s->name, *b = other;
@@ -106,7 +106,7 @@ static void remove_oldest(const struct backup_file *f)
     for (bool more = f->keep > 0; more;) {
         struct siblings s = { .name = strrchr(f->path, '/') + 1 };
         error_clear(&e);
-        int rc = env->ops->list_dir(env, f->dir, look_at_sibling, &s, &e);
+        int rc = env->ops->list_dir(env, f->dir, count_sibling, &s, &e);
         more = rc == 0 && s.count > f->keep && strcmp(s.oldest, s.name) != 0;
         if (more) {
             (void)snprintf(path, sizeof path, "%s/%s", f->dir, s.oldest);
@@ -133,6 +133,8 @@ static int finish_file(struct backup_file *f, struct error *e)
     return rc;
 }
 
+/* Writes the current piece to the partial file, and completes the file after the last piece. It
+ * removes the file after an error. */
 static void run_job(struct env_job *job)
 {
     struct backup_file *f = job->arg;
@@ -164,7 +166,7 @@ static void run_job(struct env_job *job)
 
 static void on_piece(void *arg, int status, const struct error *e, struct buf *b, bool last);
 
-static void done_job(struct env_job *job)
+static void on_job_done(struct env_job *job)
 {
     struct backup_file *f = job->arg;
     struct cluster *c = f->c;
@@ -180,7 +182,7 @@ static void done_job(struct env_job *job)
 static void start_job(struct backup_file *f)
 {
     f->c->jobs++;
-    f->job = (struct env_job){ .run = run_job, .done = done_job, .arg = f };
+    f->job = (struct env_job){ .run = run_job, .done = on_job_done, .arg = f };
     f->c->env->ops->job(f->c->env, &f->job);
 }
 
@@ -224,15 +226,15 @@ void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct sp
         cb(arg, e.code, &e, NULL, "", 0);
         return;
     }
-    size_t room = strlen(c->o.dir) + name.len + 32;
+    size_t path_cap = strlen(c->o.dir) + name.len + 32;
     struct backup_file *f = mem_must_alloc(sizeof *f);
     *f = (struct backup_file){ .c = c, .cb = cb, .arg = arg, .keep = keep };
-    f->dir = mem_must_alloc(room);
-    f->path = mem_must_alloc(room);
-    f->part = mem_must_alloc(room);
-    (void)snprintf(f->dir, room, "%s/backups", c->o.dir);
-    (void)snprintf(f->path, room, "%s/%.*s", f->dir, (int)name.len, name.data);
-    (void)snprintf(f->part, room, "%s.part", f->path);
+    f->dir = mem_must_alloc(path_cap);
+    f->path = mem_must_alloc(path_cap);
+    f->part = mem_must_alloc(path_cap);
+    (void)snprintf(f->dir, path_cap, "%s/backups", c->o.dir);
+    (void)snprintf(f->path, path_cap, "%s/%.*s", f->dir, (int)name.len, name.data);
+    (void)snprintf(f->part, path_cap, "%s.part", f->path);
     f->b = cluster_backup_new(c, local);
     if (f->b == NULL) {
         (void)error_set(&e, ERR_NOMEM, "out of memory");

@@ -27,16 +27,15 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/core/core.h"
 #include "cluster/core/feature.h"
-#include "cluster/core/life.h"
-#include "cluster/core/wake.h"
-#include "cluster/snapshot/snapshot_take.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 #include "raftio/journal/journal_format.h"
 
-#define PIECE_BYTES   (256 * 1024)
+#define PIECE_BYTES           (256 * 1024)
 /* Limit on attempts to get a snapshot. An attempt can fail because of a leader change or a received
  * snapshot. */
-#define SNAPSHOTS_TRY 8
+#define SNAPSHOT_ATTEMPTS_MAX 8
 
 enum backup_state { BACKUP_NEW, BACKUP_PROVING, BACKUP_WAITING, BACKUP_READING, BACKUP_ENDED };
 
@@ -47,7 +46,7 @@ struct cluster_backup {
     unsigned tries;
     cluster_backup_cb cb;
     void *arg;
-    uint64_t need; /* The lowest snapshot index that is new enough (invariant B1). */
+    uint64_t min_index; /* The lowest snapshot index that is new enough (invariant B1). */
     struct env_job job;
     struct journal_snapshot_reader *reader;
     struct buf meta, raw, out;
@@ -70,7 +69,7 @@ static void backup_destroy(struct cluster_backup *b)
 
 /* Clears `busy` after a callback or job has completed. If the backup was freed in the meantime,
  * destroys it and returns true. */
-static bool end_if_given_up(struct cluster_backup *b)
+static bool destroy_if_freed(struct cluster_backup *b)
 {
     ASSERT(b->busy);
     b->busy = false;
@@ -81,7 +80,7 @@ static bool end_if_given_up(struct cluster_backup *b)
     return false;
 }
 
-static void give_error(struct cluster_backup *b, int code, const struct error *e)
+static void deliver_error(struct cluster_backup *b, int code, const struct error *e)
 {
     cluster_backup_cb cb = b->cb;
     b->state = BACKUP_ENDED;
@@ -111,12 +110,12 @@ static void fail_backup(struct cluster_backup *b, int code)
         }
         break;
     }
-    give_error(b, e.code, &e);
+    deliver_error(b, e.code, &e);
 }
 
 /* ---- Reading the snapshot file --------------------------------------------------------------- */
 
-static void first_piece(struct cluster_backup *b)
+static void put_backup_header(struct cluster_backup *b)
 {
     struct store_snapshot_facts facts;
     uint8_t head[BACKUP_HEADER_BYTES];
@@ -130,6 +129,7 @@ static void first_piece(struct cluster_backup *b)
     buf_put(&b->out, head, sizeof head);
 }
 
+/* Reads the next part of the snapshot file, and encodes it into b->out in the backup format. */
 static void run_job(struct env_job *job)
 {
     struct cluster_backup *b = job->arg;
@@ -149,7 +149,7 @@ static void run_job(struct env_job *job)
         b->raw.len = got;
     }
     if (b->status == 0 && first) {
-        first_piece(b);
+        put_backup_header(b);
     }
     if (b->status != 0) {
         return;
@@ -166,37 +166,37 @@ static void run_job(struct env_job *job)
     }
 }
 
-static void want_snapshot(struct cluster_backup *b);
+static void get_recent_snapshot(struct cluster_backup *b);
 
 /* Handles an error from reading the snapshot. Returns true if the backup was restarted to use a
  * replacement snapshot. */
-static bool begin_again(struct cluster_backup *b)
+static bool restart_with_new_snapshot(struct cluster_backup *b)
 {
     if (!snapshot_unreadable(b->c, b->head.index, b->status, &b->error)) {
         return false;
     }
-    if (b->bytes > 0 || ++b->tries >= SNAPSHOTS_TRY) {
+    if (b->bytes > 0 || ++b->tries >= SNAPSHOT_ATTEMPTS_MAX) {
         error_hint(&b->error, "a new snapshot takes its place: try again in a moment");
         return false;
     }
     journal_snapshot_close(b->reader);
     b->reader = NULL;
-    want_snapshot(b);
+    get_recent_snapshot(b);
     return true;
 }
 
-static void done_job(struct env_job *job)
+static void on_job_done(struct env_job *job)
 {
     struct cluster_backup *b = job->arg;
     struct cluster *c = b->c;
     c->jobs--;
-    if (!end_if_given_up(b)) {
-        if (b->status != 0 && begin_again(b)) {
+    if (!destroy_if_freed(b)) {
+        if (b->status != 0 && restart_with_new_snapshot(b)) {
             log_info("a backup waits for another snapshot");
         } else if (b->status != 0) {
             log_error("a backup cannot be read from the snapshot of entry %llu: %s",
                       (unsigned long long)b->head.index, b->error.message);
-            give_error(b, b->status, &b->error);
+            deliver_error(b, b->status, &b->error);
         } else {
             cluster_backup_cb cb = b->cb;
             b->bytes += b->out.len;
@@ -212,14 +212,14 @@ static void done_job(struct env_job *job)
 static void read_piece(struct cluster_backup *b)
 {
     struct cluster *c = b->c;
-    if (is_dead(c)) {
+    if (is_halted(c)) {
         fail_backup(b, ERR_CANCELED);
         return;
     }
     buf_clear(&b->out);
     b->busy = true;
     c->jobs++;
-    b->job = (struct env_job){ .run = run_job, .done = done_job, .arg = b };
+    b->job = (struct env_job){ .run = run_job, .done = on_job_done, .arg = b };
     c->env->ops->job(c->env, &b->job);
 }
 
@@ -243,10 +243,12 @@ static void read_newest(struct cluster_backup *b)
     read_piece(b);
 }
 
-static void want_snapshot(struct cluster_backup *b)
+/* Starts reading the newest snapshot if it is recent enough and intact, and requests a new one
+ * otherwise. */
+static void get_recent_snapshot(struct cluster_backup *b)
 {
     uint64_t newest = b->c->log.snapshot_index;
-    if (newest != 0 && newest >= b->need && !snapshot_is_bad(b->c)) {
+    if (newest != 0 && newest >= b->min_index && !snapshot_is_damaged(b->c)) {
         read_newest(b);
         return;
     }
@@ -258,31 +260,31 @@ static void want_snapshot(struct cluster_backup *b)
 static void on_snapshot(void *arg, int status)
 {
     struct cluster_backup *b = arg;
-    if (end_if_given_up(b)) {
+    if (destroy_if_freed(b)) {
         return;
     }
     b->tries++;
-    if ((status != 0 && status != ERR_CANCELED) || is_dead(b->c)) {
+    if ((status != 0 && status != ERR_CANCELED) || is_halted(b->c)) {
         fail_backup(b, status != 0 ? status : ERR_CANCELED);
-    } else if (b->tries >= SNAPSHOTS_TRY) {
+    } else if (b->tries >= SNAPSHOT_ATTEMPTS_MAX) {
         fail_backup(b, ERR_BUSY);
     } else {
-        want_snapshot(b);
+        get_recent_snapshot(b);
     }
 }
 
 static void on_index(void *arg, int status, uint64_t index)
 {
     struct cluster_backup *b = arg;
-    if (end_if_given_up(b)) {
+    if (destroy_if_freed(b)) {
         return;
     }
     if (status != 0) {
         fail_backup(b, status);
         return;
     }
-    b->need = index;
-    want_snapshot(b);
+    b->min_index = index;
+    get_recent_snapshot(b);
 }
 
 static void begin_local(void *arg, int status)
@@ -323,7 +325,7 @@ void cluster_backup_next(struct cluster_backup *b, cluster_backup_cb cb, void *a
     b->busy = true;
     if (b->local) {
         struct error e;
-        cluster_later(b->c, begin_local, b, check_local(b->c, &e));
+        cluster_defer_callback(b->c, begin_local, b, check_local(b->c, &e));
     } else {
         cluster_read_index(b->c, on_index, b);
     }

@@ -7,7 +7,7 @@
 #include <raft.h>
 
 #include "base/limits.h"
-#include "cluster/snapshot/snapshot_meta.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 #include "raftio/journal/journal.h"
 
 /* No cluster commits this many entries per millisecond on average, so its index never overtakes the

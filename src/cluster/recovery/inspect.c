@@ -19,25 +19,25 @@
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "cluster/snapshot/snapshot_meta.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 #include "cluster/wire/raft_message.h"
 
-#define OTHER_STATE                                                                                \
+#define REBUILD_HINT                                                                               \
     "its state is not that of the entries; move the directory away and rebuild the node from the " \
     "others: usher node --id N --rebuild"
 
-static void add_finding(struct journal_inspection *in, const char *fmt, uint64_t at,
-                        const struct error *why)
+static void record_damage(struct journal_inspection *in, const char *fmt, uint64_t at,
+                          const struct error *why)
 {
     struct error e = { 0 };
     char what[64];
     (void)snprintf(what, sizeof what, fmt, (unsigned long long)at);
     error_set(&e, ERR_CORRUPT, "%s: %s", what, why->message);
-    error_hint(&e, "%s", why->hint[0] != 0 ? why->hint : OTHER_STATE);
+    error_hint(&e, "%s", why->hint[0] != 0 ? why->hint : REBUILD_HINT);
     journal_inspection_damaged(in, &e);
 }
 
-static void take_conf(struct cluster_inspection *out, uint64_t index, const void *data, size_t len)
+static void store_conf(struct cluster_inspection *out, uint64_t index, const void *data, size_t len)
 {
     buf_clear(&out->conf);
     buf_put(&out->conf, data, len);
@@ -61,7 +61,7 @@ static int load_snapshot(struct journal_inspection *in, const struct inspected_s
     rc = rc != 0 ? rc
                  : snapshot_meta_get(span_make((char *)meta.data, meta.len), &conf_index, &conf, e);
     if (rc == 0 && conf_of != NULL) {
-        take_conf(conf_of, conf_index, conf.data, conf.len);
+        store_conf(conf_of, conf_index, conf.data, conf.len);
     }
     while (rc == 0 && got > 0) {
         rc = journal_snapshot_read(r, piece, SNAPSHOT_CHUNK_BYTES, &got, e);
@@ -76,7 +76,7 @@ static int load_snapshot(struct journal_inspection *in, const struct inspected_s
     buf_free(&meta);
     mem_free(piece);
     if (journal_inspection_is_damage(rc)) {
-        add_finding(in, "the state in the snapshot of entry %llu", s->index, e);
+        record_damage(in, "the state in the snapshot of entry %llu", s->index, e);
         error_clear(e);
         rc = 0;
     }
@@ -101,7 +101,7 @@ static bool replay_entry(struct journal_inspection *in, struct cluster_inspectio
     case RAFT_CHANGE:
         rc = message_check_configuration(entry->data, entry->len, &e);
         if (rc == 0) {
-            take_conf(out, index, entry->data, entry->len);
+            store_conf(out, index, entry->data, entry->len);
         }
         out->changes++;
         break;
@@ -109,7 +109,7 @@ static bool replay_entry(struct journal_inspection *in, struct cluster_inspectio
     default: rc = error_set(&e, ERR_CORRUPT, "its type %u is not known here", entry->type); break;
     }
     if (rc != 0) {
-        add_finding(in, "entry %llu", index, &e);
+        record_damage(in, "entry %llu", index, &e);
         return false;
     }
     out->index = index;
@@ -128,7 +128,7 @@ static int compare_snapshot(struct journal_inspection *in, const struct cluster_
         error_set(&why, ERR_CORRUPT, "its digest is %016llx, but the log gives %016llx",
                   (unsigned long long)store_digest(other),
                   (unsigned long long)store_digest(out->store));
-        add_finding(in, "the state in the snapshot of entry %llu", s->index, &why);
+        record_damage(in, "the state in the snapshot of entry %llu", s->index, &why);
     }
     store_free(other);
     return rc;
@@ -137,8 +137,8 @@ static int compare_snapshot(struct journal_inspection *in, const struct cluster_
 /* Loads the state from which the replay starts. That is an empty store if the log is complete, and
  * otherwise the oldest intact snapshot that the log continues from. *next is set to the position of
  * the following snapshot. */
-static int find_begin(struct journal_inspection *in, struct cluster_inspection *out, size_t *next,
-                      struct error *e)
+static int load_starting_state(struct journal_inspection *in, struct cluster_inspection *out,
+                               size_t *next, struct error *e)
 {
     const struct journal_recovery *rec = &in->found;
     int rc = 0;
@@ -164,12 +164,12 @@ int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *ou
     e = e != NULL ? e : &local;
     *out = (struct cluster_inspection){ 0 };
     size_t next;
-    int rc = find_begin(in, out, &next, e);
-    bool going = rc == 0 && out->store != NULL;
-    for (size_t i = 0; i < rec->entries_count && going && rc == 0; i++) {
+    int rc = load_starting_state(in, out, &next, e);
+    bool replaying = rc == 0 && out->store != NULL;
+    for (size_t i = 0; i < rec->entries_count && replaying && rc == 0; i++) {
         uint64_t index = rec->first_index + i;
-        going = index <= out->index || replay_entry(in, out, index, &rec->entries[i]);
-        while (going && rc == 0 && next < in->snapshots_count &&
+        replaying = index <= out->index || replay_entry(in, out, index, &rec->entries[i]);
+        while (replaying && rc == 0 && next < in->snapshots_count &&
                in->snapshots[next].index <= index) {
             const struct inspected_snapshot *s = &in->snapshots[next++];
             rc = s->whole && s->index == index ? compare_snapshot(in, out, s, e) : 0;
@@ -177,7 +177,7 @@ int cluster_inspect(struct journal_inspection *in, struct cluster_inspection *ou
     }
     struct error why = { 0 };
     if (rc == 0 && out->store != NULL && store_check(out->store, &why) != 0) {
-        add_finding(in, "the state after entry %llu", out->index, &why);
+        record_damage(in, "the state after entry %llu", out->index, &why);
     }
     if (rc == 0 && out->conf.failed) {
         rc = error_set(e, ERR_NOMEM, "out of memory");

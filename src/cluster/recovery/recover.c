@@ -21,13 +21,13 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cluster/core/feature_check.h"
+#include "cluster/core/core.h"
 #include "cluster/recovery/first_snapshot.h"
 #include "cluster/recovery/inspect.h"
 
 /* ---- Inspecting ------------------------------------------------------------------------------ */
 
-static void last_of(const struct journal_recovery *rec, uint64_t *index, uint64_t *term)
+static void last_log_position(const struct journal_recovery *rec, uint64_t *index, uint64_t *term)
 {
     *index = rec->snapshot_index;
     *term = rec->snapshot_term;
@@ -40,7 +40,7 @@ static void last_of(const struct journal_recovery *rec, uint64_t *index, uint64_
     }
 }
 
-static int take_members(const struct cluster_inspection *state, struct recover_facts *out,
+static int read_members(const struct cluster_inspection *state, struct recover_facts *out,
                         struct error *e)
 {
     struct raft_configuration conf;
@@ -88,7 +88,7 @@ static int read_facts(struct journal_inspection *in, struct cluster_inspection *
     out->node_id = in->found.identity.node_id;
     out->cluster_id = in->found.identity.cluster_id;
     (void)snprintf(out->address, sizeof out->address, "%s", in->found.identity.address);
-    last_of(&in->found, &out->last_index, &out->last_term);
+    last_log_position(&in->found, &out->last_index, &out->last_term);
     out->conf_index = state->conf_index;
     out->time_ms = store_time_ms(state->store);
     out->digest = store_digest(state->store);
@@ -100,10 +100,10 @@ static int read_facts(struct journal_inspection *in, struct cluster_inspection *
         error_hint(e, "use the version of usher that ran on it, or a newer one");
         return ERR_CONFLICT;
     }
-    return take_members(state, out, e);
+    return read_members(state, out, e);
 }
 
-int recover_look(struct env *env, const char *dir, struct recover_facts *out, struct error *e)
+int recover_inspect(struct env *env, const char *dir, struct recover_facts *out, struct error *e)
 {
     struct journal_inspection in;
     struct cluster_inspection state = { 0 };
@@ -161,7 +161,7 @@ static int write_all(struct env *env, struct recover_write *w, const struct reco
                      struct store *store, const struct journal_recovery *rec, struct error *e)
 {
     uint64_t index, term;
-    last_of(rec, &index, &term);
+    last_log_position(rec, &index, &term);
     if (rec->identity.node_id != f->node_id || index != f->last_index || term != f->last_term ||
         store == NULL || store_digest(store) != f->digest) {
         return error_set(e, ERR_CONFLICT, "the directory changed while it was looked at");

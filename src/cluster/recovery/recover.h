@@ -31,7 +31,7 @@ struct recover_facts {
 /* Reads a data directory and describes it in *out. Returns ERR_CONFLICT if a node is using it,
  * ERR_NOTFOUND if it is not a data directory, ERR_CORRUPT if it is damaged, or ERR_NOTREADY if its
  * node never was a member or has been removed. */
-int recover_look(struct env *env, const char *dir, struct recover_facts *out, struct error *e);
+int recover_inspect(struct env *env, const char *dir, struct recover_facts *out, struct error *e);
 /* Compares how up to date two logs are, by last term and then by last index, as Raft does. Returns
  * a negative number if `a` is older, a positive one if it is newer, and 0 if they are equal. */
 int recover_compare(const struct recover_facts *a, const struct recover_facts *b);

@@ -5,7 +5,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
-#include "cluster/core/state.h"
+#include "cluster/core/core.h"
 
 void cluster_replay_begin(const struct cluster *c, struct cluster_replay *out)
 {

@@ -13,13 +13,13 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cluster/core/feature_check.h"
+#include "cluster/core/core.h"
 #include "cluster/recovery/first_snapshot.h"
 
 struct restore {
     struct env *env;
     struct journal *journal;
-    char *dir, *made;
+    char *dir, *temp_dir;
     void (*closed)(void *arg);
     void *arg;
 };
@@ -95,7 +95,7 @@ int restore_verify(struct env *env, const char *file, struct restore_result *res
 
 /* ---- The directory -------------------------------------------------------------------------- */
 
-static void on_name(void *arg, const char *name)
+static void count_name(void *arg, const char *name)
 {
     (void)name;
     ++*(size_t *)arg;
@@ -105,7 +105,7 @@ static int check_empty(struct env *env, const char *dir, struct error *e)
 {
     size_t names = 0;
     struct error why = { 0 };
-    if (env->ops->list_dir(env, dir, on_name, &names, &why) != 0) {
+    if (env->ops->list_dir(env, dir, count_name, &names, &why) != 0) {
         return why.code == ERR_NOTFOUND ? 0 : (*e = why, why.code);
     }
     if (names == 0) {
@@ -160,21 +160,21 @@ static struct restore *restore_new(struct env *env, const char *dir)
     for (size_t n = strlen(x->dir); n > 1 && x->dir[n - 1] == '/'; n--) {
         x->dir[n - 1] = '\0';
     }
-    x->made = join_path(x->dir, ".restoring");
+    x->temp_dir = join_path(x->dir, ".restoring");
     return x;
 }
 
 static void restore_free(struct restore *x)
 {
     mem_free(x->dir);
-    mem_free(x->made);
+    mem_free(x->temp_dir);
     mem_free(x);
 }
 
 static void remove_name(void *arg, const char *name)
 {
     struct restore *x = arg;
-    char *with_slash = join_path(x->made, "/"), *path = join_path(with_slash, name);
+    char *with_slash = join_path(x->temp_dir, "/"), *path = join_path(with_slash, name);
     (void)x->env->ops->remove(x->env, path, NULL);
     mem_free(with_slash);
     mem_free(path);
@@ -182,20 +182,20 @@ static void remove_name(void *arg, const char *name)
 
 /* Removes DIR.restoring and its files. The directory was empty before, so this restore created all
  * of them. */
-static void remove_made(struct restore *x)
+static void remove_temp_dir(struct restore *x)
 {
-    (void)x->env->ops->list_dir(x->env, x->made, remove_name, x, NULL);
-    (void)x->env->ops->remove(x->env, x->made, NULL);
+    (void)x->env->ops->list_dir(x->env, x->temp_dir, remove_name, x, NULL);
+    (void)x->env->ops->remove(x->env, x->temp_dir, NULL);
 }
 
 /* Creates a journal in DIR.restoring. On failure, it removes what it has created. */
-static int open_made(struct restore *x, struct journal_recovery *rec, struct error *e)
+static int create_temp_journal(struct restore *x, struct journal_recovery *rec, struct error *e)
 {
     struct journal_options jo = { .fatal = on_fatal };
-    int rc = journal_open(x->env, x->made, &jo, &x->journal, rec, e);
+    int rc = journal_open(x->env, x->temp_dir, &jo, &x->journal, rec, e);
     /* ERR_CONFLICT means that the files belong to a concurrent restore. */
     if (rc != 0 && rc != ERR_CONFLICT) {
-        remove_made(x);
+        remove_temp_dir(x);
     }
     return rc;
 }
@@ -209,9 +209,9 @@ int restore_write(struct env *env, const char *file, const char *dir, const char
     struct store *store = NULL;
     *out = NULL;
     int rc = check_empty(env, x->dir, e);
-    rc = rc != 0 ? rc : check_empty(env, x->made, e);
+    rc = rc != 0 ? rc : check_empty(env, x->temp_dir, e);
     rc = rc != 0 ? rc : load_backup(env, file, result, &store, e); /* Invariant RS1. */
-    rc = rc != 0 ? rc : open_made(x, &rec, e);
+    rc = rc != 0 ? rc : create_temp_journal(x, &rec, e);
     if (rc != 0) {
         store_free(store);
         restore_free(x);
@@ -243,7 +243,7 @@ static int sync_parent(struct restore *x, struct error *e)
 int restore_finish(struct restore *x, struct error *e)
 {
     /* The rename is atomic (invariant RS2), and replaces DIR if that is an empty directory. */
-    int rc = x->env->ops->rename(x->env, x->made, x->dir, e);
+    int rc = x->env->ops->rename(x->env, x->temp_dir, x->dir, e);
     if (rc != 0) {
         restore_abandon(x);
         return rc;
@@ -255,6 +255,6 @@ int restore_finish(struct restore *x, struct error *e)
 
 void restore_abandon(struct restore *x)
 {
-    remove_made(x);
+    remove_temp_dir(x);
     restore_free(x);
 }

@@ -1,6 +1,6 @@
 /* Encodes and decodes the metadata of a snapshot file: a version byte, the configuration's log
  * index and the encoded configuration. */
-#include "cluster/snapshot/snapshot_meta.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 
 #include "cluster/wire/raft_message.h"
 

@@ -25,34 +25,26 @@
  *      because their log has been discarded. */
 #define LOG_MODULE "snapshot"
 
-#include "cluster/snapshot/snapshot_receive.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/feature_check.h"
-#include "cluster/core/life.h"
-#include "cluster/core/wake.h"
-#include "cluster/log/apply.h"
-#include "cluster/log/propose.h"
-#include "cluster/log/quarantine.h"
-#include "cluster/raft/caught_up.h"
-#include "cluster/raft/raft_append.h"
-#include "cluster/raft/raft_step.h"
-#include "cluster/snapshot/snapshot_meta.h"
-#include "cluster/snapshot/snapshot_room.h"
-#include "cluster/snapshot/snapshot_take.h"
+#include "cluster/core/core.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/raft/driver.h"
+#include "cluster/snapshot/snapshot_state.h"
 
-#define CHUNKS_MAX  8 /* Size of the chunk queue. The sender keeps at most 4 chunks in flight. */
-#define STALL_MS    20000
+#define CHUNKS_MAX    8 /* Size of the chunk queue. The sender keeps at most 4 chunks in flight. */
+#define STALL_MS      20000
 /* Interval for repeating an acknowledgement during slow work. It is well below the sender's timeout
  * in snapshot_send.c. */
-#define STILL_MS    3000
+#define REPEAT_ACK_MS 3000
 /* Limits how often failed transfers are logged, because the leader keeps retrying while the disk is
  * full. */
-#define DROP_LOG_MS 60000
+#define DROP_LOG_MS   60000
 
 struct received_chunk {
     struct buf bytes;
@@ -70,14 +62,14 @@ struct snapshot_receiving {
     struct received_chunk queue[CHUNKS_MAX];
     unsigned queued;
     /* Bytes received, and bytes that have been both written and loaded. */
-    uint64_t expected, taken;
+    uint64_t expected, processed;
     struct env_job job;
     struct buf feed; /* The loader's copy of the current chunk. */
     bool feeding, writing, finishing, ending, aborted;
     int status;
     struct error error;
     /* Times of the last frame from the sender and of the last acknowledgement to it. */
-    uint64_t heard_ms, told_ms;
+    uint64_t heard_ms, ack_sent_ms;
 };
 
 static void receiving_free(struct snapshot_receiving *r)
@@ -107,21 +99,21 @@ static bool is_busy(const struct snapshot_receiving *r)
 static void send_ack(struct snapshot_receiving *r, enum snap_ack state)
 {
     struct cluster_peer *p = peer_find(r->c, r->address);
-    r->told_ms = now_ms(r->c);
+    r->ack_sent_ms = now_ms(r->c);
     if (p != NULL) {
         struct buf b = BUF_INIT;
-        wire_put_words(&b, WIRE_SNAP_ACK, 3, r->transfer, r->taken, state);
+        wire_put_words(&b, WIRE_SNAP_ACK, 3, r->transfer, r->processed, state);
         peer_send(r->c, p, &b);
     }
 }
 
 void snapshot_receive_abort(struct cluster *c)
 {
-    struct snapshot_receiving *r = c->snapshot_room->receiving;
+    struct snapshot_receiving *r = c->snapshot_state->receiving;
     if (r == NULL) {
         return;
     }
-    c->snapshot_room->receiving = NULL;
+    c->snapshot_state->receiving = NULL;
     r->aborted = true;
     if (!is_busy(r)) {
         receiving_free(r);
@@ -130,7 +122,7 @@ void snapshot_receive_abort(struct cluster *c)
 
 static void fail_transfer(struct snapshot_receiving *r, const char *why)
 {
-    if (log_allowed(&r->c->snapshot_room->recv_log, now_ms(r->c), DROP_LOG_MS)) {
+    if (log_allowed(&r->c->snapshot_state->recv_log, now_ms(r->c), DROP_LOG_MS)) {
         log_warn("the snapshot of entry %llu from %s was dropped: %s", (unsigned long long)r->index,
                  r->address, why);
     }
@@ -140,7 +132,7 @@ static void fail_transfer(struct snapshot_receiving *r, const char *why)
 
 /* ---- Passing the complete snapshot to libraft ------------------------------------------------ */
 
-static void give_to_raft(struct cluster *c, struct snapshot_receiving *r)
+static void pass_snapshot_to_raft(struct cluster *c, struct snapshot_receiving *r)
 {
     struct raft_message m = { .type = RAFT_INSTALL_SNAPSHOT };
     struct span conf;
@@ -159,14 +151,14 @@ static void give_to_raft(struct cluster *c, struct snapshot_receiving *r)
         return;
     }
     m.install_snapshot.conf_index = conf_index;
-    c->snapshot_room->install_store = r->loaded;
+    c->snapshot_state->install_store = r->loaded;
     struct raft_event event = { .type = RAFT_RECEIVE };
     event.receive.message = &m;
     driver_must_step(c, &event, "snapshot");
     if (c->installing) {
         r->loaded = NULL; /* on_restarted() will install the loaded store. */
     } else {
-        c->snapshot_room->install_store = NULL; /* libraft does not need the snapshot. */
+        c->snapshot_state->install_store = NULL; /* libraft does not need the snapshot. */
     }
 }
 
@@ -177,11 +169,12 @@ static void on_finished(void *arg, int status)
     c->jobs--;
     r->finishing = false;
     if (!r->aborted) {
-        c->snapshot_room->receiving = NULL;
-        bool able = status == 0 && raft_runs(c) && !c->installing && c->raft.state != RAFT_LEADER;
-        send_ack(r, able ? SNAP_DONE : SNAP_FAILED);
-        if (able) {
-            give_to_raft(c, r);
+        c->snapshot_state->receiving = NULL;
+        bool can_install =
+            status == 0 && raft_is_running(c) && !c->installing && c->raft.state != RAFT_LEADER;
+        send_ack(r, can_install ? SNAP_DONE : SNAP_FAILED);
+        if (can_install) {
+            pass_snapshot_to_raft(c, r);
         }
     }
     receiving_free(r);
@@ -194,27 +187,27 @@ static void on_finished(void *arg, int status)
 static void on_restarted(void *arg, int status)
 {
     struct cluster *c = arg;
-    struct snapshot_room *room = c->snapshot_room;
-    if (status == 0 && has_cluster(c) && !is_dead(c)) {
+    struct snapshot_state *state = c->snapshot_state;
+    if (status == 0 && has_cluster(c) && !is_halted(c)) {
         struct raft_event event = { .type = RAFT_PERSISTED_SNAPSHOT };
-        uint64_t index = room->install_meta.index;
-        event.persisted_snapshot.metadata = room->install_meta;
+        uint64_t index = state->install_meta.index;
+        event.persisted_snapshot.metadata = state->install_meta;
         event.persisted_snapshot.last = true;
-        memset(&room->install_meta, 0, sizeof room->install_meta);
+        memset(&state->install_meta, 0, sizeof state->install_meta);
         store_free(c->store);
-        c->store = room->install_store;
-        room->install_store = NULL;
+        c->store = state->install_store;
+        state->install_store = NULL;
         c->applied = index;
-        suspect_end(c);
+        mismatch_end(c);
         c->installing = false;
         driver_must_step(c, &event, "snapshot persisted");
-        caught_up_look(c);
+        caught_up_recheck(c);
         peers_sync(c);
         log_info("installed the snapshot of entry %llu", (unsigned long long)index);
-        if (c->o.on.restored != NULL && !is_dead(c)) {
+        if (c->o.on.restored != NULL && !is_halted(c)) {
             c->o.on.restored(c->o.arg, c->store);
         }
-        c->again = true;
+        c->run_again = true;
     }
     cluster_wake(c);
 }
@@ -222,12 +215,12 @@ static void on_restarted(void *arg, int status)
 /* This runs inside driver_step(), after libraft has discarded its log (invariant SR3). */
 void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 {
-    struct snapshot_room *room = c->snapshot_room;
-    ASSERT(room->install_store != NULL && !c->installing && groups_in_flight(c) == 0);
+    struct snapshot_state *state = c->snapshot_state;
+    ASSERT(state->install_store != NULL && !c->installing && batches_in_flight(c) == 0);
     /* A local snapshot in progress would read the store that is being replaced. */
     snapshot_abandon(c);
     c->installing = true;
-    room->install_meta = *meta;
+    state->install_meta = *meta;
     struct raft_buffer b;
     if (raft_configuration_encode(&meta->configuration, &b) == 0) {
         apply_set_conf(c, meta->configuration_index, b.base, b.len);
@@ -236,14 +229,14 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
         cluster_fail(c, true, ERR_NOMEM, "out of memory");
     }
     log_cache_restart(&c->log, meta->index, meta->term);
-    appends_forget(c);
-    room->bytes_before = applied_bytes(c);
+    appends_invalidate(c);
+    state->bytes_before = applied_bytes(c);
     journal_restart(c->journal, meta->index, on_restarted, c);
 }
 
 /* ---- Chunks -------------------------------------------------------------------------- */
 
-static void take_next_chunk(struct snapshot_receiving *r);
+static void process_next_chunk(struct snapshot_receiving *r);
 
 /* Called when either the file writer or the loader has finished with a chunk. Once both have, it
  * acknowledges the chunk or completes the transfer. */
@@ -267,9 +260,9 @@ static void on_step_done(struct snapshot_receiving *r)
             c->jobs++;
             journal_snapshot_finish(w, on_finished, r);
         } else {
-            r->taken += r->feed.len;
+            r->processed += r->feed.len;
             send_ack(r, SNAP_OK);
-            take_next_chunk(r);
+            process_next_chunk(r);
         }
     }
     cluster_wake(c);
@@ -285,6 +278,8 @@ static void on_written(void *arg, int status)
     on_step_done(r);
 }
 
+/* Passes the current chunk to the loader, or verifies the store after the last one. This runs on a
+ * background thread. */
 static void run_feed(struct env_job *job)
 {
     struct snapshot_receiving *r = job->arg;
@@ -303,7 +298,7 @@ static void run_feed(struct env_job *job)
     }
 }
 
-static void done_feed(struct env_job *job)
+static void on_feed_done(struct env_job *job)
 {
     struct snapshot_receiving *r = job->arg;
     r->feeding = false;
@@ -319,12 +314,14 @@ static void start_feed(struct snapshot_receiving *r)
     r->feeding = true;
     r->c->jobs++;
     r->job.run = run_feed;
-    r->job.done = done_feed;
+    r->job.done = on_feed_done;
     r->job.arg = r;
     r->c->env->ops->job(r->c->env, &r->job);
 }
 
-static void take_next_chunk(struct snapshot_receiving *r)
+/* Starts writing and loading the oldest queued chunk, unless the previous one is still in
+ * progress. */
+static void process_next_chunk(struct snapshot_receiving *r)
 {
     if (is_busy(r) || r->queued == 0) {
         return;
@@ -354,7 +351,7 @@ static void take_next_chunk(struct snapshot_receiving *r)
 
 void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct reader *in)
 {
-    struct snapshot_receiving *r = c->snapshot_room->receiving;
+    struct snapshot_receiving *r = c->snapshot_state->receiving;
     uint64_t transfer = reader_u64(in), offset = reader_u64(in);
     bool last = reader_u8(in) != 0;
     size_t len = reader_left(in);
@@ -378,16 +375,16 @@ void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct re
     }
     r->queued++;
     r->expected += len;
-    take_next_chunk(r);
+    process_next_chunk(r);
 }
 
 void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
                             const struct wire_snapshot *s)
 {
-    struct snapshot_room *room = c->snapshot_room;
+    struct snapshot_state *state = c->snapshot_state;
     uint64_t conf_index;
     struct span conf;
-    if (!raft_runs(c) || c->installing || s->raft_term < c->raft.current_term ||
+    if (!raft_is_running(c) || c->installing || s->raft_term < c->raft.current_term ||
         s->index <= c->log.snapshot_index ||
         snapshot_meta_get(s->meta, &conf_index, &conf, NULL) != 0) {
         struct buf b = BUF_INIT;
@@ -395,7 +392,7 @@ void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
         peer_send(c, p, &b);
         return;
     }
-    if (room->receiving != NULL && room->receiving->raft_term > s->raft_term) {
+    if (state->receiving != NULL && state->receiving->raft_term > s->raft_term) {
         return; /* Keep the transfer from the newer term (invariant SR1). */
     }
     snapshot_receive_abort(c);
@@ -410,7 +407,7 @@ void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
     r->raft_term = s->raft_term;
     r->index = s->index;
     r->term = s->term;
-    r->heard_ms = r->told_ms = now_ms(c);
+    r->heard_ms = r->ack_sent_ms = now_ms(c);
     buf_put(&r->meta, s->meta.data, s->meta.len);
     r->loader = store_load_begin();
     if (!r->meta.failed && r->loader != NULL) {
@@ -420,19 +417,19 @@ void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
         receiving_free(r);
         return;
     }
-    room->receiving = r;
+    state->receiving = r;
     log_info("receiving the snapshot of entry %llu, %llu bytes, from %s",
              (unsigned long long)s->index, (unsigned long long)s->bytes, p->address);
 }
 
 void snapshot_receive_tick(struct cluster *c)
 {
-    struct snapshot_receiving *r = c->snapshot_room->receiving;
+    struct snapshot_receiving *r = c->snapshot_state->receiving;
     if (r == NULL) {
         return;
     }
     if (is_busy(r)) {
-        if (now_ms(c) - r->told_ms >= STILL_MS) {
+        if (now_ms(c) - r->ack_sent_ms >= REPEAT_ACK_MS) {
             send_ack(r, SNAP_OK);
         }
     } else if (now_ms(c) - r->heard_ms > STALL_MS) {

@@ -20,16 +20,14 @@
  *      election timeout. The wait doubles until a transfer succeeds or the peer reconnects. */
 #define LOG_MODULE "snapshot"
 
-#include "cluster/snapshot/snapshot_send.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 
 #include <string.h>
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/life.h"
-#include "cluster/core/wake.h"
-#include "cluster/snapshot/snapshot_room.h"
-#include "cluster/snapshot/snapshot_take.h"
+#include "cluster/core/core.h"
+#include "cluster/snapshot/snapshot_state.h"
 
 #define WINDOW       4
 #define STALL_MS     15000
@@ -96,10 +94,13 @@ static void pause_sending(struct cluster *c, struct cluster_peer *p)
 {
     uint64_t pause = p->send_pause_ms == 0 ? c->election_ms : p->send_pause_ms * 2;
     p->send_pause_ms = pause < PAUSE_MS_MAX ? pause : PAUSE_MS_MAX;
-    p->send_again_ms = now_ms(c) + p->send_pause_ms;
+    p->send_retry_ms = now_ms(c) + p->send_pause_ms;
 }
 
-void snapshot_send_at_once(struct cluster_peer *p) { p->send_again_ms = p->send_pause_ms = 0; }
+void snapshot_send_reset_backoff(struct cluster_peer *p)
+{
+    p->send_retry_ms = p->send_pause_ms = 0;
+}
 
 bool snapshot_send_active(const struct cluster *c)
 {
@@ -172,7 +173,7 @@ static void on_unreadable(struct snapshot_sending *s)
 {
     struct cluster *c = s->c;
     if (!snapshot_unreadable(c, s->index, s->status, &s->error)) {
-        if (log_allowed(&c->snapshot_room->send_log, now_ms(c), SEND_LOG_MS)) {
+        if (log_allowed(&c->snapshot_state->send_log, now_ms(c), SEND_LOG_MS)) {
             log_error("the snapshot of entry %llu cannot be read now: %s",
                       (unsigned long long)s->index, s->error.message);
         }
@@ -181,7 +182,7 @@ static void on_unreadable(struct snapshot_sending *s)
     snapshot_send_abort(s->peer, NULL);
 }
 
-static void done_job(struct env_job *job)
+static void on_job_done(struct env_job *job)
 {
     struct snapshot_sending *s = job->arg;
     struct cluster *c = s->c;
@@ -206,6 +207,7 @@ static void done_job(struct env_job *job)
     cluster_wake(c);
 }
 
+/* Starts reading the next chunk on a background thread, if the window has space for it. */
 static void start_job(struct snapshot_sending *s)
 {
     if (s->busy || s->end || s->offset - s->acked >= (uint64_t)WINDOW * SNAPSHOT_CHUNK_BYTES) {
@@ -214,7 +216,7 @@ static void start_job(struct snapshot_sending *s)
     s->busy = true;
     s->c->jobs++;
     s->job.run = run_job;
-    s->job.done = done_job;
+    s->job.done = on_job_done;
     s->job.arg = s;
     s->c->env->ops->job(s->c->env, &s->job);
 }
@@ -224,12 +226,12 @@ static void start_job(struct snapshot_sending *s)
 void snapshot_send_start(struct cluster *c, const struct raft_message *m)
 {
     struct cluster_peer *p = peer_get(c, m->server_address);
-    c->snapshot_room->installs_asked++;
+    c->snapshot_state->installs_requested++;
     if (p != NULL) {
         p->install_index = m->install_snapshot.last_index;
     }
-    if (p == NULL || p->send != NULL || !p->up || is_dead(c) || snapshot_is_bad(c) ||
-        now_ms(c) < p->send_again_ms) {
+    if (p == NULL || p->send != NULL || !p->up || is_halted(c) || snapshot_is_damaged(c) ||
+        now_ms(c) < p->send_retry_ms) {
         return;
     }
     struct snapshot_sending *s = mem_zalloc(sizeof *s);
@@ -238,7 +240,7 @@ void snapshot_send_start(struct cluster *c, const struct raft_message *m)
     }
     s->c = c;
     s->peer = p;
-    s->transfer = ++c->snapshot_room->transfers;
+    s->transfer = ++c->snapshot_state->transfers;
     s->raft_term = m->install_snapshot.term;
     s->index = m->install_snapshot.last_index;
     s->term = m->install_snapshot.last_term;
@@ -259,11 +261,11 @@ void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t trans
         s->acked = offset > s->acked ? offset : s->acked;
         start_job(s);
     } else if (state == SNAP_DONE) {
-        snapshot_send_at_once(p);
+        snapshot_send_reset_backoff(p);
         snapshot_send_abort(p, NULL);
     } else {
-        bool say = log_allowed(&p->refused_log, now_ms(c), SEND_LOG_MS);
-        snapshot_send_abort(p, say ? "the follower refused it" : NULL);
+        bool should_log = log_allowed(&p->rejected_log, now_ms(c), SEND_LOG_MS);
+        snapshot_send_abort(p, should_log ? "the follower refused it" : NULL);
         pause_sending(c, p);
     }
 }
@@ -272,8 +274,9 @@ void snapshot_send_tick(struct cluster *c)
 {
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         /* The follower cannot time out while this node is still reading from its own disk. */
-        bool owed = p->send != NULL && !p->send->busy;
-        if (p->send != NULL && (!p->up || (owed && now_ms(c) - p->send->heard_ms > STALL_MS))) {
+        bool awaits_ack = p->send != NULL && !p->send->busy;
+        if (p->send != NULL &&
+            (!p->up || (awaits_ack && now_ms(c) - p->send->heard_ms > STALL_MS))) {
             snapshot_send_abort(p, p->up ? "no answer" : "the link is down");
         }
     }

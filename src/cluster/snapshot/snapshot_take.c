@@ -20,23 +20,17 @@
  *      fails. */
 #define LOG_MODULE "snapshot"
 
-#include "cluster/snapshot/snapshot_take.h"
+#include "cluster/snapshot/cluster_snapshot.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/core/life.h"
-#include "cluster/core/wake.h"
-#include "cluster/log/apply.h"
-#include "cluster/log/propose.h"
-#include "cluster/log/quarantine.h"
-#include "cluster/raft/pacing.h"
-#include "cluster/raft/raft_step.h"
-#include "cluster/snapshot/snapshot_meta.h"
-#include "cluster/snapshot/snapshot_room.h"
-#include "cluster/snapshot/snapshot_send.h"
+#include "cluster/core/core.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/raft/driver.h"
+#include "cluster/snapshot/snapshot_state.h"
 
 /* Bytes of the store that are encoded per event loop iteration. This takes well under a
  * millisecond. */
@@ -65,21 +59,21 @@ static uint64_t trigger_bytes(const struct cluster *c)
     if (c->o.snapshot_bytes != 0) {
         return c->o.snapshot_bytes;
     }
-    return c->snapshot_room->size > TRIGGER_BYTES ? c->snapshot_room->size : TRIGGER_BYTES;
+    return c->snapshot_state->size > TRIGGER_BYTES ? c->snapshot_state->size : TRIGGER_BYTES;
 }
 
 static uint64_t bytes_since_snapshot(const struct cluster *c)
 {
-    return applied_bytes(c) - c->snapshot_room->bytes_before;
+    return applied_bytes(c) - c->snapshot_state->bytes_before;
 }
 
-static void answer_waiters(struct cluster *c, int status)
+static void complete_waiters(struct cluster *c, int status)
 {
-    struct snapshot_room *room = c->snapshot_room;
-    while (room->waiters != NULL) {
-        struct snapshot_waiter *w = room->waiters;
-        room->waiters = w->next;
-        cluster_later(c, w->cb, w->arg, status);
+    struct snapshot_state *state = c->snapshot_state;
+    while (state->waiters != NULL) {
+        struct snapshot_waiter *w = state->waiters;
+        state->waiters = w->next;
+        cluster_defer_callback(c, w->cb, w->arg, status);
         mem_free(w);
     }
 }
@@ -94,7 +88,7 @@ static void taking_free(struct snapshot_taking *s)
 
 /* Returns the last log index to remove after a snapshot at `index`. The log keeps about an eighth
  * of the snapshot threshold in bytes, and at least one entry. */
-static uint64_t drop_to(const struct cluster *c, uint64_t index)
+static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
 {
     uint64_t keep = trigger_bytes(c) / 8, bytes = 0, at = index;
     if (keep < TRAILING_BYTES_MIN && c->o.snapshot_bytes == 0) {
@@ -111,11 +105,12 @@ static uint64_t drop_to(const struct cluster *c, uint64_t index)
     return at - 1;
 }
 
-static void cut_log(struct cluster *c, struct snapshot_taking *s)
+/* Reports a finished snapshot to libraft, and removes the old entries that it covers. */
+static void compact_log(struct cluster *c, struct snapshot_taking *s)
 {
-    struct snapshot_room *room = c->snapshot_room;
-    if (snapshot_is_bad(c) && s->index == room->bad_snapshot) {
-        room->bad_snapshot = 0;
+    struct snapshot_state *state = c->snapshot_state;
+    if (snapshot_is_damaged(c) && s->index == state->damaged_index) {
+        state->damaged_index = 0;
         log_info("snapshot of entry %llu written anew", (unsigned long long)s->index);
         return; /* libraft and the log cache already know a snapshot at this index. */
     }
@@ -123,7 +118,7 @@ static void cut_log(struct cluster *c, struct snapshot_taking *s)
         log_cache_term(&c->log, s->index) != s->term) {
         return; /* A newer snapshot from the leader was installed in the meantime. */
     }
-    uint64_t drop = drop_to(c, s->index);
+    uint64_t drop = last_index_to_drop(c, s->index);
     struct span conf;
     struct raft_event event = { .type = RAFT_SNAPSHOT };
     struct raft_snapshot_metadata *m = &event.snapshot.metadata;
@@ -143,15 +138,15 @@ static void cut_log(struct cluster *c, struct snapshot_taking *s)
     pacing_flush(c);
     log_cache_snapshot(&c->log, s->index, s->term, drop);
     journal_compact(c->journal, c->log.first);
-    room->size = s->bytes;
+    state->size = s->bytes;
     log_info("snapshot of entry %llu written, %llu bytes; the log keeps %zu entries",
              (unsigned long long)s->index, (unsigned long long)s->bytes, c->log.count);
 }
 
-static void allow_retry(struct cluster *c, const struct snapshot_taking *s)
+static void schedule_retry(struct cluster *c, const struct snapshot_taking *s)
 {
-    c->snapshot_room->bytes_before -= s->log_bytes;
-    c->snapshot_room->own_retry_ms = now_ms(c) + RETRY_MS;
+    c->snapshot_state->bytes_before -= s->log_bytes;
+    c->snapshot_state->auto_retry_ms = now_ms(c) + RETRY_MS;
 }
 
 static void on_finished(void *arg, int status)
@@ -159,14 +154,14 @@ static void on_finished(void *arg, int status)
     struct snapshot_taking *s = arg;
     struct cluster *c = s->c;
     c->jobs--;
-    if (c->snapshot_room->taking == s) {
-        c->snapshot_room->taking = NULL;
+    if (c->snapshot_state->taking == s) {
+        c->snapshot_state->taking = NULL;
         if (status != 0) {
-            allow_retry(c, s);
-        } else if (has_cluster(c) && !is_dead(c) && !c->installing && !is_quarantined(c)) {
-            cut_log(c, s);
+            schedule_retry(c, s);
+        } else if (has_cluster(c) && !is_halted(c) && !c->installing && !is_quarantined(c)) {
+            compact_log(c, s);
         }
-        answer_waiters(c, status);
+        complete_waiters(c, status);
     }
     taking_free(s);
     cluster_wake(c);
@@ -191,8 +186,8 @@ static void drop_files(struct snapshot_taking *s)
 /* Fails the snapshot in progress with `status`, schedules a retry and frees `s`. */
 static void fail_snapshot(struct snapshot_taking *s, int status)
 {
-    allow_retry(s->c, s);
-    answer_waiters(s->c, status);
+    schedule_retry(s->c, s);
+    complete_waiters(s->c, status);
     snapshot_abandon(s->c);
 }
 
@@ -202,11 +197,11 @@ static void on_written(void *arg, int status)
     struct cluster *c = s->c;
     c->jobs--;
     s->writing = false;
-    if (c->snapshot_room->taking != s) {
+    if (c->snapshot_state->taking != s) {
         taking_free(s); /* The snapshot was abandoned during the write. */
     } else if (status != 0) {
         fail_snapshot(s, status);
-    } else if (is_dead(c)) {
+    } else if (is_halted(c)) {
         snapshot_abandon(c);
     } else {
         write_slice(s);
@@ -225,6 +220,7 @@ static void finish_file(struct snapshot_taking *s)
     journal_snapshot_finish(w, on_finished, s);
 }
 
+/* Encodes and writes the next slice of the store, or finishes the file after the last one. */
 static void write_slice(struct snapshot_taking *s)
 {
     if (s->last) {
@@ -271,20 +267,20 @@ static int begin_snapshot(struct cluster *c)
         return ERR_NOMEM;
     }
     s->log_bytes = bytes_since_snapshot(c);
-    c->snapshot_room->bytes_before = applied_bytes(c);
-    c->snapshot_room->taking = s;
+    c->snapshot_state->bytes_before = applied_bytes(c);
+    c->snapshot_state->taking = s;
     write_slice(s);
     return 0;
 }
 
 void snapshot_abandon(struct cluster *c)
 {
-    struct snapshot_taking *s = c->snapshot_room->taking;
-    answer_waiters(c, ERR_CANCELED);
+    struct snapshot_taking *s = c->snapshot_state->taking;
+    complete_waiters(c, ERR_CANCELED);
     if (s == NULL) {
         return;
     }
-    c->snapshot_room->taking = NULL;
+    c->snapshot_state->taking = NULL;
     drop_files(s);
     if (!s->writing) {
         taking_free(s); /* Otherwise the pending journal callback frees it. */
@@ -293,16 +289,16 @@ void snapshot_abandon(struct cluster *c)
 
 static bool can_begin(const struct cluster *c)
 {
-    return raft_runs(c) && !c->installing && c->snapshot_room->taking == NULL &&
-           !batch_is_open(c) && suspect_index(c) == 0 && c->conf.len > 0 &&
-           (c->applied > c->log.snapshot_index || snapshot_is_bad(c)) &&
+    return raft_is_running(c) && !c->installing && c->snapshot_state->taking == NULL &&
+           !batch_is_open(c) && mismatch_index(c) == 0 && c->conf.len > 0 &&
+           (c->applied > c->log.snapshot_index || snapshot_is_damaged(c)) &&
            log_cache_term(&c->log, c->applied) != 0;
 }
 
-bool snapshot_is_bad(const struct cluster *c)
+bool snapshot_is_damaged(const struct cluster *c)
 {
-    return c->snapshot_room->bad_snapshot != 0 &&
-           c->snapshot_room->bad_snapshot == c->log.snapshot_index;
+    return c->snapshot_state->damaged_index != 0 &&
+           c->snapshot_state->damaged_index == c->log.snapshot_index;
 }
 
 bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const struct error *e)
@@ -310,58 +306,59 @@ bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const st
     if (status != ERR_CORRUPT && status != ERR_IO && status != ERR_NOTFOUND) {
         return false;
     }
-    if (index == c->log.snapshot_index && !snapshot_is_bad(c)) {
+    if (index == c->log.snapshot_index && !snapshot_is_damaged(c)) {
         log_error("%s: a new snapshot takes its place", e->message);
-        c->snapshot_room->bad_snapshot = index;
+        c->snapshot_state->damaged_index = index;
     }
     return true;
 }
 
 void snapshot_run(struct cluster *c)
 {
-    struct snapshot_room *room = c->snapshot_room;
+    struct snapshot_state *state = c->snapshot_state;
     uint64_t trigger = trigger_bytes(c);
     if (snapshot_send_active(c)) {
         /* Keep the entries that the follower will need after its snapshot (invariant SN3). */
         trigger *= 4;
     }
-    bool again = snapshot_is_bad(c) && now_ms(c) >= room->bad_retry_ms;
-    bool due = bytes_since_snapshot(c) >= trigger && now_ms(c) >= room->own_retry_ms;
-    bool wanted = room->waiters != NULL || due || again;
-    if (!wanted || room->taking != NULL) {
+    bool rewrite = snapshot_is_damaged(c) && now_ms(c) >= state->rewrite_retry_ms;
+    bool due = bytes_since_snapshot(c) >= trigger && now_ms(c) >= state->auto_retry_ms;
+    bool wanted = state->waiters != NULL || due || rewrite;
+    if (!wanted || state->taking != NULL) {
         return;
     }
     if (!can_begin(c)) {
-        if (room->waiters != NULL && has_cluster(c) && !c->installing) {
-            answer_waiters(c, c->applied == c->log.snapshot_index ? 0 : ERR_NOTREADY);
+        if (state->waiters != NULL && has_cluster(c) && !c->installing) {
+            complete_waiters(c, c->applied == c->log.snapshot_index ? 0 : ERR_NOTREADY);
         }
         return;
     }
-    room->bad_retry_ms = snapshot_is_bad(c) ? now_ms(c) + RETRY_MS : 0;
+    state->rewrite_retry_ms = snapshot_is_damaged(c) ? now_ms(c) + RETRY_MS : 0;
     if (begin_snapshot(c) != 0) {
-        answer_waiters(c, ERR_NOMEM);
-        room->own_retry_ms = now_ms(c) + RETRY_MS;
+        complete_waiters(c, ERR_NOMEM);
+        state->auto_retry_ms = now_ms(c) + RETRY_MS;
     }
 }
 
 void cluster_snapshot(struct cluster *c, cluster_read_cb cb, void *arg)
 {
-    cluster_kick(c);
+    cluster_schedule(c);
     struct snapshot_waiter *w = mem_zalloc(sizeof *w);
-    if (w == NULL || is_dead(c) || !has_cluster(c)) {
+    if (w == NULL || is_halted(c) || !has_cluster(c)) {
         mem_free(w);
-        cluster_later(c, cb, arg, ERR_NOTREADY);
+        cluster_defer_callback(c, cb, arg, ERR_NOTREADY);
         return;
     }
     w->cb = cb;
     w->arg = arg;
-    w->next = c->snapshot_room->waiters;
-    c->snapshot_room->waiters = w;
+    w->next = c->snapshot_state->waiters;
+    c->snapshot_state->waiters = w;
 }
 
 /* ---- Loading at startup ---------------------------------------------------------------------- */
 
-static int load_all(struct cluster *c, struct journal_snapshot_reader *r, struct error *e)
+static int load_store_from_snapshot(struct cluster *c, struct journal_snapshot_reader *r,
+                                    struct error *e)
 {
     struct store_loader *loader = store_load_begin();
     uint8_t *chunk = mem_alloc(SNAPSHOT_CHUNK_BYTES);
@@ -395,13 +392,13 @@ int snapshot_restore(struct cluster *c, uint64_t index, uint64_t term, struct er
     struct buf meta = BUF_INIT;
     struct span conf;
     uint64_t conf_index = 0;
-    int rv = journal_snapshot_open(c->journal, index, term, &r, &meta, &c->snapshot_room->size, e);
+    int rv = journal_snapshot_open(c->journal, index, term, &r, &meta, &c->snapshot_state->size, e);
     if (rv == 0) {
         rv = snapshot_meta_get(span_make((char *)meta.data, meta.len), &conf_index, &conf, e);
     }
     if (rv == 0) {
         apply_set_conf(c, conf_index, conf.data, conf.len);
-        rv = load_all(c, r, e);
+        rv = load_store_from_snapshot(c, r, e);
     }
     if (r != NULL) {
         journal_snapshot_close(r);
@@ -413,25 +410,25 @@ int snapshot_restore(struct cluster *c, uint64_t index, uint64_t term, struct er
     return rv;
 }
 
-uint64_t cluster_snapshot_bytes(const struct cluster *c) { return c->snapshot_room->size; }
+uint64_t cluster_snapshot_bytes(const struct cluster *c) { return c->snapshot_state->size; }
 
 /* ---- Setup and teardown ---------------------------------------------------------------------- */
 
-int snapshot_room_open(struct cluster *c)
+int snapshot_state_open(struct cluster *c)
 {
-    c->snapshot_room = mem_zalloc(sizeof *c->snapshot_room);
-    return c->snapshot_room != NULL ? 0 : ERR_NOMEM;
+    c->snapshot_state = mem_zalloc(sizeof *c->snapshot_state);
+    return c->snapshot_state != NULL ? 0 : ERR_NOMEM;
 }
 
-void snapshot_room_close(struct cluster *c)
+void snapshot_state_close(struct cluster *c)
 {
-    struct snapshot_room *room = c->snapshot_room;
-    if (room == NULL) {
+    struct snapshot_state *state = c->snapshot_state;
+    if (state == NULL) {
         return;
     }
-    raft_configuration_close(&room->install_meta.configuration);
-    if (room->install_store != NULL) {
-        store_free(room->install_store);
+    raft_configuration_close(&state->install_meta.configuration);
+    if (state->install_store != NULL) {
+        store_free(state->install_store);
     }
-    mem_free(room);
+    mem_free(state);
 }

@@ -7,7 +7,7 @@ void wire_put_hello(struct buf *b, const struct wire_hello *h)
     buf_put_u8(b, WIRE_HELLO);
     buf_put_u8(b, h->state);
     buf_put_u8(b, h->known);
-    buf_put_u8(b, h->answer ? 1 : 0);
+    buf_put_u8(b, h->want_reply ? 1 : 0);
     buf_put_u64(b, h->cluster_id);
     buf_put_u64(b, h->founder_id);
     buf_put_varint(b, h->nodes_count);
@@ -20,7 +20,7 @@ int wire_get_hello(struct reader *r, struct wire_hello *h)
 {
     h->state = reader_u8(r);
     h->known = reader_u8(r);
-    h->answer = reader_u8(r) != 0;
+    h->want_reply = reader_u8(r) != 0;
     h->cluster_id = reader_u64(r);
     h->founder_id = reader_u64(r);
     uint64_t n = reader_varint(r);
@@ -66,7 +66,7 @@ int wire_get_snapshot(struct reader *r, struct wire_snapshot *s)
 
 void wire_put_change(struct buf *b, const struct wire_change *a)
 {
-    buf_put_u8(b, WIRE_CHANGE_ASK);
+    buf_put_u8(b, WIRE_CHANGE_REQUEST);
     buf_put_u64(b, a->id);
     buf_put_u64(b, a->timeout_ms);
     buf_put_u8(b, a->kind);

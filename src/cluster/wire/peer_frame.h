@@ -12,29 +12,29 @@
 #include "base/limits.h"
 
 enum wire_kind {
-    WIRE_HELLO = 1,   /* The sender's identity and state, for bootstrapping and joining. */
-    WIRE_ASK = 2,     /* The bootstrapping node requests a promise to join its cluster. */
-    WIRE_PROMISE = 3, /* The sender has stored that promise durably. */
-    WIRE_CONFIG = 4,  /* The initial configuration, which is identical for all nodes. */
-    WIRE_CLOCK = 5,   /* The sender's wall clock time. */
-    WIRE_ROUND = 6,   /* The leader asks a follower to confirm its term, for a read. */
-    WIRE_ECHO = 7,    /* The follower's confirmation of a WIRE_ROUND. */
+    WIRE_HELLO = 1,           /* The sender's identity and state, for bootstrapping and joining. */
+    WIRE_PROMISE_REQUEST = 2, /* The bootstrapping node requests a promise to join its cluster. */
+    WIRE_PROMISE = 3,         /* The sender has stored that promise durably. */
+    WIRE_CONFIG = 4,          /* The initial configuration, which is identical for all nodes. */
+    WIRE_CLOCK = 5,           /* The sender's wall clock time. */
+    WIRE_ROUND = 6,           /* The leader asks a follower to confirm its term, for a read. */
+    WIRE_ECHO = 7,            /* The follower's confirmation of a WIRE_ROUND. */
     /* Gives the sender's digest before an index, and requests the receiver's. */
-    WIRE_DIGEST_ASK = 8,
+    WIRE_DIGEST_REQUEST = 8,
     WIRE_DIGEST = 9,      /* The response to WIRE_DIGEST_REQUEST. */
     WIRE_SNAP_BEGIN = 10, /* Announces a snapshot, which follows in chunks. */
     WIRE_SNAP_CHUNK = 11,
     WIRE_SNAP_ACK = 12,
-    WIRE_COMMIT = 13,       /* The leader's commit index. */
-    WIRE_CHANGE_ASK = 14,   /* Asks the leader to start a change or to report its progress. */
-    WIRE_CHANGE_STATE = 15, /* The response to WIRE_CHANGE_REQUEST. */
-    WIRE_VITALS = 17,       /* The sender's status report. */
-    WIRE_PING = 18,         /* Carries a timestamp of the sender. */
-    WIRE_PONG = 19,         /* Returns the timestamp of a WIRE_PING. */
-    WIRE_LEADING = 20,      /* The sender still leads this term, but its event loop is busy. */
-    WIRE_REMOVED = 16,      /* The receiver was removed from the cluster at the given index. */
-    WIRE_INDEX_ASK = 32,    /* Asks the leader for an index that covers all acknowledged writes. */
-    WIRE_INDEX = 33,        /* The response to WIRE_INDEX_REQUEST. */
+    WIRE_COMMIT = 13,         /* The leader's commit index. */
+    WIRE_CHANGE_REQUEST = 14, /* Asks the leader to start a change or to report its progress. */
+    WIRE_CHANGE_STATE = 15,   /* The response to WIRE_CHANGE_REQUEST. */
+    WIRE_VITALS = 17,         /* The sender's status report. */
+    WIRE_PING = 18,           /* Carries a timestamp of the sender. */
+    WIRE_PONG = 19,           /* Returns the timestamp of a WIRE_PING. */
+    WIRE_LEADING = 20,        /* The sender still leads this term, but its event loop is busy. */
+    WIRE_REMOVED = 16,        /* The receiver was removed from the cluster at the given index. */
+    WIRE_INDEX_REQUEST = 32, /* Asks the leader for an index that covers all acknowledged writes. */
+    WIRE_INDEX = 33,         /* The response to WIRE_INDEX_REQUEST. */
 };
 
 enum hello_state { HELLO_EMPTY, HELLO_PROMISED, HELLO_MEMBER };
@@ -46,7 +46,7 @@ enum hello_known {
 
 struct wire_hello {
     uint8_t state, known;
-    bool answer; /* The receiver should reply with its own hello. */
+    bool want_reply; /* The receiver should reply with its own hello. */
     uint64_t cluster_id, founder_id;
     unsigned nodes_count;
     struct span nodes[CLUSTER_MEMBERS_MAX];

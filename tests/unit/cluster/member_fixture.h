@@ -2,7 +2,7 @@
 #ifndef USHER_TESTS_UNIT_CLUSTER_MEMBER_FIXTURE_H
 #define USHER_TESTS_UNIT_CLUSTER_MEMBER_FIXTURE_H
 
-#include "cluster/core/state.h"
+#include "cluster/core/core.h"
 #include "unit/cluster/world.h"
 
 /* The first `members` nodes know of each other only; the rest know all of them. */

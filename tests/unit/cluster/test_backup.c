@@ -317,7 +317,7 @@ static void recover(struct node *n, struct recover_result *result, bool power_lo
     if (sim_is_ghost(n->env)) {
         n->env = sim_env(n->w->sim, n->address);
     }
-    assert_int_equal(recover_look(n->env, dir, &facts, &e), 0);
+    assert_int_equal(recover_inspect(n->env, dir, &facts, &e), 0);
     assert_int_equal(recover_write(n->env, dir, &facts, result, on_done, &done, &pending, &e), 0);
     assert_true(pending);
     if (power_lost) { /* the snapshot is on disk, and the old log is still there */
@@ -413,8 +413,8 @@ static void test_recover_refuses(void **state)
     sim_run(w->sim, 500);
     node_crash(&w->nodes[0], SIM_KILL);
     struct env *env = sim_env(w->sim, "a:1");
-    assert_int_equal(recover_look(env, "/data/a", &facts, &e), ERR_NOTREADY);
-    assert_int_equal(recover_look(env, "/data/nothing", &facts, &e), ERR_NOTFOUND);
+    assert_int_equal(recover_inspect(env, "/data/a", &facts, &e), ERR_NOTREADY);
+    assert_int_equal(recover_inspect(env, "/data/nothing", &facts, &e), ERR_NOTFOUND);
     sim_crash(env, SIM_KILL);
 
     world_start(w);
@@ -422,7 +422,7 @@ static void test_recover_refuses(void **state)
     world_propose(w, 3);
     crash_all(w);
     env = sim_env(w->sim, "a:1");
-    assert_int_equal(recover_look(env, "/data/a", &facts, &e), 0);
+    assert_int_equal(recover_inspect(env, "/data/a", &facts, &e), 0);
     facts.last_index--;
     assert_int_equal(recover_write(env, "/data/a", &facts, &r, on_done, &done, &pending, &e),
                      ERR_CONFLICT);

@@ -1,6 +1,6 @@
 /* Whole clusters over the simulated env: elections, commits, crashes, snapshots, reads. */
 #include "base/limits.h"
-#include "cluster/core/state.h"
+#include "cluster/core/core.h"
 #include "unit/cluster/world.h"
 
 /* Three empty nodes found one cluster, elect a leader and have the same members. */

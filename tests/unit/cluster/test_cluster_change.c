@@ -1,10 +1,10 @@
 /* Configuration changes that arrive as log entries (the commands that make them come
  * later). White box: the entries are put into the leader's core as those commands will. */
 
-#include "cluster/core/wake.h"
-#include "cluster/members/members_room.h"
-#include "cluster/raft/raft_room.h"
-#include "cluster/raft/raft_step.h"
+#include "cluster/core/core.h"
+#include "cluster/members/members_state.h"
+#include "cluster/raft/driver.h"
+#include "cluster/raft/raft_state.h"
 #include "unit/cluster/world.h"
 
 static uint64_t id_of(struct node *viewer, const char *address)
@@ -29,7 +29,7 @@ static int submit_change(struct world *w, struct node *leader, const int roles[N
     raft_configuration_init(&conf);
     for (unsigned i = 0; i < w->count; i++) {
         if (w->nodes[i].running) {
-            w->nodes[i].c->members_room->hands_off = true;
+            w->nodes[i].c->members_state->paused_for_test = true;
         }
         if (roles[i] >= 0) {
             uint64_t id = id_of(leader, w->nodes[i].address);
@@ -44,14 +44,14 @@ static int submit_change(struct world *w, struct node *leader, const int roles[N
     struct raft_event event = { .type = RAFT_SUBMIT };
     event.submit.entries = &entry;
     event.submit.n = 1;
-    c->raft_room->submitting = payload_of_raft(b.base);
-    struct log_payload *p = c->raft_room->submitting;
+    c->driver_state->submitting = payload_of_raft(b.base);
+    struct log_payload *p = c->driver_state->submitting;
     int rv = driver_step(c, &event);
-    c->raft_room->submitting = NULL;
+    c->driver_state->submitting = NULL;
     if (rv != 0) {
         payload_unref(p);
     }
-    cluster_kick(c);
+    cluster_schedule(c);
     return rv;
 }
 
@@ -105,7 +105,7 @@ static void test_change_behind_commands(void **state)
         sim_run(w->sim, 300);
         assert_true(node_status(l).commit < index);
         node_start(late);
-        late->c->members_room->hands_off = true;
+        late->c->members_state->paused_for_test = true;
         world_check(w);
         struct cluster *c = late->c;
         assert_true(c->raft.configuration_committed_index == index);
@@ -140,7 +140,7 @@ static void test_roles_survive_snapshots(void **state)
     }
     world_start(w);
     for (unsigned i = 0; i < 3; i++) {
-        w->nodes[i].c->members_room->hands_off = true;
+        w->nodes[i].c->members_state->paused_for_test = true;
     }
     world_propose(w, 3);
     for (unsigned i = 0; i < 3; i++) {

@@ -6,7 +6,7 @@
  * space: the node stops all the same. */
 
 #include "base/limits.h"
-#include "cluster/raft/raft_room.h"
+#include "cluster/raft/raft_state.h"
 #include "unit/cluster/world.h"
 
 /* D3: nobody counts an entry as durable whose write has not ended. */
@@ -14,8 +14,8 @@ static void check_claims(struct world *w)
 {
     for (unsigned i = 0; i < w->count; i++) {
         const struct node *n = &w->nodes[i];
-        for (const struct append *a = n->running ? n->c->raft_room->appends.first : NULL; a != NULL;
-             a = a->next) {
+        for (const struct append *a = n->running ? n->c->driver_state->appends.first : NULL;
+             a != NULL; a = a->next) {
             assert_true(a->n == 0 || n->c->raft.last_stored < a->index);
         }
     }
@@ -44,7 +44,7 @@ static void test_late_write(void **state)
     assert_ptr_not_equal(next, old);
     world_propose(w, 3);
     old->paused = false;
-    assert_non_null(old->c->raft_room->appends.first); /* still under way */
+    assert_non_null(old->c->driver_state->appends.first); /* still under way */
     sim_heal(w->sim);
     uint64_t until = sim_now(w->sim) + 60000;
     while (sim_now(w->sim) < until && sim_step(w->sim)) {
@@ -83,7 +83,7 @@ static void test_leader_with_a_hanging_disk(void **state)
     }
     assert_int_equal(e.code, ERR_BUSY);
     assert_non_null(strstr(e.message, "wait for the leader's disk"));
-    assert_in_range(l->c->raft_room->unstored_bytes, UNSTORED_BYTES_MAX,
+    assert_in_range(l->c->driver_state->unstored_bytes, UNSTORED_BYTES_MAX,
                     UNSTORED_BYTES_MAX + 2 * w->value_bytes);
     unsigned before = l->ready_events;
     sim_run(w->sim, 30000);
@@ -112,11 +112,11 @@ static void test_stop_without_space(void **state)
             assert_true(sim_run_until(w->sim, 2000, may_propose, l));
         }
         sim_run(w->sim, 1000);
-        assert_non_null(full->c->raft_room->appends.first);
+        assert_non_null(full->c->driver_state->appends.first);
         if (votes) {
-            uint64_t asked = full->c->raft_room->votes_asked;
+            uint64_t asked = full->c->driver_state->votes_started;
             node_crash(l, SIM_KILL);
-            while (full->c->raft_room->votes_asked == asked) {
+            while (full->c->driver_state->votes_started == asked) {
                 assert_true(sim_step(w->sim));
             }
         }

@@ -1,8 +1,8 @@
 /* Who leads when disks hang or are full: a voter whose disk is well, as long as there is a
  * majority of those. */
 
-#include "cluster/health/health_room.h"
-#include "cluster/raft/raft_room.h"
+#include "cluster/health/health_state.h"
+#include "cluster/raft/raft_state.h"
 #include "unit/cluster/world.h"
 
 #define ROOMY (UINT64_C(1) << 40)
@@ -14,7 +14,7 @@ static void hang(struct world *w, struct node *l, uint64_t seconds)
     sim_set_job_latency(w->sim, seconds * 1000000, seconds * 1000000);
     assert_int_equal(node_propose(l, &e), 0);
     sim_step(w->sim);
-    assert_non_null(l->c->raft_room->appends.first);
+    assert_non_null(l->c->driver_state->appends.first);
     sim_set_job_latency(w->sim, 1000, 1000);
 }
 
@@ -100,7 +100,7 @@ static void hang_all(uint64_t after_ms)
     assert_int_equal(node_propose(l, &e), 0);
     sim_run(w->sim, 9000);
     assert_ptr_equal(world_leader(w), l);
-    assert_int_equal(l->c->health_room->disk_tried_ms,
+    assert_int_equal(l->c->health_state->disk_tried_ms,
                      0); /* a try alone refuses writes for a while */
     sim_set_job_latency(w->sim, 1000, 1000);
     sim_run(w->sim, 30000);

@@ -1,7 +1,7 @@
 /* A peer that knows the secret and talks nonsense: nothing it says may stop a node or change
  * what the cluster has agreed on. */
 
-#include "cluster/core/clock.h"
+#include "cluster/core/peers.h"
 #include "raftio/transport/transport.h"
 #include "unit/cluster/world.h"
 
@@ -148,11 +148,11 @@ static void test_lies(void **state)
     uint64_t term = node_status(world_leader(w)).term;
     for (unsigned i = 0; i < 3; i++) {
         const char *to = w->nodes[i].address;
-        send_words(&s, to, WIRE_DIGEST_ASK, 2, node_status(&w->nodes[i]).applied, 1, 0);
+        send_words(&s, to, WIRE_DIGEST_REQUEST, 2, node_status(&w->nodes[i]).applied, 1, 0);
         send_words(&s, to, WIRE_DIGEST, 2, node_status(&w->nodes[i]).applied, 1, 0);
         send_words(&s, to, WIRE_ECHO, 2, term, 1, 0);
         send_words(&s, to, WIRE_CLOCK, 1, 1, 0, 0);
-        send_words(&s, to, WIRE_ASK, 1, 77, 0, 0);
+        send_words(&s, to, WIRE_PROMISE_REQUEST, 1, 77, 0, 0);
         send_words(&s, to, WIRE_PROMISE, 1, id, 0, 0);
         send_words(&s, to, WIRE_SNAP_ACK, 3, 1, 0, SNAP_DONE);
         struct wire_snapshot snap = { .transfer = 1,

@@ -110,7 +110,7 @@ static void test_wire(void **state)
     (void)state;
     struct wire_hello h = { .state = HELLO_PROMISED,
                             .known = HELLO_KNOWN,
-                            .answer = true,
+                            .want_reply = true,
                             .cluster_id = 5,
                             .founder_id = 6,
                             .nodes_count = 2,
@@ -125,7 +125,7 @@ static void test_wire(void **state)
     }
     assert_int_equal(back.nodes_count, 2);
     assert_true(span_is(back.nodes[1], "b:22"));
-    assert_true(back.answer && back.cluster_id == 5 && back.founder_id == 6);
+    assert_true(back.want_reply && back.cluster_id == 5 && back.founder_id == 6);
     buf_put_u8(&b, 0);
     reader_init(&r, b.data + 1, b.len - 1);
     assert_int_not_equal(wire_get_hello(&r, &back), 0);

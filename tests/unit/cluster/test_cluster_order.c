@@ -1,19 +1,17 @@
 /* What must be on disk before what leaves the node: white box, looked at after every single
  * event of the simulated world, with a slow disk. */
 
-#include "cluster/core/life.h"
-#include "cluster/raft/commit_notice.h"
-#include "cluster/raft/raft_receive.h"
-#include "cluster/raft/raft_room.h"
-#include "cluster/snapshot/snapshot_receive.h"
-#include "cluster/snapshot/snapshot_room.h"
-#include "cluster/snapshot/snapshot_send.h"
+#include "cluster/core/core.h"
+#include "cluster/raft/driver.h"
+#include "cluster/raft/raft_state.h"
+#include "cluster/snapshot/cluster_snapshot.h"
+#include "cluster/snapshot/snapshot_state.h"
 #include "cluster/wire/raft_message.h"
 #include "unit/cluster/world.h"
 
 static bool votes_on_disk(const struct cluster *c)
 {
-    return c->raft_room->votes_durable == c->raft_room->votes_asked;
+    return c->driver_state->votes_durable == c->driver_state->votes_started;
 }
 
 /* C2, both ways: nobody has a vote from a message of a term that its sender could still
@@ -163,7 +161,7 @@ static void check_stored(struct world *w)
 {
     for (unsigned i = 0; i < w->count; i++) {
         struct node *n = &w->nodes[i];
-        for (struct append *a = n->running ? n->c->raft_room->appends.first : NULL; a != NULL;
+        for (struct append *a = n->running ? n->c->driver_state->appends.first : NULL; a != NULL;
              a = a->next) {
             assert_true(a->n == 0 || n->c->raft.last_stored < a->index);
         }
@@ -189,7 +187,7 @@ static void test_cut_appends_do_not_count(void **state)
     sim_set_job_latency(w->sim, 15000000, 15000000);
     assert_int_equal(node_propose(old, &e), 0);
     assert_int_equal(node_propose(old, &e), 0);
-    while (slow->c->raft_room->appends.first == NULL) {
+    while (slow->c->driver_state->appends.first == NULL) {
         assert_true(sim_step(w->sim));
     }
     sim_set_job_latency(w->sim, 100, 500);
@@ -207,7 +205,7 @@ static void test_cut_appends_do_not_count(void **state)
     bool cut = false;
     uint64_t until = sim_now(w->sim) + 40000;
     while (sim_now(w->sim) < until && sim_step(w->sim)) {
-        for (struct append *a = slow->c->raft_room->appends.first; a != NULL; a = a->next) {
+        for (struct append *a = slow->c->driver_state->appends.first; a != NULL; a = a->next) {
             cut = cut || (a->n < a->total && a->next != NULL && a->next->n > 0);
         }
         check_stored(w);
@@ -333,14 +331,14 @@ static void test_slow_snapshot_is_sent_once(void **state)
     uint64_t asked = 0;
     while (away->restored_events == 0) {
         assert_true(sim_step(w->sim));
-        asked = asked == 0 && l->c->snapshot_room->transfers == 1
-                    ? l->c->snapshot_room->installs_asked
+        asked = asked == 0 && l->c->snapshot_state->transfers == 1
+                    ? l->c->snapshot_state->installs_requested
                     : asked;
     }
     /* Again now and then is fine (a late answer), at every heartbeat is not. */
-    assert_in_range(l->c->snapshot_room->installs_asked - asked, 0, 3);
+    assert_in_range(l->c->snapshot_state->installs_requested - asked, 0, 3);
     world_check(w);
-    assert_int_equal(l->c->snapshot_room->transfers, 1);
+    assert_int_equal(l->c->snapshot_state->transfers, 1);
     assert_int_equal(away->restored_events, 1);
     world_free(w);
 }
@@ -359,7 +357,7 @@ static void test_newer_snapshot_while_one_is_sent(void **state)
     w->value_bytes = 2000;
     struct node *l, *away = start_without(w, 60, &l);
     node_start(away);
-    while (away->c->snapshot_room->receiving == NULL) {
+    while (away->c->snapshot_state->receiving == NULL) {
         assert_true(sim_step(w->sim));
     }
     snapshot_receive_abort(away->c); /* without a word, as if its beginning had been lost */
@@ -394,7 +392,7 @@ static void test_snapshot_on_a_slow_disk(void **state)
     sim_set_job_latency(w->sim, 20000000, 20000000);
     assert_true(sim_run_until(w->sim, 130000, is_restored, away));
     assert_in_range(sim_now(w->sim) - before, 40000, 130000); /* up to three jobs of 40 s */
-    assert_int_equal(l->c->snapshot_room->transfers, 1);
+    assert_int_equal(l->c->snapshot_state->transfers, 1);
     sim_set_job_latency(w->sim, 1000, 1000);
     world_check(w);
     world_free(w);
@@ -466,7 +464,7 @@ static void test_refused_snapshot_is_sent_after_a_pause(void **state)
         sim_set_disk_bytes(away->env, 1);
         sim_run(w->sim, 10000);
         assert_int_equal(away->restored_events, 0);
-        assert_in_range(l->c->snapshot_room->transfers, 3, 6);
+        assert_in_range(l->c->snapshot_state->transfers, 3, 6);
         assert_in_range(snapshot_lines, 2, 6);
         sim_set_disk_bytes(away->env, UINT64_C(1) << 40);
         if (anew == 1) {
@@ -481,7 +479,7 @@ static void test_refused_snapshot_is_sent_after_a_pause(void **state)
 
 static bool writes_snapshot(void *arg)
 {
-    return ((struct node *)arg)->c->snapshot_room->taking != NULL;
+    return ((struct node *)arg)->c->snapshot_state->taking != NULL;
 }
 static bool writes_none(void *arg) { return !writes_snapshot(arg); }
 static bool has_snapshot(void *arg) { return node_status(arg).snapshot_index > 0; }
@@ -522,7 +520,7 @@ static void hand(struct node *from, struct node *to, const struct raft_message *
     struct buf frame = BUF_INIT;
     (void)snprintf(peer.address, sizeof peer.address, "%s", from->address);
     assert_int_equal(message_encode(m, &frame), 0);
-    to->c->raft_room->step_rejected = false;
+    to->c->driver_state->step_rejected = false;
     receive_raft(to->c, &peer, frame.data, frame.len);
     buf_free(&frame);
 }
@@ -591,7 +589,7 @@ static void test_append_from_before_the_log(void **state)
     assert_in_range(first, 5, f->c->log.snapshot_index - 1); /* a part of the log was kept */
     for (uint64_t back = 0; back < 4; back++) {
         hand_heartbeat(l, f, first - back);
-        assert_false(f->c->raft_room->step_rejected);
+        assert_false(f->c->driver_state->step_rejected);
     }
     world_propose(w, 2);
     world_check(w);

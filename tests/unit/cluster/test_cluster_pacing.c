@@ -1,7 +1,6 @@
 /* When followers write and apply, and how far they lag. */
-#include "cluster/log/apply_wait.h"
-#include "cluster/raft/pacing.h"
-#include "cluster/raft/raft_append.h"
+#include "cluster/log/log_state.h"
+#include "cluster/raft/driver.h"
 #include "unit/cluster/world.h"
 
 #define COMMITS 200

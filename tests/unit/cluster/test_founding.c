@@ -1,6 +1,6 @@
 /* First start: who founds, who waits, who is refused. */
 
-#include "cluster/members/member_configuration.h"
+#include "cluster/members/members.h"
 #include "unit/cluster/world.h"
 
 static bool nobody_in_a_cluster(struct world *w)

@@ -1,7 +1,7 @@
 /* Membership over the simulated env: leave, replace, hand over, and everything that can go wrong
  * on the way. Who asks is often not the leader; leaders die at every step. */
 #include "cluster/core/peers.h"
-#include "cluster/members/member_configuration.h"
+#include "cluster/members/members.h"
 #include "unit/cluster/member_fixture.h"
 
 struct names {

@@ -1,7 +1,7 @@
 /* Joining over the simulated env: a node is added, and everything that can go wrong on the way.
  * Who asks is often not the leader. */
-#include "cluster/health/vitals.h"
-#include "cluster/members/member_configuration.h"
+#include "cluster/health/health.h"
+#include "cluster/members/members.h"
 #include "unit/cluster/member_fixture.h"
 
 static bool was_removed(void *arg)
@@ -119,7 +119,7 @@ static void test_new_leader_is_not_deaf(void **state)
                node_status(x).leader[0] == '\0') {
             for (struct cluster_peer *p = x->c->peers; p != NULL && node_status(x).term == term;
                  p = p->next) {
-                p->unheard = UNHEARD_MAX;
+                p->missed_pings = MISSED_PINGS_MAX;
             }
             assert_true(sim_step(w->sim));
         }

@@ -51,7 +51,7 @@ static void format_time(uint64_t ms, char out[TIME_TEXT])
 static int read_directories(struct recovery *r, struct error *e)
 {
     for (size_t i = 0; i < r->count; i++) {
-        int rc = recover_look(r->o->env, r->options->dirs[i], &r->facts[i], e);
+        int rc = recover_inspect(r->o->env, r->options->dirs[i], &r->facts[i], e);
         if (rc != 0) {
             error_prefix(e, "%s", r->options->dirs[i]);
             return rc;

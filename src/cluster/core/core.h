@@ -1,0 +1,237 @@
+/* The state and the basic functions that all submodules of the cluster share.
+ *
+ * State that only one submodule needs is in that submodule's private *_state.h header. To follow an
+ * entry through the code, read raft/raft_step.c, raft/raft_receive.c, log/propose.c and log/apply.c
+ * in that order. */
+#ifndef USHER_CLUSTER_CORE_H
+#define USHER_CLUSTER_CORE_H
+
+#include <raft.h>
+
+#include "base/env.h"
+#include "base/limits.h"
+#include "base/log.h"
+#include "cluster/cluster.h"
+#include "cluster/core/feature.h"
+#include "cluster/wire/log_cache.h"
+#include "cluster/wire/peer_frame.h"
+#include "raftio/journal/journal.h"
+#include "raftio/transport/transport.h"
+
+/* This node's status in its cluster. */
+enum membership {
+    MEMBERSHIP_NONE, /* The node is still bootstrapping or looking for a cluster. */
+    MEMBERSHIP_MEMBER,
+    MEMBERSHIP_REMOVED, /* The node is not in the configuration, but it may be added again. */
+    /* The node's state has diverged. It serves nothing until it is rebuilt. */
+    MEMBERSHIP_QUARANTINED,
+    MEMBERSHIP_EXPELLED, /* The node is both quarantined and removed. */
+};
+
+enum lifecycle {
+    LIFECYCLE_RUNNING,
+    LIFECYCLE_TRANSFERRING, /* The node is transferring leadership before it stops. */
+    LIFECYCLE_FAILED,       /* The node has had a fatal error, and the process must exit. */
+    LIFECYCLE_STOPPING,     /* The node is shutting down and exchanges no more messages. */
+};
+
+struct cluster {
+    struct env *env;                      /* Clocks, timers, background jobs, disk and network. */
+    const struct announcements *announce; /* Callbacks from lower submodules to higher ones. */
+    struct cluster_options o;             /* A copy of the options. The cluster owns its strings. */
+    size_t nodes_count;                   /* Number of addresses in o.nodes. */
+    /* libraft's timeouts, from which most other timeouts are derived. */
+    unsigned election_ms, heartbeat_ms;
+    unsigned report_interval_ms; /* Interval between clock samples and between status reports. */
+
+    struct journal *journal; /* Stores the log, term, vote and snapshots. NULL once closed. */
+    /* Node ID, address and cluster ID. The cluster ID is 0 until there is one. */
+    struct journal_identity identity;
+    struct transport *transport; /* Connections to the peers. NULL once closed. */
+    /* All peers, in order of creation so that simulator runs are deterministic. */
+    struct cluster_peer *peers;
+
+    struct raft raft;     /* libraft's state. Its newest configuration defines the members. */
+    struct log_cache log; /* The in-memory copy of the log. */
+    /* The last committed index, and the last index applied to the store. */
+    uint64_t commit, applied;
+    struct store *store; /* The state machine. On the leader, it includes uncommitted batches. */
+    struct buf conf;     /* The encoded configuration as of index `applied`. */
+    uint64_t conf_index; /* Log index of the configuration in `conf`. */
+
+    uint64_t backup_ms; /* Wall clock time of the last complete backup from this node. */
+
+    enum membership membership;
+    enum lifecycle lifecycle;
+    /* This node is the leader and has applied its whole log, including an entry of its own term. */
+    bool ready;
+    bool installing; /* A received snapshot is replacing the log and the store. */
+    bool run_again;  /* Something has changed, so the work loop must run another pass. */
+    /* Number of pending background jobs and snapshot writer callbacks that point to this cluster.
+     * Appends, votes and journal restarts are not counted, because on a full disk they complete
+     * only when the journal closes. */
+    unsigned jobs;
+
+    /* The private state of each submodule. */
+    struct core_state *core_state;
+    struct driver_state *driver_state;
+    struct log_state *log_state;
+    struct reads_state *reads_state;
+    struct snapshot_state *snapshot_state;
+    struct members_state *members_state;
+    struct health_state *health_state;
+    struct loop_state *loop_state;
+};
+
+static inline uint64_t now_ms(const struct cluster *c) { return c->env->ops->mono_ms(c->env); }
+
+/* Callbacks through which lower submodules notify higher ones.
+ *
+ * A file may call only its own submodule and lower ones, which .ci/check-includes.lua enforces.
+ * Calls in the other direction go through this table, which loop/submodules.c fills in. All
+ * callbacks run on the event loop. */
+struct announcements {
+    /* Runs one pass of the work loop, which applies entries, completes reads and notifies the
+     * cluster's owner. */
+    void (*work_pass)(struct cluster *c);
+    /* The work loop has nothing left to do. The callback may free the cluster. */
+    void (*work_done)(struct cluster *c);
+    /* The Raft state or the term has changed. `led` is true if this node was the leader until
+     * now. */
+    void (*state_changed)(struct cluster *c, bool led, bool new_term);
+    /* A leader of the current term or a later one has contacted this node. */
+    void (*leader_contact)(struct cluster *c);
+    /* A follower needs a snapshot. `m` is libraft's InstallSnapshot message. */
+    void (*snapshot_wanted)(struct cluster *c, const struct raft_message *m);
+    /* libraft has discarded its log in favor of a received snapshot. The callback takes ownership
+     * of the configuration in `meta`. */
+    void (*snapshot_accepted)(struct cluster *c, struct raft_snapshot_metadata *meta);
+    /* A committed configuration was applied. `before` and `after` are encoded configurations, and
+     * `before` is empty for the first one. */
+    void (*configuration_applied)(struct cluster *c, uint64_t index, struct span before,
+                                  struct span after);
+    /* A cluster record that this leader proposed has committed. */
+    void (*record_applied)(struct cluster *c);
+    /* The newest configuration no longer contains this node. */
+    void (*removed)(struct cluster *c);
+    /* This node's state has diverged, so none of it may be sent to clients or peers. */
+    void (*quarantined)(struct cluster *c);
+};
+
+/* The callbacks that every cluster uses. They are defined in loop/submodules.c. */
+extern const struct announcements cluster_listeners;
+
+/* ---- Membership status and lifecycle (lifecycle.c) ----
+ *
+ * A node has two independent state machines: its status in the cluster (enum membership), and
+ * whether it is still running (enum lifecycle). For example, a node that is stopping is still a
+ * member. lifecycle.c lists the allowed transitions. */
+
+/* These two functions change the state, and assert that the transition is allowed. */
+void set_membership(struct cluster *c, enum membership to);
+void set_lifecycle(struct cluster *c, enum lifecycle to);
+
+/* Returns true if the node has bootstrapped or joined a cluster, which means that libraft is
+ * started. */
+static inline bool has_cluster(const struct cluster *c) { return c->membership != MEMBERSHIP_NONE; }
+
+static inline bool is_quarantined(const struct cluster *c)
+{
+    return c->membership == MEMBERSHIP_QUARANTINED || c->membership == MEMBERSHIP_EXPELLED;
+}
+
+static inline bool is_removed(const struct cluster *c)
+{
+    return c->membership == MEMBERSHIP_REMOVED || c->membership == MEMBERSHIP_EXPELLED;
+}
+
+/* Returns true if the node has failed or is stopping. It then neither sends nor accepts
+ * messages. */
+static inline bool is_halted(const struct cluster *c) { return c->lifecycle >= LIFECYCLE_FAILED; }
+
+static inline bool is_stopping(const struct cluster *c)
+{
+    return c->lifecycle == LIFECYCLE_STOPPING;
+}
+
+/* Returns true if the node is transferring leadership before it stops. It starts no new work in
+ * that state. */
+static inline bool is_transferring_to_stop(const struct cluster *c)
+{
+    return c->lifecycle == LIFECYCLE_TRANSFERRING;
+}
+
+/* Returns true if events are passed to libraft. That includes a removed node, because it may be
+ * added again. */
+static inline bool raft_is_running(const struct cluster *c)
+{
+    return has_cluster(c) && !is_halted(c) && !is_quarantined(c);
+}
+
+/* Returns true if the node is a running member that is neither quarantined nor removed. */
+static inline bool is_serving(const struct cluster *c)
+{
+    return raft_is_running(c) && !is_removed(c);
+}
+
+/* ---- This node's role and its leader (lifecycle.c) ------------------------------------------- */
+
+bool cluster_is_leader(const struct cluster *c);
+int own_role(const struct cluster *c); /* Returns this node's role as an enum cluster_role. */
+/* Returns the leader's address, or "" if it is unknown. The string is valid until libraft processes
+ * its next event. */
+const char *leader_address(struct cluster *c);
+
+/* ---- Scheduling the work loop (wake.c) ----
+ *
+ * The work loop (loop/work_loop.c) applies entries, completes requests and notifies the cluster's
+ * owner until nothing is left to do. Public API functions schedule it with cluster_schedule().
+ * Callbacks from the journal, the transport, timers and jobs run it directly with
+ * cluster_wake(). */
+
+/* Schedules the work loop for the end of the current event loop iteration. */
+void cluster_schedule(struct cluster *c);
+/* Schedules the work loop for the next event loop iteration, so that other work can run first. No
+ * entries are applied until then. */
+void cluster_yield(struct cluster *c);
+bool cluster_is_yielding(const struct cluster *c);
+/* Runs the work loop now. This may free the cluster, so it must be the last thing that a callback
+ * does. */
+void cluster_wake(struct cluster *c);
+
+/* Queues a call of `cb` with `status`. The work loop makes the call after this function has
+ * returned. */
+void cluster_defer_callback(struct cluster *c, cluster_read_cb cb, void *arg, int status);
+/* Returns true if deferred callbacks are still queued. */
+bool has_deferred_callbacks(const struct cluster *c);
+
+/* Logs a fatal error and reports it to the cluster's owner. If `stop_process` is true, the node
+ * also stops exchanging messages and the process must exit. Only the first error is reported, and
+ * after it the first error that stops the process. */
+void cluster_fail(struct cluster *c, bool stop_process, int code, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+/* Copies out the fatal error that has not been reported to the cluster's owner yet. Returns false
+ * if there is none. */
+bool take_unreported_failure(struct cluster *c, struct error *e, bool *stop_process);
+/* Allows the next fatal error to be reported. This is for errors that a node can recover from, such
+ * as being removed. */
+void allow_next_failure(struct cluster *c);
+
+int core_state_open(struct cluster *c);
+void core_state_close(struct cluster *c);
+
+/* ---- Rejecting data and peers of an incompatible feature level (feature.c) ------------------- */
+
+/* Returns the highest feature level that this binary supports. */
+uint32_t feature_supported_level(const struct cluster *c);
+uint32_t feature_of_store(const struct store *s);
+
+/* These two functions return ERR_CONFLICT, with a hint to upgrade, if the data needs a newer
+ * binary. */
+int feature_check_store(const struct cluster *c, const struct store *s, struct error *e);
+int feature_check_entry(const struct cluster *c, uint64_t index, const void *data, size_t len,
+                        struct error *e);
+/* Returns ERR_CONFLICT if the peer's binary is too old for the cluster's feature level. */
+int feature_admit(const struct cluster *c, const struct transport_peer *peer, struct error *e);
+
+#endif

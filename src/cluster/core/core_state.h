@@ -1,0 +1,32 @@
+/* Private state of the core submodule. */
+#ifndef USHER_CLUSTER_CORE_STATE_H
+#define USHER_CLUSTER_CORE_STATE_H
+
+#include "base/queue.h"
+#include "cluster/core/core.h"
+
+/* A callback that is deferred so that it does not run inside the API call that requested it. */
+struct deferred_callback {
+    struct deferred_callback *next;
+    cluster_read_cb cb;
+    void *arg;
+    int status;
+};
+
+struct core_state {
+    /* wake.c */
+    bool in_work_loop;
+    struct env_defer scheduled;
+    struct env_timer *yield_timer;
+    bool yielding; /* The work loop is waiting for the timer above. */
+    QUEUE(struct deferred_callback) deferred;
+    struct error failure; /* The most recent fatal error. */
+    bool failed;          /* `failure` holds an error. */
+    bool failure_pending; /* The cluster's owner has not been notified of `failure` yet. */
+    bool failure_stops;   /* The process must exit because of `failure`. */
+
+    /* clock.c */
+    uint64_t clock_sent_ms;
+};
+
+#endif

@@ -1,0 +1,33 @@
+/* The interface of the health submodule, which monitors the nodes and their disks. */
+#ifndef USHER_CLUSTER_HEALTH_H
+#define USHER_CLUSTER_HEALTH_H
+
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+
+/* ---- Status reports and pings (vitals.c) ----------------------------------------------------- */
+
+int health_state_open(struct cluster *c);
+void health_state_close(struct cluster *c);
+
+void vitals_tick(struct cluster *c);
+/* Resets the counts of missed pings when a new term starts. */
+void vitals_new_term(struct cluster *c);
+void vitals_on_ping(struct cluster *c, struct cluster_peer *p, uint64_t stamp);
+void vitals_on_pong(struct cluster *c, struct cluster_peer *p, uint64_t stamp);
+void vitals_on_frame(struct cluster *c, struct cluster_peer *p, struct reader *r);
+
+/* A peer is unresponsive after this many missed pings, which takes two to three report
+ * intervals. */
+#define MISSED_PINGS_MAX 3
+/* Returns true if the peer has missed MISSED_PINGS_MAX pings in a row, which suggests that it does
+ * not receive this node's frames. */
+bool peer_misses_pings(const struct cluster_peer *p);
+
+/* ---- Transferring leadership when the leader's disk fails (leader_disk.c) -------------------- */
+
+void disk_run(struct cluster *c);
+/* Returns this node's DISK_* flags for its status report. */
+uint64_t disk_state(const struct cluster *c);
+
+#endif

@@ -1,0 +1,23 @@
+/* Private state of the health submodule. */
+#ifndef USHER_CLUSTER_HEALTH_STATE_H
+#define USHER_CLUSTER_HEALTH_STATE_H
+
+#include "cluster/core/core.h"
+
+struct health_state {
+    /* vitals.c */
+    uint64_t started_ms, vitals_sent_ms;
+    struct cluster_vitals vitals; /* The status report that this node last sent. */
+
+    /* leader_disk.c */
+    /* Time since which this leader's disk has been full, or 0 if it has space. */
+    uint64_t full_since_ms;
+    /* Time of the last leadership transfer caused by the disk, or 0 if none. */
+    uint64_t disk_tried_ms;
+
+    /* status.c: the memory that the last result of cluster_status() points to. */
+    struct cluster_member *members;
+    struct buf waiting;
+};
+
+#endif

@@ -1,0 +1,104 @@
+/* The interface of the log submodule, which proposes log entries, applies committed ones and
+ * verifies that the replicas agree. */
+#ifndef USHER_CLUSTER_LOG_H
+#define USHER_CLUSTER_LOG_H
+
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+
+/* ---- Proposing entries as the leader (propose.c) --------------------------------------------- */
+
+/* Checks whether a new leader has become ready, and calls the `ready` callback when a batch can be
+ * opened. */
+void propose_run(struct cluster *c);
+/* Handles a change of the Raft state or term. It clears the leader's readiness and undoes
+ * uncommitted batches. */
+void propose_state_changed(struct cluster *c, bool led);
+
+/* Returns true if this leader's oldest batch in flight has this index. */
+bool is_oldest_own_batch(const struct cluster *c, uint64_t index);
+/* Removes the oldest batch in flight after it has been applied. */
+void pop_own_batch(struct cluster *c);
+/* Undoes all speculative batches in the store, and schedules the `undone` callback. */
+void propose_undo(struct cluster *c);
+
+/* Returns true while a batch is open. No other entry may be appended during that time. */
+bool batch_is_open(const struct cluster *c);
+unsigned batches_in_flight(const struct cluster *c);
+/* Calls the `undone` callback if speculative batches have been undone since the last call. */
+void propose_notify_undone(struct cluster *c);
+/* Like cluster_batch_propose(), but for a batch of the cluster module itself, which has no client
+ * responses. */
+int propose_internal(struct cluster *c, struct buf *entry, struct error *e);
+
+int log_state_open(struct cluster *c);
+void log_state_close(struct cluster *c);
+
+/* ---- Applying committed entries (apply.c) ---------------------------------------------------- */
+
+void apply_run(struct cluster *c);
+/* Finalizes this leader's committed batches in the store. Call this when leadership ends, before
+ * the other batches are undone. */
+void apply_own_committed(struct cluster *c);
+/* Returns the total size of the entries applied since startup. */
+uint64_t applied_bytes(const struct cluster *c);
+/* Stores a copy of an encoded configuration as the newest applied one. */
+void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t len);
+
+/* ---- Cluster records (cluster_record.c) ------------------------------------------------------ */
+
+/* Proposes an entry that sets the cluster record `name` to `bytes`. Stores the entry's index in
+ * *index unless that is NULL. Returns the same errors as cluster_batch_open(). */
+int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t *index,
+                struct error *e);
+
+/* ---- Raising the feature level (feature_raise.c) --------------------------------------------- */
+
+void feature_raise_run(struct cluster *c);
+
+/* ---- Leadership transfer (leader_transfer.c) ------------------------------------------------- */
+
+void transfer_run(struct cluster *c);
+/* Returns the ID of the voter that is best suited to lead next, or 0 if no other voter is
+ * connected. */
+uint64_t transfer_choose_target(const struct cluster *c);
+/* Returns true if no leadership transfer is in progress. */
+bool transfer_can_start(const struct cluster *c);
+/* Transfers leadership to a voter with a better clock. median_ms is the offset of the majority's
+ * clock from this leader's. */
+void transfer_for_bad_clock(struct cluster *c, int64_t median_ms);
+
+/* ---- Comparing digests and quarantining a diverged node (quarantine.c) ----------------------- */
+
+/* Remembers the digest that the state had before the entry at `index`. */
+void digest_remember(struct cluster *c, uint64_t index, uint64_t digest);
+void digest_forget(struct cluster *c, uint64_t index);
+bool digest_known(const struct cluster *c, uint64_t index, uint64_t *digest);
+/* Returns the log index of the newest remembered digest. */
+uint64_t digest_newest(const struct cluster *c);
+
+/* Pauses applying at an entry that does not match this node's state, and asks the other nodes for
+ * their digests to find out which side is wrong. */
+void mismatch_begin(struct cluster *c, uint64_t index);
+void mismatch_tick(struct cluster *c);
+/* Returns the index at which a digest mismatch has paused applying, or 0 if none. */
+uint64_t mismatch_index(const struct cluster *c);
+void mismatch_end(struct cluster *c);
+
+/* Returns the explanation of the quarantine for the operator, or "" if the node is not
+ * quarantined. */
+const char *quarantine_text(const struct cluster *c);
+
+void digest_on_request(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest);
+void digest_on_response(struct cluster *c, struct cluster_peer *p, uint64_t index, uint64_t digest);
+
+/* ---- Write probes for the `health` command (write_probe.c) ----------------------------------- */
+
+/* Starts the write probe `id` on the leader or reports its progress. The requester polls until the
+ * stage is STAGE_DONE. */
+void write_probe_poll(struct cluster *c, uint64_t id, struct cluster_change_state *st);
+void write_probe_applied(struct cluster *c, uint64_t index);
+/* Discards all write probes, because their entries may be lost after a change of leader. */
+void write_probe_reset(struct cluster *c);
+
+#endif

@@ -1,0 +1,126 @@
+/* Transfers leadership, on request or because of a wrong clock, a failing disk or a drain.
+ *
+ * libraft tells the chosen voter to start an election as soon as that voter has the whole log. The
+ * transfer succeeds when another node leads, and fails after at most two election timeouts. */
+#define LOG_MODULE "cluster"
+
+#include "cluster/log/cluster_log.h"
+
+#include <string.h>
+
+#include "base/log.h"
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+#include "cluster/log/log_state.h"
+#include "cluster/raft/driver.h"
+
+/* Usher chooses the target because libraft would pick any voter, even a disconnected one, if none
+ * has the whole log. */
+uint64_t transfer_choose_target(const struct cluster *c)
+{
+    uint64_t best = 0, best_match = 0;
+    unsigned best_rank = 0;
+    for (unsigned i = 0; i < c->raft.configuration.n; i++) {
+        const struct raft_server *s = &c->raft.configuration.servers[i];
+        raft_index match = 0;
+        const struct cluster_peer *p = peer_find(c, s->address);
+        if (s->role != RAFT_VOTER || s->id == c->raft.id || p == NULL || !p->up ||
+            raft_match_index(&c->raft, s->id, &match) != 0) {
+            continue;
+        }
+        /* Prefer a healthy voter, then a draining one. A voter with a failing disk comes last,
+         * because it cannot lead for long. */
+        unsigned rank = (p->vitals.disk != 0 ? 2u : 0u) + (p->vitals.draining != 0 ? 1u : 0u);
+        if (best == 0 || rank < best_rank || (rank == best_rank && match > best_match)) {
+            best = s->id;
+            best_match = match;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
+{
+    uint64_t id = clock_best_successor(c);
+    if (log_allowed(&c->log_state->clock_log, now_ms(c), 10000)) {
+        log_error("this node's clock is %lld ms from the majority's: it stamps nothing and "
+                  "hands over leadership; set the clock",
+                  (long long)-median_ms);
+    }
+    if (id != 0 && raft_transferee(&c->raft) == 0) {
+        struct raft_event event = { .type = RAFT_TRANSFER };
+        event.transfer.server_id = id;
+        /* If libraft rejects the transfer, the next call tries again. */
+        (void)driver_step(c, &event);
+    }
+}
+
+static void transfer_finish(struct cluster *c, int status)
+{
+    struct log_state *state = c->log_state;
+    cluster_read_cb cb = state->transfer_cb;
+    state->transferring = false;
+    state->transfer_cb = NULL;
+    state->ready_wanted = true;
+    if (cb != NULL) {
+        cluster_defer_callback(c, cb, state->transfer_arg, status);
+    }
+}
+
+/* Completes the running leadership transfer if it has succeeded, failed or timed out. */
+void transfer_run(struct cluster *c)
+{
+    if (!c->log_state->transferring) {
+        return;
+    }
+    raft_id leader = 0;
+    const char *address = NULL;
+    if (has_cluster(c)) {
+        raft_leader(&c->raft, &leader, &address);
+    }
+    if (is_halted(c) || is_quarantined(c)) {
+        transfer_finish(c, ERR_CANCELED);
+    } else if (leader != 0 && leader != c->raft.id) {
+        transfer_finish(c, 0);
+    } else if ((cluster_is_leader(c) && raft_transferee(&c->raft) == 0) ||
+               now_ms(c) >= c->log_state->transfer_deadline_ms) {
+        transfer_finish(c, ERR_NOQUORUM);
+    }
+}
+
+void cluster_transfer(struct cluster *c, const char *address, cluster_read_cb cb, void *arg)
+{
+    struct log_state *state = c->log_state;
+    cluster_schedule(c);
+    if (!cluster_is_leader(c)) {
+        cluster_defer_callback(c, cb, arg, ERR_NOTLEADER);
+        return;
+    }
+    if (state->transferring || raft_transferee(&c->raft) != 0) {
+        cluster_defer_callback(c, cb, arg, ERR_BUSY);
+        return;
+    }
+    const struct raft_server *s = address[0] != '\0' ? member_by_address(c, address) : NULL;
+    uint64_t id = s != NULL ? s->id : 0;
+    if (address[0] != '\0' && (id == 0 || id == c->raft.id || !is_voter(c, id))) {
+        cluster_defer_callback(c, cb, arg, id == c->raft.id ? 0 : ERR_BADARG);
+        return;
+    }
+    struct raft_event event = { .type = RAFT_TRANSFER };
+    event.transfer.server_id = id != 0 ? id : transfer_choose_target(c);
+    int rv = driver_step(c, &event);
+    if (rv != 0) {
+        cluster_defer_callback(c, cb, arg, rv == RAFT_NOTFOUND ? ERR_NOTFOUND : ERR_NOTLEADER);
+        return;
+    }
+    state->transferring = true;
+    state->transfer_cb = cb;
+    state->transfer_arg = arg;
+    state->transfer_deadline_ms = now_ms(c) + 2u * c->election_ms;
+}
+
+bool transfer_can_start(const struct cluster *c)
+{
+    return !c->log_state->transferring && raft_transferee(&c->raft) == 0;
+}

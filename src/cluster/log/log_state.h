@@ -1,0 +1,93 @@
+/* Private state and functions of the log submodule. */
+#ifndef USHER_CLUSTER_LOG_STATE_H
+#define USHER_CLUSTER_LOG_STATE_H
+
+#include "cluster/core/core.h"
+
+#define DIGEST_RING 4096
+/* Number of write probes that a leader tracks for all nodes together. One node has at most
+ * CHANGE_REQUESTS_MAX. */
+#define PROBES_KEPT 256
+
+/* A batch that this leader has added to its log and store, but that is not committed yet. */
+struct own_batch {
+    uint64_t index, term;
+    bool internal; /* The cluster module proposed the batch, not its owner. */
+};
+
+struct digest_mark {
+    uint64_t index, digest;
+};
+
+struct write_probe {
+    /* `id` is 0 in a free slot. took_us is 0 until the entry commits. */
+    uint64_t id, index, began_ns, took_us;
+    uint64_t polled_ms;
+    bool reported; /* The result has been returned to the requester. */
+};
+
+struct apply_wait {
+    enum { APPLY_WAIT_NONE, APPLY_WAIT_WRITE, APPLY_WAIT_SEND, APPLY_WAIT_DUE } state;
+    uint64_t write; /* In APPLY_WAIT_WRITE, the first index of the awaited append. */
+    struct env_timer *timer;
+    struct env_defer iteration_end;
+};
+
+struct log_state {
+    /* propose.c */
+    struct own_batch own[PIPELINE_ENTRIES_MAX + 1];
+    unsigned own_count;
+    bool batch; /* A batch is open and has not been proposed or abandoned yet. */
+    uint64_t batch_index, batch_digest;
+    bool ready_wanted;   /* The cluster's owner is waiting for the `ready` callback. */
+    bool barrier_sent;   /* A barrier was submitted in the current term. */
+    bool undone_pending; /* The `undone` callback must still be called with undone_first. */
+    uint64_t undone_first;
+
+    /* apply.c */
+    bool in_apply;
+    uint64_t applied_bytes; /* Total size of the entries applied since startup. */
+
+    /* apply_wait.c */
+    struct apply_wait wait;
+
+    /* quarantine.c */
+    struct digest_mark ring[DIGEST_RING];
+    uint64_t newest_digest; /* Log index of the newest digest in `ring`. */
+    /* Index of the entry whose digest mismatch has paused applying, or 0 if none. */
+    uint64_t mismatch_index;
+    uint64_t mismatch_digest, mismatch_requested_ms;
+    /* The majority has this node's digest, so the mismatched entry is salvaged. */
+    bool majority_agrees;
+    char quarantine_text[ERROR_MESSAGE_BYTES];
+
+    /* leader_transfer.c */
+    bool transferring; /* cluster_transfer() has started a leadership transfer. */
+    cluster_read_cb transfer_cb;
+    void *transfer_arg;
+    uint64_t transfer_deadline_ms;
+    struct log_limit clock_log;
+
+    /* write_probe.c */
+    struct write_probe probes[PROBES_KEPT];
+    unsigned probe_next;
+
+    /* feature_raise.c */
+    struct log_limit feature_log;
+};
+
+/* ---- Delaying a follower's apply until it has acknowledged its write (apply_wait.c) ---------- */
+
+/* The longest time that applying waits for a write, so that a slow disk does not delay reads and
+ * watchers. */
+#define APPLY_WAIT_MS 2
+
+int apply_wait_open(struct cluster *c); /* Returns 0 or ERR_NOMEM. */
+void apply_wait_close(struct cluster *c);
+/* Returns true if committed entries should be applied now. Otherwise it arranges for the work loop
+ * to run when they should. */
+bool apply_is_due(struct cluster *c);
+/* Resets the delay once all committed entries are applied, so that the next entries wait again. */
+void apply_wait_reset(struct cluster *c);
+
+#endif

@@ -1,0 +1,65 @@
+/* Private state and functions of the loop submodule, which starts and stops the cluster and
+ * connects the other submodules. */
+#ifndef USHER_CLUSTER_LOOP_STATE_H
+#define USHER_CLUSTER_LOOP_STATE_H
+
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+
+struct loop_state {
+    /* cluster_start.c: copies of the strings in struct cluster_options. */
+    char *dir, *address, **nodes, *secret;
+
+    /* work_loop.c */
+    unsigned tick_ms; /* Interval between checks of deadlines. */
+    struct env_timer *tick_timer;
+    int reported_role; /* The role, term and leader that were last reported to the cluster's owner.
+                        */
+    uint64_t reported_term;
+    char reported_leader[ADDRESS_BYTES_MAX + 1];
+
+    /* cluster_stop.c */
+    bool journal_closing;
+    uint64_t stop_deadline_ms; /* Deadline of the leadership transfer that precedes the shutdown. */
+    void (*stop_cb)(void *arg);
+    void *stop_arg;
+};
+
+/* ---- Opening and closing all submodules (submodules.c) --------------------------------------- */
+
+/* Allocates the private state of every submodule. c->env must be set. The caller must call
+ * submodules_close() even if this returns ERR_NOMEM. */
+int submodules_open(struct cluster *c);
+void submodules_close(struct cluster *c);
+
+/* ---- The work loop (work_loop.c) ------------------------------------------------------------- */
+
+void work_loop_run(struct cluster *c); /* Runs one pass of the work loop. */
+
+int work_loop_open(struct cluster *c);
+void work_loop_start(struct cluster *c);
+void work_loop_close(struct cluster *c);
+
+/* ---- Transport callbacks (dispatch.c) -------------------------------------------------------- */
+
+int dispatch_open(struct cluster *c, struct error *e);
+
+/* ---- Routing cluster frames (frames.c) ------------------------------------------------------- */
+
+/* Passes a CHANNEL_CLUSTER frame to its handler. It drops malformed frames, unknown kinds, and
+ * member-only frames from other peers. */
+void frame_deliver(struct cluster *c, struct cluster_peer *p, const uint8_t *data, size_t len);
+
+/* Returns true if this kind of frame is accepted from a node of this cluster whose address has a
+ * different node ID in the local configuration. */
+bool frame_is_for_lagging_node(uint8_t kind);
+
+/* ---- Stopping (cluster_stop.c) --------------------------------------------------------------- */
+
+/* Continues a shutdown once its leadership transfer has finished or timed out. */
+void stop_run(struct cluster *c);
+/* Performs the next step of a shutdown if the previous one has finished. This may free the
+ * cluster. */
+void stop_finish(struct cluster *c);
+
+#endif

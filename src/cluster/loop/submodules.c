@@ -1,0 +1,86 @@
+/* Opens and closes the cluster's submodules, and connects the callbacks through which lower
+ * submodules notify higher ones. */
+#include "cluster/loop/loop_state.h"
+
+#include "base/mem.h"
+#include "cluster/core/core.h"
+#include "cluster/health/health.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/members/members.h"
+#include "cluster/raft/driver.h"
+#include "cluster/reads/reads.h"
+#include "cluster/snapshot/cluster_snapshot.h"
+
+static void on_work_done(struct cluster *c)
+{
+    stop_run(c);
+    stop_finish(c);
+}
+
+static void on_state_changed(struct cluster *c, bool led, bool new_term)
+{
+    if (new_term) {
+        vitals_new_term(c);
+    }
+    propose_state_changed(c, led);
+    if (led) {
+        reads_end_round(c);
+        snapshot_send_stop_leading(c);
+    }
+}
+
+static void on_configuration_applied(struct cluster *c, uint64_t index, struct span before,
+                                     struct span after)
+{
+    conf_report_changes(c, index, before, after);
+    member_recheck(c);
+}
+
+static void on_removed(struct cluster *c) { removed_enter(c, ""); }
+
+static void on_quarantined(struct cluster *c)
+{
+    snapshot_abandon(c);
+    snapshot_send_abort_all(c, "quarantine");
+}
+
+const struct announcements cluster_listeners = {
+    .work_pass = work_loop_run,
+    .work_done = on_work_done,
+    .state_changed = on_state_changed,
+    .leader_contact = removed_on_leader_contact,
+    .snapshot_wanted = snapshot_send_start,
+    .snapshot_accepted = snapshot_install,
+    .configuration_applied = on_configuration_applied,
+    .record_applied = member_recheck,
+    .removed = on_removed,
+    .quarantined = on_quarantined,
+};
+
+int submodules_open(struct cluster *c)
+{
+    static int (*const open[])(struct cluster *) = { core_state_open,     driver_state_open,
+                                                     log_state_open,      reads_state_open,
+                                                     snapshot_state_open, members_state_open,
+                                                     health_state_open,   work_loop_open };
+    c->announce = &cluster_listeners;
+    c->loop_state = mem_zalloc(sizeof *c->loop_state);
+    int rv = c->loop_state != NULL ? 0 : ERR_NOMEM;
+    for (size_t i = 0; i < sizeof open / sizeof *open && rv == 0; i++) {
+        rv = open[i](c);
+    }
+    return rv;
+}
+
+void submodules_close(struct cluster *c)
+{
+    driver_state_close(c);
+    log_state_close(c);
+    reads_state_close(c);
+    snapshot_state_close(c);
+    members_state_close(c);
+    health_state_close(c);
+    work_loop_close(c);
+    core_state_close(c);
+    mem_free(c->loop_state);
+}

@@ -1,0 +1,540 @@
+/* Bootstraps a cluster from empty data directories, or joins an existing one.
+ *
+ * The first address in the profile's list is the founder. Only the founder generates a cluster ID,
+ * and each node stores a durable promise before it is included in the configuration. One list can
+ * therefore never produce two clusters.
+ *
+ * The founder passes through these states:
+ *
+ * - GATHER: It waits until all listed nodes (a majority with --found) report that they are empty
+ *   and have the same list.
+ * - ASK: It generates and stores the cluster ID, and asks those nodes for their promises.
+ * - WRITING: It writes a configuration of exactly those nodes to its own disk, as entry 1 of term
+ *   1. After that, the configuration can never differ.
+ * - DONE: It starts Raft and sends the same bytes to the others.
+ *
+ * The other nodes pass through WAIT, PROMISED, WRITING and DONE. Any node may instead hear from a
+ * member of an existing cluster. If that cluster lists the node, it joins with an empty log.
+ * Otherwise it enters STRANGER and waits for add-node.
+ *
+ * A promise is stored in two steps: a vote for the founder in term 0, and then the cluster ID in
+ * the identity file. After a restart, a vote in term 0 means that the node has promised, and entry
+ * 1 means that it is a member. A cluster ID without a vote means that it joined an existing
+ * cluster.
+ *
+ * Every member sends entry 1 to a promised node that the entry lists, so bootstrapping completes
+ * even if the founder crashes right after writing it.
+ *
+ * Invariants:
+ * F1: A cluster ID is generated at most once per data directory, and only by the founder.
+ * F2: A promise names one founder and one cluster ID, and never changes.
+ * F3: The founder sends the configuration only after it is durable on its own disk.
+ * F4: Nodes with different lists do not form a cluster, and they print both lists. */
+#define LOG_MODULE "founding"
+
+#include "cluster/members/members.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "cluster/core/core.h"
+#include "cluster/members/members_state.h"
+#include "cluster/raft/driver.h"
+#include "cluster/wire/raft_message.h"
+
+#define HELLO_EVERY_MS 500
+#define MISSING_NODES_GRACE_MS                                                                     \
+    3000 /* With --found, the founder waits this long for missing nodes. */
+#define LOG_EVERY_MS 10000
+
+#define TO(s) (1u << BOOTSTRAP_##s)
+static const unsigned transitions[BOOTSTRAP_STATES] = {
+    [BOOTSTRAP_WAIT] = TO(PROMISED) | TO(STRANGER) | TO(DONE),
+    [BOOTSTRAP_GATHER] = TO(ASK) | TO(STRANGER) | TO(DONE),
+    [BOOTSTRAP_ASK] = TO(WRITING) | TO(STRANGER) | TO(DONE),
+    [BOOTSTRAP_PROMISED] = TO(WRITING) | TO(DONE),
+    [BOOTSTRAP_STRANGER] = TO(DONE),
+    [BOOTSTRAP_WRITING] = TO(DONE),
+    [BOOTSTRAP_DONE] = 0,
+};
+
+static void set_bootstrap_state(struct cluster *c, enum bootstrap_state to)
+{
+    ASSERT(transitions[c->members_state->bootstrap] & (1u << to));
+    c->members_state->bootstrap = to;
+}
+
+/* ---- Hello ------------------------------------------------------------------------ */
+
+static bool same_list(const struct cluster *c, const struct wire_hello *h)
+{
+    if (h->nodes_count != c->nodes_count) {
+        return false;
+    }
+    for (unsigned i = 0; i < h->nodes_count; i++) {
+        if (!span_is(h->nodes[i], c->o.nodes[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool in_conf(const struct raft_configuration *conf, const struct cluster_peer *p)
+{
+    for (unsigned i = 0; i < conf->n; i++) {
+        if (conf->servers[i].id == p->node_id &&
+            strcmp(conf->servers[i].address, p->address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the encoded initial configuration if this node still has it and it lists the peer, or an
+ * empty span otherwise. Even after entry 1 is compacted, its configuration is available as long as
+ * it is the newest. */
+static struct span initial_conf_for(const struct cluster *c, const struct cluster_peer *p)
+{
+    const struct log_entry *e = log_cache_get(&c->log, 1);
+    struct raft_configuration conf;
+    struct span none = { NULL, 0 }, first = none;
+    if (e != NULL && e->type == RAFT_CHANGE) {
+        first = span_make(e->data, e->len);
+    } else if (c->conf_index == 1) {
+        first = span_make((const char *)c->conf.data, c->conf.len);
+    }
+    struct raft_buffer b = { (void *)(uintptr_t)first.data, first.len };
+    if (first.len == 0 || raft_configuration_decode(&b, &conf) != 0) {
+        return none;
+    }
+    bool found = in_conf(&conf, p);
+    raft_configuration_close(&conf);
+    return found ? first : none;
+}
+
+static void send_config(struct cluster *c, struct cluster_peer *p, struct span conf)
+{
+    struct buf b = BUF_INIT;
+    buf_put_u8(&b, WIRE_CONFIG);
+    buf_put_u64(&b, c->identity.cluster_id);
+    buf_put(&b, conf.data, conf.len);
+    peer_send(c, p, &b);
+}
+
+static void send_hello(struct cluster *c, struct cluster_peer *p, bool want_reply)
+{
+    struct wire_hello h = { .want_reply = want_reply, .cluster_id = c->identity.cluster_id };
+    struct span first = { NULL, 0 };
+    if (has_cluster(c)) {
+        h.state = HELLO_MEMBER;
+        if (!is_removed(c) && in_conf(&c->raft.configuration, p)) {
+            /* An original member must start with entry 1. Until a leader exists, it has no other
+             * way to get that entry. */
+            first = initial_conf_for(c, p);
+            h.known = first.len > 0 ? HELLO_CONFIG : HELLO_KNOWN;
+        }
+    } else {
+        h.state =
+            c->members_state->founder_id != 0 && h.cluster_id != 0 ? HELLO_PROMISED : HELLO_EMPTY;
+        h.founder_id = c->members_state->founder_id;
+    }
+    for (size_t i = 0; i < c->nodes_count && i < CLUSTER_MEMBERS_MAX; i++) {
+        h.nodes[h.nodes_count++] = span_of(c->o.nodes[i]);
+    }
+    struct buf b = BUF_INIT;
+    wire_put_hello(&b, &h);
+    peer_send(c, p, &b);
+    if (first.len > 0) {
+        send_config(c, p, first);
+    }
+}
+
+void bootstrap_send_hello(struct cluster *c, struct cluster_peer *p, bool want_reply)
+{
+    send_hello(c, p, want_reply);
+}
+
+void bootstrap_on_connect(struct cluster *c, struct cluster_peer *p)
+{
+    if (!has_cluster(c)) {
+        send_hello(c, p, true);
+    } else if (p->hello && p->hello_state != HELLO_MEMBER) {
+        send_hello(c, p, false);
+    }
+}
+
+/* ---- Starting Raft --------------------------------------------------------------------------- */
+
+static void start_raft(struct cluster *c, uint64_t term)
+{
+    struct error e = { 0 };
+    set_bootstrap_state(c, BOOTSTRAP_DONE);
+    int rv = term > 0 ? journal_set_vote_now(c->journal, term, 0, &e) : 0;
+    if (rv == 0) {
+        rv = driver_start(c, term, 0, &e);
+    }
+    if (rv != 0) {
+        cluster_fail(c, true, rv, "%s", e.message);
+        return;
+    }
+    /* The existing connections announced cluster ID 0, so reconnect as a member. */
+    for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        transport_disconnect(c->transport, p->address);
+        p->up = false;
+        transport_connect(c->transport, p->address);
+    }
+}
+
+/* Stores the ID of an existing cluster that lists this node, and starts Raft with an empty log. */
+static void join_cluster(struct cluster *c, struct cluster_peer *p, uint64_t cluster_id)
+{
+    struct error e = { 0 };
+    if (c->identity.cluster_id != 0 && c->identity.cluster_id != cluster_id) {
+        if (log_allowed(&c->members_state->bootstrap_log, now_ms(c), LOG_EVERY_MS)) {
+            log_error("%s belongs to a cluster that knows this node, but this node has promised "
+                      "itself to another; remove %s to join",
+                      p->address, c->o.dir);
+        }
+        return;
+    }
+    c->identity.cluster_id = cluster_id;
+    if (journal_set_identity(c->journal, &c->identity, &e) != 0) {
+        cluster_fail(c, true, e.code, "%s", e.message);
+        return;
+    }
+    log_info("joining the cluster of %s", p->address);
+    record_leader_contact(c);
+    start_raft(c, 0);
+}
+
+struct config_write {
+    struct cluster *c;
+    struct log_payload *payload;
+    struct journal_entry entry;
+};
+
+static void on_config_durable(void *arg, int status)
+{
+    struct config_write *w = arg;
+    struct cluster *c = w->c;
+    if (status == 0 && !is_halted(c)) {
+        struct log_entry e = { .term = 1,
+                               .data = w->entry.data,
+                               .len = w->entry.len,
+                               .payload = payload_ref(w->payload),
+                               .type = RAFT_CHANGE };
+        log_cache_append(&c->log, &e);
+        start_raft(c, 1);
+        for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+            if (p->hello && p->hello_state != HELLO_MEMBER) {
+                send_hello(c, p, false);
+            }
+        }
+    }
+    payload_unref(w->payload);
+    mem_free(w);
+    cluster_wake(c);
+}
+
+/* Writes the initial configuration to the journal as entry 1 of term 1, and starts Raft once it is
+ * durable. Takes ownership of `bytes`, which are identical on every node. */
+static void write_config(struct cluster *c, struct buf *bytes)
+{
+    struct config_write *w = mem_must_alloc(sizeof *w);
+    set_bootstrap_state(c, BOOTSTRAP_WRITING);
+    w->c = c;
+    w->entry = (struct journal_entry){ 1, RAFT_CHANGE, bytes->data, bytes->len };
+    w->payload = payload_of_buf(bytes);
+    journal_append(c->journal, 1, &w->entry, 1, on_config_durable, w);
+}
+
+/* ---- Founder ---------------------------------------------------------------------------- */
+
+bool bootstrap_is_founder(const struct cluster *c)
+{
+    return c->nodes_count > 0 && strcmp(c->o.nodes[0], c->o.address) == 0;
+}
+
+bool bootstrap_peer_is_eligible(const struct cluster *c, const struct cluster_peer *p)
+{
+    return p->listed && p->up && p->hello && p->hello_same_list &&
+           (p->hello_state == HELLO_EMPTY ||
+            (p->hello_state == HELLO_PROMISED && p->hello_founder == c->identity.node_id));
+}
+
+/* Returns true if this node and `others` peers are enough to bootstrap the cluster. */
+static bool has_enough_nodes(const struct cluster *c, size_t others)
+{
+    if (others + 1 == c->nodes_count) {
+        return true;
+    }
+    return c->o.found && others + 1 > c->nodes_count / 2 &&
+           now_ms(c) - c->members_state->bootstrap_since_ms >= MISSING_NODES_GRACE_MS;
+}
+
+static size_t count_eligible_peers(const struct cluster *c, bool promised)
+{
+    size_t n = 0;
+    for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        n += bootstrap_peer_is_eligible(c, p) && (!promised || p->promised);
+    }
+    return n;
+}
+
+static void generate_cluster_id(struct cluster *c)
+{
+    struct error e = { 0 };
+    int rv = 0;
+    if (c->members_state->founder_id == 0) {
+        rv = journal_set_vote_now(c->journal, 0, c->identity.node_id, &e);
+        c->members_state->founder_id = c->identity.node_id;
+    }
+    while (c->identity.cluster_id == 0) {
+        c->env->ops->random(c->env, &c->identity.cluster_id, sizeof c->identity.cluster_id);
+    }
+    if (rv == 0) {
+        rv = journal_set_identity(c->journal, &c->identity, &e);
+    }
+    if (rv != 0) {
+        cluster_fail(c, true, rv, "%s", e.message);
+        return;
+    }
+    set_bootstrap_state(c, BOOTSTRAP_ASK);
+}
+
+/* Builds the initial configuration from this node and the peers that have promised, and writes
+ * it. */
+static void write_initial_config(struct cluster *c)
+{
+    struct raft_configuration conf;
+    struct raft_buffer encoded = { NULL, 0 };
+    size_t members = 0;
+    int rv = 0;
+    raft_configuration_init(&conf);
+    for (size_t i = 0; i < c->nodes_count && rv == 0; i++) {
+        struct cluster_peer *p = peer_find(c, c->o.nodes[i]);
+        if (strcmp(c->o.nodes[i], c->o.address) == 0) {
+            rv = raft_configuration_add(&conf, c->identity.node_id, c->o.address, RAFT_VOTER);
+            members++;
+        } else if (p != NULL && bootstrap_peer_is_eligible(c, p) && p->promised) {
+            rv = raft_configuration_add(&conf, p->node_id, p->address, RAFT_VOTER);
+            members++;
+        }
+    }
+    if (rv == 0) {
+        rv = raft_configuration_encode(&conf, &encoded);
+    }
+    raft_configuration_close(&conf);
+    struct buf bytes = BUF_INIT;
+    buf_put(&bytes, encoded.base, encoded.len);
+    raft_free(encoded.base);
+    if (rv != 0 || bytes.failed) {
+        cluster_fail(c, true, ERR_INTERNAL, "no configuration can be made of the nodes: %s",
+                     raft_strerror(rv));
+        buf_free(&bytes);
+        return;
+    }
+    if (members < c->nodes_count) {
+        log_warn("founding the cluster with %zu of %zu nodes, as --found says; add the missing "
+                 "ones later with `usher add-node`",
+                 members, c->nodes_count);
+    } else {
+        log_info("founding the cluster of %zu nodes", members);
+    }
+    write_config(c, &bytes); /* The others get it only after it is durable here (invariant F3). */
+}
+
+static void request_promises(struct cluster *c)
+{
+    for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        if (bootstrap_peer_is_eligible(c, p) && !p->promised) {
+            struct buf b = BUF_INIT;
+            wire_put_words(&b, WIRE_PROMISE_REQUEST, 1, c->identity.cluster_id, 0, 0);
+            peer_send(c, p, &b);
+        }
+    }
+}
+
+/* Moves the founder to its next bootstrap state if possible. If `tick` is true, it also repeats its
+ * requests for promises. */
+static void founder_advance(struct cluster *c, bool tick)
+{
+    if (c->members_state->bootstrap == BOOTSTRAP_GATHER &&
+        has_enough_nodes(c, count_eligible_peers(c, false))) {
+        generate_cluster_id(c);
+        tick = true;
+    }
+    if (c->members_state->bootstrap != BOOTSTRAP_ASK || is_halted(c)) {
+        return;
+    }
+    size_t promised = count_eligible_peers(c, true);
+    if (promised == count_eligible_peers(c, false) && has_enough_nodes(c, promised)) {
+        write_initial_config(c);
+    } else if (tick) {
+        request_promises(c);
+    }
+}
+
+/* ---- Frames ------------------------------------------------------------------------------- */
+
+static void on_hello_from_member(struct cluster *c, struct cluster_peer *p,
+                                 const struct wire_hello *h)
+{
+    struct members_state *state = c->members_state;
+    if (state->bootstrap == BOOTSTRAP_WRITING) {
+        return;
+    }
+    if (h->known == HELLO_KNOWN) {
+        join_cluster(c, p, h->cluster_id);
+    } else if (h->known == HELLO_STRANGER && state->bootstrap != BOOTSTRAP_PROMISED &&
+               state->bootstrap != BOOTSTRAP_STRANGER) {
+        set_bootstrap_state(c, BOOTSTRAP_STRANGER);
+    } /* For HELLO_CONFIG, wait for the configuration frame that follows. */
+}
+
+void bootstrap_on_hello(struct cluster *c, struct cluster_peer *p, const struct wire_hello *h)
+{
+    p->hello = true;
+    p->hello_ms = now_ms(c);
+    p->hello_state = h->state;
+    p->hello_cluster = h->cluster_id;
+    p->hello_founder = h->founder_id;
+    p->hello_same_list = same_list(c, h);
+    if (has_cluster(c)) {
+        if (h->want_reply) {
+            send_hello(c, p, false);
+        }
+        return;
+    }
+    p->rejection[0] = '\0';
+    if (h->state != HELLO_MEMBER && p->listed && !p->hello_same_list) {
+        bootstrap_note_list_mismatch(c, p, h); /* Invariant F4. */
+    }
+    if (h->want_reply) {
+        send_hello(c, p, false);
+    }
+    if (h->state == HELLO_MEMBER) {
+        on_hello_from_member(c, p, h);
+    } else {
+        founder_advance(c, false);
+    }
+}
+
+void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uint64_t cluster_id)
+{
+    struct members_state *state = c->members_state;
+    struct error e = { 0 };
+    if (has_cluster(c) || cluster_id == 0 || c->nodes_count == 0 ||
+        strcmp(c->o.nodes[0], p->address) != 0 || !p->hello || !p->hello_same_list ||
+        bootstrap_is_founder(c)) {
+        return;
+    }
+    bool repeated = state->bootstrap == BOOTSTRAP_PROMISED && state->founder_id == p->node_id &&
+                    c->identity.cluster_id == cluster_id;
+    bool first = state->bootstrap == BOOTSTRAP_WAIT &&
+                 (state->founder_id == 0 || state->founder_id == p->node_id) && /* Invariant F2. */
+                 (c->identity.cluster_id == 0 || c->identity.cluster_id == cluster_id);
+    if (!repeated && !first) {
+        if (log_allowed(&state->bootstrap_log, now_ms(c), LOG_EVERY_MS)) {
+            log_error("%s wants to found a cluster, but this node has promised itself to another "
+                      "founder; if that one is gone for good, remove %s and start again",
+                      p->address, c->o.dir);
+        }
+        return;
+    }
+    if (first) {
+        int rv = state->founder_id == 0 ? journal_set_vote_now(c->journal, 0, p->node_id, &e) : 0;
+        state->founder_id = p->node_id;
+        c->identity.cluster_id = cluster_id;
+        if (rv != 0 || journal_set_identity(c->journal, &c->identity, &e) != 0) {
+            cluster_fail(c, true, e.code, "%s", e.message);
+            return;
+        }
+        set_bootstrap_state(c, BOOTSTRAP_PROMISED);
+    }
+    struct buf b = BUF_INIT;
+    wire_put_words(&b, WIRE_PROMISE, 1, cluster_id, 0, 0);
+    peer_send(c, p, &b);
+}
+
+void bootstrap_on_promise(struct cluster *c, struct cluster_peer *p, uint64_t cluster_id)
+{
+    if (!has_cluster(c) && c->members_state->bootstrap == BOOTSTRAP_ASK &&
+        cluster_id == c->identity.cluster_id) {
+        p->promised = true;
+        founder_advance(c, false);
+    }
+}
+
+void bootstrap_on_config(struct cluster *c, struct cluster_peer *p, struct reader *r)
+{
+    uint64_t cluster_id = reader_u64(r);
+    size_t len = reader_left(r);
+    const uint8_t *bytes = reader_raw(r, len);
+    struct raft_configuration conf;
+    struct error e = { 0 };
+    if (has_cluster(c) || c->members_state->bootstrap != BOOTSTRAP_PROMISED || r->failed ||
+        cluster_id != c->identity.cluster_id) {
+        return;
+    }
+    struct raft_buffer b = { (void *)(uintptr_t)bytes, len };
+    if (message_check_configuration(bytes, len, &e) != 0 ||
+        raft_configuration_decode(&b, &conf) != 0) {
+        log_error("%s sent a configuration that was refused: %s", p->address, e.message);
+        return;
+    }
+    bool self = false;
+    for (unsigned i = 0; i < conf.n; i++) {
+        self = self || (conf.servers[i].id == c->identity.node_id &&
+                        strcmp(conf.servers[i].address, c->o.address) == 0);
+    }
+    raft_configuration_close(&conf);
+    struct buf copy = BUF_INIT;
+    buf_put(&copy, bytes, len);
+    if (!self || copy.failed) {
+        buf_free(&copy);
+        return;
+    }
+    write_config(c, &copy);
+}
+
+/* ---- Startup and periodic work --------------------------------------------------------------- */
+
+void bootstrap_tick(struct cluster *c)
+{
+    uint64_t now = now_ms(c);
+    if (has_cluster(c) || is_halted(c) || now - c->members_state->hello_sent_ms < HELLO_EVERY_MS) {
+        return;
+    }
+    c->members_state->hello_sent_ms = now;
+    for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        send_hello(c, p, true);
+    }
+    founder_advance(c, true);
+    if (!has_cluster(c)) {
+        bootstrap_log_status(c);
+    }
+}
+
+void bootstrap_skip(struct cluster *c) { c->members_state->bootstrap = BOOTSTRAP_DONE; }
+
+void bootstrap_begin(struct cluster *c, uint64_t term, uint64_t vote)
+{
+    struct members_state *state = c->members_state;
+    (void)term;
+    state->bootstrap_since_ms = now_ms(c);
+    state->founder_id = vote;
+    if (vote == c->identity.node_id && c->identity.cluster_id != 0) {
+        state->bootstrap = BOOTSTRAP_ASK;
+    } else if (vote != 0 && vote != c->identity.node_id && c->identity.cluster_id != 0) {
+        state->bootstrap = BOOTSTRAP_PROMISED;
+    } else {
+        state->bootstrap = bootstrap_is_founder(c) && (vote == 0 || vote == c->identity.node_id)
+                               ? BOOTSTRAP_GATHER
+                               : BOOTSTRAP_WAIT;
+    }
+    /* A list with one node has no peers to wait for, so it can bootstrap immediately. */
+    founder_advance(c, true);
+}

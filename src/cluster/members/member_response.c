@@ -1,0 +1,356 @@
+/* Computes the leader's response to a request that starts or polls a membership change.
+ *
+ * The response depends only on the membership record, the configuration and which nodes are
+ * reachable. Nothing else is remembered between polls, so a new leader gives the same response.
+ *
+ * - For a known change, the response is its progress or its result.
+ * - If another change is running, the requester must wait.
+ * - A new change is validated, and any new node is contacted. The change starts when it is logged.
+ *
+ * A change that cannot succeed is never logged. Examples are a wrong address, adding an existing
+ * member, removing the last voter, losing the quorum, and any change while no majority is
+ * reachable. */
+#define LOG_MODULE "member"
+
+#include "cluster/members/members_state.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/text.h"
+#include "cluster/core/core.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/members/members.h"
+
+#define COMMAND_BYTES (2 * ADDRESS_BYTES_MAX + 32)
+
+void change_fail(struct cluster_change_state *st, int code, const char *hint, const char *fmt, ...)
+{
+    struct error e;
+    va_list args;
+    va_start(args, fmt);
+    error_clear(&e);
+    (void)error_vset(&e, code, fmt, args);
+    va_end(args);
+    st->stage = STAGE_DONE;
+    st->code = code;
+    (void)snprintf(st->text, sizeof st->text, "%s", e.message);
+    (void)snprintf(st->hint, sizeof st->hint, "%s", hint);
+}
+
+static void format_members(const struct cluster *c, char *out, size_t cap)
+{
+    size_t used = 0;
+    out[0] = '\0';
+    for (unsigned i = 0; i < c->raft.configuration.n && used < cap; i++) {
+        int n = snprintf(out + used, cap - used, "%s%s", i > 0 ? ", " : "",
+                         c->raft.configuration.servers[i].address);
+        used += n > 0 ? (size_t)n : 0;
+    }
+}
+
+static bool reject_if_not_member(const struct cluster *c, const char *address,
+                                 struct cluster_change_state *st)
+{
+    char members[ERROR_HINT_BYTES];
+    if (member_by_address(c, address) != NULL) {
+        return false;
+    }
+    format_members(c, members, sizeof members);
+    change_fail(st, ERR_NOTFOUND, "use an address as `nodes` shows it",
+                "%s is no member; the members are %s; nothing was changed", address, members);
+    return true;
+}
+
+/* Fills `st` with the progress or result of the change `id`. Returns false if the record does not
+ * know that ID. */
+static bool report_known_change(struct cluster *c, const struct member_op *op, uint64_t id,
+                                struct cluster_change_state *st)
+{
+    const struct member_result *r = member_result_of(op, id);
+    if (op->step != MEMBER_IDLE && op->id == id) {
+        member_progress(c, op, st);
+        return true;
+    }
+    if (r == NULL) {
+        return false;
+    }
+    st->stage = STAGE_DONE;
+    if (r->failed != MEMBER_DONE) {
+        st->code = r->failed == MEMBER_CANCELED ? ERR_CANCELED : ERR_LIMIT;
+    }
+    (void)snprintf(st->text, sizeof st->text, "%s", r->text);
+    (void)snprintf(st->hint, sizeof st->hint, "%s",
+                   r->failed == MEMBER_FAILED ? "`nodes` shows who is reachable; then repeat it"
+                                              : "");
+    return true;
+}
+
+/* ---- Checks -------------------------------------------------------------------------- */
+
+/* Returns 0 if the server `gone` can be removed. It must not be the last voter and, unless `force`
+ * is true, a majority of the remaining voters must be reachable. */
+static int check_quorum(struct cluster *c, const struct raft_server *gone, bool force,
+                        struct cluster_change_state *st)
+{
+    unsigned voters = voters_count(c), left = conf_reachable(c, gone->id);
+    if (gone->role != RAFT_VOTER) {
+        return 0;
+    }
+    if (voters == 1) {
+        change_fail(st, ERR_CONFLICT, "add another node first: add-node ADDR",
+                    "%s is the last voter and can never be removed; nothing was changed",
+                    gone->address);
+        return st->code;
+    }
+    unsigned quorum = (voters - 1) / 2 + 1;
+    if (left < quorum && !force) {
+        change_fail(st, ERR_CONFLICT,
+                    "start the unreachable ones or remove those first; --force does it all the "
+                    "same",
+                    "without %s there would be %u voters, of whom %u can be reached, but %u are "
+                    "needed: the cluster would stand still; nothing was changed",
+                    gone->address, voters - 1, left, quorum);
+        return st->code;
+    }
+    return 0;
+}
+
+static int check_majority(struct cluster *c, struct cluster_change_state *st)
+{
+    unsigned quorum = voters_count(c) / 2 + 1;
+    if (conf_reachable(c, 0) >= quorum) {
+        return 0;
+    }
+    change_fail(st, ERR_NOQUORUM, "start the nodes that `nodes` shows as unreachable",
+                "no majority of the voters can be reached; nothing was changed");
+    return st->code;
+}
+
+static int check_member_limit(struct cluster *c, struct cluster_change_state *st)
+{
+    if (c->raft.configuration.n < CLUSTER_MEMBERS_MAX) {
+        return 0;
+    }
+    change_fail(st, ERR_LIMIT, "remove a node first", "a cluster has at most %d members",
+                CLUSTER_MEMBERS_MAX);
+    return st->code;
+}
+
+/* Rejects adding an address that already belongs to a member. If a different node now runs at that
+ * address, the hint suggests replace-node. */
+static int reject_existing_member(struct cluster *c, const struct raft_server *s,
+                                  struct cluster_change_state *st)
+{
+    const struct cluster_peer *p = peer_find(c, s->address);
+    bool replaced =
+        p != NULL && (p->up ? p->link_id != s->id : p->rejected_id != 0 && p->rejected_id != s->id);
+    if (replaced) {
+        char hint[ERROR_HINT_BYTES];
+        (void)snprintf(hint, sizeof hint, "run: replace-node %s %s", s->address, s->address);
+        change_fail(st, ERR_CONFLICT, hint,
+                    "%s is a member, but its data directory was emptied or replaced; nothing was "
+                    "changed",
+                    s->address);
+    } else {
+        change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
+                    "%s is a member already; nothing was changed", s->address);
+    }
+    return st->code;
+}
+
+/* ---- Validating each kind of change ---------------------------------------------------------- */
+
+static int check_add(struct cluster *c, const char *address, struct member_op *op,
+                     struct cluster_change_state *st)
+{
+    const struct raft_server *s = member_by_address(c, address);
+    int rv = s != NULL ? reject_existing_member(c, s, st) : check_member_limit(c, st);
+    rv = rv != 0 ? rv : candidate_check(c, address, &op->node_id, st);
+    if (rv == 0 && (s = member_by_id(c, op->node_id)) != NULL) {
+        change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
+                    "%s is %s, which is a member already; nothing was changed", address,
+                    s->address);
+        rv = st->code;
+    }
+    (void)snprintf(op->address, sizeof op->address, "%s", address);
+    return rv;
+}
+
+static int check_remove(struct cluster *c, const char *address, bool force, struct member_op *op,
+                        struct cluster_change_state *st)
+{
+    if (reject_if_not_member(c, address, st)) {
+        return st->code;
+    }
+    const struct raft_server *s = member_by_address(c, address);
+    op->old_id = s->id;
+    (void)snprintf(op->old, sizeof op->old, "%s", address);
+    return check_quorum(c, s, force, st);
+}
+
+static int check_replace(struct cluster *c, const char *old, const char *new, bool force,
+                         struct member_op *op, struct cluster_change_state *st)
+{
+    if (reject_if_not_member(c, old, st)) {
+        return st->code;
+    }
+    const struct raft_server *s = member_by_address(c, old);
+    op->old_id = s->id;
+    (void)snprintf(op->old, sizeof op->old, "%s", old);
+    if (strcmp(old, new) != 0) {
+        return check_add(c, new, op, st);
+    }
+    /* An address can belong to only one member, so the old identity is removed first. */
+    int rv = check_quorum(c, s, force, st);
+    (void)snprintf(op->address, sizeof op->address, "%s", new);
+    return rv != 0 ? rv : candidate_check_replaced(c, s, &op->node_id, st);
+}
+
+/* ---- Leadership transfers, which are not logged ---------------------------------------------- */
+
+static void respond_to_transfer(struct cluster *c, const char *address,
+                                struct cluster_change_state *st)
+{
+    if (address[0] != '\0' && reject_if_not_member(c, address, st)) {
+        return;
+    }
+    const struct raft_server *s = address[0] != '\0' ? member_by_address(c, address) : NULL;
+    if (s != NULL && s->id == c->raft.id) {
+        st->stage = STAGE_DONE;
+        return;
+    }
+    if (s != NULL && s->role != RAFT_VOTER) {
+        change_fail(st, ERR_BADARG, "name a voter as `nodes` shows them",
+                    "%s is a learner: only a voter can lead", address);
+        return;
+    }
+    const struct cluster_peer *p = s != NULL ? peer_find(c, address) : NULL;
+    if (s != NULL && (p == NULL || !p->up)) {
+        change_fail(st, ERR_NOTREADY, "name another voter, or none",
+                    "%s cannot be reached from the leader; nothing was changed", address);
+        return;
+    }
+    if (p != NULL && p->vitals.draining != 0) {
+        change_fail(st, ERR_CONFLICT, "end it there with `drain off`, or name another voter",
+                    "%s is draining: it would hand leadership back; nothing was changed", address);
+        return;
+    }
+    if (voters_count(c) == 1) {
+        change_fail(st, ERR_CONFLICT, "add another node first: add-node ADDR",
+                    "there is no other voter to lead");
+        return;
+    }
+    st->stage = STAGE_HANDING;
+    if (transfer_can_start(c) && !batch_is_open(c)) {
+        cluster_transfer(c, address, NULL, NULL);
+    }
+}
+
+/* ---- Building the response ------------------------------------------------------------------- */
+
+/* Formats a membership change as the command that requests it, such as "add-node ADDR". */
+static void format_command(const struct member_op *op, char *out, size_t cap)
+{
+    if (op->kind == CHANGE_ADD) {
+        (void)snprintf(out, cap, "add-node %s", op->address);
+    } else if (op->kind == CHANGE_REMOVE) {
+        (void)snprintf(out, cap, "remove-node %s", op->old);
+    } else {
+        (void)snprintf(out, cap, "replace-node %s %s", op->old, op->address);
+    }
+}
+
+static void begin_operation(struct cluster *c, struct member_op *op, const struct wire_change *a,
+                            struct cluster_change_state *st)
+{
+    char command[COMMAND_BYTES];
+    st->stage = STAGE_LOGGING;
+    st->text[0] = '\0';
+    op->kind = a->kind;
+    op->step = MEMBER_RUNNING;
+    op->id = a->id;
+    op->deadline_ms = member_time(c) + a->timeout_ms;
+    memset(&op->now, 0, sizeof op->now);
+    if (member_save(c, op) != 0) {
+        st->stage = STAGE_REACHING; /* The pipeline is full. The next poll will try again. */
+        return;
+    }
+    format_command(op, command, sizeof command);
+    log_info("membership: %s begins", command);
+    c->members_state->due = true;
+}
+
+static void report_other_change(const struct member_op *op, struct cluster_change_state *st)
+{
+    char command[COMMAND_BYTES];
+    format_command(op, command, sizeof command);
+    change_fail(st, 0, "", "%s is under way", command);
+    st->stage = STAGE_WAITING;
+}
+
+static void cancel_operation(struct cluster *c, struct member_op *op, uint64_t id)
+{
+    if (op->step == MEMBER_RUNNING && op->id == id) {
+        op->step = MEMBER_UNDOING;
+        op->now = (struct member_result){ .id = id, .failed = MEMBER_CANCELED };
+        (void)snprintf(op->now.text, sizeof op->now.text, "canceled");
+        (void)member_save(c, op); /* If this fails, the requester repeats its cancellation. */
+        c->members_state->due = true;
+    }
+}
+
+/* Validates a new change and stores the nodes that it affects in `op`. Returns nonzero if the
+ * change cannot start, either now or at all. */
+static int check_change(struct cluster *c, const struct wire_change *a, const char *address,
+                        const char *other, struct member_op *op, struct cluster_change_state *st)
+{
+    switch (a->kind) {
+    case CHANGE_ADD: return check_add(c, address, op, st);
+    case CHANGE_REMOVE: return check_remove(c, address, a->force, op, st);
+    case CHANGE_REPLACE: return check_replace(c, address, other, a->force, op, st);
+    default: return ERR_BADARG;
+    }
+}
+
+void member_respond(struct cluster *c, const struct wire_change *a, struct cluster_change_state *st)
+{
+    struct member_op op;
+    char address[ADDRESS_BYTES_MAX + 1], other[ADDRESS_BYTES_MAX + 1];
+    memset(st, 0, sizeof *st);
+    st->stage = STAGE_ASKING;
+    if (!cluster_is_leader(c) || !c->ready || batch_is_open(c) || is_transferring_to_stop(c)) {
+        return;
+    }
+    (void)snprintf(address, sizeof address, "%.*s", (int)a->address.len, a->address.data);
+    (void)snprintf(other, sizeof other, "%.*s", (int)a->other.len, a->other.data);
+    member_load(c, &op);
+    if (a->cancel) {
+        cancel_operation(c, &op, a->id);
+        return;
+    }
+    if (a->kind == CHANGE_PROBE) {
+        if (check_majority(c, st) == 0) {
+            write_probe_poll(c, a->id, st);
+        }
+        return;
+    }
+    if (a->kind == CHANGE_TRANSFER) {
+        respond_to_transfer(c, address, st);
+        return;
+    }
+    if (report_known_change(c, &op, a->id, st)) {
+        return;
+    }
+    if (op.step != MEMBER_IDLE) {
+        report_other_change(&op, st);
+        return;
+    }
+    op.node_id = op.old_id = 0;
+    op.address[0] = op.old[0] = '\0';
+    if (check_majority(c, st) == 0 && check_change(c, a, address, other, &op, st) == 0) {
+        begin_operation(c, &op, a, st);
+    }
+}

@@ -1,0 +1,71 @@
+/* Private state and functions of the members submodule. */
+#ifndef USHER_CLUSTER_MEMBERS_STATE_H
+#define USHER_CLUSTER_MEMBERS_STATE_H
+
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+
+enum bootstrap_state {
+    BOOTSTRAP_WAIT,     /* This node is empty and waits for the founder or an existing cluster. */
+    BOOTSTRAP_GATHER,   /* This node is the founder and waits for the listed nodes. */
+    BOOTSTRAP_ASK,      /* This node is the founder, has a cluster ID and waits for promises. */
+    BOOTSTRAP_PROMISED, /* This node has promised to join and waits for the initial configuration.
+                         */
+    BOOTSTRAP_STRANGER, /* A cluster exists, but this node is not one of its members. */
+    BOOTSTRAP_WRITING,  /* The initial configuration is being written to disk. */
+    BOOTSTRAP_DONE,
+    BOOTSTRAP_STATES
+};
+
+struct members_state {
+    /* bootstrap.c */
+    enum bootstrap_state bootstrap;
+    uint64_t bootstrap_since_ms, hello_sent_ms;
+    uint64_t founder_id;
+    struct log_limit bootstrap_log;
+    /* bootstrap_status.c */
+    struct log_limit status_log;
+    char logged_status[ERROR_MESSAGE_BYTES];
+
+    /* member_removed.c: the latest removal notice and its sender. The index is 0 if there is
+     * none. */
+    uint64_t notice_index, notice_term;
+    char notice_sender[ADDRESS_BYTES_MAX + 1];
+
+    /* member_request.c */
+    struct change_request *requests;
+
+    /* member_operation.c */
+    bool draining;
+    bool due;              /* member_run() must check the membership change again. */
+    bool paused_for_test;  /* Set by tests to keep member_run() from doing anything. */
+    uint64_t record_index; /* Log index of the last membership record that this node proposed. */
+    /* ID and deadline of the change to which timeout_at_ms belongs. */
+    uint64_t timed_id, timed_deadline_ms;
+    uint64_t timeout_at_ms;   /* Monotonic time at which that change times out at the latest. */
+    uint64_t round_change_id; /* ID of the change to which the catch-up round below belongs. */
+    /* Target index and start time of the learner's current catch-up round. */
+    uint64_t round_goal, round_began_ms;
+};
+
+/* ---- The leader's response to a change request (member_response.c) --------------------------- */
+
+void member_respond(struct cluster *c, const struct wire_change *a,
+                    struct cluster_change_state *st);
+/* Sets `st` to STAGE_DONE with the given error code, hint and message. */
+void change_fail(struct cluster_change_state *st, int code, const char *hint, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+
+/* ---- Checking a node before it is added (member_candidate.c) --------------------------------- */
+
+/* Checks whether the node at `address` can become a member. Returns 0 and its ID in *node_id if it
+ * can. Returns ERR_NOTREADY if the caller should try again, with the reason in st->text. Any other
+ * error is final and is stored in `st`. */
+int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
+                    struct cluster_change_state *st);
+/* Like candidate_check(), but for a node with an erased disk that now runs at the address of the
+ * member `old`. */
+int candidate_check_replaced(struct cluster *c, const struct raft_server *old, uint64_t *node_id,
+                             struct cluster_change_state *st);
+
+#endif

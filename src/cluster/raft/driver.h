@@ -1,0 +1,114 @@
+/* The interface of the raft submodule, which connects libraft to the journal, the transport and the
+ * timers. */
+#ifndef USHER_CLUSTER_DRIVER_H
+#define USHER_CLUSTER_DRIVER_H
+
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+
+/* ---- Initializing, starting and closing libraft (raft_start.c) ------------------------------- */
+
+int driver_state_open(struct cluster *c);
+void driver_state_close(struct cluster *c);
+
+int driver_open(struct cluster *c, struct error *e);
+/* Starts libraft with the given term and vote, and with the log and configuration that are loaded
+ * in `c`. */
+int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *e);
+
+/* Returns true if the entry at `index` was already in the log at startup. */
+bool driver_had_entry_at_start(const struct cluster *c, uint64_t index);
+
+/* ---- Passing events to libraft (raft_step.c) ------------------------------------------------- */
+
+/* Passes one event to raft_step() and performs the resulting updates. Returns 0 or a libraft error
+ * code. */
+int driver_step(struct cluster *c, struct raft_event *event);
+/* Like driver_step(), but treats an error as fatal for the node. `what` names the event in the
+ * error message. */
+void driver_must_step(struct cluster *c, struct raft_event *event, const char *what);
+/* Reports a fatal error if `rv`, a result of driver_step(), is not 0. */
+void driver_check(struct cluster *c, int rv, const char *what);
+
+/* Submits one entry to the log. Returns 0 and takes ownership of `payload`, or returns a libraft
+ * error code. */
+int driver_submit(struct cluster *c, uint8_t type, struct log_payload *payload, const void *data,
+                  size_t len);
+/* Submits a barrier entry, which changes neither the state nor its digest. Returns 0 or a libraft
+ * error code. */
+int driver_submit_barrier(struct cluster *c);
+
+/* ---- Receiving Raft messages (raft_receive.c) ------------------------------------------------ */
+
+/* Decodes and checks a frame from CHANNEL_RAFT, and passes it to libraft. */
+void receive_raft(struct cluster *c, const struct transport_peer *from, const uint8_t *data,
+                  size_t len);
+
+/* Records that a leader has just sent entries to this node or allowed it to join. */
+void record_leader_contact(struct cluster *c);
+/* Returns the time since the last contact from a leader. */
+uint64_t leader_silent_ms(const struct cluster *c);
+
+/* ---- Writing entries to this node's disk (raft_append.c) ------------------------------------- */
+
+/* Appends entries that libraft has accepted to the in-memory log and the journal. They replace any
+ * existing entries from `index` onward. */
+void persist_entries(struct cluster *c, uint64_t index, const struct raft_entry *entries, size_t n);
+
+/* Returns the age of the oldest pending append, or 0 if none is pending. */
+uint64_t appends_age_ms(const struct cluster *c);
+/* Returns the first index of the oldest pending append, or 0 if none is pending. */
+uint64_t appends_oldest(const struct cluster *c);
+/* Returns the total size of all pending appends. */
+uint64_t appends_bytes(const struct cluster *c);
+/* Ensures that no pending append is reported to libraft, because its log has been discarded. */
+void appends_invalidate(struct cluster *c);
+
+/* ---- Batching messages to followers that a commit does not need (pacing.c) ------------------- */
+
+/* Under continuous load, a paced follower receives a message at this interval. */
+#define PACE_MS      10
+/* Held-back entries are sent once no new entry has arrived for this long. If the fastest follower
+ * stops responding, one commit is delayed by this time, or by up to PACE_MS under continuous
+ * load. */
+#define PACE_LULL_MS 3
+
+int pacing_open(struct cluster *c); /* Returns 0 or ERR_NOMEM. */
+void pacing_close(struct cluster *c);
+/* Sends one of libraft's messages, either now or within PACE_MS. `stale` is passed on to
+ * send_message(). */
+void pacing_send(struct cluster *c, struct raft_message *m, bool stale);
+/* Sends all held-back entries. Call this before removing entries from the log. */
+void pacing_flush(struct cluster *c);
+/* Records that a follower has stored the log up to `index`. Call this before libraft sees the
+ * follower's response. */
+void pacing_on_stored(struct cluster *c, struct cluster_peer *p, uint64_t index);
+/* Suspends pacing for a follower for a while, because it has clients that are waiting for it to
+ * apply entries. */
+void pacing_on_clients(struct cluster *c, struct cluster_peer *p);
+
+/* ---- Whether this node has caught up since startup (caught_up.c) ----------------------------- */
+
+/* Records that the leader of `term` has announced the commit index `commit`. */
+void caught_up_on_commit(struct cluster *c, uint64_t term, uint64_t commit);
+/* Checks again whether the log now contains the entry that the leader announced as committed. */
+void caught_up_recheck(struct cluster *c);
+/* Marks this node as caught up because it is the leader and has applied its whole log. */
+void caught_up_as_leader(struct cluster *c);
+void caught_up_reset(struct cluster *c);
+bool has_caught_up(const struct cluster *c);
+/* Returns the milliseconds since this node last knew that it had applied all committed entries. */
+uint64_t caught_up_age_ms(const struct cluster *c);
+
+/* ---- Announcing commits to followers early (commit_notice.c) --------------------------------- */
+
+int notice_open(struct cluster *c);
+void notice_close(struct cluster *c);
+void commit_advanced(struct cluster *c);
+void commit_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t term, uint64_t index);
+
+/* ---- "Still leading" frames (busy_leader.c) -------------------------------------------------- */
+
+void busy_leader_on_frame(struct cluster *c, struct cluster_peer *p, uint64_t term);
+
+#endif

@@ -1,0 +1,103 @@
+/* Private state and functions of the raft submodule. */
+#ifndef USHER_CLUSTER_RAFT_STATE_H
+#define USHER_CLUSTER_RAFT_STATE_H
+
+#include "base/queue.h"
+#include "cluster/core/core.h"
+
+/* A journal append that is not durable yet. */
+struct append {
+    struct append *next;
+    struct cluster *c;
+    uint64_t index;
+    size_t n;     /* Number of entries that are still valid. A later truncation reduces it. */
+    size_t total; /* Number of entries that were passed to the journal. */
+    size_t bytes; /* Total size of the entries that were passed to the journal. */
+    uint64_t since_ns;
+    struct log_payload **refs;
+    struct journal_entry entries[];
+};
+
+/* An outgoing frame that is held until the term and the vote are durable (invariant C2 in
+ * cluster.h). */
+struct outbound {
+    struct outbound *next;
+    uint64_t needs; /* The frame is sent when votes_durable reaches this value. */
+    struct buf frame;
+    char address[ADDRESS_BYTES_MAX + 1];
+};
+
+struct driver_state {
+    /* raft_start.c */
+    uint64_t started_last; /* The last log index at startup. */
+
+    /* raft_step.c */
+    bool opened;         /* raft_init() has succeeded. */
+    unsigned state_seen; /* The Raft state and term after the previous step. */
+    uint64_t term_seen;
+    struct log_payload *submitting; /* Payload of the entry that is being submitted, or NULL. */
+
+    /* raft_append.c */
+    QUEUE(struct append) appends; /* Appends that are not durable yet, oldest first. */
+    uint64_t unstored_bytes;      /* Total size of the pending appends. */
+
+    /* raft_send.c */
+    /* Number of term and vote writes that were started, and that have completed. */
+    uint64_t votes_started, votes_durable;
+    QUEUE(struct outbound) outbox;
+    bool step_rejected; /* The last step responded to an AppendEntries with a rejection. */
+
+    /* pacing.c */
+    struct env_timer *pace_timer;
+    uint64_t progress_count; /* Number of follower responses that have reported progress. */
+
+    /* raft_timer.c */
+    struct env_timer *timer;
+    uint64_t timer_at; /* The deadline for which the timer is armed, or 0 if it is not armed. */
+    /* The timer fired late, and was already postponed once to read the sockets. */
+    bool timer_was_late;
+    /* Time of the last RAFT_TIMEOUT event as the leader, or 0 if none. */
+    uint64_t leader_timeout_ms;
+
+    /* busy_leader.c */
+    uint64_t busy_sent_ms; /* Time at which WIRE_LEADING was last sent. */
+
+    /* raft_receive.c */
+    uint64_t leader_contact_ms;
+    struct log_limit rejected_log;
+
+    /* commit_notice.c */
+    struct env_timer *notice_timer;
+    bool notice_timer_on;
+
+    /* caught_up.c */
+    bool learned; /* Since startup, a leader has announced a commit index from its own term. */
+    uint64_t learned_index;
+    /* The latest commit index that a leader announced, and that leader's term. */
+    uint64_t leader_commit_index, leader_commit_term;
+    /* Everything that was committed at this time has been applied. It is 0 at first. */
+    uint64_t current_ms;
+    /* Once goal_index is applied, the node is current as of goal_ms. */
+    uint64_t goal_index, goal_ms;
+};
+
+/* ---- Sending Raft messages (raft_send.c) ----------------------------------------------------- */
+
+/* Writes the current term and vote to the journal. Later messages are held until that write is
+ * durable. */
+void persist_vote(struct cluster *c);
+/* Encodes and sends one of libraft's messages. `stale` is true if it responds to a message from an
+ * older term. */
+void send_message(struct cluster *c, struct raft_message *m, bool stale);
+
+/* ---- libraft's timer (raft_timer.c) ---------------------------------------------------------- */
+
+/* Arms the timer for libraft's next deadline. A running timer is only moved to an earlier time, and
+ * it re-arms itself if it fires too early. Otherwise, incoming messages would restart it hundreds
+ * of times a second. */
+void timer_arm(struct cluster *c);
+
+int timer_open(struct cluster *c);
+void timer_close(struct cluster *c);
+
+#endif

@@ -1,0 +1,51 @@
+/* Private state and functions of the reads submodule. */
+#ifndef USHER_CLUSTER_READS_STATE_H
+#define USHER_CLUSTER_READS_STATE_H
+
+#include "base/queue.h"
+#include "cluster/core/core.h"
+
+struct pending_read {
+    struct pending_read *next;
+    cluster_read_cb cb;
+    void *arg;
+    uint64_t round; /* This round or a later one confirms leadership for the read. */
+    /* Committing a later entry than this in the same term also confirms leadership. */
+    uint64_t last_index;
+    uint64_t index;       /* The commit index when the read arrived. It must be applied first. */
+    uint64_t deadline_ms; /* Monotonic time at which the read fails. */
+    uint64_t term;
+    bool confirmed;
+};
+
+struct index_wait {
+    cluster_read_cb cb;
+    void *arg;
+    uint64_t index, deadline_ms;
+};
+struct reads_state {
+    /* linearizable_reads.c */
+    QUEUE(struct pending_read) reads;
+    uint64_t round; /* Number of the newest confirmation round. */
+    uint64_t round_sent_ms;
+    bool round_open;
+
+    /* index_wait.c */
+    struct index_waits { /* A min-heap ordered by index. */
+        struct index_wait *wait;
+        size_t count, cap;
+    } waits;
+
+    /* read_index.c */
+    struct index_request *index_requests;
+    uint64_t index_serial;
+};
+
+/* ---- Waiting until an index is applied (index_wait.c) ---------------------------------------- */
+
+void index_waits_run(struct cluster *c);
+void index_waits_expire(struct cluster *c, uint64_t now);
+/* Fails all index waits with ERR_CANCELED and frees their heap. */
+void index_waits_cancel(struct cluster *c);
+
+#endif

@@ -1,0 +1,72 @@
+/* The interface of the snapshot submodule, which takes, sends, receives and installs snapshots. */
+#ifndef USHER_CLUSTER_SNAPSHOT_H
+#define USHER_CLUSTER_SNAPSHOT_H
+
+#include "base/buf.h"
+#include "base/error.h"
+#include "cluster/core/core.h"
+#include "cluster/core/peers.h"
+
+/* ---- Taking and loading this node's own snapshots (snapshot_take.c) -------------------------- */
+
+void snapshot_run(struct cluster *c); /* Starts a snapshot if one is due or has been requested. */
+/* Abandons the snapshot in progress, so that the store can be replaced or freed. Callers that wait
+ * for it get ERR_CANCELED. */
+void snapshot_abandon(struct cluster *c);
+
+/* Handles the error `status` from reading the snapshot at `index`. Returns true if the file is
+ * damaged, in which case the newest snapshot is rewritten. Returns false for a temporary error,
+ * such as a lack of memory or file descriptors. */
+bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const struct error *e);
+/* Returns true if the newest snapshot file is unreadable and has not been replaced yet. */
+bool snapshot_is_damaged(const struct cluster *c);
+
+int snapshot_state_open(struct cluster *c);
+void snapshot_state_close(struct cluster *c);
+
+/* Loads a snapshot into c->store and c->conf at startup. The call blocks. */
+int snapshot_restore(struct cluster *c, uint64_t index, uint64_t term, struct error *e);
+
+/* ---- Sending snapshots to followers that are too far behind (snapshot_send.c) ---------------- */
+
+/* Starts sending the snapshot that libraft's InstallSnapshot message `m` describes. */
+void snapshot_send_start(struct cluster *c, const struct raft_message *m);
+void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t transfer,
+                       uint64_t offset, uint64_t state);
+void snapshot_send_tick(struct cluster *c);
+/* Clears the backoff from failed transfers to this peer, for example after it has reconnected. */
+void snapshot_send_reset_backoff(struct cluster_peer *p);
+
+/* Aborts the transfer to `p`, if there is one. The reason `why` is logged unless it is NULL. */
+void snapshot_send_abort(struct cluster_peer *p, const char *why);
+void snapshot_send_abort_all(struct cluster *c, const char *why);
+/* Aborts all transfers because this node has lost leadership. */
+void snapshot_send_stop_leading(struct cluster *c);
+
+bool snapshot_send_active(const struct cluster *c);
+/* Returns the acknowledged and total bytes of the transfer to `p`. Both are 0 if there is no
+ * transfer. */
+void snapshot_send_progress(const struct cluster_peer *p, uint64_t *sent, uint64_t *total);
+
+/* ---- Receiving and installing the leader's snapshot (snapshot_receive.c) --------------------- */
+
+void snapshot_receive_begin(struct cluster *c, struct cluster_peer *p,
+                            const struct wire_snapshot *s);
+void snapshot_receive_chunk(struct cluster *c, struct cluster_peer *p, struct reader *r);
+void snapshot_receive_tick(struct cluster *c);
+void snapshot_receive_abort(struct cluster *c);
+
+/* Starts replacing the log and the store with a snapshot that libraft has accepted. Takes ownership
+ * of the configuration in `meta`. */
+void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta);
+
+/* ---- Snapshot metadata: the configuration as of the snapshot's index (snapshot_meta.c) ------- */
+
+/* Appends snapshot metadata to `b`. `conf` is the encoded configuration of the entry at
+ * conf_index. */
+void snapshot_meta_put(struct buf *b, uint64_t conf_index, const void *conf, size_t len);
+/* Decodes snapshot metadata, and points *conf into `meta`. Returns ERR_CORRUPT if it is
+ * malformed. */
+int snapshot_meta_get(struct span meta, uint64_t *conf_index, struct span *conf, struct error *e);
+
+#endif

@@ -1,0 +1,39 @@
+/* Private state of the snapshot submodule. */
+#ifndef USHER_CLUSTER_SNAPSHOT_STATE_H
+#define USHER_CLUSTER_SNAPSHOT_STATE_H
+
+#include "cluster/core/core.h"
+
+struct snapshot_waiter {
+    struct snapshot_waiter *next;
+    cluster_read_cb cb;
+    void *arg;
+};
+
+struct snapshot_state {
+    /* snapshot_take.c */
+    struct snapshot_taking *taking; /* The snapshot that is being written, or NULL. */
+    struct snapshot_waiter *waiters;
+    uint64_t size;         /* Size of the newest snapshot in bytes. */
+    uint64_t bytes_before; /* Value of applied_bytes() when the last snapshot started. */
+    /* Index of a snapshot whose file is unreadable. It matters only while that snapshot is the
+     * newest. */
+    uint64_t damaged_index;
+    uint64_t rewrite_retry_ms; /* Earliest time to rewrite the unreadable snapshot. */
+    uint64_t auto_retry_ms;    /* Earliest time for an automatic snapshot after a failed one. */
+
+    /* snapshot_receive.c */
+    struct snapshot_receiving *receiving;
+    struct raft_snapshot_metadata install_meta;
+    /* The received store, which replaces c->store once the old log is discarded. */
+    struct store *install_store;
+    struct log_limit recv_log;
+
+    /* snapshot_send.c */
+    uint64_t transfers; /* Number of outgoing transfers that were started. */
+    /* Number of transfers that libraft requested, including repeated requests. */
+    uint64_t installs_requested;
+    struct log_limit send_log;
+};
+
+#endif
