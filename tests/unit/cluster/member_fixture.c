@@ -69,7 +69,7 @@ unsigned voters(struct world *w)
     for (size_t i = 0; i < s.members_count; i++) {
         n += s.members[i].voter;
     }
-    assert_int_equal(n, s.members_count); /* no learner is left behind */
+    assert_int_equal(n, s.members_count); /* No learner may be left over. */
     return n;
 }
 

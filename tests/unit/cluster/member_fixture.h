@@ -1,11 +1,12 @@
-/* Worlds whose members change: who asks, how long, and what the voters are afterwards. */
+/* Helpers for tests that change the membership of a simulated cluster. */
 #ifndef USHER_TESTS_UNIT_CLUSTER_MEMBER_FIXTURE_H
 #define USHER_TESTS_UNIT_CLUSTER_MEMBER_FIXTURE_H
 
 #include "cluster/core/core.h"
 #include "unit/cluster/world.h"
 
-/* The first `members` nodes know of each other only; the rest know all of them. */
+/* Creates `all` nodes and starts a cluster of the first `members`. Those list only each other,
+ * whereas the remaining nodes list all nodes and are not started. */
 struct world *house(uint64_t seed, unsigned members, unsigned all);
 
 struct asking {
@@ -13,13 +14,14 @@ struct asking {
     struct cluster_change change;
     struct cluster_change_state st;
     uint64_t polled_ms;
-    int seen; /* bits of the stages seen */
+    int seen; /* One bit for each enum change_stage that a poll has returned. */
 };
 
 struct asking want(struct node *by, int kind, const char *address, const char *other);
 bool poll_done(void *arg);
 
-/* Asks until it is over; no answer within its time is a failure. */
+/* Polls a change until it is done and returns its error code. Fails the test if the change
+ * hangs. */
 int finish(struct asking *a);
 int change_member(struct node *by, int kind, const char *address, const char *other);
 unsigned voters(struct world *w);

@@ -1,17 +1,17 @@
-/* Backups and read indices in simulated clusters; backup files read back, whole and damaged;
- * recovery of a survivor's directory. */
+/* Tests backups, read indices and recovery on simulated clusters. */
 #include "cluster/recovery/backup_stream.h"
 #include "cluster/recovery/recover.h"
 #include "cluster/recovery/restore.h"
 #include "world.h"
 
-/* ---- Taking ------------------------------------------------------------------------------ */
+/* ---- Backups --------------------------------------------------------------------------------- */
 
 struct taken {
     struct cluster_backup *b;
     struct buf file;
     struct backup_head head;
-    unsigned pieces, stop_after; /* 0: take all */
+    /* The consumer stops after stop_after pieces, or reads all if that is 0. */
+    unsigned pieces, stop_after;
     bool ended;
     int status;
 };
@@ -54,8 +54,8 @@ static void put_file(struct env *env, const char *path, const void *data, size_t
     env->ops->file_close(f);
 }
 
-/* From every node, leader or not: all that was acknowledged before, of one index, and the file
- * loads again with the digest it states. */
+/* A backup from any node contains all acknowledged writes, and loads with the digest in its
+ * header. */
 static void test_from_every_node(void **state)
 {
     (void)state;
@@ -83,7 +83,7 @@ static void test_from_every_node(void **state)
     world_free(w);
 }
 
-/* A snapshot file that has rotted is written anew, and the backup is made from that. */
+/* A damaged snapshot file is rewritten, and the backup uses the new one. */
 static void test_from_a_damaged_snapshot(void **state)
 {
     (void)state;
@@ -123,8 +123,7 @@ static void check_damaged(struct env *env, const uint8_t *data, size_t len)
     }
 }
 
-/* Every bit that is turned over, every length it is cut to, everything appended is noticed before
- * anything could be written. */
+/* Verification detects a flipped bit in any byte, truncation at any length, and trailing data. */
 static void test_any_damage_is_seen(void **state)
 {
     (void)state;
@@ -154,8 +153,8 @@ static void test_any_damage_is_seen(void **state)
     world_free(w);
 }
 
-/* Given up at any moment, also while a piece is being read or a proof is under way, it is gone
- * without a trace; the node stops in the middle of one. */
+/* A backup can be freed at any time without leaking memory, and stopping the node fails a running
+ * backup. */
 static void test_given_up(void **state)
 {
     (void)state;
@@ -175,7 +174,7 @@ static void test_given_up(void **state)
         cluster_backup_free(t.b);
         buf_free(&t.file);
     }
-    for (unsigned ms = 0; ms < 20; ms++) { /* while something of it is out */
+    for (unsigned ms = 0; ms < 20; ms++) { /* Free the backup while a callback or job is pending. */
         struct taken t = { 0 };
         t.b = cluster_backup_new(w->nodes[ms % 3].c, false);
         cluster_backup_next(t.b, on_piece, &t);
@@ -187,14 +186,14 @@ static void test_given_up(void **state)
     struct taken last = { .stop_after = 1 };
     last.b = cluster_backup_new(w->nodes[0].c, false);
     cluster_backup_next(last.b, on_piece, &last);
-    world_free(w); /* with the question out */
+    world_free(w); /* The nodes stop while the backup is waiting for its read index. */
     assert_true(last.ended && last.status != 0);
     cluster_backup_free(last.b);
     buf_free(&last.file);
     assert_true(mem_test_live() == live);
 }
 
-/* Without a majority: NOQUORUM with what to do instead, and what the node has with `stale`. */
+/* Without a majority, a backup fails with NOQUORUM, but a stale backup succeeds. */
 static void test_without_majority(void **state)
 {
     (void)state;
@@ -233,7 +232,7 @@ static void on_index(void *arg, int status, uint64_t index)
 
 static bool is_answered(void *arg) { return ((struct asked *)arg)->done; }
 
-/* Whoever is asked, also while the leader dies: never below what was acknowledged before. */
+/* A read index from any node covers all acknowledged writes, even while the leader fails. */
 static void test_read_index(void **state)
 {
     (void)state;
@@ -245,7 +244,7 @@ static void test_read_index(void **state)
         struct node *leader = world_leader(w);
         uint64_t acknowledged = leader->committed_index;
         struct asked a[3] = { 0 };
-        if (seed % 2 == 0) { /* cut off: its followers do not know yet */
+        if (seed % 2 == 0) { /* Isolate the leader. Its followers have not noticed yet. */
             sim_isolate(w->sim, leader->address);
         }
         for (unsigned i = 0; i < 3; i++) {
@@ -273,7 +272,7 @@ static void test_read_index(void **state)
     }
 }
 
-/* An answer that was on its way for long is not taken for the answer to a later question. */
+/* A delayed response is not mistaken for the response to a later read index request. */
 static void test_old_answer(void **state)
 {
     (void)state;
@@ -320,13 +319,13 @@ static void recover(struct node *n, struct recover_result *result, bool power_lo
     assert_int_equal(recover_inspect(n->env, dir, &facts, &e), 0);
     assert_int_equal(recover_write(n->env, dir, &facts, result, on_done, &done, &pending, &e), 0);
     assert_true(pending);
-    if (power_lost) { /* the snapshot is on disk, and the old log is still there */
+    if (power_lost) { /* The new snapshot is on disk, and the old log has not been removed yet. */
         sim_crash(n->env, SIM_POWER_LOSS);
     }
     assert_true(sim_run_until(n->w->sim, 10000, is_true, &done));
     if (!power_lost) {
         assert_int_equal(result->status, 0);
-        sim_crash(n->env, SIM_KILL); /* the program has ended */
+        sim_crash(n->env, SIM_KILL); /* Simulate the exit of `usher recover`. */
     }
 }
 
@@ -337,8 +336,9 @@ static void crash_all(struct world *w)
     }
 }
 
-/* A survivor leads alone with everything that it had, in another cluster and in a new term; the
- * others come back and can neither join nor outvote it. Power lost half-way: once more. */
+/* Checks that a recovered node leads alone with all its data, a new cluster ID and a new term, and
+ * that the old members cannot disturb it. With power_lost, the first recovery attempt is
+ * interrupted. */
 static void check_recovery(uint64_t seed, uint64_t snapshot_bytes, bool power_lost)
 {
     struct world *w = world_new(seed, 3);
@@ -369,7 +369,7 @@ static void check_recovery(uint64_t seed, uint64_t snapshot_bytes, bool power_lo
     }
     w->nodes[0].outside = w->nodes[1].outside = true;
     node_start(&w->nodes[0]);
-    node_start(&w->nodes[1]); /* the old majority: alive in its own, old cluster */
+    node_start(&w->nodes[1]); /* The two old members form a majority of the old cluster. */
     sim_run(w->sim, 10000);
     assert_true(node_status(&w->nodes[0]).cluster_id == cluster);
     assert_int_equal(node_status(n).role, ROLE_LEADER);
@@ -387,7 +387,7 @@ static void test_recover(void **state)
     check_recovery(43, 600, true);
 }
 
-/* Which log is newer is Raft's own rule: the last term first, then the length. */
+/* Logs are compared as in Raft: by last term, and then by length. */
 static void test_compare(void **state)
 {
     (void)state;
@@ -400,7 +400,8 @@ static void test_compare(void **state)
     assert_int_equal(recover_compare(&a, &b), 0);
 }
 
-/* A directory that changed after it was looked at is left alone; so is one never founded. */
+/* Recovery rejects a directory that never belonged to a cluster, or that changed after it was
+ * inspected. */
 static void test_recover_refuses(void **state)
 {
     (void)state;

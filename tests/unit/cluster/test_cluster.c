@@ -1,9 +1,9 @@
-/* Whole clusters over the simulated env: elections, commits, crashes, snapshots, reads. */
+/* Tests elections, commits, crashes, snapshots and reads on simulated clusters. */
 #include "base/limits.h"
 #include "cluster/core/core.h"
 #include "unit/cluster/world.h"
 
-/* Three empty nodes found one cluster, elect a leader and have the same members. */
+/* Three empty nodes bootstrap one cluster, elect a leader and agree on the members. */
 static void test_found_and_elect(void **state)
 {
     (void)state;
@@ -22,7 +22,7 @@ static void test_found_and_elect(void **state)
     world_free(w);
 }
 
-/* Clusters of one, three and five commit everywhere, with equal digests. */
+/* Clusters of one, three and five nodes commit entries on every node, with equal digests. */
 static void test_commit_everywhere(void **state)
 {
     (void)state;
@@ -36,7 +36,7 @@ static void test_commit_everywhere(void **state)
     }
 }
 
-/* The leader is killed: another one takes over and nothing acknowledged is lost. */
+/* When the leader is killed, another node takes over and no acknowledged write is lost. */
 static void test_leader_killed(void **state)
 {
     (void)state;
@@ -53,7 +53,8 @@ static void test_leader_killed(void **state)
         uint64_t before = sim_now(w->sim);
         struct node *next = world_wait_leader(w);
         assert_ptr_not_equal(next, old);
-        assert_true(sim_now(w->sim) - before <= 2000); /* docs/speed.md: failover */
+        /* Failover must take at most two seconds of simulated time. */
+        assert_true(sim_now(w->sim) - before <= 2000);
         world_propose(w, 10);
         node_start(old);
         world_check(w);
@@ -61,7 +62,7 @@ static void test_leader_killed(void **state)
     }
 }
 
-/* All nodes lose power at once and come back with everything that was acknowledged. */
+/* All acknowledged writes survive a simultaneous power loss on all nodes. */
 static void test_restart_of_all(void **state)
 {
     (void)state;
@@ -76,8 +77,8 @@ static void test_restart_of_all(void **state)
             }
             world_start(w);
             world_wait_leader(w);
-            /* A term is never led twice, not even by a sole voter (engine.md, "A sole voter keeps
-             * its term"). */
+            /* Even a sole voter never leads twice in one term (workaround 2 in
+             * docs/internals/raft.md). */
             assert_true(node_status(world_leader(w)).term > term);
             world_check(w);
             world_propose(w, 5);
@@ -87,7 +88,7 @@ static void test_restart_of_all(void **state)
     }
 }
 
-/* A follower that was away longer than the log reaches gets a snapshot, once. */
+/* A follower that missed compacted entries receives exactly one snapshot. */
 static void test_snapshot_for_a_laggard(void **state)
 {
     (void)state;
@@ -108,7 +109,7 @@ static void test_snapshot_for_a_laggard(void **state)
     world_propose(w, 20);
     world_check(w);
     assert_int_equal(away->restored_events, 1);
-    /* It keeps what it got over a power loss. */
+    /* The received snapshot survives a power loss. */
     node_crash(away, SIM_POWER_LOSS);
     node_start(away);
     world_check(w);
@@ -116,7 +117,7 @@ static void test_snapshot_for_a_laggard(void **state)
     world_free(w);
 }
 
-/* All nodes restart from their own snapshots and the log behind them. */
+/* All nodes restart from their own snapshots and the entries after them. */
 static void test_restart_from_snapshots(void **state)
 {
     (void)state;
@@ -151,7 +152,7 @@ static void on_read(void *arg, int status)
 
 static bool read_done(void *arg) { return ((struct read_result *)arg)->done; }
 
-/* A leader answers linearizable reads; a follower says who does not. */
+/* The leader serves linearizable reads, and a follower rejects them with NOTLEADER. */
 static void test_read(void **state)
 {
     (void)state;
@@ -162,7 +163,7 @@ static void test_read(void **state)
         struct read_result r[10] = { 0 };
         for (int i = 0; i < 10; i++) {
             cluster_read(world_leader(w)->c, on_read, &r[i]);
-            assert_false(r[i].done); /* never from inside the call */
+            assert_false(r[i].done); /* The callback never runs inside the call. */
         }
         for (int i = 0; i < 10; i++) {
             assert_true(sim_run_until(w->sim, 100, read_done, &r[i]));
@@ -180,7 +181,7 @@ static void test_read(void **state)
     }
 }
 
-/* A leader that was stopped for 5 s (SIGSTOP) answers no read from its old state. */
+/* A leader that was paused for 5 seconds, as with SIGSTOP, serves no read from its old state. */
 static void test_paused_leader_reads_nothing_stale(void **state)
 {
     (void)state;
@@ -192,7 +193,7 @@ static void test_paused_leader_reads_nothing_stale(void **state)
         struct read_result before = { 0 }, after = { 0 };
         sim_pause(old->env);
         old->paused = true;
-        cluster_read(old->c, on_read, &before); /* asked just before it stopped */
+        cluster_read(old->c, on_read, &before); /* This read arrives just before the pause. */
         sim_run(w->sim, 5000);
         world_propose(w, 3);
         sim_resume(old->env);
@@ -209,7 +210,7 @@ static void test_paused_leader_reads_nothing_stale(void **state)
     }
 }
 
-/* Cut off with proposals in flight, a leader undoes its speculation when it steps down. */
+/* An isolated leader undoes its uncommitted batches when it steps down. */
 static void test_speculation_undone(void **state)
 {
     (void)state;
@@ -224,7 +225,7 @@ static void test_speculation_undone(void **state)
     assert_int_equal(node_propose(old, &e), 0);
     assert_int_equal(node_propose(old, &e), 0);
     assert_int_equal(node_propose(old, &e), 0);
-    assert_int_equal(node_propose(old, &e), ERR_BUSY); /* the pipeline is full */
+    assert_int_equal(node_propose(old, &e), ERR_BUSY); /* The pipeline is full. */
     assert_true(node_has(old, lost));
     assert_true(node_status(old).digest != digest);
     sim_run(w->sim, 3000);
@@ -240,7 +241,7 @@ static void test_speculation_undone(void **state)
     world_free(w);
 }
 
-/* A house with seats, so that store_tamper() has something to flip. */
+/* Adds a chart and an event, so that store_tamper() has a seat to corrupt. */
 static void add_event(struct world *w)
 {
     struct error e = { 0 };
@@ -273,7 +274,7 @@ static void add_event(struct world *w)
     world_settle(w);
     l = world_wait_leader(w);
     int rv = node_propose_effect(l, &event, 0, &e);
-    if (rv != 0) { /* the store's first event number */
+    if (rv != 0) { /* Retry with 0, in case that is the store's first event number. */
         event.number = 0;
         rv = node_propose_effect(l, &event, 0, &e);
     }
@@ -287,8 +288,8 @@ static void add_event(struct world *w)
 
 static bool has_quarantined(void *arg) { return ((struct node *)arg)->role == ROLE_QUARANTINED; }
 
-/* A follower whose state was altered notices at the next entry and quarantines itself,
- * says how to rebuild it, and the majority goes on. */
+/* A follower with a corrupted state quarantines itself at the next entry and explains how to
+ * rebuild it. The other nodes continue. */
 static void test_tampered_follower(void **state)
 {
     (void)state;
@@ -312,8 +313,8 @@ static void test_tampered_follower(void **state)
     world_free(w);
 }
 
-/* A leader whose state was altered is contradicted by the others, quarantines itself, and
- * they elect another and go on with their own, correct state. */
+/* A leader with a corrupted state quarantines itself. The other nodes elect a new leader and keep
+ * their correct state. */
 static void test_tampered_leader(void **state)
 {
     (void)state;
@@ -327,7 +328,8 @@ static void test_tampered_leader(void **state)
         assert_int_equal(node_propose(bad, &e), 0);
         assert_int_equal(node_propose(bad, &e), 0);
         assert_true(sim_run_until(w->sim, 3000, has_quarantined, bad));
-        /* What it has acknowledged meanwhile fits the others' state: it must not be lost. */
+        /* The writes that the bad leader acknowledged do not conflict with the correct state, so
+         * they must survive. */
         assert_int_equal(w->acks, 2);
         struct node *next = world_wait_leader(w);
         assert_ptr_not_equal(next, bad);
@@ -337,7 +339,7 @@ static void test_tampered_leader(void **state)
     }
 }
 
-/* A node in quarantine does not vote: with it and one more gone there is no leader. */
+/* A quarantined node does not vote, so losing one more of three nodes leaves no leader. */
 static void test_quarantined_does_not_vote(void **state)
 {
     (void)state;
@@ -357,7 +359,7 @@ static void test_quarantined_does_not_vote(void **state)
     world_free(w);
 }
 
-/* Term and vote survive a power loss right after an election: no second leader in a term. */
+/* A node's term never decreases, even after a power loss right after an election. */
 static void test_term_and_vote_are_durable(void **state)
 {
     (void)state;
@@ -377,7 +379,7 @@ static void test_term_and_vote_are_durable(void **state)
             unsigned victim = (unsigned)sim_rand(w->sim, 3);
             uint64_t term = node_status(&w->nodes[victim]).term;
             bool settled = node_status(&w->nodes[victim]).role != ROLE_FOUNDING;
-            sim_run(w->sim, 30); /* what was seen above is on disk by now */
+            sim_run(w->sim, 30); /* Give the term that was just observed time to reach the disk. */
             node_crash(&w->nodes[victim], SIM_POWER_LOSS);
             node_start(&w->nodes[victim]);
             assert_true(!settled || node_status(&w->nodes[victim]).term >= term);
@@ -387,7 +389,7 @@ static void test_term_and_vote_are_durable(void **state)
     }
 }
 
-/* Leadership moves to the node that is named, and waiting proposals go on there. */
+/* Leadership moves to the requested node, which then accepts proposals. */
 static void test_transfer(void **state)
 {
     (void)state;
@@ -402,7 +404,7 @@ static void test_transfer(void **state)
     assert_int_equal(r.status, 0);
     assert_ptr_equal(world_wait_leader(w), to);
     world_propose(w, 3);
-    /* An orderly stop hands over as well: the others need no election timeout. */
+    /* A clean stop also transfers leadership, so the others do not wait for an election timeout. */
     node_stop(to);
     uint64_t before = sim_now(w->sim);
     world_wait_leader(w);
@@ -411,7 +413,7 @@ static void test_transfer(void **state)
     world_free(w);
 }
 
-/* A leader whose clock is far from the majority's stamps nothing and hands over. */
+/* A leader whose clock is far from the majority's creates no entries and transfers leadership. */
 static void test_clock(void **state)
 {
     (void)state;
@@ -421,7 +423,8 @@ static void test_clock(void **state)
     struct node *old = world_leader(w);
     sim_set_wall_offset(old->env, 3600 * 1000);
     struct error e = { 0 };
-    assert_int_equal(node_propose(old, &e), ERR_NOTREADY); /* before anybody has told its time */
+    /* The leader notices without waiting for new clock samples. */
+    assert_int_equal(node_propose(old, &e), ERR_NOTREADY);
     sim_run(w->sim, 4000);
     assert_ptr_not_equal(world_wait_leader(w), old);
     assert_int_not_equal(node_propose(old, &e), 0);
@@ -432,8 +435,8 @@ static void test_clock(void **state)
     world_free(w);
 }
 
-/* After a power failure of all nobody shows less than was acknowledged before it: what a fresh
- * leader tells of the commit index before its first own entry has committed is too old. */
+/* After a power loss on all nodes, no node serves local reads before it has applied all
+ * acknowledged writes. A new leader's commit index is too old until its first own entry commits. */
 static void test_local_after_restart(void **state)
 {
     (void)state;
@@ -460,7 +463,8 @@ static void test_local_after_restart(void **state)
     world_free(w);
 }
 
-/* Nor does who comes by a snapshot show its state while newer entries are on their way. */
+/* A node that catches up through a snapshot serves no local reads until it has also applied the
+ * later entries. */
 static void test_local_after_snapshot(void **state)
 {
     (void)state;
@@ -476,7 +480,8 @@ static void test_local_after_snapshot(void **state)
     while (world_leader(w)->c->log.first <= behind + 1) {
         world_propose(w, 5);
     }
-    world_propose(w, 20); /* behind the snapshot that it will get */
+    /* These entries come after the snapshot that the follower will receive. */
+    world_propose(w, 20);
     uint64_t last = node_status(world_leader(w)).commit;
     f->outside = false;
     node_start(f);
@@ -490,7 +495,8 @@ static void test_local_after_snapshot(void **state)
     world_free(w);
 }
 
-/* The oldest that the leader's word about any node gets within a minute, in ms. */
+/* Runs the cluster for a minute, and returns the greatest age in ms of any status report on the
+ * leader. */
 static uint64_t oldest_vitals(struct world *w)
 {
     uint64_t oldest = 0;
@@ -506,8 +512,8 @@ static uint64_t oldest_vitals(struct world *w)
     return oldest;
 }
 
-/* What nodes tell each other keeps pace with their heartbeat, up to three seconds: often enough
- * for the clocks, which a leader must know to stamp anything. */
+/* The interval of status reports and clock samples follows the heartbeat, up to three seconds. That
+ * is still often enough for the leader to keep creating entries. */
 static void test_slow_timers(void **state)
 {
     (void)state;
@@ -523,13 +529,14 @@ static void test_slow_timers(void **state)
     sim_run(w->sim, 10000);
     world_propose(w, 3);
     uint64_t oldest = oldest_vitals(w);
-    assert_in_range(oldest, 2500, 4200); /* the tick that comes up to a second late included */
+    /* The range allows for a tick that is up to a second late. */
+    assert_in_range(oldest, 2500, 4200);
     world_propose(w, 3);
     world_check(w);
     world_free(w);
 }
 
-/* A leader of slow timers whose others are gone waits for none of them before it stops. */
+/* A leader with a long election timeout stops promptly even if no follower is left to take over. */
 static void test_slow_stop(void **state)
 {
     (void)state;
@@ -545,12 +552,13 @@ static void test_slow_stop(void **state)
     }
     uint64_t before = sim_now(w->sim);
     node_stop(l);
-    assert_in_range(sim_now(w->sim) - before, 1, 3000); /* node/node.c allows 4.5 s in all */
+    /* node/node.c allows 4.5 seconds for the whole shutdown. */
+    assert_in_range(sim_now(w->sim) - before, 1, 3000);
     world_free(w);
 }
 
-/* Full disks refuse new groups while reads go on, and heal by themselves. Nobody hands over: it
- * would help nobody. */
+/* If all disks are full, writes fail and reads continue, and writes resume once there is space.
+ * Leadership does not move, because no other node could do better. */
 static void test_full_disks(void **state)
 {
     (void)state;
@@ -570,7 +578,8 @@ static void test_full_disks(void **state)
     cluster_read(l->c, on_read, &r);
     assert_true(sim_run_until(w->sim, 1000, read_done, &r));
     assert_int_equal(r.status, 0);
-    assert_int_equal(l->ready_events, before); /* no promise that cannot be kept */
+    /* The `ready` callback does not run while writes would fail. */
+    assert_int_equal(l->ready_events, before);
     for (unsigned i = 0; i < w->count; i++) {
         sim_set_disk_bytes(w->nodes[i].env, UINT64_C(1) << 40);
     }
@@ -581,7 +590,8 @@ static void test_full_disks(void **state)
     world_free(w);
 }
 
-/* Elected: to be ready a leader needs a majority that can write. */
+/* Returns true if any node is the leader, even if it is not ready. Readiness would need a majority
+ * that can write. */
 static bool somebody_leads(void *arg)
 {
     struct world *w = arg;
@@ -592,7 +602,7 @@ static bool somebody_leads(void *arg)
     return leads;
 }
 
-/* A follower whose log waits for space still votes when the leader dies. */
+/* A follower whose append is waiting for disk space still votes when the leader fails. */
 static void test_full_follower(void **state)
 {
     (void)state;
@@ -603,13 +613,14 @@ static void test_full_follower(void **state)
     struct node *l = world_leader(w), *f = l == &w->nodes[0] ? &w->nodes[1] : &w->nodes[0];
     sim_set_disk_bytes(f->env, 1);
     w->value_bytes = 60000;
-    world_propose(w, 60); /* more than it has segments for */
+    world_propose(w, 60); /* This is more data than the follower's allocated segments hold. */
     node_crash(l, SIM_KILL);
     assert_false(somebody_leads(w));
     assert_true(sim_run_until(w->sim, 5000, somebody_leads, w));
     sim_set_disk_bytes(f->env, UINT64_C(1) << 40);
     node_start(l);
-    sim_run(w->sim, 10000); /* until it has found the room, and told who leads */
+    /* Wait until the follower has noticed the free space and reported it to the leader. */
+    sim_run(w->sim, 10000);
     world_propose(w, 3);
     world_check(w);
     world_free(w);
@@ -629,7 +640,7 @@ static bool watch_slices(void *arg)
     return applied >= 1000;
 }
 
-/* A node that replays a long log turns to others after each slice of it. */
+/* A node that replays a long log yields to the event loop after each slice. */
 static void test_replay_in_slices(void **state)
 {
     (void)state;
@@ -645,7 +656,7 @@ static void test_replay_in_slices(void **state)
     world_free(w);
 }
 
-/* A failed sync ends the process's usefulness at once and says so; the others go on. */
+/* A failed fsync is immediately fatal for the node, and the other nodes continue. */
 static void test_failed_sync(void **state)
 {
     (void)state;
@@ -669,7 +680,7 @@ static void test_failed_sync(void **state)
     world_free(w);
 }
 
-/* Waiting for an index ends when it is applied, or with UNKNOWN after the time. */
+/* An index wait succeeds when the index is applied, or fails with UNKNOWN at its deadline. */
 static void test_waiting_for_an_index(void **state)
 {
     (void)state;
@@ -689,8 +700,8 @@ static void test_waiting_for_an_index(void **state)
     world_free(w);
 }
 
-/* However many wait, and in whatever order they came: each is told when its index comes, and beyond
- * a limit there is an answer at once. */
+/* Each of many index waits completes when its index is applied, regardless of their order. One more
+ * than the limit fails immediately. */
 static void test_many_wait(void **state)
 {
     (void)state;
@@ -702,7 +713,7 @@ static void test_many_wait(void **state)
     world_propose(w, 3);
     struct node *f = world_leader(w) == &w->nodes[0] ? &w->nodes[1] : &w->nodes[0];
     uint64_t index = node_status(f).applied;
-    for (unsigned i = 0; i < MANY; i++) { /* the low ones come last */
+    for (unsigned i = 0; i < MANY; i++) { /* Add the lowest indices last. */
         bool soon = i >= MANY - SOON;
         cluster_wait_index(f->c, index + (soon ? 1 + i % SOON : 1000 + (i * 7919) % MANY), 60000,
                            on_read, &r[i]);
@@ -732,7 +743,7 @@ static void on_canceled(void *arg, int status)
     (*(int *)arg)++;
 }
 
-/* A snapshot that was asked for and not begun is answered when the node stops. */
+/* A requested snapshot that has not started yet is cancelled when the node stops. */
 static void test_stop_before_a_snapshot_begins(void **state)
 {
     (void)state;

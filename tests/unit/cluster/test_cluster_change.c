@@ -1,5 +1,5 @@
-/* Configuration changes that arrive as log entries (the commands that make them come
- * later). White box: the entries are put into the leader's core as those commands will. */
+/* Tests how nodes handle configuration entries. These white-box tests submit the entries directly
+ * to the leader's libraft instance. */
 
 #include "cluster/core/core.h"
 #include "cluster/members/members_state.h"
@@ -19,8 +19,8 @@ static uint64_t id_of(struct node *viewer, const char *address)
     return 0;
 }
 
-/* Submits a configuration of the given roles; -1 leaves a node out. The leader's own rule
- * (learners that no operation is about are dropped) is switched off on every node. */
+/* Submits a configuration with the given role for each node, where -1 omits the node. It also stops
+ * all nodes from removing stray learners. */
 static int submit_change(struct world *w, struct node *leader, const int roles[NODES_MAX])
 {
     struct cluster *c = leader->c;
@@ -84,8 +84,8 @@ static struct cluster_member member_of(struct node *viewer, const struct node *n
     return (struct cluster_member){ 0 };
 }
 
-/* engine.md, "A change behind other entries": a laggard that receives commands and a CHANGE in one
- * message knows the CHANGE's true index, and its own snapshot carries the new configuration. */
+/* A follower that receives commands and a CHANGE in one message records the correct index for the
+ * CHANGE (workaround 1 in docs/internals/raft.md). */
 static void test_change_behind_commands(void **state)
 {
     (void)state;
@@ -96,10 +96,11 @@ static void test_change_behind_commands(void **state)
         world_propose(w, 3);
         struct node *l = world_leader(w), *late = other(w, l, NULL);
         struct node *third = other(w, l, late);
-        node_crash(late, SIM_KILL); /* what it misses comes in one message later */
+        /* The follower will later receive everything that it missed in one message. */
+        node_crash(late, SIM_KILL);
         world_propose(w, 5);
         voters_but(w, third, RAFT_STANDBY, roles);
-        /* Only with `late` there is a majority of the new voters: it waits for it. */
+        /* The new voters have a majority only with `late`, so the change cannot commit yet. */
         assert_int_equal(submit_change(w, l, roles), 0);
         uint64_t index = log_cache_last(&l->c->log);
         sim_run(w->sim, 300);
@@ -117,7 +118,7 @@ static void test_change_behind_commands(void **state)
     }
 }
 
-/* Voter, learner, voter again: over restarts and snapshots everybody knows the same. */
+/* Demoting a voter and promoting it again works across snapshots and restarts. */
 static void test_roles_survive_snapshots(void **state)
 {
     (void)state;
@@ -149,7 +150,7 @@ static void test_roles_survive_snapshots(void **state)
         assert_true(w->nodes[i].c->raft.configuration_committed_index == index);
     }
     l = world_leader(w);
-    assert_ptr_not_equal(l, n); /* a learner is never elected */
+    assert_ptr_not_equal(l, n); /* A learner is never elected. */
     voters_but(w, n, RAFT_VOTER, roles);
     assert_int_equal(submit_change(w, l, roles), 0);
     world_propose(w, 3);
@@ -160,9 +161,8 @@ static void test_roles_survive_snapshots(void **state)
     world_free(w);
 }
 
-/* engine.md, "A sole voter keeps its term", at run time: a follower left as the only voter leads,
- * but in a new term and with its vote for itself on disk. The removed leader says so and serves
- * nothing. */
+/* A follower that becomes the only voter leads in a new term with a vote for itself (workaround 2
+ * in docs/internals/raft.md). The removed leader reports its removal. */
 static void test_left_alone(void **state)
 {
     (void)state;
@@ -192,7 +192,7 @@ static void test_left_alone(void **state)
     }
 }
 
-/* An uncommitted change that a new leader does not know is rolled back. */
+/* An uncommitted configuration is rolled back if the new leader does not have it. */
 static void test_rollback(void **state)
 {
     (void)state;
@@ -204,7 +204,8 @@ static void test_rollback(void **state)
     sim_isolate(w->sim, l->address);
     voters_but(w, n, RAFT_STANDBY, roles);
     assert_int_equal(submit_change(w, l, roles), 0);
-    assert_int_equal(member_of(l, n).voter, 0); /* counts from the moment it is in the log */
+    /* A configuration takes effect as soon as it is in the log. */
+    assert_int_equal(member_of(l, n).voter, 0);
     sim_run(w->sim, 2000);
     l->outside = true;
     world_propose(w, 3);

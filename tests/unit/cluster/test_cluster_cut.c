@@ -1,15 +1,14 @@
-/* Writes that end late. White box.
+/* White-box tests of disk writes that complete late or never.
  *
- * An append that a truncation has cut, and whose write ends late: what it wrote is gone from
- * the log, so it must not vouch for the entries that now have its indexes. A leader whose disk
- * hangs while the others commit: what it has in memory for it stays bounded. One that waits for
- * space: the node stops all the same. */
+ * A truncated append must not confirm the entries that replaced it. A leader with a stalled disk
+ * must use a bounded amount of memory. A node that is waiting for disk space must still be able to
+ * stop. */
 
 #include "base/limits.h"
 #include "cluster/raft/raft_state.h"
 #include "unit/cluster/world.h"
 
-/* D3: nobody counts an entry as durable whose write has not ended. */
+/* Asserts that no node counts an entry as durable while its append is pending. */
 static void check_claims(struct world *w)
 {
     for (unsigned i = 0; i < w->count; i++) {
@@ -21,8 +20,8 @@ static void check_claims(struct world *w)
     }
 }
 
-/* A leader is cut off with a write that takes 20 s. The others go on without it; when it
- * comes back, its entries are cut and others take their place behind that same write. */
+/* An isolated leader has a write that takes 20 seconds. When it reconnects, its entries are
+ * truncated and replaced while that write is still pending. */
 static void test_late_write(void **state)
 {
     (void)state;
@@ -36,15 +35,15 @@ static void test_late_write(void **state)
     sim_isolate(w->sim, old->address);
     assert_int_equal(node_propose(old, &e), 0);
     assert_int_equal(node_propose(old, &e), 0);
-    sim_run(w->sim, 1); /* the write has begun */
+    sim_run(w->sim, 1); /* Let the write start. */
     sim_set_job_latency(w->sim, 1000, 1000);
-    old->paused = true; /* for world_propose: not the one we want */
+    old->paused = true; /* Make world_propose() ignore the old leader. */
     sim_run(w->sim, 3000);
     struct node *next = world_wait_leader(w);
     assert_ptr_not_equal(next, old);
     world_propose(w, 3);
     old->paused = false;
-    assert_non_null(old->c->driver_state->appends.first); /* still under way */
+    assert_non_null(old->c->driver_state->appends.first); /* The slow write is still pending. */
     sim_heal(w->sim);
     uint64_t until = sim_now(w->sim) + 60000;
     while (sim_now(w->sim) < until && sim_step(w->sim)) {
@@ -59,9 +58,9 @@ static bool may_propose(void *arg)
     return node_status(arg).entries_in_flight < PIPELINE_ENTRIES_MAX;
 }
 
-/* A leader's own write takes 20 s while a majority of others commits: it takes no more than so
- * many bytes, and goes on when the disk does (with an election timeout under which this is not yet
- * too long for a leader; test_cluster_disk.c). */
+/* While the leader's own write takes 20 seconds and the others commit, it accepts only a limited
+ * number of bytes. It resumes when the write completes. The long election timeout prevents a
+ * leadership transfer, which test_cluster_disk.c covers. */
 static void test_leader_with_a_hanging_disk(void **state)
 {
     (void)state;
@@ -74,7 +73,7 @@ static void test_leader_with_a_hanging_disk(void **state)
     struct node *l = world_wait_leader(w);
     sim_set_job_latency(w->sim, 20000000, 20000000);
     assert_int_equal(node_propose(l, &e), 0);
-    sim_step(w->sim); /* its write has begun, and nobody else's */
+    sim_step(w->sim); /* Only the leader's write has started at this point. */
     sim_set_job_latency(w->sim, 1000, 1000);
     uint64_t most = UNSTORED_BYTES_MAX / w->value_bytes + 2;
     for (uint64_t i = 0; node_propose(l, &e) == 0; i++) {
@@ -94,7 +93,7 @@ static void test_leader_with_a_hanging_disk(void **state)
     world_free(w);
 }
 
-/* A follower whose append waits for space stops in order, also in the middle of an election. */
+/* A follower whose append is waiting for disk space stops cleanly, even during an election. */
 static void test_stop_without_space(void **state)
 {
     (void)state;
@@ -107,7 +106,8 @@ static void test_stop_without_space(void **state)
         struct node *l = world_wait_leader(w), *full = &w->nodes[l == &w->nodes[0]];
         w->value_bytes = 60000;
         sim_set_disk_bytes(full->env, 1);
-        for (unsigned i = 0; i < 60; i++) { /* more than it has segments for */
+        /* This is more data than the follower's allocated segments hold. */
+        for (unsigned i = 0; i < 60; i++) {
             assert_int_equal(node_propose(l, &e), 0);
             assert_true(sim_run_until(w->sim, 2000, may_propose, l));
         }
@@ -122,7 +122,8 @@ static void test_stop_without_space(void **state)
         }
         uint64_t before = sim_now(w->sim);
         node_stop(full);
-        assert_in_range(sim_now(w->sim) - before, 0, 3000); /* node/node.c allows 4.5 s in all */
+        /* node/node.c allows 4.5 seconds for the whole shutdown. */
+        assert_in_range(sim_now(w->sim) - before, 0, 3000);
         sim_set_disk_bytes(full->env, UINT64_C(1) << 40);
         node_start(full);
         if (votes) {

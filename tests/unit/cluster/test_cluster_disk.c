@@ -1,5 +1,5 @@
-/* Who leads when disks hang or are full: a voter whose disk is well, as long as there is a
- * majority of those. */
+/* Tests that leadership moves to a voter with a healthy disk when the leader's disk is stalled or
+ * full, provided that a majority is healthy. */
 
 #include "cluster/health/health_state.h"
 #include "cluster/raft/raft_state.h"
@@ -7,7 +7,7 @@
 
 #define ROOMY (UINT64_C(1) << 40)
 
-/* The next entry is proposed, and the leader's write of it takes so long; nobody else's does. */
+/* Proposes an entry whose write takes `seconds` on the leader only. */
 static void hang(struct world *w, struct node *l, uint64_t seconds)
 {
     struct error e = { 0 };
@@ -18,7 +18,7 @@ static void hang(struct world *w, struct node *l, uint64_t seconds)
     sim_set_job_latency(w->sim, 1000, 1000);
 }
 
-/* The leader of `n` nodes that have written something. */
+/* Starts a cluster of `n` nodes, commits a few entries and returns the leader. */
 static struct node *led(uint64_t seed, unsigned n)
 {
     struct world *w = world_new(seed, n);
@@ -38,7 +38,8 @@ static bool all_acked(void *arg)
     return true;
 }
 
-/* One write through whoever leads: world_propose() would wait for the node that hangs. */
+/* Commits one write on the current leader. Unlike world_propose(), it does not wait for the stalled
+ * node. */
 static void write_one(struct world *w)
 {
     struct error e = { 0 };
@@ -59,7 +60,8 @@ static const struct cluster_vitals *told_of(struct node *by, const struct node *
     return NULL;
 }
 
-/* The others have all that hangs: one of them leads, once, and everybody can see why. */
+/* A leader with a stalled disk transfers leadership exactly once, and its status report shows
+ * why. */
 static void test_leader_hangs(void **state)
 {
     (void)state;
@@ -68,7 +70,7 @@ static void test_leader_hangs(void **state)
     uint64_t term = node_status(old).term;
     hang(w, old, 60);
     sim_run(w->sim, 1000);
-    assert_ptr_equal(world_leader(w), old); /* a disk may be slow for once */
+    assert_ptr_equal(world_leader(w), old); /* A short delay does not trigger a transfer. */
     sim_run(w->sim, 4000);
     struct node *l = world_leader(w);
     assert_non_null(l);
@@ -101,7 +103,7 @@ static void hang_all(uint64_t after_ms)
     sim_run(w->sim, 9000);
     assert_ptr_equal(world_leader(w), l);
     assert_int_equal(l->c->health_state->disk_tried_ms,
-                     0); /* a try alone refuses writes for a while */
+                     0); /* Even a failed transfer would block writes for a while. */
     sim_set_job_latency(w->sim, 1000, 1000);
     sim_run(w->sim, 30000);
     world_propose(w, 3);
@@ -110,8 +112,9 @@ static void hang_all(uint64_t after_ms)
     world_free(w);
 }
 
-/* Disks that hang together, as those of nodes on one machine: nobody could do better. The others
- * tell of theirs once a second, before or after the leader knows of its own. */
+/* If all disks stall together, as on one machine, no transfer is attempted. The delay varies so
+ * that the followers' status reports arrive both before and after the leader notices its own
+ * stall. */
 static void test_all_hang(void **state)
 {
     (void)state;
@@ -120,7 +123,8 @@ static void test_all_hang(void **state)
     }
 }
 
-/* Of two, the other alone is no majority: without an answer of this one, it would lead nobody. */
+/* In a cluster of two, the leader stays even if its disk stalls, because the other node alone is no
+ * majority. */
 static void test_one_of_two_hangs(void **state)
 {
     (void)state;
@@ -136,7 +140,7 @@ static void test_one_of_two_hangs(void **state)
     world_free(w);
 }
 
-/* A full leader refuses for some seconds, then another takes what is written. */
+/* A leader with a full disk rejects writes for a few seconds, and then another node takes over. */
 static void test_leader_is_full(void **state)
 {
     (void)state;
@@ -161,8 +165,8 @@ static void test_leader_is_full(void **state)
     world_free(w);
 }
 
-/* Two of three full: whoever leads refuses early, rather than to wait for their disks, and goes on
- * when one of them has room. */
+/* If two of three disks are full, the leader rejects writes immediately, and accepts them again
+ * once one has space. */
 static void test_majority_is_full(void **state)
 {
     (void)state;
@@ -187,7 +191,7 @@ static void test_majority_is_full(void **state)
     world_free(w);
 }
 
-/* A leader that drains, and every other hand-over, passes the full one by. */
+/* A leadership transfer does not choose a node with a full disk. */
 static void test_hands_over_to_one_with_room(void **state)
 {
     (void)state;

@@ -1,6 +1,6 @@
-/* Random faults over many seeds: crashes, power losses, pauses, cuts, resets, snapshots and
- * transfers while clients propose and read. In the end everything heals, and all nodes must
- * agree, hold all that was acknowledged, and no read may have been stale. */
+/* Injects random crashes, power losses, pauses, partitions, resets, snapshots and leadership
+ * transfers while clients write and read. After all faults are repaired, the nodes must agree and
+ * hold every acknowledged write. No read may have been stale. */
 #include "cluster/cluster.h"
 #include "unit/cluster/world.h"
 
@@ -9,7 +9,7 @@
 struct read_probe {
     bool used;
     struct node *node;
-    uint64_t must_have; /* newest acknowledged serial when the read was asked */
+    uint64_t must_have; /* The newest acknowledged write when the read started. */
 };
 
 struct chaos {
@@ -24,7 +24,7 @@ static void on_read(void *arg, int status)
     struct read_probe *r = arg;
     r->used = false;
     if (status == 0 && !sim_is_ghost(r->node->env) && r->must_have != 0) {
-        /* The committed view alone must hold it. */
+        /* The write must be in the committed state, not only in speculative changes. */
         struct store *s = cluster_store(r->node->c);
         store_rewind(s);
         if (!node_has(r->node, r->must_have)) {
@@ -93,7 +93,7 @@ static void one_fault(struct chaos *x)
     case 7: sim_isolate(w->sim, n->address); break;
     case 8:
         if (n != m) {
-            sim_block(w->sim, n->address, m->address, true); /* one direction only */
+            sim_block(w->sim, n->address, m->address, true); /* Block only one direction. */
         }
         break;
     case 9: sim_heal(w->sim); break;
@@ -195,7 +195,7 @@ static uint64_t first_seed(void)
     return s != NULL ? strtoull(s, NULL, 10) : 1;
 }
 
-/* Three nodes under random faults stay one truth. */
+/* Three nodes stay consistent under random faults. */
 static void test_three_nodes(void **state)
 {
     (void)state;
@@ -204,7 +204,7 @@ static void test_three_nodes(void **state)
     }
 }
 
-/* Five nodes under random faults stay one truth. */
+/* Five nodes stay consistent under random faults. */
 static void test_five_nodes(void **state)
 {
     (void)state;
@@ -213,7 +213,7 @@ static void test_five_nodes(void **state)
     }
 }
 
-/* The same seed gives the same run, to the byte. */
+/* The same seed produces exactly the same run. */
 static void test_replay(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* A peer that knows the secret and talks nonsense: nothing it says may stop a node or change
- * what the cluster has agreed on. */
+/* Tests that a peer that knows the secret cannot stop a node or change the replicated state by
+ * sending invalid frames. */
 
 #include "cluster/core/peers.h"
 #include "raftio/transport/transport.h"
@@ -80,7 +80,7 @@ static void stranger_stop(struct world *w, struct stranger *s)
     assert_true(sim_run_until(w->sim, 5000, is_closed, s));
 }
 
-/* Mostly plausible: a known kind, then words that are small, huge or noise. */
+/* Appends a plausible random frame: a known kind followed by small, huge or random values. */
 static void put_nonsense(struct world *w, struct buf *b)
 {
     buf_put_u8(b, (uint8_t)sim_rand(w->sim, 16));
@@ -96,7 +96,7 @@ static void put_nonsense(struct world *w, struct buf *b)
     }
 }
 
-/* Noise on every channel, as a member of the cluster and as somebody without one. */
+/* Random frames on every channel are harmless, whether or not the sender has the cluster's ID. */
 static void test_noise(void **state)
 {
     (void)state;
@@ -133,8 +133,8 @@ static void send_words(struct stranger *s, const char *to, enum wire_kind kind, 
     (void)transport_send(s->t, to, CHANNEL_CLUSTER, &f);
 }
 
-/* Well-formed lies of a node that is no member: votes, rounds, digests and clocks of it do
- * not count, and founding messages come too late. */
+/* Well-formed frames from a non-member are ignored, including echoes, digests, clock samples,
+ * snapshots and bootstrap frames. */
 static void test_lies(void **state)
 {
     (void)state;
@@ -178,7 +178,8 @@ static void test_lies(void **state)
     world_free(w);
 }
 
-/* A member's clock that no arithmetic holds is no sample: the one before it stands. White box. */
+/* A clock sample that is large enough to overflow is ignored, and the previous sample stays in
+ * effect. */
 static void test_impossible_clock(void **state)
 {
     (void)state;

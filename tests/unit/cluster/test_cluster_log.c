@@ -1,4 +1,4 @@
-/* The log in memory: indices, terms, shared payloads. */
+/* Tests the in-memory log and the encoding of cluster frames. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,7 +21,8 @@ static void append(struct log_cache *l, uint64_t term, const char *text)
     log_cache_append(l, &e);
 }
 
-/* Growing, cutting at both ends and going round the ring keeps index, term and bytes. */
+/* Indices, terms and contents stay correct while the ring buffer grows, wraps around and is trimmed
+ * at both ends. */
 static void test_ring(void **state)
 {
     (void)state;
@@ -60,8 +61,8 @@ static void test_ring(void **state)
     assert_true(mem_test_live() == live);
 }
 
-/* After a snapshot replaced the log its own term is still known, and the log goes on
- * behind it. */
+/* After a snapshot replaces the log, the snapshot's term is still known and new entries follow its
+ * index. */
 static void test_restart(void **state)
 {
     (void)state;
@@ -80,7 +81,7 @@ static void test_restart(void **state)
     assert_true(mem_test_live() == live);
 }
 
-/* A payload lives until its last user is done, whichever that is. */
+/* A payload stays allocated until its last reference is released. */
 static void test_payloads(void **state)
 {
     (void)state;
@@ -104,7 +105,7 @@ static void test_payloads(void **state)
     assert_true(mem_test_live() == live);
 }
 
-/* Frames read back as written; anything shorter, longer or out of range is refused. */
+/* Frames decode to what was encoded. Truncated, oversized and out-of-range frames are rejected. */
 static void test_wire(void **state)
 {
     (void)state;
@@ -137,7 +138,7 @@ static void test_wire(void **state)
         assert_int_equal(wire_get_snapshot(&r, &sback) == 0, len == b.len);
     }
     assert_true(sback.index == 100 && sback.bytes == 4096 && span_is(sback.meta, "meta"));
-    s.term = 10; /* beyond the leader's term */
+    s.term = 10; /* The snapshot's term is now higher than the leader's. */
     buf_clear(&b);
     wire_put_snapshot(&b, &s);
     reader_init(&r, b.data + 1, b.len - 1);

@@ -1,5 +1,5 @@
-/* What must be on disk before what leaves the node: white box, looked at after every single
- * event of the simulated world, with a slow disk. */
+/* White-box tests of the order of disk writes and messages. Most use a slow disk and check the
+ * nodes after every simulated event. */
 
 #include "cluster/core/core.h"
 #include "cluster/raft/driver.h"
@@ -14,8 +14,8 @@ static bool votes_on_disk(const struct cluster *c)
     return c->driver_state->votes_durable == c->driver_state->votes_started;
 }
 
-/* C2, both ways: nobody has a vote from a message of a term that its sender could still
- * forget, and nobody leads by votes that their givers could still forget. */
+/* Asserts invariant C2 in both directions: a candidate's term is durable before it requests votes,
+ * and votes are durable before they make it the leader. */
 static void check_votes(struct world *w)
 {
     for (unsigned i = 0; i < w->count; i++) {
@@ -31,7 +31,7 @@ static void check_votes(struct world *w)
                 y->c->raft.current_term != r->current_term || y->c->raft.voted_for != r->id) {
                 continue;
             }
-            /* y has voted for x in this term: x has asked for it. */
+            /* y has voted for x in this term, so x must have sent a request. */
             assert_true(votes_on_disk(x->c));
             durable += votes_on_disk(y->c);
         }
@@ -41,7 +41,7 @@ static void check_votes(struct world *w)
     }
 }
 
-/* Elections with a disk of 5 to 40 ms: votes are durable before they count. */
+/* With disk writes of 5 to 40 ms, votes are durable before they count in an election. */
 static void test_votes_before_messages(void **state)
 {
     (void)state;
@@ -68,9 +68,8 @@ static void test_votes_before_messages(void **state)
     assert_true(elections > 16);
 }
 
-/* One commit costs one sync beside one round trip: the leader's append and the messages to
- * the followers travel at the same time, so it takes little more than the slower of the
- * leader's sync and (way there, follower's sync, way back). */
+/* The leader writes an entry and replicates it in parallel, so a commit takes one round trip and
+ * one fsync, not two. */
 static void test_append_and_send_in_parallel(void **state)
 {
     (void)state;
@@ -79,7 +78,7 @@ static void test_append_and_send_in_parallel(void **state)
     world_propose(w, 2);
     struct sim_network net = { 1000, 1000, 0, 0 };
     sim_set_network(w->sim, &net);
-    sim_set_job_latency(w->sim, 5000, 5000); /* a sync takes 10 ms */
+    sim_set_job_latency(w->sim, 5000, 5000); /* An fsync takes 10 ms. */
     struct node *l = world_leader(w);
     struct error e = { 0 };
     sim_run(w->sim, 2000);
@@ -90,13 +89,14 @@ static void test_append_and_send_in_parallel(void **state)
         assert_true(sim_step(w->sim));
     }
     uint64_t took = sim_now(w->sim) - before;
-    assert_in_range(took, 11, 14); /* 1 + 10 + 1, not 10 + 1 + 10 + 1 */
+    /* Parallel writes take 1 + 10 + 1 ms. Sequential ones would take 10 ms more. */
+    assert_in_range(took, 11, 14);
     world_check(w);
     world_free(w);
 }
 
-/* Never more than PIPELINE_ENTRIES_MAX groups in flight, and `ready` comes when one of
- * them has committed. */
+/* At most PIPELINE_ENTRIES_MAX batches are in flight, and `ready` is called when one of them
+ * commits. */
 static void test_pipeline(void **state)
 {
     (void)state;
@@ -122,8 +122,8 @@ static void test_pipeline(void **state)
     world_free(w);
 }
 
-/* What a leader tells early counts only up to where the logs are known to match, in its own
- * term, and from nobody else. */
+/* A follower accepts a commit notice only from its leader, in the current term, and as far as their
+ * logs are known to match. */
 static void test_told_commits(void **state)
 {
     (void)state;
@@ -142,7 +142,8 @@ static void test_told_commits(void **state)
     }
     assert_true(c->commit == commit);
     raft_index match = c->raft.follower_state.match;
-    c->raft.follower_state.match = commit; /* as if its tail were another leader's */
+    /* Pretend that the follower's last entry came from another leader. */
+    c->raft.follower_state.match = commit;
     commit_on_notice(c, peer_find(c, l->address), term, commit + 1);
     assert_true(c->commit == commit);
     c->raft.follower_state.match = match;
@@ -156,7 +157,7 @@ static void test_told_commits(void **state)
     world_free(w);
 }
 
-/* The core must not believe that an entry is on disk while its append is still out. */
+/* Asserts that libraft counts no entry as stored while its append is pending. */
 static void check_stored(struct world *w)
 {
     for (unsigned i = 0; i < w->count; i++) {
@@ -168,8 +169,8 @@ static void check_stored(struct world *w)
     }
 }
 
-/* D3: a follower's append is stuck in a slow disk when a new leader replaces the entries in
- * it. When the old write ends at last it vouches for nothing. */
+/* A new leader replaces entries while a follower is still writing them. The old write must not
+ * confirm the new entries when it completes (invariant AP2). */
 static void test_cut_appends_do_not_count(void **state)
 {
     (void)state;
@@ -177,7 +178,7 @@ static void test_cut_appends_do_not_count(void **state)
     struct error e = { 0 };
     world_start(w);
     world_propose(w, 2);
-    sim_run(w->sim, 500); /* all disks are at rest */
+    sim_run(w->sim, 500); /* Let all pending writes complete. */
     struct node *old = world_leader(w), *slow = &w->nodes[old == &w->nodes[0]];
     for (unsigned i = 0; i < 5; i++) {
         if (&w->nodes[i] != old && &w->nodes[i] != slow) {
@@ -237,8 +238,8 @@ static bool leads_now(void *arg)
     return node_status(n).role == ROLE_LEADER && node_status(n).ready;
 }
 
-/* RD1: echoes that were on their way when a read arrived prove nothing for it. An old
- * leader that has not heard of its successor gets them late, with a read waiting. */
+/* Echoes that were in flight when a read arrived do not confirm it (invariant RD1). Here they reach
+ * a deposed leader late, while a read is waiting. */
 static void test_old_echoes_prove_nothing(void **state)
 {
     (void)state;
@@ -255,12 +256,14 @@ static void test_old_echoes_prove_nothing(void **state)
         struct node *third = &w->nodes[3 - (old - w->nodes) - (next - w->nodes)];
         sim_set_network(w->sim, &net);
         cluster_read(old->c, on_read, &first);
-        sim_run(w->sim, 7); /* the round has arrived, its echoes have not */
+        /* The followers have received the round, but their echoes are still in flight. */
+        sim_run(w->sim, 7);
         sim_block(w->sim, next->address, old->address, true);
         sim_block(w->sim, third->address, old->address, true);
         cluster_transfer(old->c, next->address, on_read, &moved);
         if (!sim_run_until(w->sim, 400, leads_now, next) || node_status(old).role != ROLE_LEADER) {
-            world_free(w); /* the old leader has noticed: nothing to see in this run */
+            /* The old leader has already stepped down, so this seed shows nothing. */
+            world_free(w);
             continue;
         }
         struct error e = { 0 };
@@ -282,7 +285,7 @@ static void test_old_echoes_prove_nothing(void **state)
     assert_true(shown > 0);
 }
 
-/* After the last write of a burst the followers need no heartbeat to apply it. */
+/* Followers apply the last write of a burst without waiting for a heartbeat. */
 static void test_followers_hear_of_commits(void **state)
 {
     (void)state;
@@ -302,7 +305,8 @@ static void test_followers_hear_of_commits(void **state)
     world_free(w);
 }
 
-/* Of three started nodes a follower was away for as many groups as make it need a snapshot. */
+/* Starts the cluster, kills a follower and commits `groups` entries without it. Returns that
+ * follower. */
 static struct node *start_without(struct world *w, unsigned groups, struct node **leader)
 {
     world_start(w);
@@ -315,8 +319,8 @@ static struct node *start_without(struct world *w, unsigned groups, struct node 
     return away;
 }
 
-/* engine.md, "Snapshots sent again and again": a snapshot that takes many heartbeats to travel is
- * asked for and sent once, and the follower goes on from there. */
+/* A snapshot that takes many heartbeats to transfer is sent only once (workaround 3 in
+ * docs/internals/raft.md). */
 static void test_slow_snapshot_is_sent_once(void **state)
 {
     (void)state;
@@ -335,7 +339,7 @@ static void test_slow_snapshot_is_sent_once(void **state)
                     ? l->c->snapshot_state->installs_requested
                     : asked;
     }
-    /* Again now and then is fine (a late answer), at every heartbeat is not. */
+    /* A late response may cause a repeated request, but not every heartbeat may. */
     assert_in_range(l->c->snapshot_state->installs_requested - asked, 0, 3);
     world_check(w);
     assert_int_equal(l->c->snapshot_state->transfers, 1);
@@ -345,9 +349,8 @@ static void test_slow_snapshot_is_sent_once(void **state)
 
 static bool is_restored(void *arg) { return ((struct node *)arg)->restored_events > 0; }
 
-/* engine.md, "A newer snapshot": a transfer fails while the follower goes on answering, and
- * meanwhile the leader has taken a newer snapshot: what the follower rejects now is not what the
- * core waits for. */
+/* A follower recovers from a failed transfer even if the leader has taken a newer snapshot in the
+ * meantime (workaround 16 in docs/internals/raft.md). */
 static void test_newer_snapshot_while_one_is_sent(void **state)
 {
     (void)state;
@@ -360,7 +363,7 @@ static void test_newer_snapshot_while_one_is_sent(void **state)
     while (away->c->snapshot_state->receiving == NULL) {
         assert_true(sim_step(w->sim));
     }
-    snapshot_receive_abort(away->c); /* without a word, as if its beginning had been lost */
+    snapshot_receive_abort(away->c); /* Abort silently, as if the first frame had been lost. */
     uint64_t first = node_status(l).snapshot_index;
     assert_int_equal(node_propose(l, &e), 0);
     sim_run(w->sim, 100);
@@ -368,13 +371,14 @@ static void test_newer_snapshot_while_one_is_sent(void **state)
     sim_run(w->sim, 1000);
     assert_true(node_status(l).snapshot_index > first);
     assert_non_null(peer_find(l->c, away->address)->send);
-    assert_true(sim_run_until(w->sim, 20000, is_restored, away)); /* 15 s is its patience */
+    /* The sender times out after 15 seconds. */
+    assert_true(sim_run_until(w->sim, 20000, is_restored, away));
     world_check(w);
     world_free(w);
 }
 
-/* A follower whose disk takes 20 s to verify a snapshot and as long to sync it says meanwhile that
- * it is there: one transfer is enough. */
+/* A follower that needs 20 seconds each to verify and sync a snapshot keeps the sender from timing
+ * out, so one transfer is enough. */
 static void test_snapshot_on_a_slow_disk(void **state)
 {
     (void)state;
@@ -384,14 +388,15 @@ static void test_snapshot_on_a_slow_disk(void **state)
     w->value_bytes = 2000;
     struct node *l, *away = start_without(w, 200, &l);
     node_start(away);
-    while (total == 0 || sent < total) { /* all but the end has been taken */
+    while (total == 0 || sent < total) { /* Wait until all data chunks are acknowledged. */
         assert_true(sim_step(w->sim));
         snapshot_send_progress(peer_find(l->c, away->address), &sent, &total);
     }
     uint64_t before = sim_now(w->sim);
     sim_set_job_latency(w->sim, 20000000, 20000000);
     assert_true(sim_run_until(w->sim, 130000, is_restored, away));
-    assert_in_range(sim_now(w->sim) - before, 40000, 130000); /* up to three jobs of 40 s */
+    /* Up to three jobs of 40 seconds each remain. */
+    assert_in_range(sim_now(w->sim) - before, 40000, 130000);
     assert_int_equal(l->c->snapshot_state->transfers, 1);
     sim_set_job_latency(w->sim, 1000, 1000);
     world_check(w);
@@ -406,8 +411,8 @@ static void count_errors(void *arg, enum log_level level, const char *module, co
     error_lines += level >= LOG_ERROR;
 }
 
-/* The newest snapshot file of a leader rots: it writes another, also when it has applied nothing
- * since, says so once, and the follower that needs it gets it. */
+/* If the leader's newest snapshot file is damaged, it logs one error and writes a new snapshot for
+ * the follower, even without newer entries. */
 static void test_damaged_snapshot_is_written_anew(void **state)
 {
     (void)state;
@@ -431,7 +436,7 @@ static void test_damaged_snapshot_is_written_anew(void **state)
         log_set_sink(count_errors, w);
         node_start(away);
         assert_true(sim_run_until(w->sim, 5000, is_restored, away));
-        assert_in_range(error_lines, 1, 2); /* and once by the follower, at most */
+        assert_in_range(error_lines, 1, 2); /* The follower may log one error too. */
         world_check(w);
         world_free(w);
     }
@@ -447,9 +452,8 @@ static void count_snapshot_lines(void *arg, enum log_level level, const char *mo
                       strstr(text, "was not written") != NULL;
 }
 
-/* A follower with a full disk refuses the snapshot that it needs: it is sent again after a pause
- * that grows, not with every heartbeat; soon after there is room, and at once to a new life of it.
- */
+/* A snapshot that a follower rejects because of a full disk is resent with backoff. It arrives soon
+ * after there is space, or immediately if the follower restarts. */
 static void test_refused_snapshot_is_sent_after_a_pause(void **state)
 {
     (void)state;
@@ -484,8 +488,7 @@ static bool writes_snapshot(void *arg)
 static bool writes_none(void *arg) { return !writes_snapshot(arg); }
 static bool has_snapshot(void *arg) { return node_status(arg).snapshot_index > 0; }
 
-/* A full disk fails a snapshot: it is written once there is room, though no more log has come, and
- * not tried without a pause. */
+/* A snapshot that failed on a full disk is retried after a delay, even if no new entries arrive. */
 static void test_failed_snapshot_is_tried_again(void **state)
 {
     (void)state;
@@ -512,7 +515,7 @@ static void test_failed_snapshot_is_tried_again(void **state)
     world_free(w);
 }
 
-/* The message as if `from` had sent it to `to`: at once, whatever is on the way. */
+/* Delivers a Raft message from `from` to `to` immediately, bypassing the simulated network. */
 static void hand(struct node *from, struct node *to, const struct raft_message *m)
 {
     struct transport_peer peer = { .node_id = from->c->raft.id,
@@ -535,8 +538,8 @@ static void hand_rejection(struct node *from, struct node *to, uint64_t rejected
     hand(from, to, &m);
 }
 
-/* engine.md, "A late rejection": a rejection that arrives after the follower has acknowledged that
- * very entry, and while the leader probes, does not stop replication. */
+/* A late rejection of an entry that the follower has since acknowledged does not stop replication
+ * (workaround 15 in docs/internals/raft.md). */
 static void test_late_rejection(void **state)
 {
     (void)state;
@@ -550,7 +553,8 @@ static void test_late_rejection(void **state)
     assert_int_equal(match, node_status(l).last);
     sim_isolate(w->sim, away->address);
     away->outside = true;
-    sim_run(w->sim, 12000); /* it is probed, and its link given up with all that was on the way */
+    /* The leader starts probing the follower, and drops the connection with its queued frames. */
+    sim_run(w->sim, 12000);
     hand_rejection(away, l, match);
     world_propose(w, 2);
     sim_heal(w->sim);
@@ -559,7 +563,7 @@ static void test_late_rejection(void **state)
     world_free(w);
 }
 
-/* What the leader sends to who has, for all it knows, no entry behind `prev`. */
+/* Delivers a heartbeat whose previous log index is `prev`. */
 static void hand_heartbeat(struct node *from, struct node *to, uint64_t prev)
 {
     struct raft_message m = { .type = RAFT_APPEND_ENTRIES };
@@ -571,9 +575,8 @@ static void hand_heartbeat(struct node *from, struct node *to, uint64_t prev)
     hand(from, to, &m);
 }
 
-/* R4: a follower whose answers were lost while it took a snapshot is sent entries that begin
- * before its log. Also when its log begins with the very next one: it knows that entry's term no
- * longer, and would refuse it for ever (found by the simulator, seed 16161). */
+/* A follower accepts an AppendEntries that starts before its compacted log (invariant R4). This
+ * includes the entry just before its log, whose term it no longer knows. */
 static void test_append_from_before_the_log(void **state)
 {
     (void)state;
@@ -586,7 +589,8 @@ static void test_append_from_before_the_log(void **state)
     cluster_snapshot(f->c, on_nothing, NULL);
     sim_run(w->sim, 1000);
     uint64_t first = f->c->log.first;
-    assert_in_range(first, 5, f->c->log.snapshot_index - 1); /* a part of the log was kept */
+    /* The log was compacted, but some entries before the snapshot were kept. */
+    assert_in_range(first, 5, f->c->log.snapshot_index - 1);
     for (uint64_t back = 0; back < 4; back++) {
         hand_heartbeat(l, f, first - back);
         assert_false(f->c->driver_state->step_rejected);
@@ -596,7 +600,7 @@ static void test_append_from_before_the_log(void **state)
     world_free(w);
 }
 
-/* An entry that was not made for the open batch never gets into the log. */
+/* An entry that was not built for the open batch never reaches the log. */
 static void test_wrong_entry(void **state)
 {
     (void)state;
@@ -631,8 +635,8 @@ static void on_vote(void *arg, int status)
 
 static bool is_set(void *arg) { return *(bool *)arg; }
 
-/* Two of three are up: one has the log, the other an older log and a much higher term. The
- * core's pre-vote alone would never get over that (engine.md, "Pre-vote deadlock"). */
+/* Two of three nodes elect a leader even if one has the newer log and the other has a much higher
+ * term (workaround 12 in docs/internals/raft.md). */
 static void test_older_log_with_higher_term(void **state)
 {
     (void)state;

@@ -1,11 +1,11 @@
-/* When followers write and apply, and how far they lag. */
+/* Tests when followers write and apply entries, and how far paced followers lag. */
 #include "cluster/log/log_state.h"
 #include "cluster/raft/driver.h"
 #include "unit/cluster/world.h"
 
 #define COMMITS 200
 
-/* A commit takes some 0.3 ms here. */
+/* Starts a cluster with a network and disks that are fast enough to commit in about 0.3 ms. */
 static struct world *quick_world(uint64_t seed, unsigned count)
 {
     struct world *w = world_new(seed, count);
@@ -17,7 +17,7 @@ static struct world *quick_world(uint64_t seed, unsigned count)
     return w;
 }
 
-/* One after the other; returns the milliseconds that they took. */
+/* Commits `count` entries one after another, and returns the elapsed simulated time in ms. */
 static uint64_t commit_many(struct node *l, unsigned count)
 {
     uint64_t before = sim_now(l->w->sim);
@@ -40,7 +40,7 @@ static uint64_t syncs_of_all(struct world *w)
     return syncs;
 }
 
-/* Commits until a follower lacks two entries. */
+/* Commits entries until a follower is two entries behind, and returns that follower. */
 static struct node *find_paced(struct node *l)
 {
     for (unsigned i = 0; i < COMMITS; i++) {
@@ -54,7 +54,7 @@ static struct node *find_paced(struct node *l)
     return l;
 }
 
-/* A majority syncs for each entry, the others seldom, and no commit waits for those. */
+/* Only a majority syncs every entry. The other nodes sync rarely, and no commit waits for them. */
 static void test_majority_alone_syncs_each(void **state)
 {
     (void)state;
@@ -68,7 +68,7 @@ static void test_majority_alone_syncs_each(void **state)
     }
 }
 
-/* Behind the last write of a burst nobody waits for a heartbeat. */
+/* After the last write of a burst, held-back entries are sent without waiting for a heartbeat. */
 static void test_held_entries_leave(void **state)
 {
     (void)state;
@@ -95,7 +95,7 @@ static struct node *silence_quick(struct node *l)
     return quick;
 }
 
-/* Entries that keep coming leave no lull, and do not put the commit off for longer than a pace. */
+/* Under continuous load, a silent follower delays a commit by at most PACE_MS. */
 static void test_silent_follower_without_lull(void **state)
 {
     (void)state;
@@ -105,7 +105,7 @@ static void test_silent_follower_without_lull(void **state)
     for (unsigned ms = 0; ms <= PACE_MS; ms += PACE_LULL_MS - 1) {
         struct error e = { 0 };
         int rc = node_propose(l, &e);
-        assert_true(rc == 0 || rc == ERR_BUSY); /* the pipeline fills up */
+        assert_true(rc == 0 || rc == ERR_BUSY); /* The pipeline eventually fills up. */
         sim_run(w->sim, PACE_LULL_MS - 1);
     }
     assert_true(node_status(l).applied > before);
@@ -113,7 +113,7 @@ static void test_silent_follower_without_lull(void **state)
     world_free(w);
 }
 
-/* The silence of the quick follower costs one pause, not one for each commit. */
+/* If the fastest follower stops responding, only one commit is delayed. */
 static void test_silent_follower_loses_its_place(void **state)
 {
     (void)state;
@@ -126,7 +126,8 @@ static void test_silent_follower_loses_its_place(void **state)
     world_free(w);
 }
 
-/* A follower that passes requests on has clients who wait for what it applies. */
+/* A follower that forwards requests is not paced, because its clients wait for it to apply
+ * entries. */
 static void test_follower_with_clients_is_not_paced(void **state)
 {
     (void)state;
@@ -142,7 +143,7 @@ static void test_follower_with_clients_is_not_paced(void **state)
     world_free(w);
 }
 
-/* What only the leader and the quick follower have is not lost with the leader. */
+/* Entries that only the leader and the fastest follower have survive the loss of the leader. */
 static void test_leader_dies_with_held_entries(void **state)
 {
     (void)state;
@@ -155,7 +156,8 @@ static void test_leader_dies_with_held_entries(void **state)
     world_free(w);
 }
 
-/* Of two nodes, the follower at the moment in which an entry tells it of the commit before. */
+/* Runs a cluster of two until a new entry tells the follower that the previous one has committed,
+ * and returns the follower. */
 static struct node *tell_commit_by_entry(struct world *w, uint64_t write_us)
 {
     struct error e = { 0 };
@@ -170,7 +172,8 @@ static struct node *tell_commit_by_entry(struct world *w, uint64_t write_us)
     return f;
 }
 
-/* The next commit does not wait for what a follower has to apply. */
+/* A follower finishes its write before it applies entries, so applying does not delay the next
+ * commit. */
 static void test_follower_writes_before_it_applies(void **state)
 {
     (void)state;
@@ -185,7 +188,7 @@ static void test_follower_writes_before_it_applies(void **state)
     world_free(w);
 }
 
-/* Nor do its readers wait for a slow disk. */
+/* A slow write delays applying by at most APPLY_WAIT_MS. */
 static void test_slow_write_does_not_hold_up_applying(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* Feature levels: nodes that pretend to be older or newer programs. */
+/* Tests feature levels with nodes that pretend to be older or newer versions. */
 #include "cluster/core/feature.h"
 #include "world.h"
 
@@ -57,7 +57,7 @@ static void check_entries(struct world *w, uint32_t level)
     world_check(w);
 }
 
-/* When every member's program knows a level, the cluster goes on with it, logged, on all. */
+/* Once all members support a higher level, every node switches to it. */
 static void test_raised(void **state)
 {
     (void)state;
@@ -67,8 +67,8 @@ static void test_raised(void **state)
     world_free(w);
 }
 
-/* An entry newer than the oldest member understands is not written, whoever leads; the level
- * follows the oldest member up as it is upgraded, and never goes down. */
+/* The cluster's level never exceeds that of its oldest member, and rises as that member is
+ * upgraded. */
 static void test_oldest_member_decides(void **state)
 {
     (void)state;
@@ -76,7 +76,7 @@ static void test_oldest_member_decides(void **state)
     sim_run(w->sim, 5000);
     check_entries(w, 1);
     wait_level(w, 1);
-    for (unsigned i = 0; i < 3; i++) { /* rolling: each stops and comes back as a newer one */
+    for (unsigned i = 0; i < 3; i++) { /* Perform a rolling upgrade. */
         restart(w, i, i == 2 ? 2 : 4);
         world_settle(w);
         check_entries(w, i == 2 ? cluster_feature_level(w->nodes[0].c) : 1);
@@ -89,7 +89,7 @@ static void test_oldest_member_decides(void **state)
     world_free(w);
 }
 
-/* While a member is away nobody knows what its program reads: the level stays. */
+/* The level is not raised while a member is down, because its version is unknown. */
 static void test_absent_member_holds(void **state)
 {
     (void)state;
@@ -108,12 +108,13 @@ static void test_absent_member_holds(void **state)
     world_free(w);
 }
 
-/* What a member showed before it went away counts for nothing: it may come back as an older one. */
+/* The level that a member announced before it went down does not count, because it may return as an
+ * older version. */
 static void test_gone_member_holds(void **state)
 {
     (void)state;
     struct world *w = start(7, 3, 1, 3);
-    world_propose(w, 2); /* all three are linked */
+    world_propose(w, 2); /* Make sure that all three nodes are connected. */
     node_stop(&w->nodes[2]);
     restart(w, 1, 3);
     world_settle(w);
@@ -126,8 +127,8 @@ static void test_gone_member_holds(void **state)
     world_free(w);
 }
 
-/* The level survives restart and snapshot; an older program does not start on such data, says
- * that a newer one is needed, and has changed nothing. */
+/* Checks that the level survives restarts and snapshots. An older version must fail to start on
+ * such data, suggest an upgrade and leave the data intact. */
 static void check_older_refused(uint64_t seed, uint64_t snapshot_bytes)
 {
     struct world *w = world_new(seed, 3);
@@ -143,7 +144,8 @@ static void check_older_refused(uint64_t seed, uint64_t snapshot_bytes)
     if (snapshot_bytes != 0) {
         assert_true(node_status(&w->nodes[2]).snapshot_index > 5);
     }
-    if (snapshot_bytes == 1) { /* it has a received snapshot, and no command behind it */
+    /* Leave the node with a received snapshot and no commands after it. */
+    if (snapshot_bytes == 1) {
         node_stop(&w->nodes[2]);
         world_propose(w, 10);
         restart(w, 0, 3);
@@ -176,8 +178,8 @@ static void test_older_program_is_refused(void **state)
     check_older_refused(8, 1);
 }
 
-/* A program that cannot read what the cluster writes is refused at the handshake and told why;
- * a newer one at the same place is told how to join. */
+/* The handshake rejects a node whose level is too low and tells it why. After an upgrade, the node
+ * learns how to join. */
 static void test_handshake_refuses_older(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* First start: who founds, who waits, who is refused. */
+/* Tests bootstrapping: which node starts the cluster, which nodes wait, and which are rejected. */
 
 #include "cluster/members/members.h"
 #include "unit/cluster/world.h"
@@ -18,19 +18,21 @@ static bool waits_for(struct node *n, const char *text)
     return strstr(node_status(n).waiting, text) != NULL;
 }
 
-/* A list of one is a cluster at once, and leads in a term with its own vote. */
+/* A node whose list has only itself forms a cluster immediately, and leads in a new term. */
 static void test_single(void **state)
 {
     (void)state;
     struct world *w = world_new(1, 1);
     world_start(w);
     world_propose(w, 3);
-    assert_true(node_status(&w->nodes[0]).term >= 2); /* engine.md, "A sole voter keeps its term" */
+    /* See workaround 2 in docs/internals/raft.md. */
+    assert_true(node_status(&w->nodes[0]).term >= 2);
     world_check(w);
     world_free(w);
 }
 
-/* Two of three listed nodes wait for the third, say so, and found when it comes. */
+/* Two of three listed nodes report that they are waiting for the third, and bootstrap once it
+ * starts. */
 static void test_late_third_node(void **state)
 {
     (void)state;
@@ -48,7 +50,8 @@ static void test_late_third_node(void **state)
     world_free(w);
 }
 
-/* Lists that differ found nothing; both lists are shown; a corrected restart founds. */
+/* Nodes with different lists do not bootstrap and show both lists. They bootstrap once the list is
+ * corrected. */
 static void test_lists_differ(void **state)
 {
     (void)state;
@@ -66,8 +69,8 @@ static void test_lists_differ(void **state)
     world_free(w);
 }
 
-/* --found: a majority is enough, a minority is not. The one that comes late is a stranger
- * and is told the add-node line. */
+/* With --found, a majority can bootstrap but a minority cannot. A node that starts later shows the
+ * add-node command. */
 static void test_found_with_majority(void **state)
 {
     (void)state;
@@ -125,8 +128,8 @@ static void node_wipe(struct node *n)
     assert_int_equal(n->env->ops->sync_dir(n->env, dir, &e), 0);
 }
 
-/* An emptied disk never votes under its old name and is told replace-node; even the first
- * address founds no second cluster, and the others go on. */
+/* A node with an erased disk never votes under its old identity, and suggests replace-node. Even
+ * the first address does not bootstrap a second cluster. */
 static void test_wiped_disk(void **state)
 {
     (void)state;
@@ -144,7 +147,7 @@ static void test_wiped_disk(void **state)
         assert_true(waits_for(v, "replace-node"));
         assert_true(node_status(v).cluster_id != cluster_id);
         world_propose(w, 5);
-        /* With the wiped one and one more gone there is no quorum: it does not count. */
+        /* The erased node does not count, so losing one more node loses the quorum. */
         struct node *other = &w->nodes[(victim + 1) % 3];
         node_crash(other, SIM_KILL);
         sim_run(w->sim, 5000);
@@ -155,8 +158,9 @@ static void test_wiped_disk(void **state)
     }
 }
 
-/* F2: a promise is for one founder. When that one's disk is emptied before it has founded, a
- * new founder at the same address is refused, for the old one might come back. */
+/* A promise binds a node to one founder (invariant F2). If the founder's disk is erased during
+ * bootstrapping, a new founder at the same address is rejected, because the old one might
+ * return. */
 static void test_promise_is_kept(void **state)
 {
     (void)state;
@@ -185,8 +189,7 @@ static void test_promise_is_kept(void **state)
     assert_true(shown > 0);
 }
 
-/* Power is lost at random moments of the founding, on any node: in the end there is one
- * cluster of the three, with one cluster id. */
+/* Random power losses during bootstrapping still result in one cluster of all three nodes. */
 static void test_power_losses_while_founding(void **state)
 {
     (void)state;
@@ -211,7 +214,7 @@ static void test_power_losses_while_founding(void **state)
     }
 }
 
-/* A node that promised itself and then missed the founding is given the configuration. */
+/* A node that crashed after its promise receives the initial configuration when it returns. */
 static void test_promised_node_comes_back(void **state)
 {
     (void)state;
@@ -236,9 +239,9 @@ static void test_promised_node_comes_back(void **state)
     assert_true(missed > 0);
 }
 
-/* It promised itself and was gone before the configuration came; by the time it is back,
- * snapshots have taken entry 1 from everybody's log and another node is down: the two that are
- * left are a majority and serve. (Found by the simulator.) */
+/* Checks a node that crashes after its promise and returns when entry 1 has been compacted
+ * everywhere and the leader is down. It must form a majority with the remaining node. If `changed`
+ * is true, the configuration has also changed by then. */
 static void meets_a_short_log(bool changed)
 {
     unsigned missed = 0;
@@ -280,15 +283,15 @@ static void test_promised_node_meets_a_short_log(void **state)
     meets_a_short_log(false);
 }
 
-/* The same after a change of members: the first configuration is nowhere any more. The node has
- * nothing, and its vote is needed before it can get anything (R5). */
+/* After a membership change, no node has the initial configuration. The returning node must vote
+ * with an empty log before it can receive anything (invariant R5). */
 static void test_promised_node_meets_a_changed_cluster(void **state)
 {
     (void)state;
     meets_a_short_log(true);
 }
 
-/* A directory of another address, and one that a running node holds, are refused. */
+/* A node does not start on a directory that is in use or that belongs to another address. */
 static void test_wrong_directory(void **state)
 {
     (void)state;
@@ -312,12 +315,13 @@ static void test_wrong_directory(void **state)
     world_free(w);
 }
 
-/* A directory of another cluster stays out of this one, whatever its list says. */
+/* A node with another cluster's data does not join this cluster, even if its list names these
+ * nodes. */
 static void test_two_clusters_do_not_mix(void **state)
 {
     (void)state;
-    /* a and b found one cluster; c founds its own; then c is restarted with the others'
-     * list: its directory belongs to another cluster and stays out. */
+    /* a and b form one cluster, and c forms another. c then restarts with a list that includes
+     * a. */
     struct world *w = world_new(7, 3);
     w->nodes[0].list[2] = w->nodes[1].list[2] = NULL;
     w->nodes[2].list[0] = "c:1";

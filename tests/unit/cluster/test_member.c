@@ -1,5 +1,5 @@
-/* Membership over the simulated env: leave, replace, hand over, and everything that can go wrong
- * on the way. Who asks is often not the leader; leaders die at every step. */
+/* Tests removing and replacing nodes and transferring leadership on simulated clusters. Requests
+ * often come from followers, and leaders crash at every step. */
 #include "cluster/core/peers.h"
 #include "cluster/members/members.h"
 #include "unit/cluster/member_fixture.h"
@@ -17,7 +17,7 @@ static void on_name(void *arg, const char *name)
     }
 }
 
-/* Empties the disk of a dead node. */
+/* Erases the data directory of a stopped node. */
 static void wipe(struct node *n)
 {
     char dir[16], path[128];
@@ -34,9 +34,10 @@ static void wipe(struct node *n)
     mem_free(names);
 }
 
-/* ---- Leaving ------------------------------------------------------------------------------ */
+/* ---- Removing -------------------------------------------------------------------------------- */
 
-/* A follower, the leader, a dead node; the removed one is told, says so, serves nothing. */
+/* A follower, the leader or a stopped node can be removed. The removed node learns of it and stops
+ * serving. */
 static void test_remove(void **state)
 {
     (void)state;
@@ -47,7 +48,8 @@ static void test_remove(void **state)
         uint64_t term = gone == world_leader(w) ? node_status(gone).term : 0;
         assert_int_equal(change_member(by, CHANGE_REMOVE, gone->address, ""), 0);
         gone->outside = true;
-        struct cluster *c = world_wait_leader(w)->c; /* a leader has handed over first */
+        /* A removed leader transfers leadership first. */
+        struct cluster *c = world_wait_leader(w)->c;
         assert_true(log_cache_term(&c->log, c->raft.configuration_committed_index) > term);
         sim_run(w->sim, 3000);
         assert_int_equal(gone->role, ROLE_REMOVED);
@@ -59,7 +61,7 @@ static void test_remove(void **state)
         assert_int_equal(change_member(follower(w), CHANGE_REMOVE, dead->address, ""), 0);
         dead->outside = true;
         assert_int_equal(voters(w), 3);
-        node_start(dead); /* it learns of it later */
+        node_start(dead); /* The node learns of its removal after it restarts. */
         sim_run(w->sim, 5000);
         assert_int_equal(dead->role, ROLE_REMOVED);
         world_propose(w, 3);
@@ -68,7 +70,7 @@ static void test_remove(void **state)
     }
 }
 
-/* Down to one, which stays; and up again. */
+/* A cluster can shrink to one node, which cannot be removed, and grow again. */
 static void test_down_to_one(void **state)
 {
     (void)state;
@@ -89,7 +91,7 @@ static void test_down_to_one(void **state)
         node_crash(last, SIM_POWER_LOSS);
         node_start(last);
         world_propose(w, 3);
-        for (unsigned i = 0; i < 3; i++) { /* with their old disks */
+        for (unsigned i = 0; i < 3; i++) { /* Add the nodes again with their old data. */
             if (&w->nodes[i] != last) {
                 assert_int_equal(change_member(last, CHANGE_ADD, w->nodes[i].address, ""), 0);
                 w->nodes[i].outside = false;
@@ -102,7 +104,7 @@ static void test_down_to_one(void **state)
     }
 }
 
-/* A removal that would leave fewer reachable voters than are needed is refused. */
+/* A removal is rejected if too few reachable voters would remain. */
 static void test_remove_would_lose_quorum(void **state)
 {
     (void)state;
@@ -120,7 +122,7 @@ static void test_remove_would_lose_quorum(void **state)
     world_free(w);
 }
 
-/* Removed and added again, with its old disk and with an empty one, many times over. */
+/* A node can be removed and added repeatedly, with its old data or with an empty disk. */
 static void test_again_and_again(void **state)
 {
     (void)state;
@@ -146,7 +148,7 @@ static void test_again_and_again(void **state)
 
 /* ---- Replacing ----------------------------------------------------------------------------- */
 
-/* An emptied disk never votes under its old name, is told replace-node, and is replaced. */
+/* A node with an erased disk suggests replace-node, and that command makes it a member again. */
 static void test_replace_wiped(void **state)
 {
     (void)state;
@@ -173,8 +175,8 @@ static void test_replace_wiped(void **state)
     }
 }
 
-/* The new node dies when the old identity at its address is out already: past the deadline that is
- * what is said, and the way forward works. */
+/* If the new node crashes after the old identity at its address was removed, the result says so,
+ * and the suggested add-node command works. */
 static void test_replaced_half(void **state)
 {
     (void)state;
@@ -206,8 +208,8 @@ static void test_replaced_half(void **state)
     world_free(w);
 }
 
-/* Who was away while others got new identities at their old addresses takes the new leader's
- * word: its configuration is simply older. */
+/* A node that was down while others were replaced at their old addresses still accepts the new
+ * leader. */
 static void test_away_while_others_were_replaced(void **state)
 {
     (void)state;
@@ -245,7 +247,8 @@ static void test_away_while_others_were_replaced(void **state)
     }
 }
 
-/* One address for another; the old one alive, dead, or leading. */
+/* A node can be replaced by one at another address, whether it is a follower, the leader or
+ * down. */
 static void test_replace_other(void **state)
 {
     (void)state;
@@ -266,10 +269,10 @@ static void test_replace_other(void **state)
     }
 }
 
-/* ---- Everything at once --------------------------------------------------------------------- */
+/* ---- Failures and concurrent changes --------------------------------------------------------- */
 
-/* The leader dies at every step of every change; whoever leads next ends it, one way or the
- * other, and takes the next one. */
+/* If the leader crashes at any step of a change, the next leader completes or undoes it and accepts
+ * further changes. */
 static void test_leader_dies(void **state)
 {
     (void)state;
@@ -320,7 +323,7 @@ static void test_leader_dies(void **state)
     }
 }
 
-/* Two changes from two nodes at once: one after the other, both done. */
+/* Two concurrent changes from different nodes both succeed, one after the other. */
 static void test_two_at_once(void **state)
 {
     (void)state;
@@ -348,7 +351,8 @@ static void test_two_at_once(void **state)
     assert_true((seen & 1 << STAGE_WAITING) != 0);
 }
 
-/* A majority is lost: NOQUORUM soon, and all is well again when it comes back. */
+/* Without a majority, changes fail quickly with NOQUORUM. They work again once the majority is
+ * back. */
 static void test_no_quorum(void **state)
 {
     (void)state;
@@ -377,8 +381,8 @@ static void test_no_quorum(void **state)
     world_free(w);
 }
 
-/* The leader hears nobody, but is heard; or it is heard by nobody, but hears: either way it
- * gives up or goes on, nothing acknowledged is lost, and changes go through afterwards. */
+/* If the leader can only send or only receive, no acknowledged write is lost, and a change succeeds
+ * after the network is repaired. */
 static void test_one_way_cut(void **state)
 {
     (void)state;
@@ -409,7 +413,7 @@ static void test_one_way_cut(void **state)
     }
 }
 
-/* Leadership goes where it was asked to go, whoever is asked. */
+/* Leadership moves to the requested node, whichever node receives the request. */
 static void test_transfer(void **state)
 {
     (void)state;
@@ -431,7 +435,7 @@ static void test_transfer(void **state)
     world_free(w);
 }
 
-/* The log is gone behind a snapshot: the new node gets that, and the rest. */
+/* A new node catches up through a snapshot if the log has been compacted. */
 static void test_join_by_snapshot(void **state)
 {
     (void)state;
@@ -459,7 +463,7 @@ static void test_join_by_snapshot(void **state)
         cluster_snapshot(world_leader(w)->c, on_nothing, NULL);
         sim_run(w->sim, 500);
         assert_int_equal(change_member(&w->nodes[3], CHANGE_ADD, gone->address, ""),
-                         0); /* old disk */
+                         0); /* The node still has its old data. */
         gone->outside = false;
         world_propose(w, 3);
         assert_int_equal(voters(w), 4);
@@ -468,9 +472,8 @@ static void test_join_by_snapshot(void **state)
     }
 }
 
-/* A lone voter dies with the promotion of its second voter on its own disk only: the learner
- * does not know that it is one, and still its vote is needed (engine.md, "A learner refuses to
- * vote"). */
+/* A sole voter crashes while only its own disk has the promotion of a second node. That node still
+ * thinks it is a learner, but its vote is needed (workaround 13 in docs/internals/raft.md). */
 static void test_promoted_unknowingly(void **state)
 {
     (void)state;
@@ -484,8 +487,8 @@ static void test_promoted_unknowingly(void **state)
             (void)poll_done(&add);
             assert_true(sim_step(w->sim));
         }
-        sim_isolate(w->sim, b->address); /* it does not hear of it */
-        sim_run(w->sim, 20);             /* on a's disk by now */
+        sim_isolate(w->sim, b->address); /* Keep the promotion from reaching b. */
+        sim_run(w->sim, 20);             /* Let the promotion reach a's disk. */
         node_crash(a, SIM_KILL);
         sim_heal(w->sim);
         node_start(a);
@@ -499,8 +502,7 @@ static void test_promoted_unknowingly(void **state)
     assert_true(met > 0);
 }
 
-/* However many ask at once whether the cluster takes writes, each is told that it does, by few
- * entries. */
+/* Many concurrent write probes all succeed, and share a few log entries. */
 static void test_many_probes(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* Joining over the simulated env: a node is added, and everything that can go wrong on the way.
- * Who asks is often not the leader. */
+/* Tests adding a node to a simulated cluster, including the ways in which that can fail. Requests
+ * often come from followers. */
 #include "cluster/health/health.h"
 #include "cluster/members/members.h"
 #include "unit/cluster/member_fixture.h"
@@ -10,7 +10,8 @@ static bool was_removed(void *arg)
     return n->role == ROLE_REMOVED;
 }
 
-/* Asked of a follower, the address started afterwards: a voter with all of the state. */
+/* add-node can be requested on a follower before the new node starts. The node becomes a voter with
+ * the whole state. */
 static void test_add_then_start(void **state)
 {
     (void)state;
@@ -19,7 +20,7 @@ static void test_add_then_start(void **state)
         struct asking a = want(follower(w), CHANGE_ADD, "d:1", "");
         sim_run_until(w->sim, 3000, poll_done, &a);
         assert_int_equal(a.st.stage, STAGE_REACHING);
-        assert_int_equal(voters(w), 3); /* nothing was logged */
+        assert_int_equal(voters(w), 3); /* Nothing has been logged yet. */
         node_start(&w->nodes[3]);
         assert_int_equal(finish(&a), 0);
         w->nodes[3].outside = false;
@@ -31,8 +32,8 @@ static void test_add_then_start(void **state)
     }
 }
 
-/* A member that lags behind the joining does not drive the new node away: who has just been
- * let in, empty or with its old disk, is never told that it was removed. */
+/* A lagging member cannot convince a newly added node that it was removed, whether that node is
+ * empty or has old data. */
 static void test_laggard_does_not_drive_away(void **state)
 {
     (void)state;
@@ -64,7 +65,7 @@ static void test_laggard_does_not_drive_away(void **state)
     }
 }
 
-/* One of the three founders that is neither of these. */
+/* Returns an original member other than `one` and `other`. */
 static struct node *founder_but(struct world *w, const struct node *one, const struct node *other)
 {
     struct node *n = &w->nodes[0];
@@ -74,15 +75,15 @@ static struct node *founder_but(struct world *w, const struct node *one, const s
     return n;
 }
 
-/* Who was away answers a member that its old configuration does not know, though its profile lists
- * it: that member's election needs the vote (found by the simulator). */
+/* A node that was down votes for a new member that is in its profile's list but not in its outdated
+ * configuration. */
 static void test_vote_for_a_listed_stranger(void **state)
 {
     (void)state;
     struct world *w = house(540, 3, 4);
     struct node *d = &w->nodes[3], *l = world_leader(w), *away = follower(w);
     node_crash(away, SIM_KILL);
-    away->outside = true; /* until it is back */
+    away->outside = true; /* Ignore the node until it restarts. */
     node_start(d);
     assert_int_equal(change_member(l, CHANGE_ADD, "d:1", ""), 0);
     d->outside = false;
@@ -104,8 +105,8 @@ static void test_vote_for_a_listed_stranger(void **state)
     world_free(w);
 }
 
-/* What a leader did not answer before it led does not make it deaf: its disk may have stood still.
- */
+/* Pings that a node missed before it became the leader do not mark it as unresponsive, because its
+ * disk may have stalled. */
 static void test_new_leader_is_not_deaf(void **state)
 {
     (void)state;
@@ -132,8 +133,8 @@ static void test_new_leader_is_not_deaf(void **state)
     assert_true(shown > 0);
 }
 
-/* Who has been linked for long before it was a member has been sent no ping, and is not called
- * deaf for that: not by the leader, nor the leader by it. */
+/* A node that was connected long before it became a member got no pings. Neither it nor the leader
+ * may count the other as unresponsive because of that. */
 static void test_new_member_is_not_deaf(void **state)
 {
     (void)state;
@@ -157,7 +158,8 @@ static void test_new_member_is_not_deaf(void **state)
     }
 }
 
-/* Nobody ever answers: the time ends it, nothing was changed, the next change is taken. */
+/* Adding an unreachable address times out without changing anything, and the next change
+ * succeeds. */
 static void test_add_nobody(void **state)
 {
     (void)state;
@@ -173,7 +175,7 @@ static void test_add_nobody(void **state)
     world_free(w);
 }
 
-/* What is refused at once, and that the log has not grown by it. */
+/* Invalid changes are rejected immediately and add nothing to the log. */
 static void test_refusals(void **state)
 {
     (void)state;
@@ -185,13 +187,14 @@ static void test_refusals(void **state)
     assert_int_equal(change_member(f, CHANGE_REMOVE, "d:1", ""), ERR_NOTFOUND);
     assert_int_equal(change_member(f, CHANGE_REPLACE, "d:1", "e:1"), ERR_NOTFOUND);
     assert_int_equal(change_member(f, CHANGE_REPLACE, "a:1", "b:1"), ERR_CONFLICT);
-    assert_int_equal(change_member(f, CHANGE_REPLACE, "a:1", "a:1"), ERR_CONFLICT); /* it is well */
+    /* The node still has its identity. */
+    assert_int_equal(change_member(f, CHANGE_REPLACE, "a:1", "a:1"), ERR_CONFLICT);
     assert_int_equal(change_member(f, CHANGE_TRANSFER, "d:1", ""), ERR_NOTFOUND);
     assert_int_equal(node_status(world_leader(w)).last, last);
     world_free(w);
 }
 
-/* A node that has founded a cluster of its own is refused, and says how to go on. */
+/* Adding a node from another cluster fails with a hint to remove its data directory. */
 static void test_add_of_another_cluster(void **state)
 {
     (void)state;
@@ -202,7 +205,8 @@ static void test_add_of_another_cluster(void **state)
     sim_run(w->sim, 2000);
     assert_int_equal(node_status(&w->nodes[3]).role, ROLE_LEADER);
     struct asking a = want(&w->nodes[0], CHANGE_ADD, "d:1", "");
-    w->nodes[3].paused = true; /* in name only: not counted below: it leads another cluster */
+    /* Hide the node from world_leader(), because it leads the other cluster. */
+    w->nodes[3].paused = true;
     assert_int_equal(finish(&a), ERR_CONFLICT);
     assert_non_null(strstr(a.st.text, "another cluster"));
     assert_non_null(strstr(a.st.hint, "remove its data directory"));
@@ -211,8 +215,8 @@ static void test_add_of_another_cluster(void **state)
     world_free(w);
 }
 
-/* The joiner dies while it catches up: past the deadline the voters are as they were, and
- * the same address can be added again. */
+/* If the new node crashes while catching up, the change times out with the voters unchanged, and
+ * can be repeated. */
 static void test_joiner_dies(void **state)
 {
     (void)state;
@@ -228,7 +232,7 @@ static void test_joiner_dies(void **state)
         }
         node_crash(&w->nodes[3], SIM_POWER_LOSS);
         int code = finish(&a);
-        if (code == 0) { /* it was quicker: then it is a voter */
+        if (code == 0) { /* The node became a voter before it crashed. */
             node_start(&w->nodes[3]);
             w->nodes[3].outside = false;
             assert_int_equal(voters(w), 4);
@@ -246,7 +250,7 @@ static void test_joiner_dies(void **state)
     }
 }
 
-/* d:1 is a learner in the leader's configuration. */
+/* Returns true if d:1 is a learner in the leader's configuration. */
 static bool learns(void *arg)
 {
     struct world *w = arg;
@@ -255,7 +259,7 @@ static bool learns(void *arg)
     return s != NULL && s->role == RAFT_STANDBY;
 }
 
-/* Asks for d:1 and lets it die the moment it is a learner. */
+/* Starts adding d:1, and kills that node as soon as it is a learner. */
 static struct asking dead_learner(struct world *w)
 {
     struct node *d = &w->nodes[3];
@@ -271,7 +275,8 @@ static struct asking dead_learner(struct world *w)
     return a;
 }
 
-/* The operation ends about when its time is over; the voters are as they were. Frees the world. */
+/* Asserts that the change fails at about its deadline and leaves the voters unchanged. Frees the
+ * world. */
 static void dropped_in_time(struct world *w, struct asking *a)
 {
     uint64_t began = sim_now(w->sim);
@@ -283,7 +288,7 @@ static void dropped_in_time(struct world *w, struct asking *a)
     world_free(w);
 }
 
-/* A learner that never catches up is dropped when its time is over, and not before. */
+/* A learner that never catches up is removed at the deadline, and not before. */
 static void test_learner_never_catches_up(void **state)
 {
     (void)state;
@@ -292,8 +297,8 @@ static void test_learner_never_catches_up(void **state)
     dropped_in_time(w, &a);
 }
 
-/* The same while every clock has been set back by an hour, so that cluster time stands still: it
- * does not wait for that hour. (Found by the simulator.) */
+/* A learner is also removed in time if all clocks are set back by an hour, which stops cluster
+ * time. */
 static void test_learner_while_time_stands(void **state)
 {
     (void)state;
@@ -305,13 +310,13 @@ static void test_learner_while_time_stands(void **state)
     dropped_in_time(w, &a);
 }
 
-/* Whoever asked goes away: the new node is dropped again at once, and the next change taken. */
+/* If the requester stops polling, the new node is removed again and the next change succeeds. */
 static void test_cancel(void **state)
 {
     (void)state;
     struct world *w = house(26, 3, 4);
     (void)dead_learner(w);
-    sim_run(w->sim, 6000); /* and nobody asks any more */
+    sim_run(w->sim, 6000); /* Let time pass without polling. */
     assert_int_equal(voters(w), 3);
     assert_int_equal(change_member(follower(w), CHANGE_REMOVE, "c:1", ""), 0);
     w->nodes[2].outside = true;
@@ -319,7 +324,7 @@ static void test_cancel(void **state)
     world_free(w);
 }
 
-/* A learner that no operation is about is dropped by whoever leads. */
+/* The leader removes a learner that is not part of any change. */
 static void test_learner_without_operation(void **state)
 {
     (void)state;

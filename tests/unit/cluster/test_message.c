@@ -1,5 +1,5 @@
-/* The codec of raft messages: every type makes the round trip, and nothing that libraft
- * would stumble over gets through. Memory is checked by the sanitizer build. */
+/* Tests the Raft message codec: every type survives a round trip, and invalid messages never reach
+ * libraft. The sanitizer build checks the memory handling. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,7 +28,7 @@ static struct raft_message round_trip(const struct raft_message *m)
         fail_msg("%s", e.message);
     }
     assert_int_equal(out.type, m->type);
-    /* The encoding is exact: one byte less or more is no message. */
+    /* Any truncation or extra byte must make the message invalid. */
     struct raft_message other;
     for (size_t len = 0; len < b.len; len += len < 200 ? 1 : 997) {
         assert_int_equal(message_decode(b.data, len, &other, &e), ERR_CORRUPT);
@@ -60,7 +60,7 @@ static struct raft_message vote_request(void)
     return m;
 }
 
-/* The small messages come back field by field, with the versions the library expects. */
+/* Fixed-size messages decode with all their fields and with the versions that libraft expects. */
 static void small_messages(void **state)
 {
     (void)state;
@@ -99,7 +99,7 @@ static void small_messages(void **state)
     assert_int_equal(out.timeout_now.last_log_term, 3);
 }
 
-/* Terms of 0 or near 2^64 and indices that could wrap never reach the library. */
+/* Terms of 0 or near 2^64, and indices that could overflow, are rejected. */
 static void impossible_numbers(void **state)
 {
     (void)state;
@@ -129,13 +129,13 @@ static void impossible_numbers(void **state)
     m.request_vote.candidate_id = 0;
     refused(&m);
     m = vote_request();
-    m.request_vote.last_log_term = 8; /* newer than the message */
+    m.request_vote.last_log_term = 8; /* The last log term is higher than the message's term. */
     refused(&m);
     m = vote_request();
     m.request_vote.last_log_index = UINT64_MAX;
     refused(&m);
     m = vote_request();
-    m.request_vote.last_log_index = 0; /* with a term */
+    m.request_vote.last_log_index = 0; /* Index 0 cannot have a term. */
     refused(&m);
     m = (struct raft_message){ .type = RAFT_APPEND_ENTRIES_RESULT };
     m.append_entries_result.term = 1;
@@ -143,7 +143,7 @@ static void impossible_numbers(void **state)
     refused(&m);
 }
 
-/* Unknown formats, types and flags are refused; an unknown type is not encoded. */
+/* Unknown formats, types and flags are rejected, and an unknown type cannot be encoded. */
 static void unknown_kinds(void **state)
 {
     (void)state;
@@ -201,8 +201,8 @@ static struct raft_entry entry(uint64_t term, int type, const void *data, size_t
     };
 }
 
-/* Entries come back in one array and one batch that holds all payloads, also when these
- * are empty; a heartbeat owns nothing. */
+/* Decoded entries share one array and one payload block, even if the payloads are empty. A
+ * heartbeat allocates nothing. */
 static void entries_share_one_batch(void **state)
 {
     (void)state;
@@ -227,7 +227,7 @@ static void entries_share_one_batch(void **state)
     }
     message_release(&out);
 
-    m = append(&in[1], 1); /* only an empty payload: still a batch */
+    m = append(&in[1], 1); /* A single empty payload still gets a block. */
     out = round_trip(&m);
     assert_non_null(out.append_entries.entries[0].batch);
     message_release(&out);
@@ -239,28 +239,28 @@ static void entries_share_one_batch(void **state)
     raft_free(conf.base);
 }
 
-/* Entries whose terms run backwards or ahead, of unknown type, or with a broken
- * configuration are refused, and so is a previous entry that cannot exist. */
+/* Entries with misordered terms, an unknown type or an invalid configuration are rejected. So is an
+ * impossible previous entry. */
 static void impossible_entries(void **state)
 {
     (void)state;
     struct raft_entry in[2] = { entry(4, RAFT_COMMAND, "a", 1), entry(5, RAFT_COMMAND, "b", 1) };
     struct raft_message m = append(in, 2);
-    in[0].term = 2; /* older than the previous entry */
+    in[0].term = 2; /* The term is lower than that of the previous entry. */
     refused(&m);
     in[0].term = 4;
-    in[1].term = 6; /* newer than the message */
+    in[1].term = 6; /* The term is higher than the message's. */
     refused(&m);
     in[1].term = 5;
     in[0].term = 0;
     refused(&m);
     in[0].term = 5;
-    in[1].term = 4; /* decreasing */
+    in[1].term = 4; /* The terms decrease. */
     refused(&m);
     in[1].term = 5;
     in[1].type = (enum raft_entry_type)9;
     refused(&m);
-    in[1].type = RAFT_CHANGE; /* "b" is no configuration */
+    in[1].type = RAFT_CHANGE; /* The payload "b" is not a valid configuration. */
     refused(&m);
     in[1].type = RAFT_COMMAND;
     m.append_entries.prev_log_index = 0;
@@ -268,7 +268,7 @@ static void impossible_entries(void **state)
     m.append_entries.prev_log_term = 0;
     struct raft_message out = round_trip(&m);
     message_release(&out);
-    m.append_entries.prev_log_index = 100; /* exists, but without a term */
+    m.append_entries.prev_log_index = 100; /* A nonzero index needs a term. */
     refused(&m);
     m = append(in, 2);
     m.append_entries.prev_log_index = UINT64_MAX - 1;
@@ -278,7 +278,7 @@ static void impossible_entries(void **state)
     refused(&m);
 }
 
-/* Counts and lengths that promise more than there is are refused before memory is taken. */
+/* Entry counts and lengths that do not match the message's size are rejected. */
 static void lying_lengths(void **state)
 {
     (void)state;
@@ -303,8 +303,8 @@ static void lying_lengths(void **state)
     buf_free(&b);
 }
 
-/* What does not fit into one frame leaves as the longest prefix that does; one entry over
- * the limit is refused. */
+/* A message that is too large for a frame is cut to the entries that fit. A single oversized entry
+ * is rejected. */
 static void big_messages_are_cut(void **state)
 {
     (void)state;
@@ -327,8 +327,8 @@ static void big_messages_are_cut(void **state)
     free(big);
 }
 
-/* A CHANGE behind other entries starts a message of its own, with its own memory and the
- * previous index and term moved along; nothing is lost or doubled. */
+/* Splitting starts a new message at each CHANGE, with its own memory and the correct previous index
+ * and term. No entry is lost or duplicated. */
 static void changes_come_first(void **state)
 {
     (void)state;
@@ -355,7 +355,8 @@ static void changes_come_first(void **state)
             assert_memory_equal(a->entries[i].buf.base, in[at].buf.base, in[at].buf.len);
             assert_ptr_equal(a->entries[i].batch, a->entries[0].batch);
         }
-        /* As after raft_step(): the library frees the batch, we the array. */
+        /* Free the message as after raft_step(), where libraft frees the batch and the caller frees
+         * the array. */
         raft_free(a->entries[0].batch);
         message_consumed(&part);
         part = rest;
@@ -398,8 +399,8 @@ static void start(struct buf *b, uint64_t n)
     buf_put_u64(b, n);
 }
 
-/* Only configurations that make sense pass: known roles, ids and addresses that are there
- * and unique, a voter, no more and no fewer bytes than said. */
+/* A configuration must have known roles, unique nonempty IDs and addresses, a voter, and exactly
+ * the stated length. */
 static void configurations(void **state)
 {
     (void)state;
@@ -434,14 +435,14 @@ static void configurations(void **state)
     assert_int_equal(check(&b, "padding"), ERR_CORRUPT);
     buf_put_u64(&b, 2);
     assert_int_equal(check(&b, "format"), ERR_CORRUPT);
-    buf_put_u8(&b, 1); /* no terminating NUL anywhere */
+    buf_put_u8(&b, 1); /* The address has no terminating NUL. */
     buf_put_u64(&b, 1), buf_put_u64(&b, 9), buf_put(&b, "aaaaaaa:aaaaaaa", 15);
     assert_int_equal(check(&b, "server 1"), ERR_CORRUPT);
     buf_free(&b);
 }
 
-/* A snapshot's metadata makes the round trip with its configuration and no data; one that
- * cannot exist is refused. */
+/* Snapshot metadata survives a round trip with its configuration, and impossible metadata is
+ * rejected. */
 static void snapshots(void **state)
 {
     (void)state;

@@ -27,7 +27,7 @@ static void node_on_committed(void *arg, uint64_t index, uint64_t term, struct s
         }
     }
     if (index <= n->committed_index) {
-        n->w->faults++; /* an index reported twice in one life */
+        n->w->faults++; /* The node reported an index twice without a restart. */
     }
     n->committed_index = index;
     for (unsigned i = 0; mine && i < n->pending_count; i++) {
@@ -40,7 +40,7 @@ static void node_on_committed(void *arg, uint64_t index, uint64_t term, struct s
         }
     }
     if (mine) {
-        n->w->faults++; /* its own group, but nobody proposed it */
+        n->w->faults++; /* The node reported a batch of its own that the test never proposed. */
     }
 }
 
@@ -183,7 +183,7 @@ struct world *world_new(uint64_t seed, unsigned count)
     w->sim = sim_new(seed);
     w->count = count;
     w->value_bytes = 8;
-    w->segment_bytes = UINT64_C(1) << 20; /* the usual 64 MiB cost most of the time */
+    w->segment_bytes = UINT64_C(1) << 20; /* The default of 64 MiB would dominate the run time. */
     log_set_sink(world_quiet, w);
     for (unsigned i = 0; i < count; i++) {
         w->nodes[i].w = w;

@@ -1,8 +1,8 @@
-/* Whole clusters in one thread over the simulated env, with a client's view of them: what
- * was acknowledged, by whom, in which order. Shared by the cluster's tests.
+/* Runs whole clusters in one thread on the simulated environment, and records which writes were
+ * acknowledged. All cluster tests share this fixture.
  *
- * A proposal is one transaction that sets the kv "k<serial>" to a value of its own; it is
- * acknowledged when the proposing node reports its index committed as its own group. */
+ * A proposal is one transaction that sets the key "k<serial>". It counts as acknowledged when the
+ * proposing node reports that its own batch has committed. */
 #ifndef USHER_TESTS_CLUSTER_WORLD_H
 #define USHER_TESTS_CLUSTER_WORLD_H
 
@@ -38,15 +38,16 @@ struct node {
     struct env *env;
     struct cluster *c;
     bool running, paused, found, stopped;
-    bool outside; /* the test knows that it is not in the cluster */
+    bool outside; /* The test does not expect this node to keep up with the cluster. */
     bool fatal, fatal_stop;
     struct error error;
     struct pending pending[8];
     unsigned pending_count;
     unsigned ready_events, undone_events, restored_events;
-    uint64_t committed_index; /* of the last committed event: must rise by one */
-    uint32_t feature_level;   /* of its program; 0: this one's */
-    uint32_t entry_level;     /* in the head of the newest entry committed here */
+    uint64_t committed_index; /* Index of the last `committed` callback. It must always increase. */
+    uint32_t feature_level; /* The feature level that the node supports. 0 selects this binary's. */
+    /* The feature level in the header of the newest entry that this node committed. */
+    uint32_t entry_level;
     int role;
 };
 
@@ -57,22 +58,20 @@ struct world {
     uint64_t serial;
     uint64_t acked[ACKS_MAX];
     unsigned acks;
-    uint64_t snapshot_bytes, segment_bytes; /* 0: what is usual */
+    uint64_t snapshot_bytes, segment_bytes; /* 0 selects the default. */
     unsigned election_ms;
     size_t value_bytes;
-    int faults; /* things that must never happen */
+    int faults; /* Number of invariant violations that the callbacks have seen. */
 };
 
 extern const char *const world_names[NODES_MAX];
-
-/* ---- The node's events ------------------------------------------------------ */
 
 /* ---- Starting and stopping ------------------------------------------------------ */
 
 int node_try_start(struct node *n, struct error *e);
 void node_start(struct node *n);
 
-/* An orderly stop, or the burial of a dead one. */
+/* Stops a running node cleanly, or frees the cluster object of a crashed one. */
 void node_stop(struct node *n);
 void node_crash(struct node *n, enum sim_crash how);
 void world_quiet(void *arg, enum log_level level, const char *module, const char *text);
@@ -80,24 +79,25 @@ struct world *world_new(uint64_t seed, unsigned count);
 void world_start(struct world *w);
 void world_free(struct world *w);
 
-/* ---- Looking ------------------------------------------------------------------------ */
+/* ---- Inspecting ------------------------------------------------------------------------------ */
 
 struct cluster_status node_status(struct node *n);
 
-/* The newest leader that is ready, NULL when there is none. */
+/* Returns the ready leader with the highest term, or NULL if there is none. */
 struct node *world_leader(struct world *w);
 bool world_has_leader(void *arg);
 struct node *world_wait_leader(struct world *w);
 
-/* Everybody who runs and is not quarantined has applied the leader's whole log. */
+/* Returns true if every running node that should keep up has applied the leader's whole log. */
 bool world_settled(void *arg);
 void world_settle(struct world *w);
 bool node_has(struct node *n, uint64_t serial);
 
-/* Equal digests everywhere, and nothing that was acknowledged is missing anywhere. */
+/* Waits for the cluster to settle, then asserts that all digests are equal and that every node has
+ * all acknowledged writes. */
 void world_check(struct world *w);
 
-/* For who asks for a snapshot and waits for none. */
+/* A callback that ignores its result. */
 void on_nothing(void *arg, int status);
 
 /* ---- Proposing ------------------------------------------------------------------------ */
@@ -106,7 +106,7 @@ int node_propose_effect(struct node *n, const struct effect *f, uint64_t serial,
 int node_propose(struct node *n, struct error *e);
 bool world_may_propose(void *arg);
 
-/* Proposes `count` on whoever leads, and waits until all of the log is everywhere. */
+/* Makes `count` proposals on the current leader, and waits until all nodes have applied them. */
 void world_propose(struct world *w, unsigned count);
 
 #endif
