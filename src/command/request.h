@@ -65,7 +65,7 @@ enum feed_kind {
  * changed in between is not known. Read everything again. */
 typedef void (*feed_cb)(void *arg, uint64_t index, struct span json);
 
-/* Refusals recorded by the nodes (policy/trial/recorded_refusals.h), valid during the call;
+/* Refusals recorded by the nodes (policy/trial/rejection_record.h), valid during the call;
  * `missing`: so many nodes did not answer. */
 typedef void (*request_refusals_cb)(void *arg, struct span records, unsigned missing);
 

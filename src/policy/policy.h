@@ -56,7 +56,7 @@ bool policy_exhausted(struct policy *p);
 
 /* The response to one call. Zero it before first use. It can be reused for later calls, which keeps
  * its buffers allocated. Its spans point into the VM and are valid until the VM's next call. */
-struct policy_answer {
+struct policy_response {
     int code; /* 0 on success, otherwise the code of `error`. */
     struct error error;
     /* Extra JSON members of a rejection, without braces: `"rule":"x","seat":"A1"`. */
@@ -69,7 +69,7 @@ struct policy_answer {
     struct span order, order2;
     bool wrote; /* True if the call recorded effects. */
 };
-void policy_answer_free(struct policy_answer *a);
+void policy_response_free(struct policy_response *a);
 
 /* Evaluates one call against the store and fills `out`, which also reports any error.
  *
@@ -78,15 +78,15 @@ void policy_answer_free(struct policy_answer *a);
  * if it attempts an effect. */
 void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
                      const struct policy_user *user, uint64_t now_ms, uint64_t index,
-                     struct policy_answer *out);
+                     struct policy_response *out);
 /* policy_look_ahead() prefetches the data that the next calls will look up into the CPU cache. It
  * works best on batches of POLICY_LOOK_AHEAD calls, and never affects their outcome. */
 #define POLICY_LOOK_AHEAD 16
 void policy_look_ahead(struct policy *p, const struct store *s, const struct call *const *calls,
                        size_t count);
 /* Rebuilds the response to an earlier request from its stored result `r`. */
-void policy_answer_again(struct policy *p, struct store *s, const struct call *call,
-                         const struct result *r, uint64_t index, struct policy_answer *out);
+void policy_repeat_response(struct policy *p, struct store *s, const struct call *call,
+                            const struct result *r, uint64_t index, struct policy_response *out);
 /* The command names under which the transactions of policy_expire() are logged. */
 #define POLICY_EXPIRE "expire"
 #define POLICY_SERVE  "serve-waiting"

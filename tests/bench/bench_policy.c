@@ -17,7 +17,7 @@ struct bench {
     struct policy *policy;
     struct registry *registry;
     struct store *store;
-    struct policy_answer answer;
+    struct policy_response answer;
     uint64_t now_ms, index;
     bool open;
 };
@@ -283,7 +283,7 @@ int main(int argc, char **argv)
         bookings(&b, "book, 2 seats, limit, orphans, quota, two charges", " ", 20);
         load(&b, "return policy { name = 'plain' }");
     }
-    policy_answer_free(&b.answer);
+    policy_response_free(&b.answer);
     policy_free(b.policy);
     registry_free(b.registry);
     store_free(b.store);

@@ -109,7 +109,7 @@ void play_match(struct play *p, const char *line, struct span want, struct span 
 }
 
 static void play_match_error(struct play *p, const char *line, const char *want,
-                             const struct policy_answer *a)
+                             const struct policy_response *a)
 {
     char code[20], text[1000], got[1000];
     size_t n = strcspn(want, " ");
@@ -190,7 +190,7 @@ static void play_policy(struct play *p, const char *text, const char *want)
     p->version++;
 }
 
-static void play_save(struct play *p, char name, const struct policy_answer *a)
+static void play_save(struct play *p, char name, const struct policy_response *a)
 {
     snprintf(p->last_order, sizeof p->last_order, "%.*s", (int)a->order.len,
              a->order.data != NULL ? a->order.data : "");
@@ -207,7 +207,7 @@ static void play_save(struct play *p, char name, const struct policy_answer *a)
 }
 
 void play_evaluate(struct play *p, const struct call *call, bool again,
-                   const struct policy_user *user, struct policy_answer *a)
+                   const struct policy_user *user, struct policy_response *a)
 {
     bool writes = call->def->read == READ_NONE && !again;
     uint64_t digest = store_digest(p->store);
@@ -216,7 +216,7 @@ void play_evaluate(struct play *p, const struct call *call, bool again,
         store_tx_begin(p->store);
     }
     if (again) {
-        policy_answer_again(p->policy, p->store, call, &p->last, p->index, a);
+        policy_repeat_response(p->policy, p->store, call, &p->last, p->index, a);
     } else {
         policy_evaluate(p->policy, p->store, call, user, p->now_ms, p->index, a);
     }
@@ -262,7 +262,7 @@ void play(struct play *p, const char *text, const char *want_text)
         }
     }
     struct call call = { 0 };
-    struct policy_answer a = { 0 };
+    struct policy_response a = { 0 };
     size_t n = play_split(at, words, 600);
     if (call_parse(p->registry, n, words, &call, &a.error) != 0) {
         a.code = a.error.code;
@@ -287,7 +287,7 @@ void play(struct play *p, const char *text, const char *want_text)
             snprintf(p->last_line, sizeof p->last_line, "%s", text);
         }
     }
-    policy_answer_free(&a);
+    policy_response_free(&a);
     call_free(&call);
 }
 

@@ -69,7 +69,7 @@ void play_match(struct play *p, const char *line, struct span want, struct span 
 void play_begin(struct play *p);
 void play_end(struct play *p);
 void play_evaluate(struct play *p, const struct call *call, bool again,
-                   const struct policy_user *user, struct policy_answer *a);
+                   const struct policy_user *user, struct policy_response *a);
 void play(struct play *p, const char *text, const char *want_text);
 
 struct play_step {

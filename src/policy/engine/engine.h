@@ -61,7 +61,7 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
  * Neither function raises. */
 void engine_begin(struct policy *p, struct store *s, const struct call *call,
                   const struct policy_user *user, uint64_t now_ms, uint64_t index,
-                  struct policy_answer *out);
+                  struct policy_response *out);
 void engine_end(struct policy *p);
 /* Calls `f` without arguments and turns any error that it raises into the response. Use it only as
  * `return engine_catch_errors(L, f)` in the function passed to engine_run(), because Lua does not

@@ -94,7 +94,7 @@ static uint64_t budget_for(struct policy *p, const struct call *call)
 }
 
 /* Resets a response for reuse without freeing its buffers. */
-static void clear_response(struct policy_answer *out)
+static void clear_response(struct policy_response *out)
 {
     out->code = 0;
     error_clear(&out->error);
@@ -108,7 +108,7 @@ static void clear_response(struct policy_answer *out)
 
 void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
                      const struct policy_user *user, uint64_t now_ms, uint64_t index,
-                     struct policy_answer *out)
+                     struct policy_response *out)
 {
     clear_response(out);
     engine_begin(p, s, call, user, now_ms, index, out);
@@ -145,7 +145,7 @@ void policy_evaluate(struct policy *p, struct store *s, const struct call *call,
     engine_end(p);
 }
 
-void policy_answer_free(struct policy_answer *a)
+void policy_response_free(struct policy_response *a)
 {
     buf_free(&a->fields);
     buf_free(&a->json);
@@ -156,7 +156,7 @@ void policy_answer_free(struct policy_answer *a)
 
 /* Writes a response from the current state of the orders that the stored result names. */
 static void put_stored_result(const struct policy *p, struct store *s, const struct result *r,
-                              struct policy_answer *out)
+                              struct policy_response *out)
 {
     uint64_t index = vm_response_index(p);
     const struct order *a = r->order.len > 0 ? store_order(s, r->order) : NULL;
@@ -193,8 +193,8 @@ static int find_again(lua_State *L)
     return 0;
 }
 
-void policy_answer_again(struct policy *p, struct store *s, const struct call *call,
-                         const struct result *r, uint64_t index, struct policy_answer *out)
+void policy_repeat_response(struct policy *p, struct store *s, const struct call *call,
+                            const struct result *r, uint64_t index, struct policy_response *out)
 {
     clear_response(out);
     if (r->code != 0) {

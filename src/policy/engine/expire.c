@@ -35,7 +35,7 @@ static bool has_expire_hook(const struct policy *p)
 
 /* Runs the `expire` hook. If it fails, undoes its effects and saves the error for
  * policy_failed(). */
-static void call_expire_hook(struct policy *p, struct policy_answer *out)
+static void call_expire_hook(struct policy *p, struct policy_response *out)
 {
     struct policy_engine *engine = engine_of(p);
     struct error e;
@@ -56,7 +56,7 @@ static void call_expire_hook(struct policy *p, struct policy_answer *out)
 static void finish_expiry(struct policy *p, struct store *s, bool has_hook, uint64_t now_ms,
                           uint64_t index)
 {
-    struct policy_answer out;
+    struct policy_response out;
     memset(&out, 0, sizeof(out));
     engine_begin(p, s, NULL, NULL, now_ms, index, &out);
     const struct order *o = store_order(s, expiring_id(p));
@@ -68,7 +68,7 @@ static void finish_expiry(struct policy *p, struct store *s, bool has_hook, uint
     }
     waiting_serve(p);
     engine_end(p);
-    policy_answer_free(&out);
+    policy_response_free(&out);
 }
 
 /* Continues an unfinished waiting list round in a new transaction. Returns the number of
@@ -76,7 +76,7 @@ static void finish_expiry(struct policy *p, struct store *s, bool has_hook, uint
 static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t now_ms,
                                      uint64_t index, policy_transaction_cb *cb, void *arg)
 {
-    struct policy_answer out;
+    struct policy_response out;
     memset(&out, 0, sizeof(out));
     if (!waiting_find_round(p, s)) {
         return 0;
@@ -85,7 +85,7 @@ static size_t continue_waiting_round(struct policy *p, struct store *s, uint64_t
     engine_begin(p, s, NULL, NULL, now_ms, index, &out);
     waiting_continue_round(p);
     engine_end(p);
-    policy_answer_free(&out);
+    policy_response_free(&out);
     if (store_tx_effects(s).len == 0) {
         store_tx_undo(s); /* Memory ran out, so the next event loop iteration retries. */
         return 0;

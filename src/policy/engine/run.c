@@ -92,7 +92,7 @@ int engine_run(struct policy *p, lua_CFunction f, uint64_t budget, struct error 
 
 void engine_begin(struct policy *p, struct store *s, const struct call *call,
                   const struct policy_user *user, uint64_t now_ms, uint64_t index,
-                  struct policy_answer *out)
+                  struct policy_response *out)
 {
     p->epoch++;
     p->store = s;
@@ -125,7 +125,7 @@ static int handle_status(lua_State *L, int status, lua_KContext k)
 {
     (void)k;
     struct policy *p = vm_of(L);
-    struct policy_answer *out = p->out;
+    struct policy_response *out = p->out;
     if (status == LUA_OK || status == LUA_YIELD) {
         return 0;
     }

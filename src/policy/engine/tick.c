@@ -58,7 +58,7 @@ struct tick_args {
 static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
                                  const struct event *ev)
 {
-    struct policy_answer out;
+    struct policy_response out;
     memset(&out, 0, sizeof(out));
     store_tx_begin(t->store);
     engine_begin(p, t->store, NULL, NULL, t->now_ms, t->index, &out);
@@ -69,7 +69,7 @@ static bool run_tick_transaction(struct policy *p, const struct tick_args *t,
     }
     waiting_serve(p);
     engine_end(p);
-    policy_answer_free(&out);
+    policy_response_free(&out);
     if (store_tx_effects(t->store).len == 0) {
         store_tx_undo(t->store);
         return true;

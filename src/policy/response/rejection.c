@@ -92,7 +92,7 @@ static int push_member(lua_State *L, int table, const char *name)
  * The engine describes its own offer in the rejection's `offered`: { free_nearby or possible =
  * seats, hint = the hint with the offer, own_hint = the policy's part of it }. A policy makes an
  * offer through its hint, and withdraws the engine's by replacing the hint. [-0, +0] */
-static void put_offers(lua_State *L, struct policy_answer *out, struct span hint)
+static void put_offers(lua_State *L, struct policy_response *out, struct span hint)
 {
     int top = lua_gettop(L), offered = top + 1;
     bool valid = push_member(L, 1, "offered") == LUA_TTABLE &&
@@ -111,7 +111,7 @@ static void put_offers(lua_State *L, struct policy_answer *out, struct span hint
     lua_settop(L, top);
 }
 
-static void put_fields(lua_State *L, struct policy_answer *out, struct span seat)
+static void put_fields(lua_State *L, struct policy_response *out, struct span seat)
 {
     struct buf *fields = &out->fields;
     struct span rule = push_text(L, "rule");
@@ -167,7 +167,7 @@ static void add_rule_hint(lua_State *L, struct error *e)
 
 int response_put_error(lua_State *L)
 {
-    struct policy_answer *out = vm_of(L)->out;
+    struct policy_response *out = vm_of(L)->out;
     lua_settop(L, 1);
     if (lua_type(L, 1) != LUA_TTABLE) {
         size_t len;

@@ -71,7 +71,7 @@ static bool ends_with_index(lua_State *L, int index, uint64_t log_index)
 
 /* Records the table's `order`, or the first two of its `orders`, for the stored result of the
  * request. */
-static void record_order_members(lua_State *L, int index, struct policy_answer *out)
+static void record_order_members(lua_State *L, int index, struct policy_response *out)
 {
     struct policy *p = vm_of(L);
     lua_pushliteral(L, "order");
@@ -145,7 +145,7 @@ static void add_trace(lua_State *L, struct buf *json, bool object)
 void response_put(lua_State *L, int index)
 {
     struct policy *p = vm_of(L);
-    struct policy_answer *out = p->out;
+    struct policy_response *out = p->out;
     uint64_t log_index = vm_response_index(p);
     index = lua_absindex(L, index);
     const struct object *o = object_test(L, index, OBJECT_ORDER);

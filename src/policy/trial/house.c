@@ -31,7 +31,7 @@ struct store_box {
     struct store *store;
     uint64_t index;
     struct call call;
-    struct policy_answer answer;
+    struct policy_response response;
     struct buf effects, scratch;
     lua_Integer expired;
 };
@@ -137,7 +137,7 @@ static int store_gc(lua_State *L)
 {
     struct store_box *b = luaL_checkudata(L, 1, STORE_NAME);
     call_free(&b->call);
-    policy_answer_free(&b->answer);
+    policy_response_free(&b->response);
     buf_free(&b->effects);
     buf_free(&b->scratch);
     if (b->store != NULL) {
@@ -266,16 +266,17 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
 {
     const struct call *c = &b->call;
     if (user->access < c->def->access) {
-        b->answer.code = error_set(&b->answer.error, ERR_NOPERM, "`%s` needs the access level %s",
-                                   c->def->name, access_name(c->def->access));
-        buf_clear(&b->answer.fields);
+        b->response.code =
+            error_set(&b->response.error, ERR_NOPERM, "`%s` needs the access level %s",
+                      c->def->name, access_name(c->def->access));
+        buf_clear(&b->response.fields);
     } else if (c->def->read != READ_NONE) {
-        policy_evaluate(p, b->store, c, user, now_ms, b->index, &b->answer);
+        policy_evaluate(p, b->store, c, user, now_ms, b->index, &b->response);
     } else {
         begin_entry(b, now_ms);
         store_tx_begin(b->store);
-        policy_evaluate(p, b->store, c, user, now_ms, b->index, &b->answer);
-        if (b->answer.code == 0 && !c->dry_run) {
+        policy_evaluate(p, b->store, c, user, now_ms, b->index, &b->response);
+        if (b->response.code == 0 && !c->dry_run) {
             struct span effects = store_tx_effects(b->store);
             buf_put(&b->effects, effects.data, effects.len);
         }
@@ -284,7 +285,7 @@ static void run_request(struct store_box *b, struct policy *p, const struct poli
     }
 }
 
-static int push_response(lua_State *L, const struct policy_answer *a)
+static int push_response(lua_State *L, const struct policy_response *a)
 {
     lua_pushboolean(L, a->code == 0);
     if (a->code == 0) {
@@ -312,13 +313,13 @@ static int store_run(lua_State *L)
     struct error e;
     error_clear(&e);
     if (call_parse(vm->registry, count, words, &b->call, &e) != 0) {
-        b->answer.code = e.code;
-        b->answer.error = e;
-        buf_clear(&b->answer.fields);
+        b->response.code = e.code;
+        b->response.error = e;
+        buf_clear(&b->response.fields);
     } else {
         run_request(b, vm->policy, user, (uint64_t)now_ms);
     }
-    return push_response(L, &b->answer);
+    return push_response(L, &b->response);
 }
 
 static bool record_transaction(void *arg, const char *command, struct span effects)

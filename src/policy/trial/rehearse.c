@@ -17,8 +17,8 @@
 
 #include "base/mem.h"
 #include "command/answer_facts.h"
-#include "policy/trial/recorded_refusals.h"
 #include "policy/trial/rehearse_report.h"
+#include "policy/trial/rejection_record.h"
 #include "store/effects/effect.h"
 
 #define ARGUMENTS_MAX 4096
@@ -29,12 +29,12 @@ struct rehearsal {
     struct policy *p;
     struct registry *registry;
     struct call call;
-    struct policy_answer answer;
+    struct policy_response response;
     struct outcome_reader reader;
     struct buf effects; /* The effects of the request that was just evaluated. */
     struct buf scratch;
     struct span *arguments;
-    struct refusal *refusals; /* Sorted by log index and position. */
+    struct rejection_record *rejections; /* Sorted by log index and position. */
     size_t rejections_count, next_rejection;
     /* The error from parsing the request with the candidate's commands, or code 0. */
     struct error parse_error;
@@ -107,15 +107,15 @@ static void evaluate_call(struct rehearsal *h, const struct policy_user *user, u
         return;
     }
     store_tx_begin(h->s);
-    policy_evaluate(h->p, h->s, &h->call, user, time_ms, index, &h->answer);
-    out->code = h->answer.code;
+    policy_evaluate(h->p, h->s, &h->call, user, time_ms, index, &h->response);
+    out->code = h->response.code;
     buf_clear(&h->effects);
     if (out->code == 0) {
         struct span effects = store_tx_effects(h->s);
         buf_put(&h->effects, effects.data, effects.len);
     } else {
-        outcome_set_rejection(out, h->answer.code, h->answer.error.message,
-                              facts_read(buf_span(&h->answer.facts)).rule);
+        outcome_set_rejection(out, h->response.code, h->response.error.message,
+                              facts_read(buf_span(&h->response.facts)).rule);
     }
     store_tx_undo(h->s);
     if (out->code == 0) {
@@ -137,7 +137,7 @@ static void rehearse_one(struct rehearsal *h, struct span argv, struct span user
 
 static int compare_rejections(const void *a, const void *b)
 {
-    const struct refusal *x = a, *y = b;
+    const struct rejection_record *x = a, *y = b;
     if (x->index != y->index) {
         return x->index < y->index ? -1 : 1;
     }
@@ -150,22 +150,22 @@ static int compare_rejections(const void *a, const void *b)
 static int read_rejections(struct rehearsal *h, struct error *e)
 {
     struct reader r;
-    struct refusal one;
+    struct rejection_record one;
     size_t cap = 0;
     reader_init(&r, h->o->refusals.data, h->o->refusals.len);
-    while (refusal_next(&r, &one)) {
+    while (rejection_record_next(&r, &one)) {
         if (h->rejections_count == cap) {
             cap = cap == 0 ? 1024 : 2 * cap;
-            struct refusal *more = mem_realloc(h->refusals, cap * sizeof *more);
+            struct rejection_record *more = mem_realloc(h->rejections, cap * sizeof *more);
             if (more == NULL) {
                 return error_set(e, ERR_NOMEM, "out of memory");
             }
-            h->refusals = more;
+            h->rejections = more;
         }
-        h->refusals[h->rejections_count++] = one;
+        h->rejections[h->rejections_count++] = one;
     }
     if (h->rejections_count > 0) {
-        qsort(h->refusals, h->rejections_count, sizeof one, compare_rejections);
+        qsort(h->rejections, h->rejections_count, sizeof one, compare_rejections);
     }
     return 0;
 }
@@ -189,7 +189,7 @@ static bool passes_filter(struct rehearsal *h, uint64_t time_ms)
     return true;
 }
 
-static void replay_rejection(struct rehearsal *h, const struct refusal *r)
+static void replay_rejection(struct rehearsal *h, const struct rejection_record *r)
 {
     struct outcome was = { .code = r->code };
     throttle(h);
@@ -203,7 +203,7 @@ static void replay_rejection(struct rehearsal *h, const struct refusal *r)
     rehearse_one(h, r->argv, r->user, r->time_ms, r->index, &was);
 }
 
-static bool comes_before(const struct refusal *r, uint64_t index, uint32_t position)
+static bool comes_before(const struct rejection_record *r, uint64_t index, uint32_t position)
 {
     return r->index < index || (r->index == index && r->position <= position);
 }
@@ -213,8 +213,8 @@ static bool comes_before(const struct refusal *r, uint64_t index, uint32_t posit
 static void replay_rejections_in_entry(struct rehearsal *h, uint64_t index, uint32_t position)
 {
     while (h->next_rejection < h->rejections_count &&
-           comes_before(&h->refusals[h->next_rejection], index, position)) {
-        replay_rejection(h, &h->refusals[h->next_rejection++]);
+           comes_before(&h->rejections[h->next_rejection], index, position)) {
+        replay_rejection(h, &h->rejections[h->next_rejection++]);
     }
 }
 
@@ -222,8 +222,8 @@ static void replay_rejections_in_entry(struct rehearsal *h, uint64_t index, uint
 static void replay_rejections_before_entry(struct rehearsal *h, uint64_t index)
 {
     while (h->next_rejection < h->rejections_count &&
-           h->refusals[h->next_rejection].index < index) {
-        const struct refusal *r = &h->refusals[h->next_rejection++];
+           h->rejections[h->next_rejection].index < index) {
+        const struct rejection_record *r = &h->rejections[h->next_rejection++];
         store_group_begin(h->s, r->time_ms, r->index);
         replay_rejection(h, r);
         store_group_cancel(h->s);
@@ -321,7 +321,7 @@ static uint64_t count_requests(struct rehearsal *h, struct span entries)
         }
     }
     for (size_t i = 0; i < h->rejections_count; i++) {
-        const struct refusal *f = &h->refusals[i];
+        const struct rejection_record *f = &h->rejections[i];
         n += f->time_ms >= h->o->since_ms && is_request(h, f->argv) ? 1 : 0;
     }
     return n;
@@ -335,8 +335,8 @@ static int rehearse_entries(struct rehearsal *h, struct span entries, struct err
     reader_init(&r, entries.data, entries.len);
     /* The state for rejections that precede the starting state cannot be rebuilt. */
     while (h->next_rejection < h->rejections_count &&
-           h->refusals[h->next_rejection].index <= from) {
-        const struct refusal *f = &h->refusals[h->next_rejection++];
+           h->rejections[h->next_rejection].index <= from) {
+        const struct rejection_record *f = &h->rejections[h->next_rejection++];
         h->report.not_rebuilt += is_request(h, f->argv) && passes_filter(h, f->time_ms) ? 1 : 0;
     }
     while (rc == 0 && reader_left(&r) > 0) {
@@ -391,12 +391,12 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
         rc = ran_out_of_memory(&h, json) ? error_set(e, ERR_NOMEM, "out of memory") : 0;
     }
     call_free(&h.call);
-    policy_answer_free(&h.answer);
+    policy_response_free(&h.response);
     outcome_reader_free(&h.reader);
     report_free(&h.report);
     buf_free(&h.scratch);
     buf_free(&h.effects);
-    mem_free(h.refusals);
+    mem_free(h.rejections);
     mem_free(h.arguments);
     policy_free(h.p);
     registry_free(h.registry);

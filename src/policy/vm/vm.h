@@ -87,7 +87,7 @@ struct policy {
     const struct policy_user *user; /* The requesting user; NULL whenever `call` is. */
     uint64_t now_ms;                /* The log entry's time, which is equal on all nodes. */
     uint64_t index;                 /* Index of the log entry that the call may write. */
-    struct policy_answer *out;
+    struct policy_response *out;
     char response_ids[2][ID_BYTES_MAX]; /* Storage for out->order and out->order2. */
     bool read_only;                     /* The command must not have effects. */
     bool dry_run;                       /* The command's effects will be undone. */

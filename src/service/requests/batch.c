@@ -49,7 +49,7 @@ struct batches {
     uint64_t newest_in_flight;     /* Index of the newest entry in flight, or 0 if none. */
     uint64_t newest_proposed_ns;   /* Monotonic time at which that entry was proposed. */
     uint64_t commit_ns;            /* Duration of the most recent commit. */
-    struct policy_answer answer;   /* Response to the request being evaluated. */
+    struct policy_response answer; /* Response to the request being evaluated. */
     struct buf entry;              /* The log entry being filled. */
 };
 
@@ -59,7 +59,7 @@ void batches_free(struct batches *b)
 {
     if (b != NULL) {
         response_groups_free(&b->flight);
-        policy_answer_free(&b->answer);
+        policy_response_free(&b->answer);
         buf_free(&b->entry);
         mem_free(b);
     }

@@ -13,7 +13,8 @@
 /* Upper bound on the bytes that encoding a transaction adds to the size of its fields. */
 #define TX_OVERHEAD_BYTES 1024
 
-static void set_rejection(struct policy_answer *a, int code, const char *message, const char *hint)
+static void set_rejection(struct policy_response *a, int code, const char *message,
+                          const char *hint)
 {
     a->code = error_set(&a->error, code, "%s", message);
     error_hint(&a->error, "%s", hint);
@@ -42,7 +43,7 @@ static bool is_final_result(int code)
 static int store_request_result(struct service *s, const struct batch *b, const struct pending *p,
                                 struct span id, struct error *e)
 {
-    const struct policy_answer *a = b->answer;
+    const struct policy_response *a = b->answer;
     struct effect f = {
         .kind = EFFECT_RESULT,
         .user = p->user.name,
@@ -74,7 +75,7 @@ static void rebuild_rejection(struct service *s, const struct batch *b, const st
     policy_evaluate(s->policy, store, &p->call, &p->user, b->time_ms, b->index, b->answer);
     store_tx_undo(store);
     if (b->answer->code != known->code) {
-        policy_answer_again(s->policy, store, &p->call, known, b->index, b->answer);
+        policy_repeat_response(s->policy, store, &p->call, known, b->index, b->answer);
     }
 }
 
@@ -92,7 +93,7 @@ static bool replay_known_result(struct service *s, const struct batch *b, const 
     if (same && known.code != 0) {
         rebuild_rejection(s, b, p, &known);
     } else if (same) {
-        policy_answer_again(s->policy, store, &p->call, &known, b->index, b->answer);
+        policy_repeat_response(s->policy, store, &p->call, &known, b->index, b->answer);
     } else {
         set_rejection(b->answer, ERR_CONFLICT,
                       "this request ID was already used with different arguments; nothing was done",
@@ -155,7 +156,7 @@ static void record_rejection(struct service *s, const struct batch *b, const str
 {
     if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&
         is_final_result(b->answer->code)) {
-        struct refusal r = {
+        struct rejection_record r = {
             .index = b->index,
             .position = b->transactions,
             .time_ms = b->time_ms,

@@ -31,7 +31,7 @@
 
 struct read_windows {
     struct response_groups confirming; /* GROUP_READS groups that wait for a leadership check. */
-    struct policy_answer answer;       /* Response to the read being evaluated. */
+    struct policy_response answer;     /* Response to the read being evaluated. */
 };
 
 /* The state of the current read window. */
@@ -48,7 +48,7 @@ void read_windows_free(struct read_windows *w)
 {
     if (w != NULL) {
         response_groups_free(&w->confirming);
-        policy_answer_free(&w->answer);
+        policy_response_free(&w->answer);
         mem_free(w);
     }
 }

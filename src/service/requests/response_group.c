@@ -85,7 +85,8 @@ static void store_response(struct response_group *g, struct pending *p, const st
     pending_push(&g->requests, p);
 }
 
-void response_group_add(struct response_group *g, struct pending *p, const struct policy_answer *a)
+void response_group_add(struct response_group *g, struct pending *p,
+                        const struct policy_response *a)
 {
     struct answer kept = { .code = a->code, .facts = buf_span(&a->facts) };
     if (a->code == 0) {

@@ -27,7 +27,8 @@ struct response_group {
 struct response_group *response_group_new(struct service *s, enum response_group_kind kind);
 void response_group_free(struct response_group *g); /* The group must be empty. */
 /* These functions add a request to the group, with a copy of its response or error. */
-void response_group_add(struct response_group *g, struct pending *p, const struct policy_answer *a);
+void response_group_add(struct response_group *g, struct pending *p,
+                        const struct policy_response *a);
 void response_group_reject(struct response_group *g, struct pending *p, const struct error *e);
 /* Sends the response of every request, then frees the requests and the group. */
 void response_group_send(struct response_group *g);

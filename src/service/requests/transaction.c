@@ -61,7 +61,7 @@ bool pending_is_transaction(const struct pending *p)
 
 static void respond(struct transaction *t, struct response_group *g)
 {
-    struct policy_answer a = { .index = t->index };
+    struct policy_response a = { .index = t->index };
     buf_put_u8(&a.json, TRANSACTION_RAN);
     for (size_t i = 0; i < t->count && !t->texts.failed; i++) {
         buf_put_u8(&a.json, t->results[i].ok);
@@ -72,7 +72,7 @@ static void respond(struct transaction *t, struct response_group *g)
                            t->lost ? "leadership was lost" : "out of memory for the response");
     }
     response_group_add(g, t->request, &a);
-    policy_answer_free(&a);
+    policy_response_free(&a);
 }
 
 /* Counts one part as finished. After the last part, it responds to the transaction or retries it.
@@ -258,7 +258,7 @@ static int start_parts(struct service *s, struct pending *p, const struct transa
 void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
 {
     const struct store *store = cluster_store(s->cluster);
-    struct policy_answer a = { .index = store_index_shown(store, false) };
+    struct policy_response a = { .index = store_index_shown(store, false) };
     struct transaction_scan found;
     bool started = false;
     buf_put_u8(&a.json, TRANSACTION_BROKEN);
@@ -274,5 +274,5 @@ void transaction_evaluate(struct service *s, struct batch *b, struct pending *p)
     if (!started) {
         response_group_add(b->evaluated, p, &a);
     }
-    policy_answer_free(&a);
+    policy_response_free(&a);
 }

@@ -9,7 +9,7 @@
  *
  * A disk error loses records and is logged once. No request waits for the disk, and the files are
  * not synced, because they are not part of the state. A member that does not respond in time is
- * counted as missing. A record truncated by a crash ends its file (see refusal_next()). */
+ * counted as missing. A record truncated by a crash ends its file (see rejection_record_next()). */
 #include <stdio.h>
 #include <string.h>
 
@@ -144,7 +144,7 @@ void recorder_free(struct recorder *r)
     mem_free(r);
 }
 
-void recorder_add(struct recorder *r, const struct refusal *one)
+void recorder_add(struct recorder *r, const struct rejection_record *one)
 {
     if (r == NULL) {
         return;
@@ -153,7 +153,7 @@ void recorder_add(struct recorder *r, const struct refusal *one)
         r->dropped++;
         return;
     }
-    refusal_put(&r->pending, one);
+    rejection_record_put(&r->pending, one);
     if (r->pending.len >= FLUSH_LEN) {
         r->due = true;
         start_job(r);

@@ -4,7 +4,7 @@
 #define USHER_SERVICE_UPKEEP_H
 
 #include "base/hash.h"
-#include "policy/trial/recorded_refusals.h"
+#include "policy/trial/rejection_record.h"
 #include "service/service.h"
 #include "service/service_impl.h"
 
@@ -60,7 +60,7 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
  */
 
 /* The leader records rejected requests that are not in the log, so that policy rehearsals can
- * replay them (policy/trial/recorded_refusals.h). */
+ * replay them (policy/trial/rejection_record.h). */
 
 struct recorder;
 struct transport_peer;
@@ -73,7 +73,7 @@ void recorder_stop(struct recorder *r);
 void recorder_free(struct recorder *r); /* Call only after that job has finished. */
 /* Copies a rejection into the buffer. It never blocks or fails; if the buffer is full, the record
  * is dropped. */
-void recorder_add(struct recorder *r, const struct refusal *one);
+void recorder_add(struct recorder *r, const struct rejection_record *one);
 /* Passes `cb` the concatenated records of all nodes that respond within two seconds. */
 void recorder_collect(struct service *s, request_refusals_cb cb, void *arg);
 /* The frame kinds that request and carry records. recorder_frame() handles both. */

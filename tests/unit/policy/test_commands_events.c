@@ -84,7 +84,7 @@ static void test_big_chart(void **state)
     struct span words[] = { span_of("add-chart"), span_of("big"),
                             span_make((char *)line.data, line.len) };
     struct call call = { 0 };
-    struct policy_answer a = { 0 };
+    struct policy_response a = { 0 };
     struct policy_user user = { .access = ACCESS_ADMIN };
     struct error e;
     assert_int_equal(call_parse(p.registry, 3, words, &call, &e), 0);
@@ -92,7 +92,7 @@ static void test_big_chart(void **state)
     if (a.code != 0) {
         fail_msg("%s", a.error.message);
     }
-    policy_answer_free(&a);
+    policy_response_free(&a);
     call_free(&call);
     buf_free(&line);
     play(&p, "add-event 1 big", "{'counts':{'free':1000000}}");

@@ -12,7 +12,7 @@ enum { DIRECT, IN_LUA };
 
 struct vm_pair {
     struct play play[2];
-    struct policy_answer answer[2];
+    struct policy_response answer[2];
     uint64_t seed;
     unsigned granted, rejected;
 };
@@ -53,7 +53,7 @@ static void open_pair(struct vm_pair *t, const char *policy)
 static void close_pair(struct vm_pair *t)
 {
     for (size_t i = 0; i < 2; i++) {
-        policy_answer_free(&t->answer[i]);
+        policy_response_free(&t->answer[i]);
         play_close(&t->play[i]);
     }
 }
@@ -115,7 +115,7 @@ static void assert_same_bytes(const struct buf *a, const struct buf *b)
 
 static void call_both(struct vm_pair *t, const struct span *words, size_t count)
 {
-    const struct policy_answer *a = &t->answer[DIRECT], *b = &t->answer[IN_LUA];
+    const struct policy_response *a = &t->answer[DIRECT], *b = &t->answer[IN_LUA];
     struct buf effects[2] = { BUF_INIT, BUF_INIT };
     /* Make both VMs generate the same order ID. */
     t->play[DIRECT].policy->random = t->play[IN_LUA].policy->random;

@@ -546,7 +546,7 @@ static void test_repeated_requests(void **state)
 {
     (void)state;
     struct play p;
-    struct policy_answer a = { 0 };
+    struct policy_response a = { 0 };
     struct call call = { 0 };
     struct error e = { 0 };
     struct span words[] = { span_of("book"), span_of("1"), span_of("ann"), span_of("A1") };
@@ -554,15 +554,15 @@ static void test_repeated_requests(void **state)
     play(&p, "add-event 1 [{'row':'A','seats':4}]", "{}");
     assert_int_equal(call_parse(p.registry, 4, words, &call, &e), 0);
     struct result r = { .code = ERR_TAKEN, .index = 7 };
-    policy_answer_again(p.policy, p.store, &call, &r, 9, &a);
+    policy_repeat_response(p.policy, p.store, &call, &r, 9, &a);
     assert_int_equal(a.code, ERR_TAKEN);
     r = (struct result){ .order = span_of("GONE"), .index = 7 };
-    policy_answer_again(p.policy, p.store, &call, &r, 9, &a);
+    policy_repeat_response(p.policy, p.store, &call, &r, 9, &a);
     assert_int_equal(a.code, 0);
     play_match(&p, "again", span_of("{\"order\":\"GONE\",\"index\":7}"),
                span_make((char *)a.json.data, a.json.len));
     call_free(&call);
-    policy_answer_free(&a);
+    policy_response_free(&a);
     play(&p, "x = book 1 ann A1 A2", "{}");
     play(&p, "again", "{'order':'$x','status':'booked'}");
     play(&p, "s = split $x A2", "{'orders':['*','*']}");
@@ -601,7 +601,7 @@ static void test_out_of_memory(void **state)
     struct play p;
     struct call call = { 0 };
     struct error e = { 0 };
-    struct policy_answer a = { 0 };
+    struct policy_response a = { 0 };
     struct span words[] = { span_of("hold"), span_of("1"), span_of("ann"), span_of("A1"),
                             span_of("FLOOR*2") };
     play_open(&p);
@@ -627,7 +627,7 @@ static void test_out_of_memory(void **state)
         assert_int_equal(store_check(p.store, &e), 0);
     }
     assert_true(failed > 0 && granted > 0);
-    policy_answer_free(&a);
+    policy_response_free(&a);
     call_free(&call);
     play_close(&p);
 }

@@ -19,7 +19,7 @@ struct vm {
     struct policy *policy;
     struct registry *registry;
     struct store *store;
-    struct policy_answer answer;
+    struct policy_response answer;
 };
 
 static void open_with(struct vm *vm, const struct policy_options *o)
@@ -45,7 +45,7 @@ static void open_vm(struct vm *vm) { open_seeded(vm, 1); }
 
 static void close_vm(struct vm *vm)
 {
-    policy_answer_free(&vm->answer);
+    policy_response_free(&vm->answer);
     policy_free(vm->policy);
     registry_free(vm->registry);
     store_free(vm->store);

@@ -73,7 +73,7 @@ struct draft {
     struct policy *policy;
     struct store *store;
     struct call call;
-    struct policy_answer answer;
+    struct policy_response answer;
     uint64_t index;
 };
 
@@ -95,7 +95,7 @@ static int draft_open(struct draft *d, struct error *e)
 static void draft_close(struct draft *d)
 {
     call_free(&d->call);
-    policy_answer_free(&d->answer);
+    policy_response_free(&d->answer);
     policy_free(d->policy);
     if (d->store != NULL) {
         store_free(d->store);

@@ -1,12 +1,12 @@
 /* Encodes and decodes the records of rejected requests. */
-#include "policy/trial/recorded_refusals.h"
+#include "policy/trial/rejection_record.h"
 
 #include "base/error.h"
 #include "base/hash.h"
 
 #define HEAD_BYTES 12
 
-void refusal_put(struct buf *out, const struct refusal *r)
+void rejection_record_put(struct buf *out, const struct rejection_record *r)
 {
     size_t at = out->len;
     buf_put_u32(out, 0);
@@ -27,7 +27,7 @@ void refusal_put(struct buf *out, const struct refusal *r)
     }
 }
 
-bool refusal_next(struct reader *r, struct refusal *out)
+bool rejection_record_next(struct reader *r, struct rejection_record *out)
 {
     uint32_t len = reader_left(r) >= HEAD_BYTES ? reader_u32(r) : 0;
     if (len < 8 || len > reader_left(r)) {

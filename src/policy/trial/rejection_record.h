@@ -7,21 +7,21 @@
  *
  * The request saw the state before transaction `position` of log entry `index`. The digest verifies
  * that a rebuilt state is the same. */
-#ifndef USHER_POLICY_RECORDED_REFUSALS_H
-#define USHER_POLICY_RECORDED_REFUSALS_H
+#ifndef USHER_POLICY_REJECTION_RECORD_H
+#define USHER_POLICY_REJECTION_RECORD_H
 
 #include "base/buf.h"
 
-struct refusal {
+struct rejection_record {
     uint64_t index, time_ms, digest;
     uint32_t position;
     int code;
     struct span user, argv;
 };
 
-void refusal_put(struct buf *out, const struct refusal *r);
+void rejection_record_put(struct buf *out, const struct rejection_record *r);
 /* Reads the next record. Returns false at the end of the data or at a truncated or damaged record,
  * after which the caller must stop reading. */
-bool refusal_next(struct reader *r, struct refusal *out);
+bool rejection_record_next(struct reader *r, struct rejection_record *out);
 
 #endif
