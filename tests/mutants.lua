@@ -433,13 +433,14 @@ return {
     {
         name = "session-walks-free-slots", breaks = "slots that are free are nobody's",
         file = "src/net/resp/verbs/console_verbs.c",
-        from = "            x = c->head; /* it is written", to = "            x = x->next; /* it is written",
+        from = "restart the scan. */\n            req = c->head;",
+        to = "restart the scan. */\n            req = req->next;",
         test = "test_session", case = "test_reset_among_waiting",
     },
     {
         name = "slow-reader-cut-off", breaks = "who takes a long answer slowly is served",
         file = "src/net/resp/conn.c",
-        from = "c->stalled_ms != 0 && untaken < c->untaken", to = "c->stalled_ms != 0 && untaken > c->untaken",
+        from = "c->stalled_ms != 0 && unsent < c->stalled_bytes", to = "c->stalled_ms != 0 && unsent > c->stalled_bytes",
         test = "test_resp", case = "test_slow_reader",
     },
 
@@ -687,7 +688,8 @@ return {
     {
         name = "guest-changes-any-order", breaks = "a guest changes its own orders only",
         file = "src/net/http/shop/http_shop_change.c",
-        from = "shop_find_guest(v, v->own.customer) == NULL", to = "v->own.customer[0] == 0",
+        from = "shop_find_guest(visit, visit->current_order.customer) == NULL",
+        to = "visit->current_order.customer[0] == 0",
         spec = "spec/functional/shop_guest_spec.lua", case = "changes no order but its own", seconds = 400,
     },
     {
@@ -701,7 +703,7 @@ return {
         name = "network-not-counted", breaks = "the addresses of an IPv6 network count as one",
         file = "src/net/page/visitors.c",
         from = "sizeof v4) == 0 ? 16 : 8);", to = "sizeof v4) == 0 ? 16 : 16);",
-        test = "test_visitors", case = "test_addresses",
+        test = "test_visitors", case = "test_counts_per_network",
     },
 
     -- ---- Webhooks: what a receiver is owed survives ----------------------------------
@@ -709,13 +711,13 @@ return {
         name = "webhook-folder-not-synced", breaks = "messages that wait are there after a power loss",
         file = "src/net/webhooks/backlog.c",
         from = "code == 0 && w->sync && w->named ?", to = "code == 0 && w->sync && w->named && w->code > 0 ?",
-        test = "test_backlog", case = "test_lives",
+        test = "test_backlog", case = "test_survives_crashes",
     },
     {
         name = "webhook-gap-not-told", breaks = "who cannot be told everything is told that",
         file = "src/net/webhooks/backlog_read.c",
         from = "bool gap = p->jumped || entry->unknown < entry->from;", to = "bool gap = p->jumped;",
-        test = "test_backlog", case = "test_lives",
+        test = "test_backlog", case = "test_survives_crashes",
     },
     {
         name = "name-lookup-awaited", breaks = "the node serves while a name server is silent",
@@ -751,7 +753,7 @@ return {
         name = "readers-share-bytes", breaks = "connections that are read together get their own bytes",
         file = "src/raftio/env_uv/env_uv_stream.c",
         from = "u->read_buffer + i * share", to = "u->read_buffer + i / 2 * share",
-        test = "test_resp_crowd", case = "test_each_gets_its_own",
+        test = "test_resp_crowd", case = "test_each_client_gets_its_response",
     },
     {
         name = "lull-ignored", breaks = "a commit does not wait a whole pace for the spare follower",

@@ -25,7 +25,7 @@ struct account {
     char *name;
     char **roles;
     int level;
-    bool quick; /* True if `digest` holds the HMAC of the correct password. */
+    bool has_digest; /* True if `digest` holds the HMAC of the correct password. */
     bool hashed;
     uint64_t resends_ms;
     unsigned iterations;
@@ -37,7 +37,7 @@ struct access {
     struct account *accounts;
     size_t count;
     /* Iteration count of the slowest password hash, or 0 if no password is hashed. */
-    unsigned slowest;
+    unsigned max_iterations;
     unsigned char key[DIGEST_BYTES];
 };
 
@@ -51,15 +51,15 @@ struct access *access_new(void)
     return a;
 }
 
-static void account_free(struct account *u)
+static void account_free(struct account *account)
 {
-    for (size_t i = 0; u->roles != NULL && u->roles[i] != NULL; i++) {
-        mem_free(u->roles[i]);
+    for (size_t i = 0; account->roles != NULL && account->roles[i] != NULL; i++) {
+        mem_free(account->roles[i]);
     }
-    mem_free(u->roles);
-    mem_free(u->name);
-    OPENSSL_cleanse(u, sizeof *u);
-    mem_free(u);
+    mem_free(account->roles);
+    mem_free(account->name);
+    OPENSSL_cleanse(account, sizeof *account);
+    mem_free(account);
 }
 
 void access_free(struct access *a)
@@ -97,7 +97,7 @@ static size_t read_hex(const char *p, size_t len, unsigned char *out, size_t cap
     return len / 2;
 }
 
-static bool parse_hash(struct account *u, const char *text)
+static bool parse_hash(struct account *account, const char *text)
 {
     const char *salt = strchr(text, '$');
     const char *hash = salt != NULL ? strchr(salt + 1, '$') : NULL;
@@ -106,19 +106,20 @@ static bool parse_hash(struct account *u, const char *text)
         n > ITERATIONS_MAX) {
         return false;
     }
-    u->iterations = (unsigned)n;
-    u->salt_len = read_hex(salt + 1, (size_t)(hash - salt - 1), u->salt, sizeof u->salt);
-    u->hashed = true;
-    return u->salt_len > 0 &&
-           read_hex(hash + 1, strlen(hash + 1), u->hash, DIGEST_BYTES) == DIGEST_BYTES;
+    account->iterations = (unsigned)n;
+    account->salt_len =
+        read_hex(salt + 1, (size_t)(hash - salt - 1), account->salt, sizeof account->salt);
+    account->hashed = true;
+    return account->salt_len > 0 &&
+           read_hex(hash + 1, strlen(hash + 1), account->hash, DIGEST_BYTES) == DIGEST_BYTES;
 }
 
-static struct account *find(const struct access *a, struct span name)
+static struct account *find_account(const struct access *a, struct span name)
 {
     struct account *found = NULL;
-    for (struct account *u = a->accounts; u != NULL; u = u->next) {
-        if (span_is(name.len > 0 ? name : span_of("default"), u->name)) {
-            found = u;
+    for (struct account *account = a->accounts; account != NULL; account = account->next) {
+        if (span_is(name.len > 0 ? name : span_of("default"), account->name)) {
+            found = account;
         }
     }
     return found;
@@ -126,32 +127,32 @@ static struct account *find(const struct access *a, struct span name)
 
 void access_set_resends(struct access *a, const char *name, uint64_t ms)
 {
-    struct account *u = find(a, span_of(name));
-    if (u != NULL) {
-        u->resends_ms = ms;
+    struct account *account = find_account(a, span_of(name));
+    if (account != NULL) {
+        account->resends_ms = ms;
     }
 }
 
 uint64_t access_resends_ms(const struct access *a, struct span name)
 {
-    const struct account *u = a != NULL && name.len > 0 ? find(a, name) : NULL;
-    return u != NULL ? u->resends_ms : 0;
+    const struct account *account = a != NULL && name.len > 0 ? find_account(a, name) : NULL;
+    return account != NULL ? account->resends_ms : 0;
 }
 
-static bool copy_roles(struct account *u, const char *const *roles)
+static bool copy_roles(struct account *account, const char *const *roles)
 {
     size_t n = 0;
     while (roles != NULL && roles[n] != NULL) {
         n++;
     }
-    u->roles = mem_zalloc((n + 1) * sizeof *u->roles);
-    for (size_t i = 0; u->roles != NULL && i < n; i++) {
-        u->roles[i] = mem_strndup(roles[i], strlen(roles[i]));
-        if (u->roles[i] == NULL) {
+    account->roles = mem_zalloc((n + 1) * sizeof *account->roles);
+    for (size_t i = 0; account->roles != NULL && i < n; i++) {
+        account->roles[i] = mem_strndup(roles[i], strlen(roles[i]));
+        if (account->roles[i] == NULL) {
             return false;
         }
     }
-    return u->roles != NULL;
+    return account->roles != NULL;
 }
 
 int access_add(struct access *a, const char *name, const char *password, int level,
@@ -160,33 +161,34 @@ int access_add(struct access *a, const char *name, const char *password, int lev
     if (!text_is_id(span_of(name)) || password == NULL || password[0] == 0) {
         return error_set(e, ERR_BADARG, "user %s: a name and a password are needed", name);
     }
-    if (find(a, span_of(name)) != NULL) {
+    if (find_account(a, span_of(name)) != NULL) {
         return error_set(e, ERR_BADARG, "user %s is given twice", name);
     }
-    struct account *u = mem_zalloc(sizeof *u);
-    if (u == NULL) {
+    struct account *account = mem_zalloc(sizeof *account);
+    if (account == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    u->level = level;
-    u->name = mem_strndup(name, strlen(name));
-    if (u->name == NULL || !copy_roles(u, roles)) {
-        account_free(u);
+    account->level = level;
+    account->name = mem_strndup(name, strlen(name));
+    if (account->name == NULL || !copy_roles(account, roles)) {
+        account_free(account);
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     if (strncmp(password, PREFIX, strlen(PREFIX)) == 0) {
-        if (!parse_hash(u, password + strlen(PREFIX))) {
-            account_free(u);
+        if (!parse_hash(account, password + strlen(PREFIX))) {
+            account_free(account);
             return error_set(
                 e, ERR_BADARG,
                 "user %s: the password hash is not " PREFIX "ITERATIONS$SALT_HEX$HASH_HEX", name);
         }
-        a->slowest = u->iterations > a->slowest ? u->iterations : a->slowest;
+        a->max_iterations =
+            account->iterations > a->max_iterations ? account->iterations : a->max_iterations;
     } else {
-        digest_of(a, span_of(password), u->digest);
-        u->quick = true;
+        digest_of(a, span_of(password), account->digest);
+        account->has_digest = true;
     }
-    u->next = a->accounts;
-    a->accounts = u;
+    account->next = a->accounts;
+    a->accounts = account;
     a->count++;
     return 0;
 }
@@ -201,33 +203,35 @@ struct policy_user access_anonymous(const struct access *a)
     };
 }
 
-static struct policy_user user_of(const struct account *u)
+static struct policy_user user_of(const struct account *account)
 {
     return (struct policy_user){
-        .name = span_of(u->name),
-        .access = u->level,
-        .roles = (const char *const *)u->roles,
+        .name = span_of(account->name),
+        .access = account->level,
+        .roles = (const char *const *)account->roles,
     };
 }
 
-enum access_verdict access_check(const struct access *a, struct span name, struct span password,
-                                 struct policy_user *user)
+enum access_result access_check(const struct access *a, struct span name, struct span password,
+                                struct policy_user *user)
 {
     unsigned char digest[DIGEST_BYTES];
-    static const unsigned char nobody[DIGEST_BYTES];
-    const struct account *u = find(a, name);
+    static const unsigned char zero_digest[DIGEST_BYTES];
+    const struct account *account = find_account(a, name);
     digest_of(a, password, digest);
-    bool same = CRYPTO_memcmp(digest, u != NULL ? u->digest : nobody, DIGEST_BYTES) == 0;
-    if (u != NULL && u->quick && same) {
-        *user = user_of(u);
-        return ACCESS_RIGHT;
+    bool same =
+        CRYPTO_memcmp(digest, account != NULL ? account->digest : zero_digest, DIGEST_BYTES) == 0;
+    if (account != NULL && account->has_digest && same) {
+        *user = user_of(account);
+        return ACCESS_GRANTED;
     }
     /* An unknown name must take as long as a known one. Otherwise the timing would reveal which
      * accounts exist. */
-    return (u != NULL ? u->hashed : a->slowest > 0) ? ACCESS_SLOW : ACCESS_WRONG;
+    return (account != NULL ? account->hashed : a->max_iterations > 0) ? ACCESS_SLOW
+                                                                       : ACCESS_DENIED;
 }
 
-static bool derive(struct span password, const unsigned char *salt, size_t salt_len,
+static bool pbkdf2(struct span password, const unsigned char *salt, size_t salt_len,
                    unsigned iterations, unsigned char out[DIGEST_BYTES])
 {
     return PKCS5_PBKDF2_HMAC(password.len > 0 ? password.data : "", (int)password.len, salt,
@@ -237,16 +241,16 @@ static bool derive(struct span password, const unsigned char *salt, size_t salt_
 bool access_check_slow(const struct access *a, struct span name, struct span password)
 {
     unsigned char out[DIGEST_BYTES];
-    const struct account *u = find(a, name);
-    if (password.len > PASSWORD_BYTES_MAX || (u != NULL && !u->hashed)) {
+    const struct account *account = find_account(a, name);
+    if (password.len > PASSWORD_BYTES_MAX || (account != NULL && !account->hashed)) {
         return false;
     }
-    if (u == NULL) {
-        (void)derive(password, a->key, sizeof a->key, a->slowest, out);
+    if (account == NULL) {
+        (void)pbkdf2(password, a->key, sizeof a->key, a->max_iterations, out);
         return false;
     }
-    return derive(password, u->salt, u->salt_len, u->iterations, out) &&
-           CRYPTO_memcmp(out, u->hash, DIGEST_BYTES) == 0;
+    return pbkdf2(password, account->salt, account->salt_len, account->iterations, out) &&
+           CRYPTO_memcmp(out, account->hash, DIGEST_BYTES) == 0;
 }
 
 static void put_hex(char *out, const unsigned char *bytes, size_t len)
@@ -265,7 +269,7 @@ int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_
         return error_set(e, ERR_BADARG, "a password has 1 to %d bytes", PASSWORD_BYTES_MAX);
     }
     if (RAND_bytes(salt, sizeof salt) != 1 ||
-        !derive(password, salt, sizeof salt, iterations, hash)) {
+        !pbkdf2(password, salt, sizeof salt, iterations, hash)) {
         return error_set(e, ERR_INTERNAL, "the password cannot be hashed");
     }
     put_hex(salt_hex, salt, sizeof salt);
@@ -274,12 +278,12 @@ int access_hash(struct span password, unsigned iterations, char out[ACCESS_HASH_
     return 0;
 }
 
-void access_learn(struct access *a, struct span name, struct span password,
-                  struct policy_user *user)
+void access_cache_password(struct access *a, struct span name, struct span password,
+                           struct policy_user *user)
 {
-    struct account *u = find(a, name);
-    ASSERT(u != NULL);
-    digest_of(a, password, u->digest);
-    u->quick = true;
-    *user = user_of(u);
+    struct account *account = find_account(a, name);
+    ASSERT(account != NULL);
+    digest_of(a, password, account->digest);
+    account->has_digest = true;
+    *user = user_of(account);
 }

@@ -44,14 +44,14 @@ size_t access_count(const struct access *a); /* Returns the number of users, or 
 /* Returns the identity of a connection that has not authenticated. */
 struct policy_user access_anonymous(const struct access *a);
 
-enum access_verdict { ACCESS_WRONG, ACCESS_RIGHT, ACCESS_SLOW };
+enum access_result { ACCESS_DENIED, ACCESS_GRANTED, ACCESS_SLOW };
 /* Checks a password without blocking. An empty name means the user "default". On ACCESS_GRANTED,
  * fills `user` with pointers into `a`. On ACCESS_SLOW, the caller must run access_check_slow() on a
  * background thread and, if that succeeds, call access_cache_password() on the event loop. */
-enum access_verdict access_check(const struct access *a, struct span name, struct span password,
-                                 struct policy_user *user);
+enum access_result access_check(const struct access *a, struct span name, struct span password,
+                                struct policy_user *user);
 bool access_check_slow(const struct access *a, struct span name, struct span password);
-void access_learn(struct access *a, struct span name, struct span password,
-                  struct policy_user *user);
+void access_cache_password(struct access *a, struct span name, struct span password,
+                           struct policy_user *user);
 
 #endif

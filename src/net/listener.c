@@ -32,9 +32,9 @@
 #include "base/mem.h"
 #include "net/listener_impl.h"
 
-#define SWEEP_MS       1000
+#define SWEEP_MS              1000
 /* Per event loop iteration, so that a flood of connections cannot stall the loop. */
-#define ACCEPT_AT_ONCE 64
+#define ACCEPTS_PER_ITERATION 64
 
 void listener_free_when_closed(struct listener *l)
 {
@@ -52,63 +52,63 @@ void listener_free_when_closed(struct listener *l)
     }
 }
 
-static void on_silent_closed(uv_handle_t *h)
+static void on_pending_closed(uv_handle_t *h)
 {
-    struct silent *x = h->data;
-    struct listener *l = x->l;
+    struct pending_conn *conn = h->data;
+    struct listener *l = conn->l;
     if (l->closing) {
-        (void)close(x->fd);
+        (void)close(conn->fd);
     } else {
-        listener_pass(l, x);
+        listener_dispatch(l, conn);
     }
     l->handles--;
-    mem_free(x);
+    mem_free(conn);
     listener_free_when_closed(l);
 }
 
-void listener_end_silence(struct silent *x, enum sniff verdict)
+void listener_finish_detection(struct pending_conn *conn, enum sniff protocol)
 {
-    struct listener *l = x->l;
-    if (x->closing) {
+    struct listener *l = conn->l;
+    if (conn->closing) {
         return;
     }
-    x->closing = true;
-    x->verdict = verdict;
-    *(x->older != NULL ? &x->older->newer : &l->oldest) = x->newer;
-    *(x->newer != NULL ? &x->newer->older : &l->newest) = x->older;
-    l->silent_count--;
-    uv_close((uv_handle_t *)&x->poll, on_silent_closed);
+    conn->closing = true;
+    conn->protocol = protocol;
+    *(conn->older != NULL ? &conn->older->newer : &l->oldest) = conn->newer;
+    *(conn->newer != NULL ? &conn->newer->older : &l->newest) = conn->older;
+    l->pending_count--;
+    uv_close((uv_handle_t *)&conn->poll, on_pending_closed);
 }
 
-static void on_bytes(uv_poll_t *h, int status, int events)
+static void on_readable(uv_poll_t *h, int status, int events)
 {
-    struct silent *x = h->data;
+    struct pending_conn *conn = h->data;
     char bytes[SNIFF_BYTES_MAX];
     size_t need = 0;
-    ssize_t n = status < 0 ? -1 : recv(x->fd, bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT);
+    ssize_t n = status < 0 ? -1 : recv(conn->fd, bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT);
     if (n < 0 && (errno == EAGAIN || errno == EINTR) && status == 0) {
         return;
     }
     if (n <= 0) {
-        listener_end_silence(x, SNIFF_MORE);
+        listener_finish_detection(conn, SNIFF_MORE);
         return;
     }
-    enum sniff verdict = sniff(bytes, (size_t)n, &need);
-    if (x->web && verdict != SNIFF_TLS) {
-        verdict = SNIFF_HTTP; /* The HTTP server reports malformed input itself. */
+    enum sniff protocol = sniff(bytes, (size_t)n, &need);
+    if (conn->web && protocol != SNIFF_TLS) {
+        protocol = SNIFF_HTTP; /* The HTTP server reports malformed input itself. */
     }
-    if (verdict == SNIFF_MORE) {
+    if (protocol == SNIFF_MORE) {
         int low = (int)need;
         /* If the client has closed its side, no more bytes will arrive and polling would spin. */
         bool ended = (events & UV_DISCONNECT) != 0;
-        if (ended || setsockopt(x->fd, SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low) != 0) {
-            listener_end_silence(x, SNIFF_RESP);
+        if (ended || setsockopt(conn->fd, SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low) != 0) {
+            listener_finish_detection(conn, SNIFF_RESP);
         }
         return;
     }
     int low = 1;
-    (void)setsockopt(x->fd, SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low);
-    listener_end_silence(x, verdict);
+    (void)setsockopt(conn->fd, SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low);
+    listener_finish_detection(conn, protocol);
 }
 
 /* ---- Accepting ------------------------------------------------------------------------ */
@@ -139,23 +139,23 @@ static struct http_peer peer_of(const struct sockaddr_storage *a)
 
 /* Closes the oldest pending connection if there are too many of them or descriptors are low.
  * Returns false if space is needed but there is no connection to close. */
-static bool make_room(struct listener *l, bool few)
+static bool evict_pending_if_needed(struct listener *l, bool low_on_fds)
 {
-    if (few) {
-        listener_log_few(l);
+    if (low_on_fds) {
+        listener_warn_low_fds(l);
     }
-    if (few || l->silent_count >= SILENT_MAX) {
+    if (low_on_fds || l->pending_count >= SILENT_MAX) {
         if (l->oldest == NULL) {
             return l->o.tls != NULL && tls_drop_oldest(l->o.tls);
         }
-        listener_end_silence(l->oldest, SNIFF_MORE);
+        listener_finish_detection(l->oldest, SNIFF_MORE);
     }
     return true;
 }
 
 /* Returns true if the client is on this machine: it uses a loopback address, or its source address
  * equals the address it connected to. */
-static bool is_from_here(int fd, const struct http_peer *from)
+static bool is_same_machine(int fd, const struct http_peer *from)
 {
     struct sockaddr_storage own = { 0 };
     socklen_t len = sizeof own;
@@ -166,38 +166,38 @@ static bool is_from_here(int fd, const struct http_peer *from)
     return memcmp(to.address, from->address, sizeof to.address) == 0;
 }
 
-static void watch_silent(struct listener *l, int fd, bool web, struct http_peer peer)
+static void start_protocol_detection(struct listener *l, int fd, bool web, struct http_peer peer)
 {
-    struct silent *x = mem_zalloc(sizeof *x);
-    if (x == NULL) {
+    struct pending_conn *conn = mem_zalloc(sizeof *conn);
+    if (conn == NULL) {
         (void)close(fd);
         return;
     }
-    if (uv_poll_init(l->o.loop, &x->poll, fd) != 0) {
-        mem_free(x);
+    if (uv_poll_init(l->o.loop, &conn->poll, fd) != 0) {
+        mem_free(conn);
         (void)close(fd);
         return;
     }
     l->handles++;
-    x->l = l;
-    x->fd = fd;
-    x->web = web;
-    x->peer = peer;
-    x->here = is_from_here(fd, &peer);
-    x->poll.data = x;
-    x->since_ms = uv_now(l->o.loop);
-    x->older = l->newest;
-    *(x->older != NULL ? &x->older->newer : &l->oldest) = x;
-    l->newest = x;
-    l->silent_count++;
-    if (uv_poll_start(&x->poll, UV_READABLE | UV_DISCONNECT, on_bytes) != 0) {
-        listener_end_silence(x, SNIFF_MORE);
+    conn->l = l;
+    conn->fd = fd;
+    conn->web = web;
+    conn->peer = peer;
+    conn->same_machine = is_same_machine(fd, &peer);
+    conn->poll.data = conn;
+    conn->since_ms = uv_now(l->o.loop);
+    conn->older = l->newest;
+    *(conn->older != NULL ? &conn->older->newer : &l->oldest) = conn;
+    l->newest = conn;
+    l->pending_count++;
+    if (uv_poll_start(&conn->poll, UV_READABLE | UV_DISCONNECT, on_readable) != 0) {
+        listener_finish_detection(conn, SNIFF_MORE);
     }
 }
 
-static void no_descriptor(struct listener *l, int listening)
+static void shed_connection(struct listener *l, int listening)
 {
-    listener_log_few(l);
+    listener_warn_low_fds(l);
     if (l->spare_fd >= 0) {
         (void)close(l->spare_fd);
         int fd = accept4(listening, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
@@ -210,12 +210,12 @@ static void no_descriptor(struct listener *l, int listening)
 
 /* Enables TCP keepalive, so that a vanished client is detected after two minutes instead of the
  * default two hours. Such a client occupies a connection, and a hold may be waiting for it. */
-static void keep_alive(int fd)
+static void enable_keepalive(int fd)
 {
-    int on = 1, idle_s = 60, pause_s = 15, times = 4;
+    int on = 1, idle_s = 60, interval_s = 15, probes = 4;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &pause_s, sizeof pause_s);
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof times);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
 
@@ -224,32 +224,32 @@ static void keep_alive(int fd)
  * again. */
 static bool accept_one(struct listener *l, int fd, const struct sockaddr_storage *from, bool web)
 {
-    static const char foreign[] = "this node talks to its own machine only; give its profile "
-                                  "`users` and a `secret`";
-    size_t kept = 0, left = listener_descriptors(fd, &kept);
-    bool few = left < kept / 2;
+    static const char local_only[] = "this node talks to its own machine only; give its profile "
+                                     "`users` and a `secret`";
+    size_t reserved = 0, free_fds = listener_count_free_fds(fd, &reserved);
+    bool low_on_fds = free_fds < reserved / 2;
     if (l->o.loopback_only && !listener_is_loopback(from)) {
-        if (log_allowed(&l->foreign, uv_now(l->o.loop), 10000)) {
+        if (log_allowed(&l->remote_warning, uv_now(l->o.loop), 10000)) {
             log_warn("a connection from another machine was refused: the profile has neither "
                      "`users` nor `secret`");
         }
-        listener_refuse_peer(fd, web, foreign);
+        listener_reject_remote(fd, web, local_only);
         return true;
     }
-    if (!make_room(l, few)) {
-        listener_refuse_few(fd);
+    if (!evict_pending_if_needed(l, low_on_fds)) {
+        listener_reject_low_fds(fd);
         return true;
     }
-    keep_alive(fd);
-    watch_silent(l, fd, web, peer_of(from));
-    return !few;
+    enable_keepalive(fd);
+    start_protocol_detection(l, fd, web, peer_of(from));
+    return !low_on_fds;
 }
 
 void listener_on_connection(uv_poll_t *h, int status, int events)
 {
     struct socket *s = h->data;
     (void)events;
-    for (int i = 0; status == 0 && i < ACCEPT_AT_ONCE; i++) {
+    for (int i = 0; status == 0 && i < ACCEPTS_PER_ITERATION; i++) {
         struct sockaddr_storage from = { 0 };
         socklen_t len = sizeof from;
         int fd = accept4(s->fd, (struct sockaddr *)&from, &len, SOCK_CLOEXEC | SOCK_NONBLOCK);
@@ -258,7 +258,7 @@ void listener_on_connection(uv_poll_t *h, int status, int events)
                 return;
             }
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-            no_descriptor(s->l, s->fd);
+            shed_connection(s->l, s->fd);
             return;
         } else if (errno != EINTR && errno != ECONNABORTED) {
             return;
@@ -271,7 +271,7 @@ static void on_sweep(uv_timer_t *t)
     struct listener *l = t->data;
     uint64_t now = uv_now(l->o.loop);
     while (l->oldest != NULL && now - l->oldest->since_ms >= SILENT_MS) {
-        listener_end_silence(l->oldest, SNIFF_MORE);
+        listener_finish_detection(l->oldest, SNIFF_MORE);
     }
 }
 
@@ -299,14 +299,14 @@ static void on_resp_closed(void *arg)
     listener_free_when_closed(l);
 }
 
-void listener_refuse(struct listener *l)
+void listener_stop_accepting(struct listener *l)
 {
     for (size_t i = 0; i < l->sockets_count; i++) {
         uv_close((uv_handle_t *)&l->sockets[i].poll, on_socket_closed);
     }
     l->sockets_count = 0;
     while (l->oldest != NULL) {
-        listener_end_silence(l->oldest, SNIFF_MORE);
+        listener_finish_detection(l->oldest, SNIFF_MORE);
     }
 }
 
@@ -350,7 +350,7 @@ void listener_close(struct listener *l, void (*cb)(void *arg), void *arg)
     l->closing = true;
     l->cb = cb;
     l->arg = arg;
-    listener_refuse(l);
+    listener_stop_accepting(l);
     uv_close((uv_handle_t *)&l->sweep, on_closed);
     if (l->resp != NULL) {
         resp_close(l->resp, on_resp_closed, l);
@@ -379,7 +379,7 @@ static int start_http(struct listener *l, struct error *e)
                                      .resp = l->resp,
                                      .names = l->o.web_names,
                                      .origins = l->o.web_origins,
-                                     .others = l->o.web_others,
+                                     .others = l->o.peer_web_addresses,
                                      .web = l->o.web };
     int rc = http_new(&ho, &l->http, e);
     rc = rc != 0 ? rc : listener_bind(l, l->o.web_address, true, e);

@@ -23,7 +23,7 @@ struct listener_options {
     const char *address;     /* For example "localhost:6000". */
     const char *web_address; /* For example "localhost:8000". NULL disables HTTP. */
     const char *const *web_names, *const *web_origins; /* See struct http_options. */
-    const char *const *web_others;                     /* See struct http_options. */
+    const char *const *peer_web_addresses;             /* See struct http_options. */
     const struct config_web *web;                      /* See struct http_options. */
     bool loopback_only; /* True if the profile has neither users nor a secret. */
     struct service *service;
@@ -42,7 +42,7 @@ struct listener_options {
 int listener_start(const struct listener_options *o, struct listener **out, struct error *e);
 void listener_set_cluster(struct listener *l, struct cluster *c);
 /* Stops accepting connections. Established connections stay open. */
-void listener_refuse(struct listener *l);
+void listener_stop_accepting(struct listener *l);
 /* Stops reading requests and finishes those already read. Calls cb, possibly before returning, when
  * no client connection is left. If listener_close() is called first, cb is never called. */
 void listener_drain(struct listener *l, void (*cb)(void *arg), void *arg);

@@ -44,13 +44,13 @@ static int bind_one(struct listener *l, const struct addrinfo *ai, bool web)
 
 /* Returns true if the error only means that this machine lacks the address family. That is
  * acceptable as long as another address works. */
-static bool ignorable(int rc)
+static bool is_unsupported_family(int rc)
 {
     return rc == EAFNOSUPPORT || rc == EADDRNOTAVAIL || rc == EPROTONOSUPPORT;
 }
 
 /* Resolves the addresses to bind for a host. The host `*` means every address of this machine. */
-static int look_up(const char *host, const char *port, struct addrinfo **list)
+static int resolve_host(const char *host, const char *port, struct addrinfo **list)
 {
     struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE };
     const char *other = address_fallback(host);
@@ -61,7 +61,7 @@ static int look_up(const char *host, const char *port, struct addrinfo **list)
 /* Returns true if `host` is a name, other than localhost, that resolves only to loopback addresses.
  * Debian maps the machine's own name to 127.0.1.1 in /etc/hosts. Other nodes resolve that name to a
  * different address and could never connect. */
-static bool name_hides_address(const char *host, const struct addrinfo *list)
+static bool resolves_only_to_loopback(const char *host, const struct addrinfo *list)
 {
     struct in6_addr literal;
     if (inet_pton(AF_INET, host, &literal) == 1 || inet_pton(AF_INET6, host, &literal) == 1 ||
@@ -87,16 +87,16 @@ int listener_bind(struct listener *l, const char *address, bool web, struct erro
     if (address_split(address, host, sizeof host, port) == 0) {
         return error_set(e, ERR_BADARG, "%s is not an address of the form host:port", address);
     }
-    int rc = look_up(host, port, &list);
+    int rc = resolve_host(host, port, &list);
     if (rc != 0) {
         return error_set(e, ERR_BADARG, "cannot listen on %s: %s", address, gai_strerror(rc));
     }
-    if (!web && !l->o.loopback_only && name_hides_address(host, list)) {
+    if (!web && !l->o.loopback_only && resolves_only_to_loopback(host, list)) {
         struct addrinfo *every = NULL;
         log_info("on this machine %s is a loopback address: listening on all addresses, so that "
                  "other nodes reach it",
                  host);
-        if (look_up("*", port, &every) == 0) {
+        if (resolve_host("*", port, &every) == 0) {
             freeaddrinfo(list);
             list = every;
         }
@@ -106,7 +106,7 @@ int listener_bind(struct listener *l, const char *address, bool web, struct erro
          ai = ai->ai_next) {
         int error = bind_one(l, ai, web);
         last = error != 0 ? error : last;
-        rc = error != 0 && !ignorable(error) ? error : 0;
+        rc = error != 0 && !is_unsupported_family(error) ? error : 0;
     }
     freeaddrinfo(list);
     if (rc == EADDRINUSE) {

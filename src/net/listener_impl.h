@@ -17,15 +17,15 @@
 #define SOCKETS_MAX 8
 
 /* An accepted connection whose protocol is not known yet. */
-struct silent {
-    struct silent *older, *newer;
+struct pending_conn {
+    struct pending_conn *older, *newer;
     struct listener *l;
     uv_poll_t poll;
     int fd;
     uint64_t since_ms;
-    enum sniff verdict;
-    bool web;  /* True if it arrived on the web address. */
-    bool here; /* True if the client is on this machine, whichever address it used. */
+    enum sniff protocol;
+    bool web;          /* True if it arrived on the web address. */
+    bool same_machine; /* True if the client is on this machine, whichever address it used. */
     struct http_peer peer;
     bool closing;
 };
@@ -43,8 +43,8 @@ struct listener {
     struct http *http; /* NULL if the node has no web address. */
     struct socket sockets[SOCKETS_MAX];
     size_t sockets_count;
-    struct silent *oldest, *newest;
-    size_t silent_count;
+    struct pending_conn *oldest, *newest;
+    size_t pending_count;
     uv_timer_t sweep;
     int spare_fd;
     unsigned handles; /* Number of libuv handles that are not closed yet. */
@@ -54,7 +54,7 @@ struct listener {
     void *drain_arg;
     void (*cb)(void *arg);
     void *arg;
-    struct log_limit full, foreign, plain;
+    struct log_limit low_fds_warning, remote_warning, plain;
 };
 
 /* listener.c */
@@ -63,19 +63,19 @@ void listener_free_when_closed(struct listener *l);
 void listener_on_connection(uv_poll_t *h, int status, int events);
 /* Ends protocol detection for a connection. Once libuv has released the descriptor, it is
  * dispatched according to `protocol`, or closed if that is SNIFF_MORE. */
-void listener_end_silence(struct silent *x, enum sniff verdict);
+void listener_finish_detection(struct pending_conn *conn, enum sniff protocol);
 
 /* Listens on every IP address that the host in `address` resolves to. */
 int listener_bind(struct listener *l, const char *address, bool web, struct error *e);
 
 /* listener_dispatch.c */
 /* Passes the connection to the server for its protocol, or rejects and closes it. */
-void listener_pass(struct listener *l, const struct silent *x);
-void listener_refuse_peer(int fd, bool web, const char *text);
-void listener_refuse_few(int fd);
-void listener_log_few(struct listener *l);
+void listener_dispatch(struct listener *l, const struct pending_conn *conn);
+void listener_reject_remote(int fd, bool web, const char *text);
+void listener_reject_low_fds(int fd);
+void listener_warn_low_fds(struct listener *l);
 /* Estimates the number of free file descriptors from the lowest unused descriptor number. Sets
  * `*reserved` to the number that clients may not use. `fd` is any open descriptor. */
-size_t listener_descriptors(int fd, size_t *kept);
+size_t listener_count_free_fds(int fd, size_t *reserved);
 
 #endif

@@ -13,7 +13,7 @@
 #include "raftio/env_uv/env_uv.h"
 
 /* A client connection that is about to be accepted or rejected. */
-struct visitor {
+struct new_client {
     int fd;                 /* The socket of a plain connection. */
     struct env_stream *tls; /* The stream of a TLS connection, or NULL for a plain one. */
     bool web;
@@ -24,76 +24,79 @@ struct visitor {
 
 /* Sends `text` and closes the connection. Unread input is discarded first, because otherwise the
  * kernel would send a TCP reset and the client would lose the text. */
-static void say_and_close(const struct visitor *v, const char *text)
+static void send_and_close(const struct new_client *client, const char *text)
 {
-    if (v->tls != NULL) {
-        tls_refuse(v->tls, text);
+    if (client->tls != NULL) {
+        tls_reject(client->tls, text);
         return;
     }
-    char trash[4096];
-    for (int i = 0; i < 16 && recv(v->fd, trash, sizeof trash, MSG_DONTWAIT) > 0; i++) {
+    char discarded[4096];
+    for (int i = 0; i < 16 && recv(client->fd, discarded, sizeof discarded, MSG_DONTWAIT) > 0;
+         i++) {
     }
-    ssize_t n = send(v->fd, text, strlen(text), MSG_DONTWAIT | MSG_NOSIGNAL);
+    ssize_t n = send(client->fd, text, strlen(text), MSG_DONTWAIT | MSG_NOSIGNAL);
     (void)n;
-    (void)shutdown(v->fd, SHUT_WR);
-    (void)close(v->fd);
+    (void)shutdown(client->fd, SHUT_WR);
+    (void)close(client->fd);
 }
 
 /* Sends a plain-text HTTP error response and closes the connection. */
-static void say_by_http(const struct visitor *v, const char *status, const char *text)
+static void send_http_error(const struct new_client *client, const char *status, const char *text)
 {
-    char answer[1024];
-    (void)snprintf(answer, sizeof answer,
+    char response[1024];
+    (void)snprintf(response, sizeof response,
                    "HTTP/1.1 %s\r\nContent-Type: text/plain; charset=utf-8\r\n"
                    "Content-Length: %zu\r\nConnection: close\r\n\r\n%s\n",
                    status, strlen(text) + 1, text);
-    say_and_close(v, answer);
+    send_and_close(client, response);
 }
 
-static void say_where_http_is(const struct listener *l, const struct visitor *v)
+static void reject_misdirected_http(const struct listener *l, const struct new_client *client)
 {
     char text[ADDRESS_BYTES_MAX + 100];
     if (l->http != NULL) {
         (void)snprintf(text, sizeof text, "HTTP is served at http%s://%s",
                        l->o.tls != NULL ? "s" : "", l->o.web_address);
-        say_by_http(v, "421 Misdirected Request", text);
+        send_http_error(client, "421 Misdirected Request", text);
     } else {
-        say_by_http(v, "501 Not Implemented",
-                    "this node serves no HTTP; add web = { listen = \"localhost:8000\" } to its "
-                    "profile");
+        send_http_error(
+            client, "501 Not Implemented",
+            "this node serves no HTTP; add web = { listen = \"localhost:8000\" } to its "
+            "profile");
     }
 }
 
-void listener_refuse_peer(int fd, bool web, const char *text)
+void listener_reject_remote(int fd, bool web, const char *text)
 {
-    const struct visitor v = { .fd = fd };
+    const struct new_client client = { .fd = fd };
     char line[400];
     (void)snprintf(line, sizeof line, "-NOPERM %s\r\n", text);
     if (web) {
-        say_by_http(&v, "403 Forbidden", text);
+        send_http_error(&client, "403 Forbidden", text);
     } else {
-        say_and_close(&v, line);
+        send_and_close(&client, line);
     }
 }
 
 /* ---- Descriptors --------------------------------------------------------------- */
 
-void listener_log_few(struct listener *l)
+void listener_warn_low_fds(struct listener *l)
 {
-    if (log_allowed(&l->full, uv_now(l->o.loop), 10000)) {
+    if (log_allowed(&l->low_fds_warning, uv_now(l->o.loop), 10000)) {
         log_warn("few file descriptors are left: connections are refused (raise `ulimit -n`)");
     }
 }
 
-static void say_few(const struct visitor *v)
+static void reject_low_fds(const struct new_client *client)
 {
-    say_and_close(v, "-BUSY this node has few file descriptors left; close some connections, or "
-                     "raise its `ulimit -n`\r\n");
+    send_and_close(client,
+                   "-BUSY this node has few file descriptors left; close some connections, or "
+                   "raise its `ulimit -n`\r\n");
 }
 
-void listener_refuse_few(int fd) { say_few(&(struct visitor){ .fd = fd }); }
+void listener_reject_low_fds(int fd) { reject_low_fds(&(struct new_client){ .fd = fd }); }
 
-size_t listener_descriptors(int fd, size_t *kept)
+size_t listener_count_free_fds(int fd, size_t *reserved)
 {
     struct rlimit limit;
     size_t all = SIZE_MAX;
@@ -101,7 +104,7 @@ size_t listener_descriptors(int fd, size_t *kept)
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < SIZE_MAX) {
         all = (size_t)limit.rlim_cur;
     }
-    *kept = all / 4 < DESCRIPTORS_KEPT ? all / 4 : DESCRIPTORS_KEPT;
+    *reserved = all / 4 < DESCRIPTORS_KEPT ? all / 4 : DESCRIPTORS_KEPT;
     if (next < 0) {
         return 0;
     }
@@ -111,23 +114,23 @@ size_t listener_descriptors(int fd, size_t *kept)
 
 /* Returns true if enough file descriptors are left for another client. Closes a pending connection
  * if that is needed to free one. */
-static bool room_for_client(struct listener *l, const struct visitor *v)
+static bool has_fd_for_client(struct listener *l, const struct new_client *client)
 {
-    int any = v->tls != NULL ? l->spare_fd : v->fd;
-    size_t kept = 0, left = listener_descriptors(any, &kept);
-    if (left + l->silent_count < kept) {
-        listener_log_few(l);
+    int any = client->tls != NULL ? l->spare_fd : client->fd;
+    size_t reserved = 0, free_fds = listener_count_free_fds(any, &reserved);
+    if (free_fds + l->pending_count < reserved) {
+        listener_warn_low_fds(l);
         return false;
     }
-    if (left < kept && l->oldest != NULL) {
-        listener_end_silence(l->oldest, SNIFF_MORE);
+    if (free_fds < reserved && l->oldest != NULL) {
+        listener_finish_detection(l->oldest, SNIFF_MORE);
     }
     return true;
 }
 
 /* ---- Dispatching ---- */
 
-static void pass_to_cluster(struct listener *l, int fd)
+static void dispatch_to_cluster(struct listener *l, int fd)
 {
     struct env_stream *stream;
     struct error e;
@@ -139,132 +142,134 @@ static void pass_to_cluster(struct listener *l, int fd)
     cluster_accept(l->o.cluster, stream);
 }
 
-static void pass_to_resp(struct listener *l, const struct visitor *v)
+static void dispatch_to_resp(struct listener *l, const struct new_client *client)
 {
     struct env_stream *stream;
     struct error e;
     error_clear(&e);
     if (resp_connections(l->resp) >= CONNECTIONS_MAX) {
-        say_and_close(v, "-BUSY too many connections; close some and try again\r\n");
+        send_and_close(client, "-BUSY too many connections; close some and try again\r\n");
         return;
     }
-    if (!room_for_client(l, v)) {
-        say_few(v);
+    if (!has_fd_for_client(l, client)) {
+        reject_low_fds(client);
         return;
     }
-    if (v->tls != NULL) {
-        resp_accept(l->resp, tls_env(l->o.tls), v->tls);
-    } else if (env_uv_adopt(l->o.env, v->fd, &stream, &e) == 0) {
+    if (client->tls != NULL) {
+        resp_accept(l->resp, tls_env(l->o.tls), client->tls);
+    } else if (env_uv_adopt(l->o.env, client->fd, &stream, &e) == 0) {
         resp_accept(l->resp, l->o.env, stream);
     } else {
-        (void)close(v->fd);
+        (void)close(client->fd);
     }
 }
 
-static void pass_to_http(struct listener *l, const struct visitor *v)
+static void dispatch_to_http(struct listener *l, const struct new_client *client)
 {
-    struct env_stream *stream = v->tls;
+    struct env_stream *stream = client->tls;
     struct error e;
     error_clear(&e);
-    if (http_connections(l->http) >= CONNECTIONS_MAX || !room_for_client(l, v)) {
-        say_by_http(v, "503 Service Unavailable", "too many connections; try again");
+    if (http_connections(l->http) >= CONNECTIONS_MAX || !has_fd_for_client(l, client)) {
+        send_http_error(client, "503 Service Unavailable", "too many connections; try again");
         return;
     }
-    if (stream == NULL && env_uv_adopt(l->o.env, v->fd, &stream, &e) != 0) {
-        (void)close(v->fd);
+    if (stream == NULL && env_uv_adopt(l->o.env, client->fd, &stream, &e) != 0) {
+        (void)close(client->fd);
         return;
     }
-    if (v->tls == NULL && l->o.tls != NULL) {
+    if (client->tls == NULL && l->o.tls != NULL) {
         stream = tls_plain(l->o.tls, stream);
     }
     if (stream != NULL) {
-        http_accept(l->http, stream, &v->peer);
+        http_accept(l->http, stream, &client->peer);
     }
 }
 
-static void pass_client(struct listener *l, const struct visitor *v, enum sniff verdict)
+static void dispatch_client(struct listener *l, const struct new_client *client,
+                            enum sniff protocol)
 {
-    if (v->web) {
-        pass_to_http(l, v);
-    } else if (verdict == SNIFF_HTTP) {
-        say_where_http_is(l, v);
+    if (client->web) {
+        dispatch_to_http(l, client);
+    } else if (protocol == SNIFF_HTTP) {
+        reject_misdirected_http(l, client);
     } else {
-        pass_to_resp(l, v);
+        dispatch_to_resp(l, client);
     }
 }
 
 /* ---- TLS ------------------------------------------------------------------------- */
 
-static bool on_tls_first(void *arg, struct env_stream *s, struct tls_origin from,
-                         const uint8_t *bytes, size_t len)
+static bool on_tls_first_bytes(void *arg, struct env_stream *s, struct tls_origin from,
+                               const uint8_t *bytes, size_t len)
 {
     struct listener *l = arg;
-    struct visitor v = { .fd = -1, .tls = s, .web = from.web };
+    struct new_client client = { .fd = -1, .tls = s, .web = from.web };
     size_t need = 0;
-    enum sniff verdict = from.web ? SNIFF_HTTP : sniff(bytes, len, &need);
-    if (verdict == SNIFF_MORE) {
+    enum sniff protocol = from.web ? SNIFF_HTTP : sniff(bytes, len, &need);
+    if (protocol == SNIFF_MORE) {
         return false;
     }
-    v.peer = (struct http_peer){ .local = from.local, .secure = true };
-    memcpy(v.peer.address, from.address, sizeof from.address);
-    if (verdict == SNIFF_PEER) {
-        say_and_close(&v, "-BADARG links between nodes have an encryption of their own\r\n");
+    client.peer = (struct http_peer){ .local = from.local, .secure = true };
+    memcpy(client.peer.address, from.address, sizeof from.address);
+    if (protocol == SNIFF_PEER) {
+        send_and_close(&client, "-BADARG links between nodes have an encryption of their own\r\n");
     } else {
-        pass_client(l, &v, verdict);
+        dispatch_client(l, &client, protocol);
     }
     return true;
 }
 
-static void pass_to_tls(struct listener *l, const struct silent *x)
+static void dispatch_to_tls(struct listener *l, const struct pending_conn *conn)
 {
     struct env_stream *stream;
     struct error e;
-    struct tls_origin from = { .web = x->web, .local = x->peer.local };
-    memcpy(from.address, x->peer.address, sizeof from.address);
+    struct tls_origin from = { .web = conn->web, .local = conn->peer.local };
+    memcpy(from.address, conn->peer.address, sizeof from.address);
     if (l->o.tls == NULL) {
-        say_and_close(&(struct visitor){ .fd = x->fd },
-                      "-BADARG this node does not speak TLS; connect without it, or give its "
-                      "profile `tls`\r\n");
-    } else if (env_uv_adopt(l->o.env, x->fd, &stream, &e) != 0) {
-        (void)close(x->fd);
+        send_and_close(&(struct new_client){ .fd = conn->fd },
+                       "-BADARG this node does not speak TLS; connect without it, or give its "
+                       "profile `tls`\r\n");
+    } else if (env_uv_adopt(l->o.env, conn->fd, &stream, &e) != 0) {
+        (void)close(conn->fd);
     } else {
-        tls_accept(l->o.tls, stream, from, on_tls_first, l);
+        tls_accept(l->o.tls, stream, from, on_tls_first_bytes, l);
     }
 }
 
 /* Returns true if this client may connect without TLS. */
-static bool may_be_plain(const struct listener *l, const struct silent *x)
+static bool allows_plaintext(const struct listener *l, const struct pending_conn *conn)
 {
     return l->o.tls == NULL || l->o.plain == PLAIN_FROM_ALL ||
-           (l->o.plain == PLAIN_FROM_HERE && x->here);
+           (l->o.plain == PLAIN_FROM_HERE && conn->same_machine);
 }
 
-static void refuse_plain(struct listener *l, const struct silent *x)
+static void reject_plaintext(struct listener *l, const struct pending_conn *conn)
 {
     char text[ADDRESS_BYTES_MAX + 100];
-    if (x->web || x->verdict == SNIFF_HTTP) {
+    if (conn->web || conn->protocol == SNIFF_HTTP) {
         (void)snprintf(text, sizeof text, "HTTP is served with TLS only: https://%s",
                        l->o.web_address != NULL ? l->o.web_address : l->o.address);
-        say_by_http(&(struct visitor){ .fd = x->fd }, "403 Forbidden", text);
+        send_http_error(&(struct new_client){ .fd = conn->fd }, "403 Forbidden", text);
     } else {
-        say_and_close(&(struct visitor){ .fd = x->fd },
-                      "-NOPERM this node is reached with TLS only: rediss://, redis-cli --tls\r\n");
+        send_and_close(
+            &(struct new_client){ .fd = conn->fd },
+            "-NOPERM this node is reached with TLS only: rediss://, redis-cli --tls\r\n");
     }
 }
 
-void listener_pass(struct listener *l, const struct silent *x)
+void listener_dispatch(struct listener *l, const struct pending_conn *conn)
 {
-    const struct visitor v = { .fd = x->fd, .web = x->web, .peer = x->peer };
-    switch (x->verdict) {
-    case SNIFF_MORE: (void)close(x->fd); break;
-    case SNIFF_PEER: pass_to_cluster(l, x->fd); break;
-    case SNIFF_TLS: pass_to_tls(l, x); break;
+    const struct new_client client = { .fd = conn->fd, .web = conn->web, .peer = conn->peer };
+    switch (conn->protocol) {
+    case SNIFF_MORE: (void)close(conn->fd); break;
+    case SNIFF_PEER: dispatch_to_cluster(l, conn->fd); break;
+    case SNIFF_TLS: dispatch_to_tls(l, conn); break;
     case SNIFF_HTTP:
     case SNIFF_RESP:
-        if (may_be_plain(l, x)) {
-            pass_client(l, &v, x->verdict);
+        if (allows_plaintext(l, conn)) {
+            dispatch_client(l, &client, conn->protocol);
         } else {
-            refuse_plain(l, x);
+            reject_plaintext(l, conn);
         }
         break;
     }

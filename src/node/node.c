@@ -164,7 +164,7 @@ static void begin_stop(struct node *n)
     }
     n->stopping = true;
     (void)uv_timer_start(&n->deadline, on_deadline, STOP_MS, 0);
-    listener_refuse(n->listener);
+    listener_stop_accepting(n->listener);
     n->stop_waits = 2;
     if (should_transfer_leadership(n)) {
         cluster_transfer(n->cluster, "", on_leadership_transferred, n);
@@ -369,7 +369,7 @@ static int start_listener(struct node *n, struct error *e)
         .web_address = n->web.address[0] != 0 ? n->web.address : NULL,
         .web_names = (const char *const *)n->web.names,
         .web_origins = (const char *const *)n->o->config->web.origins,
-        .web_others = (const char *const *)n->web.others,
+        .peer_web_addresses = (const char *const *)n->web.others,
         .web = &n->o->config->web,
         .tls = n->tls,
         .plain = n->o->config->tls.plain,

@@ -175,7 +175,7 @@ static int load_tls(const struct config *config, struct env *env, struct tls **o
         .secret = config->secret != NULL ? span_of(config->secret) : SPAN_EMPTY,
         .names = (const char *const *)names,
     };
-    int code = env != NULL ? tls_new(&o, out, e) : tls_try(&o, e);
+    int code = env != NULL ? tls_new(&o, out, e) : tls_check_options(&o, e);
     if (code != 0) {
         error_prefix(e, "%s: %s.tls", config->file, config->profile);
     }

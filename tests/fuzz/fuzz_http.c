@@ -23,16 +23,16 @@ static const struct command_def command = { .name = "take", .args = arguments, .
  * option's value or a positional argument, so that input cannot inject further options. */
 static void name_arguments(const struct http_request *q)
 {
-    struct word_list words = { .bytes = BUF_INIT };
+    struct arg_list words = { .bytes = BUF_INIT };
     struct error e;
     error_clear(&e);
-    word_put(&words, span_of("take"));
+    arg_list_add(&words, span_of("take"));
     int rc = named_arguments_json(&command, buf_span(&q->body), SPAN_EMPTY, &words, &e);
-    if ((rc != 0 && (e.code != rc || words.count != 1)) || word_list_spans(&words) == NULL) {
+    if ((rc != 0 && (e.code != rc || words.count != 1)) || arg_list_spans(&words) == NULL) {
         abort();
     }
     (void)named_arguments_query(&command, &q->path, 1, q->query, &words, &e);
-    word_list_free(&words);
+    arg_list_free(&words);
 }
 
 /* Reads the input in pieces of `piece` bytes, and appends each step's result and each request's
@@ -44,7 +44,7 @@ static void read_all(const uint8_t *data, size_t size, size_t piece, struct buf 
     enum http_step step = HTTP_MORE;
     size_t at = 0;
     http_reader_begin(&r, &q);
-    while (step != HTTP_BROKEN && (at < size || step == HTTP_HEAD)) {
+    while (step != HTTP_INVALID && (at < size || step == HTTP_HEAD)) {
         size_t used, n = size - at < piece ? size - at : piece;
         step = http_reader_feed(&r, data + at, n, &used);
         at += used;
@@ -66,7 +66,7 @@ static void read_all(const uint8_t *data, size_t size, size_t piece, struct buf 
         }
     }
     buf_put_u8(out, (uint8_t)step);
-    buf_put_varint(out, step == HTTP_BROKEN ? (uint64_t)r.status : 0);
+    buf_put_varint(out, step == HTTP_INVALID ? (uint64_t)r.status : 0);
     http_request_free(&q);
 }
 

@@ -23,20 +23,20 @@ struct route {
     route_fn run;
     const char *command; /* For run_read: the command to run. */
     /* For run_read: converts the command's result. If NULL, it is sent unchanged. */
-    exchange_answer_fn answered;
-    const char *file;                        /* For run_page: the file to serve. */
-    void (*answer)(struct http_exchange *x); /* For run_plain: the handler. */
+    exchange_result_fn on_result;
+    const char *file;                         /* For run_page: the file to serve. */
+    void (*handler)(struct http_exchange *x); /* For run_plain: the handler. */
 };
 
 /* ---- Commands ----------------------------------------------------------------------------- */
 
-static void command_answered(struct http_exchange *x, const struct answer *a)
+static void on_command_result(struct http_exchange *x, const struct answer *a)
 {
     bool has_key = http_request_field(&x->in, "idempotency-key", 0).data != NULL;
     if (a->code == 0) {
-        answer_json(x, a->json);
+        respond_json(x, a->json);
     } else {
-        answer_problem(x, problem_status(a->error, has_key), a->error, a->fields);
+        respond_problem(x, problem_status(a->error, has_key), a->error, a->fields);
     }
 }
 
@@ -46,9 +46,9 @@ static void run_command(struct http_exchange *x, const struct route *r, const st
     size_t key_len;
     struct span body;
     (void)r;
-    if (request_key(x, key, &key_len) && json_body(x, &body) &&
-        words_of_json(x, parts[0], body, span_make(key, key_len))) {
-        exchange_ask(x, command_answered); /* The service also reports an unknown command. */
+    if (read_idempotency_key(x, key, &key_len) && read_json_body(x, &body) &&
+        args_from_json(x, parts[0], body, span_make(key, key_len))) {
+        exchange_submit(x, on_command_result); /* The service also reports an unknown command. */
     }
 }
 
@@ -56,7 +56,7 @@ static void run_command(struct http_exchange *x, const struct route *r, const st
 static void run_plain(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
     (void)parts;
-    r->answer(x);
+    r->handler(x);
 }
 
 /* ---- Reads -------------------------------------------------------------------------------- */
@@ -67,8 +67,8 @@ static void run_read(struct http_exchange *x, const struct route *r, const struc
     for (const char *star = r->path; (star = strchr(star, '*')) != NULL; star++) {
         count++;
     }
-    if (words_of_query(x, r->command, parts, count)) {
-        exchange_ask(x, r->answered != NULL ? r->answered : read_answered);
+    if (args_from_query(x, r->command, parts, count)) {
+        exchange_submit(x, r->on_result != NULL ? r->on_result : on_read_result);
     }
 }
 
@@ -80,7 +80,7 @@ static void run_stream(struct http_exchange *x, const struct route *r, const str
 
 static void run_page(struct http_exchange *x, const struct route *r, const struct span *parts)
 {
-    page_answer(x, r->file != NULL ? span_of(r->file) : parts[0]);
+    page_serve(x, r->file != NULL ? span_of(r->file) : parts[0]);
 }
 
 /* ---- The table ---------------------------------------------------------------------------- */
@@ -93,22 +93,23 @@ static const struct route routes[] = {
     { "GET", "/v1/events/*/prices", run_read, .command = "prices" },
     { "GET", "/v1/events/*/stream", .run = run_stream },
     { "GET", "/v1/orders/*", run_read, .command = "order" },
-    { "GET", "/v1/orders/*/ticket.svg", run_read, .command = "order", .answered = ticket_answered },
-    { "POST", "/v1/batch", run_plain, .answer = http_batch_run },
+    { "GET", "/v1/orders/*/ticket.svg", run_read, .command = "order",
+      .on_result = on_ticket_result },
+    { "POST", "/v1/batch", run_plain, .handler = http_batch_run },
     { "POST", "/v1/*", .run = run_command },
-    { "GET", "/openapi.json", run_plain, .answer = openapi_answer },
-    { "GET", "/llms.txt", run_plain, .answer = llms_answer },
-    { "GET", "/livez", run_plain, .answer = monitoring_live },
-    { "GET", "/readyz", run_plain, .answer = monitoring_ready },
-    { "GET", "/metrics", run_plain, .answer = monitoring_metrics },
-    { "GET", "/shop/**", run_plain, .answer = shop_answer },
-    { "POST", "/shop/**", run_plain, .answer = shop_answer },
+    { "GET", "/openapi.json", run_plain, .handler = openapi_serve },
+    { "GET", "/llms.txt", run_plain, .handler = llms_serve },
+    { "GET", "/livez", run_plain, .handler = monitoring_live },
+    { "GET", "/readyz", run_plain, .handler = monitoring_ready },
+    { "GET", "/metrics", run_plain, .handler = monitoring_metrics },
+    { "GET", "/shop/**", run_plain, .handler = shop_serve },
+    { "POST", "/shop/**", run_plain, .handler = shop_serve },
     { "GET", "/", run_page, .file = "shop.html" },
     { "GET", "/events/*", run_page, .file = "shop.html" },
     { "GET", "/orders/*", run_page, .file = "shop.html" },
-    { "POST", "/", run_plain, .answer = page_redirect },
-    { "POST", "/events/*", run_plain, .answer = page_redirect },
-    { "POST", "/orders/*", run_plain, .answer = page_redirect },
+    { "POST", "/", run_plain, .handler = page_redirect },
+    { "POST", "/events/*", run_plain, .handler = page_redirect },
+    { "POST", "/orders/*", run_plain, .handler = page_redirect },
     { "GET", "/events/*/", run_page, .file = "shop.html" },
     { "GET", "/orders/*/", run_page, .file = "shop.html" },
     { "GET", "/staff", run_page, .file = "staff.html" },
@@ -119,46 +120,48 @@ static const struct route routes[] = {
 };
 #define ROUTES_COUNT (sizeof routes / sizeof routes[0])
 
-static void run(struct http_exchange *x, const struct route *r, struct span parts[PATH_STARS_MAX])
+static void run(struct http_exchange *x, const struct route *r,
+                struct span parts[PATH_WILDCARDS_MAX])
 {
-    struct buf decoded[PATH_STARS_MAX] = { BUF_INIT, BUF_INIT };
-    bool well = true;
-    for (size_t i = 0; i < PATH_STARS_MAX; i++) {
-        well = well && percent_decode(parts[i], false, &decoded[i]);
+    struct buf decoded[PATH_WILDCARDS_MAX] = { BUF_INIT, BUF_INIT };
+    bool ok = true;
+    for (size_t i = 0; i < PATH_WILDCARDS_MAX; i++) {
+        ok = ok && percent_decode(parts[i], false, &decoded[i]);
         parts[i] =
             span_make(decoded[i].data != NULL ? (const char *)decoded[i].data : "", decoded[i].len);
     }
-    if (well) {
+    if (ok) {
         r->run(x, r, parts);
     } else {
-        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
     }
-    for (size_t i = 0; i < PATH_STARS_MAX; i++) {
+    for (size_t i = 0; i < PATH_WILDCARDS_MAX; i++) {
         buf_free(&decoded[i]);
     }
 }
 
-static void answer_methods(struct http_exchange *x)
+static void respond_unmatched(struct http_exchange *x)
 {
-    struct span parts[PATH_STARS_MAX];
+    struct span parts[PATH_WILDCARDS_MAX];
     bool reads = false, writes = false;
     for (size_t i = 0; i < ROUTES_COUNT; i++) {
-        if (path_fits(routes[i].path, x->in.path, parts)) {
+        if (path_matches(routes[i].path, x->in.path, parts)) {
             reads = reads || strcmp(routes[i].method, "GET") == 0;
             writes = writes || strcmp(routes[i].method, "POST") == 0;
         }
     }
-    answer_no_route(x, reads, writes);
+    respond_no_route(x, reads, writes);
 }
 
 void route_dispatch(struct http_exchange *x)
 {
     for (size_t i = 0; i < ROUTES_COUNT; i++) {
-        struct span parts[PATH_STARS_MAX] = { { "", 0 }, { "", 0 } };
-        if (path_method(x, routes[i].method) && path_fits(routes[i].path, x->in.path, parts)) {
+        struct span parts[PATH_WILDCARDS_MAX] = { { "", 0 }, { "", 0 } };
+        if (method_matches(x, routes[i].method) &&
+            path_matches(routes[i].path, x->in.path, parts)) {
             run(x, &routes[i], parts);
             return;
         }
     }
-    answer_methods(x);
+    respond_unmatched(x);
 }

@@ -26,11 +26,11 @@ static void on_sweep(void *arg)
 }
 
 /* Frees the state that the endpoints have attached to an exchange. */
-static void on_exchange_gone(struct http_exchange *x)
+static void on_exchange_cleanup(struct http_exchange *x)
 {
     http_batch_free(x);
     http_stream_free(x);
-    http_work_forget(x);
+    http_work_detach(x);
     shop_free(x);
 }
 
@@ -65,7 +65,7 @@ static void on_end(void *arg)
         void (*cb)(void *) = h->drained;
         h->drained = NULL;
         cb(h->drain_arg); /* cb may call http_close(), which schedules this function again. */
-    } else if (h->closing && h->login_first == NULL && h->works == 0) {
+    } else if (h->closing && h->login_first == NULL && h->jobs_running == 0) {
         free_server(h);
     }
 }
@@ -88,7 +88,7 @@ int http_new(const struct http_options *o, struct http **out, struct error *e)
         mem_free(proxies);
         return error_set(e, ERR_NOMEM, "http: out of memory");
     }
-    h->exchange_gone = on_exchange_gone;
+    h->exchange_cleanup = on_exchange_cleanup;
     h->end = (struct env_defer){ .cb = on_end, .arg = h };
     o->env->ops->timer_start(h->sweep, SWEEP_MS);
     if (guard_trusts_local(h)) {

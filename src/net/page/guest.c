@@ -8,7 +8,7 @@
 
 /* Derives the guest's customer ID from its token. The hashed text has a fixed prefix, so that the
  * hash differs from any other hash of the token. */
-static void name_customer(struct guest *g)
+static void derive_customer_id(struct guest *g)
 {
     char text[sizeof "usher guest " + GUEST_TOKEN_DIGITS], digest[SHA256_HEX_BYTES];
     int n = snprintf(text, sizeof text, "usher guest %s", g->token);
@@ -26,22 +26,22 @@ void guest_new(struct env *env, struct guest *out)
         out->token[2 * i + 1] = digits[bytes[i] & 15];
     }
     out->token[GUEST_TOKEN_DIGITS] = 0;
-    name_customer(out);
+    derive_customer_id(out);
 }
 
 bool guest_read(struct span token, struct guest *out)
 {
-    bool well = token.len == GUEST_TOKEN_DIGITS;
-    for (size_t i = 0; well && i < token.len; i++) {
+    bool ok = token.len == GUEST_TOKEN_DIGITS;
+    for (size_t i = 0; ok && i < token.len; i++) {
         char c = token.data[i];
-        well = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+        ok = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
         out->token[i] = c;
     }
-    if (well) {
+    if (ok) {
         out->token[GUEST_TOKEN_DIGITS] = 0;
-        name_customer(out);
+        derive_customer_id(out);
     }
-    return well;
+    return ok;
 }
 
 /* Finds the next cookie that starts with `name`, which includes the equals sign, and advances

@@ -31,19 +31,19 @@ static bool is_name(struct span s)
 static bool is_domain(struct span s)
 {
     size_t dots = 0;
-    char before = '.';
+    char previous = '.';
     for (size_t i = 0; i < s.len; i++) {
         char c = s.data[i], low = (char)(c | 0x20);
         bool letter = (low >= 'a' && low <= 'z') || (c >= '0' && c <= '9') || (c & 0x80) != 0;
-        bool inside = c == '-' && before != '.';
-        bool dot = c == '.' && before != '.' && before != '-';
+        bool inside = c == '-' && previous != '.';
+        bool dot = c == '.' && previous != '.' && previous != '-';
         if (!letter && !inside && !dot) {
             return false;
         }
         dots += c == '.';
-        before = c;
+        previous = c;
     }
-    return dots > 0 && before != '.' && before != '-';
+    return dots > 0 && previous != '.' && previous != '-';
 }
 
 /* Returns true for an email address like those that <input type="email"> accepts. The domain must
@@ -67,16 +67,16 @@ static bool is_email(struct span s)
 static bool is_language(struct span s)
 {
     /* RFC 5646 recommends supporting language tags of 35 characters. */
-    bool well = s.len >= 2 && s.len <= 35;
+    bool ok = s.len >= 2 && s.len <= 35;
     for (size_t i = 0; i < s.len; i++) {
         char low = (char)(s.data[i] | 0x20);
-        well = well && ((low >= 'a' && low <= 'z') ||
-                        (i >= 2 && ((s.data[i] >= '0' && s.data[i] <= '9') || s.data[i] == '-')));
+        ok = ok && ((low >= 'a' && low <= 'z') ||
+                    (i >= 2 && ((s.data[i] >= '0' && s.data[i] <= '9') || s.data[i] == '-')));
     }
-    return well;
+    return ok;
 }
 
-static int take_member(struct json_scan *s, struct contact *c, struct error *e)
+static int read_member(struct json_scan *s, struct contact *c, struct error *e)
 {
     struct buf *text = NULL;
     if (span_is(s->text, "name")) {
@@ -115,7 +115,7 @@ static int read_contact(struct span json, struct contact *c, struct error *e)
         rc = error_set(e, ERR_BADARG, "contact: an object is expected");
     }
     while (rc == 0 && (token = json_next(&s)) == JSON_KEY) {
-        rc = take_member(&s, c, e);
+        rc = read_member(&s, c, e);
     }
     if (rc == 0 && token == JSON_FAILED) {
         *e = s.error;

@@ -13,12 +13,12 @@ void gzip_put(struct buf *out, struct span text)
         out->failed = true;
         return;
     }
-    size_t room = deflateBound(&z, (uLong)text.len);
-    if (buf_reserve(out, room)) {
+    size_t capacity = deflateBound(&z, (uLong)text.len);
+    if (buf_reserve(out, capacity)) {
         z.next_out = out->data + out->len;
-        z.avail_out = (uInt)room;
+        z.avail_out = (uInt)capacity;
         out->failed = deflate(&z, Z_FINISH) != Z_STREAM_END;
-        out->len += room - z.avail_out;
+        out->len += capacity - z.avail_out;
     }
     (void)deflateEnd(&z);
 }

@@ -9,7 +9,7 @@
 
 #define SAMPLES_MAX 4096
 
-static int by_size(const void *a, const void *b)
+static int compare_floats(const void *a, const void *b)
 {
     float x = *(const float *)a, y = *(const float *)b;
     return (x > y) - (x < y);
@@ -34,7 +34,7 @@ static float seat_width(const struct chart *c)
     if (count == 0) {
         return 1;
     }
-    qsort(samples, count, sizeof *samples, by_size);
+    qsort(samples, count, sizeof *samples, compare_floats);
     return samples[count / 2];
 }
 
@@ -81,7 +81,7 @@ static void put_areas(struct buf *out, const struct chart *c)
     buf_put_u8(out, ']');
 }
 
-void house_layout_put(struct buf *out, const struct chart *c)
+void chart_layout_put(struct buf *out, const struct chart *c)
 {
     float width = seat_width(c);
     buf_put_str(out, "{\"rows\":[");

@@ -6,6 +6,6 @@
 #include "store/charts/chart.h"
 
 /* Appends the chart's layout as JSON (see docs/guides/http.md). 20,000 seats take about 10 ms. */
-void house_layout_put(struct buf *out, const struct chart *c);
+void chart_layout_put(struct buf *out, const struct chart *c);
 
 #endif

@@ -18,24 +18,24 @@ int page_file_find(struct span name)
 
 /* Returns true if `name` is a safe relative path. Its segments may contain only letters, digits,
  * hyphens, underscores and dots, and may not start with a dot. */
-static bool is_plain(struct span name)
+static bool is_safe_path(struct span name)
 {
-    char before = '/';
+    char previous = '/';
     for (size_t i = 0; i < name.len; i++) {
         char c = name.data[i], low = (char)(c | 0x20);
         bool word = (low >= 'a' && low <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
-        if (!word && (before == '/' || (c != '.' && c != '/'))) {
+        if (!word && (previous == '/' || (c != '.' && c != '/'))) {
             return false;
         }
-        before = c;
+        previous = c;
     }
-    return before != '/';
+    return previous != '/';
 }
 
 const char *page_file_type(struct span name)
 {
     static const struct {
-        const char *ending, *type;
+        const char *extension, *type;
     } types[] = {
         { ".html", "text/html; charset=utf-8" },
         { ".css", "text/css; charset=utf-8" },
@@ -54,9 +54,9 @@ const char *page_file_type(struct span name)
         { ".ttf", "font/ttf" },
         { ".otf", "font/otf" },
     };
-    for (size_t i = 0; i < sizeof types / sizeof types[0] && is_plain(name); i++) {
-        size_t n = strlen(types[i].ending);
-        if (name.len > n && memcmp(name.data + name.len - n, types[i].ending, n) == 0) {
+    for (size_t i = 0; i < sizeof types / sizeof types[0] && is_safe_path(name); i++) {
+        size_t n = strlen(types[i].extension);
+        if (name.len > n && memcmp(name.data + name.len - n, types[i].extension, n) == 0) {
             return types[i].type;
         }
     }

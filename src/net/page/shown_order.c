@@ -7,7 +7,7 @@
 #include "base/json.h"
 #include "base/json_read.h"
 
-static void keep_text(char out[ID_BYTES_MAX + 1], struct span text)
+static void copy_id(char out[ID_BYTES_MAX + 1], struct span text)
 {
     size_t n = text.len <= ID_BYTES_MAX ? text.len : 0;
     memcpy(out, text.data, n);
@@ -17,8 +17,8 @@ static void keep_text(char out[ID_BYTES_MAX + 1], struct span text)
 bool shown_order_read(const struct answer *a, struct shown_order *out)
 {
     struct answer_facts facts = facts_read(a->facts);
-    keep_text(out->order, facts.order);
-    keep_text(out->customer, facts.customer);
+    copy_id(out->order, facts.order);
+    copy_id(out->customer, facts.customer);
     out->held = facts.order_state == FACT_ORDER_HELD;
     out->booked = facts.order_state == FACT_ORDER_BOOKED;
     out->expires_at = facts.expires_ms;
@@ -28,8 +28,9 @@ bool shown_order_read(const struct answer *a, struct shown_order *out)
 
 void shown_order_put(struct buf *out, struct span json, bool mine)
 {
-    static const char *const open[] = { "order", "status",   "expires_at", "seats", "lines",
-                                        "price", "currency", "index",      NULL };
+    static const char *const public_fields[] = { "order",    "status", "expires_at",
+                                                 "seats",    "lines",  "price",
+                                                 "currency", "index",  NULL };
     struct json_scan s;
     if (mine && json.len > 2) {
         buf_put_str(out, "{\"mine\":true,");
@@ -38,16 +39,16 @@ void shown_order_put(struct buf *out, struct span json, bool mine)
     }
     json_scan_init(&s, json);
     buf_put_u8(out, '{');
-    bool well = json_next(&s) == JSON_OBJECT;
-    while (well && json_next(&s) == JSON_KEY) {
-        const char *const *name = open;
+    bool ok = json_next(&s) == JSON_OBJECT;
+    while (ok && json_next(&s) == JSON_KEY) {
+        const char *const *name = public_fields;
         while (*name != NULL && !span_is(s.text, *name)) {
             name++;
         }
         struct span raw;
         const char *from = s.p;
-        well = json_skip(&s, json_next(&s), from, &raw);
-        if (well && *name != NULL) {
+        ok = json_skip(&s, json_next(&s), from, &raw);
+        if (ok && *name != NULL) {
             json_put_key(out, *name);
             buf_put(out, raw.data, raw.len);
         }

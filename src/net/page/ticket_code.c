@@ -4,7 +4,7 @@
 
 #include <qrencode.h>
 
-#define QUIET 4 /* Width of the white border that scanners need, in modules. */
+#define QUIET_ZONE 4 /* Width of the white border that scanners need, in modules. */
 
 static void put_row(struct buf *out, const unsigned char *row, int width, int y)
 {
@@ -14,7 +14,8 @@ static void put_row(struct buf *out, const unsigned char *row, int width, int y)
             x++;
         }
         if (x > from) {
-            buf_printf(out, "M%d %dh%dv1h-%dz", from + QUIET, y + QUIET, x - from, x - from);
+            buf_printf(out, "M%d %dh%dv1h-%dz", from + QUIET_ZONE, y + QUIET_ZONE, x - from,
+                       x - from);
         } else {
             x++;
         }
@@ -28,7 +29,7 @@ bool ticket_code_put(struct buf *out, const char *text)
     if (code == NULL) {
         return false;
     }
-    int side = code->width + 2 * QUIET;
+    int side = code->width + 2 * QUIET_ZONE;
     buf_printf(out,
                "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" "
                "shape-rendering=\"crispEdges\"><path fill=\"#fff\" d=\"M0 0h%dv%dH0z\"/><path d=\"",

@@ -8,9 +8,9 @@
 #include "base/limits.h"
 #include "base/mem.h"
 
-#define CHAINS 4096 /* Number of hash buckets. Must be a power of two. */
+#define BUCKETS 4096 /* Number of hash buckets. Must be a power of two. */
 
-struct held {
+struct counted_hold {
     uint64_t order; /* Hash of the order ID. */
     uint64_t ends_ms;
     unsigned seats; /* 0 if this slot is unused. */
@@ -19,7 +19,7 @@ struct held {
 struct guest_network {
     struct guest_network *chain, *older, *newer;
     uint8_t address[16];
-    struct held holds[GUEST_HOLDS_MAX];
+    struct counted_hold holds[GUEST_HOLDS_MAX];
     unsigned streams;
     unsigned counted[QUOTAS_COUNT]; /* Usage in the time window that began at since_ms. */
     uint64_t since_ms[QUOTAS_COUNT];
@@ -27,7 +27,7 @@ struct guest_network {
 };
 
 struct visitors {
-    struct guest_network *chains[CHAINS];
+    struct guest_network *buckets[BUCKETS];
     struct guest_network *oldest, *newest;
     size_t count;
 };
@@ -35,7 +35,7 @@ struct visitors {
 static const struct {
     const char *name;
     /* The limit and its time window. A window of 0 limits concurrent use. */
-    unsigned most, seconds;
+    unsigned limit, seconds;
 } quotas[QUOTAS_COUNT] = {
     [QUOTA_CHANGES] = { "changes", GUEST_CHANGES_MAX, GUEST_CHANGES_S },
     [QUOTA_HOLDS] = { "holds", GUEST_HOLDS_MAX, 0 },
@@ -51,48 +51,48 @@ struct visitors *visitors_new(void) { return mem_zalloc(sizeof(struct visitors))
 
 /* Gets the network that an address is counted under: the whole address for IPv4, and the /64 prefix
  * for IPv6. */
-static void take_network(const uint8_t address[16], uint8_t out[16])
+static void network_of(const uint8_t address[16], uint8_t out[16])
 {
     static const uint8_t v4[12] = { [10] = 0xff, [11] = 0xff };
     memset(out, 0, 16);
     memcpy(out, address, memcmp(address, v4, sizeof v4) == 0 ? 16 : 8);
 }
 
-static struct guest_network **chain_of(struct visitors *v, const uint8_t network[16])
+static struct guest_network **bucket_of(struct visitors *v, const uint8_t network[16])
 {
-    return &v->chains[hash64(network, 16) & (CHAINS - 1)];
+    return &v->buckets[hash64(network, 16) & (BUCKETS - 1)];
 }
 
-static void leave_line(struct visitors *v, struct guest_network *x)
+static void lru_remove(struct visitors *v, struct guest_network *entry)
 {
-    *(x->older != NULL ? &x->older->newer : &v->oldest) = x->newer;
-    *(x->newer != NULL ? &x->newer->older : &v->newest) = x->older;
+    *(entry->older != NULL ? &entry->older->newer : &v->oldest) = entry->newer;
+    *(entry->newer != NULL ? &entry->newer->older : &v->newest) = entry->older;
 }
 
-static void join_line(struct visitors *v, struct guest_network *x)
+static void lru_append(struct visitors *v, struct guest_network *entry)
 {
-    x->older = v->newest;
-    x->newer = NULL;
-    *(v->newest != NULL ? &v->newest->newer : &v->oldest) = x;
-    v->newest = x;
+    entry->older = v->newest;
+    entry->newer = NULL;
+    *(v->newest != NULL ? &v->newest->newer : &v->oldest) = entry;
+    v->newest = entry;
 }
 
-static void forget(struct visitors *v, struct guest_network *x)
+static void remove_entry(struct visitors *v, struct guest_network *entry)
 {
-    struct guest_network **at = chain_of(v, x->address);
-    while (*at != x) {
+    struct guest_network **at = bucket_of(v, entry->address);
+    while (*at != entry) {
         at = &(*at)->chain;
     }
-    *at = x->chain;
-    leave_line(v, x);
+    *at = entry->chain;
+    lru_remove(v, entry);
     v->count--;
-    mem_free(x);
+    mem_free(entry);
 }
 
 void visitors_free(struct visitors *v)
 {
     while (v != NULL && v->oldest != NULL) {
-        forget(v, v->oldest);
+        remove_entry(v, v->oldest);
     }
     mem_free(v);
 }
@@ -100,59 +100,60 @@ void visitors_free(struct visitors *v)
 static struct guest_network *find(struct visitors *v, const uint8_t address[16])
 {
     uint8_t network[16];
-    take_network(address, network);
-    struct guest_network *x = *chain_of(v, network);
-    while (x != NULL && memcmp(x->address, network, 16) != 0) {
-        x = x->chain;
+    network_of(address, network);
+    struct guest_network *entry = *bucket_of(v, network);
+    while (entry != NULL && memcmp(entry->address, network, 16) != 0) {
+        entry = entry->chain;
     }
-    return x;
+    return entry;
 }
 
 /* Returns the entry for an address, creating it if needed. Returns NULL if out of memory, in which
  * case nothing is counted or limited. */
 static struct guest_network *find_or_add(struct visitors *v, const uint8_t address[16])
 {
-    struct guest_network *x = find(v, address);
-    if (x != NULL) {
-        leave_line(v, x);
-        join_line(v, x);
-        return x;
+    struct guest_network *entry = find(v, address);
+    if (entry != NULL) {
+        lru_remove(v, entry);
+        lru_append(v, entry);
+        return entry;
     }
     if (v->count >= VISITORS_MAX) {
-        forget(v, v->oldest);
+        remove_entry(v, v->oldest);
     }
-    x = mem_zalloc(sizeof *x);
-    if (x != NULL) {
-        take_network(address, x->address);
-        struct guest_network **chain = chain_of(v, x->address);
-        x->chain = *chain;
-        *chain = x;
-        join_line(v, x);
+    entry = mem_zalloc(sizeof *entry);
+    if (entry != NULL) {
+        network_of(address, entry->address);
+        struct guest_network **chain = bucket_of(v, entry->address);
+        entry->chain = *chain;
+        *chain = entry;
+        lru_append(v, entry);
         v->count++;
     }
-    return x;
+    return entry;
 }
 
 /* ---- Quotas ---- */
 
 /* Returns how much of a quota is in use. Sets *frees_ms to the time at which some of it is
  * released, or to 0 if that is unknown. */
-static unsigned used(const struct guest_network *x, int quota, uint64_t now_ms, uint64_t *frees_ms)
+static unsigned quota_used(const struct guest_network *entry, int quota, uint64_t now_ms,
+                           uint64_t *frees_ms)
 {
     unsigned sum = 0;
     *frees_ms = 0;
-    if (x == NULL) {
+    if (entry == NULL) {
         return 0;
     }
     if (quota == QUOTA_STREAMS) {
-        return x->streams;
+        return entry->streams;
     }
     if (quotas[quota].seconds > 0) {
-        *frees_ms = x->since_ms[quota] + quotas[quota].seconds * 1000ull;
-        return now_ms < *frees_ms ? x->counted[quota] : 0;
+        *frees_ms = entry->since_ms[quota] + quotas[quota].seconds * 1000ull;
+        return now_ms < *frees_ms ? entry->counted[quota] : 0;
     }
     for (size_t i = 0; i < GUEST_HOLDS_MAX; i++) {
-        const struct held *h = &x->holds[i];
+        const struct counted_hold *h = &entry->holds[i];
         if (h->seats > 0 && h->ends_ms > now_ms) {
             sum += quota == QUOTA_HOLDS ? 1 : h->seats;
             *frees_ms = *frees_ms == 0 || h->ends_ms < *frees_ms ? h->ends_ms : *frees_ms;
@@ -166,12 +167,12 @@ static unsigned seconds_until(uint64_t then_ms, uint64_t now_ms)
     return then_ms > now_ms ? (unsigned)((then_ms - now_ms + 999) / 1000) : 1;
 }
 
-unsigned visitors_wait(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
-                       uint64_t now_ms)
+unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], int quota,
+                               unsigned count, uint64_t now_ms)
 {
     uint64_t frees_ms;
-    unsigned taken = used(find(v, address), quota, now_ms, &frees_ms);
-    return count <= quotas[quota].most && taken <= quotas[quota].most - count
+    unsigned in_use = quota_used(find(v, address), quota, now_ms, &frees_ms);
+    return count <= quotas[quota].limit && in_use <= quotas[quota].limit - count
                ? 0
                : seconds_until(frees_ms, now_ms);
 }
@@ -179,81 +180,82 @@ unsigned visitors_wait(struct visitors *v, const uint8_t address[16], int quota,
 void visitors_count(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
                     uint64_t now_ms)
 {
-    struct guest_network *x = find_or_add(v, address);
-    if (x == NULL) {
+    struct guest_network *entry = find_or_add(v, address);
+    if (entry == NULL) {
         return;
     }
-    if (now_ms >= x->since_ms[quota] + quotas[quota].seconds * 1000ull) {
-        x->since_ms[quota] = now_ms;
-        x->counted[quota] = 0;
+    if (now_ms >= entry->since_ms[quota] + quotas[quota].seconds * 1000ull) {
+        entry->since_ms[quota] = now_ms;
+        entry->counted[quota] = 0;
     }
-    x->counted[quota] += count;
+    entry->counted[quota] += count;
 }
 
-unsigned visitors_code(struct visitors *v, const uint8_t address[16], struct span code,
-                       uint64_t now_ms)
+unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], struct span code,
+                             uint64_t now_ms)
 {
     uint64_t frees_ms, hash = hash64(code.data, code.len);
-    struct guest_network *x = find_or_add(v, address);
-    unsigned count = used(x, QUOTA_CODES, now_ms, &frees_ms);
+    struct guest_network *entry = find_or_add(v, address);
+    unsigned count = quota_used(entry, QUOTA_CODES, now_ms, &frees_ms);
     for (unsigned i = 0; i < count; i++) {
-        if (x->codes[i] == hash) {
+        if (entry->codes[i] == hash) {
             return 0;
         }
     }
     if (count == GUEST_CODES_MAX) {
         return seconds_until(frees_ms, now_ms);
     }
-    if (x != NULL) {
-        x->codes[count] = hash;
+    if (entry != NULL) {
+        entry->codes[count] = hash;
         visitors_count(v, address, QUOTA_CODES, 1, now_ms);
     }
     return 0;
 }
 
-void visitors_stream(struct visitors *v, const uint8_t address[16], bool opened)
+void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool opened)
 {
-    struct guest_network *x = opened ? find_or_add(v, address) : find(v, address);
-    if (x != NULL && opened) {
-        x->streams++;
-    } else if (x != NULL && x->streams > 0) {
-        x->streams--;
+    struct guest_network *entry = opened ? find_or_add(v, address) : find(v, address);
+    if (entry != NULL && opened) {
+        entry->streams++;
+    } else if (entry != NULL && entry->streams > 0) {
+        entry->streams--;
     }
 }
 
-void visitors_hold(struct visitors *v, const uint8_t address[16], struct span order, unsigned seats,
-                   uint64_t ends_ms, uint64_t now_ms)
+void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct span order,
+                       unsigned seats, uint64_t ends_ms, uint64_t now_ms)
 {
-    struct guest_network *x = seats > 0 ? find_or_add(v, address) : find(v, address);
-    struct held *place = NULL;
+    struct guest_network *entry = seats > 0 ? find_or_add(v, address) : find(v, address);
+    struct counted_hold *slot = NULL;
     uint64_t id = hash64(order.data, order.len);
-    for (size_t i = 0; x != NULL && i < GUEST_HOLDS_MAX; i++) {
-        struct held *h = &x->holds[i];
+    for (size_t i = 0; entry != NULL && i < GUEST_HOLDS_MAX; i++) {
+        struct counted_hold *h = &entry->holds[i];
         if (h->seats > 0 && h->order == id) {
-            place = h;
+            slot = h;
             break;
         }
-        place = h->seats == 0 || h->ends_ms <= now_ms ? h : place;
+        slot = h->seats == 0 || h->ends_ms <= now_ms ? h : slot;
     }
-    if (place != NULL && (seats > 0 || place->order == id)) {
-        *place = (struct held){ .order = id, .seats = seats, .ends_ms = ends_ms };
+    if (slot != NULL && (seats > 0 || slot->order == id)) {
+        *slot = (struct counted_hold){ .order = id, .seats = seats, .ends_ms = ends_ms };
     }
 }
 
-void visitors_tell(struct visitors *v, const uint8_t address[16], int from, int to, uint64_t now_ms,
-                   struct buf *policy, struct buf *left)
+void visitors_put_headers(struct visitors *v, const uint8_t address[16], int from, int to,
+                          uint64_t now_ms, struct buf *policy, struct buf *left)
 {
-    const struct guest_network *x = find(v, address);
+    const struct guest_network *entry = find(v, address);
     for (int i = from; i <= to; i++) {
         uint64_t frees_ms;
-        unsigned most = quotas[i].most, taken = used(x, i, now_ms, &frees_ms);
+        unsigned limit = quotas[i].limit, in_use = quota_used(entry, i, now_ms, &frees_ms);
         const char *comma = i > from ? ", " : "";
-        buf_printf(policy, "%s\"%s\";q=%u", comma, quotas[i].name, most);
+        buf_printf(policy, "%s\"%s\";q=%u", comma, quotas[i].name, limit);
         if (quotas[i].seconds > 0) {
             buf_printf(policy, ";w=%u", quotas[i].seconds);
         }
-        buf_printf(left, "%s\"%s\";r=%u", comma, quotas[i].name, taken < most ? most - taken : 0);
-        if (taken > 0 && frees_ms > now_ms) {
+        buf_printf(left, "%s\"%s\";r=%u", comma, quotas[i].name,
+                   in_use < limit ? limit - in_use : 0);
+        if (in_use > 0 && frees_ms > now_ms) {
             buf_printf(left, ";t=%u", seconds_until(frees_ms, now_ms));
         }
     }

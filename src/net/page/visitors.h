@@ -27,24 +27,24 @@ void visitors_free(struct visitors *v);
 
 /* Returns 0 if the quota allows `count` more now. Otherwise returns the number of seconds to wait,
  * which is at least 1. This does not count anything. */
-unsigned visitors_wait(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
-                       uint64_t now_ms);
+unsigned visitors_wait_seconds(struct visitors *v, const uint8_t address[16], int quota,
+                               unsigned count, uint64_t now_ms);
 /* Adds `count` to a quota that has a time window (QUOTA_CHANGES or QUOTA_BOOKED). */
 void visitors_count(struct visitors *v, const uint8_t address[16], int quota, unsigned count,
                     uint64_t now_ms);
 /* Counts a code, unless the address has already tried it. The result is the same as for
- * visitors_wait(). The code counts whether or not the request succeeds, because even a price or a
- * seat can reveal that it was valid. */
-unsigned visitors_code(struct visitors *v, const uint8_t address[16], struct span code,
-                       uint64_t now_ms);
-void visitors_stream(struct visitors *v, const uint8_t address[16], bool opened);
+ * visitors_wait_seconds(). The code counts whether or not the request succeeds, because even a
+ * price or a seat can reveal that it was valid. */
+unsigned visitors_count_code(struct visitors *v, const uint8_t address[16], struct span code,
+                             uint64_t now_ms);
+void visitors_count_stream(struct visitors *v, const uint8_t address[16], bool opened);
 /* Records that the hold named `order` has `seats` seats until `ends_ms`. With 0 seats, the hold is
  * removed. */
-void visitors_hold(struct visitors *v, const uint8_t address[16], struct span order, unsigned seats,
-                   uint64_t ends_ms, uint64_t now_ms);
+void visitors_set_hold(struct visitors *v, const uint8_t address[16], struct span order,
+                       unsigned seats, uint64_t ends_ms, uint64_t now_ms);
 /* Writes the values of the RateLimit-Policy and RateLimit headers
  * (draft-ietf-httpapi-ratelimit-headers-12) for this address and the quotas `from` to `to`. */
-void visitors_tell(struct visitors *v, const uint8_t address[16], int from, int to, uint64_t now_ms,
-                   struct buf *policy, struct buf *left);
+void visitors_put_headers(struct visitors *v, const uint8_t address[16], int from, int to,
+                          uint64_t now_ms, struct buf *policy, struct buf *left);
 
 #endif

@@ -29,15 +29,15 @@ static void resume_reading(struct resp_conn *c);
 static void drop_requests(struct resp_conn *c)
 {
     while (c->head != NULL) {
-        struct resp_request *x = c->head;
-        c->head = x->next;
-        if (x->state == REQUEST_SERVICE) {
-            service_cancel(c->server->o.service, &x->request);
+        struct resp_request *req = c->head;
+        c->head = req->next;
+        if (req->state == REQUEST_SERVICE) {
+            service_cancel(c->server->o.service, &req->request);
         }
-        request_free(c->server, x);
+        request_free(c->server, req);
     }
     c->tail = NULL;
-    c->owed = 0;
+    c->pending = 0;
 }
 
 static void on_closed(void *arg, int status)
@@ -55,28 +55,28 @@ static void on_closed(void *arg, int status)
     }
     r->count--;
     parse_free(c);
-    repeats_free(c);
+    resends_free(c);
     buf_free(&c->out);
     buf_free(&c->name);
     mem_free(c);
     drain_check(r);
-    resp_finish(r);
+    resp_free_when_closed(r);
 }
 
-static size_t in_stream(const struct resp_conn *c)
+static size_t queued_in_stream(const struct resp_conn *c)
 {
     return c->writing && !c->closing ? c->stream_ops->stream_queued(c->stream) : 0;
 }
 
-size_t resp_conn_unsent(const struct resp_conn *c) { return in_stream(c) + c->out.len; }
+size_t resp_conn_unsent(const struct resp_conn *c) { return queued_in_stream(c) + c->out.len; }
 
 /* Updates the server's total of unsent bytes. Call it whenever the connection's unsent output
  * changes. */
-static void count_untaken(struct resp_conn *c)
+static void update_unsent_total(struct resp_conn *c)
 {
     size_t now = c->writing && !c->closing ? resp_conn_unsent(c) : 0;
-    c->server->untaken += now - c->waiting;
-    c->waiting = now;
+    c->server->unsent += now - c->counted_unsent;
+    c->counted_unsent = now;
 }
 
 void resp_conn_kill(struct resp_conn *c)
@@ -85,15 +85,15 @@ void resp_conn_kill(struct resp_conn *c)
         return;
     }
     if (!c->eof) {
-        repeats_lose(c);
+        resends_record_lost(c);
     }
     c->closing = true;
-    count_untaken(c);
+    update_unsent_total(c);
     push_free(c);
     console_free(c);
     multi_free(c);
     backup_free(c);
-    auth_forget(c);
+    auth_detach(c);
     c->server->o.env->ops->undefer(c->server->o.env, &c->flush);
     if (c->stream != NULL) {
         c->stream_ops->stream_close(c->stream);
@@ -107,11 +107,11 @@ void resp_conn_end(struct resp_conn *c)
 {
     if (!c->ending && !c->closing) {
         c->ending = true;
-        resp_conn_touch(c);
+        resp_conn_schedule_flush(c);
     }
 }
 
-void resp_conn_touch(struct resp_conn *c)
+void resp_conn_schedule_flush(struct resp_conn *c)
 {
     if (!c->closing) {
         c->server->o.env->ops->defer(c->server->o.env, &c->flush);
@@ -120,9 +120,9 @@ void resp_conn_touch(struct resp_conn *c)
 
 /* ---- Writing -------------------------------------------------------------------- */
 
-static bool idle(const struct resp_conn *c) { return !c->writing && c->out.len == 0; }
+static bool is_output_empty(const struct resp_conn *c) { return !c->writing && c->out.len == 0; }
 
-static void cut_off(struct resp_conn *c)
+static void drop_slow_client(struct resp_conn *c)
 {
     log_info("a client does not read its answers: cut off");
     resp_conn_kill(c);
@@ -130,37 +130,38 @@ static void cut_off(struct resp_conn *c)
 
 /* Disconnects the client with the most unsent output if the total for all clients is over the
  * limit. Without this, many clients that each stay below their own limit could exhaust memory. */
-static void cut_off_largest(struct resp_conn *most)
+static void drop_largest_backlog(struct resp_conn *largest)
 {
-    struct resp *r = most->server;
+    struct resp *r = largest->server;
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
-        if (c->waiting > 0) { /* Output from this event loop iteration may be sendable right now. */
+        if (c->counted_unsent >
+            0) { /* Output from this event loop iteration may be sendable right now. */
             c->stream_ops->stream_push(c->stream);
-            count_untaken(c);
+            update_unsent_total(c);
         }
     }
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
-        most = c->waiting > most->waiting ? c : most;
+        largest = c->counted_unsent > largest->counted_unsent ? c : largest;
     }
-    if (r->untaken > r->o.untaken_max) {
-        cut_off(most);
+    if (r->unsent > r->o.unsent_max) {
+        drop_slow_client(largest);
     }
 }
 
 static void write_out(struct resp_conn *c)
 {
-    size_t most = OUT_BYTES_MAX;
-    if (c->out.failed || (c->writing && c->out.len > most)) {
-        cut_off(c);
+    size_t limit = OUT_BYTES_MAX;
+    if (c->out.failed || (c->writing && c->out.len > limit)) {
+        drop_slow_client(c);
         return;
     }
-    if (c->writing || c->out.len == c->lone_head) {
+    if (c->writing || c->out.len == c->lone_header_len) {
         return;
     }
-    c->lone_head = 0;
+    c->lone_header_len = 0;
     c->stream_ops->stream_write(c->stream, &c->out);
-    c->untaken = c->stream_ops->stream_queued(c->stream);
-    c->writing = c->untaken > 0;
+    c->stalled_bytes = c->stream_ops->stream_queued(c->stream);
+    c->writing = c->stalled_bytes > 0;
     if (c->writing) {
         c->stalled_ms = uv_now(c->server->o.loop) + 1;
         c->pushed_sending = c->pushed_out;
@@ -174,8 +175,8 @@ static void on_drained(void *arg)
     c->writing = false;
     c->stalled_ms = 0;
     c->pushed_sending = 0;
-    count_untaken(c);
-    resp_conn_touch(c);
+    update_unsent_total(c);
+    resp_conn_schedule_flush(c);
 }
 
 /* Sends output and resumes paused work. Runs at the end of each event loop iteration in which the
@@ -188,12 +189,12 @@ static void on_flush(void *arg)
         return;
     }
     enum stage before = stage_enter(STAGE_ANSWER);
-    answers_collect(c);
+    resp_collect_responses(c);
     write_out(c);
     stage_leave(before);
-    count_untaken(c);
-    if (c->server->untaken > c->server->o.untaken_max) {
-        cut_off_largest(c);
+    update_unsent_total(c);
+    if (c->server->unsent > c->server->o.unsent_max) {
+        drop_largest_backlog(c);
     }
     if (c->closing) {
         return;
@@ -201,23 +202,23 @@ static void on_flush(void *arg)
     parts_run(c);
     console_pump(c);
     backup_pump(c);
-    if (c->pushes_wait) {
+    if (c->pushes_blocked) {
         push_resume(c);
     }
-    if (!c->reading && resp_conn_has_room(c)) {
+    if (!c->reading && resp_conn_can_parse(c)) {
         resume_reading(c);
     }
     /* After end of file, all remaining input has been parsed unless flow control stopped the
      * parser. */
-    bool last = c->ending || (c->eof && resp_conn_has_room(c));
-    if (!c->closing && last && c->owed == 0 && idle(c) && !drain_linger(c)) {
+    bool last = c->ending || (c->eof && resp_conn_can_parse(c));
+    if (!c->closing && last && c->pending == 0 && is_output_empty(c) && !drain_linger(c)) {
         resp_conn_kill(c);
     }
 }
 
 /* ---- Reading ---------------------------------------------------------------------- */
 
-void resp_conn_read(struct resp_conn *c, bool on)
+void resp_conn_set_reading(struct resp_conn *c, bool on)
 {
     if (c->reading != on) {
         c->reading = on;
@@ -234,13 +235,13 @@ static void on_ended(void *arg)
     }
     /* A half-closed client still gets its responses. A console or a subscriber that half-closes is
      * treated as gone. */
-    repeats_lose(c);
+    resends_record_lost(c);
     c->eof = true;
-    resp_conn_read(c, false);
-    if (c->subs != NULL || c->session != NULL || console_streams(c)) {
+    resp_conn_set_reading(c, false);
+    if (c->subs != NULL || c->session != NULL || console_is_streaming(c)) {
         resp_conn_kill(c);
     } else {
-        resp_conn_touch(c);
+        resp_conn_schedule_flush(c);
     }
 }
 
@@ -254,18 +255,18 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     enum stage before = stage_enter(STAGE_PARSE);
     parse_feed(c, (const char *)bytes, len);
     stage_leave(before);
-    if (!c->closing && !resp_conn_has_room(c)) {
-        resp_conn_read(c, false);
-        resp_conn_touch(c);
+    if (!c->closing && !resp_conn_can_parse(c)) {
+        resp_conn_set_reading(c, false);
+        resp_conn_schedule_flush(c);
     }
 }
 
 /* Parses the buffered input first, then resumes reading from the socket. */
 static void resume_reading(struct resp_conn *c)
 {
-    parse_rest(c);
-    if (!c->eof && resp_conn_has_room(c)) {
-        resp_conn_read(c, true);
+    parse_buffered(c);
+    if (!c->eof && resp_conn_can_parse(c)) {
+        resp_conn_set_reading(c, true);
     }
 }
 
@@ -280,7 +281,7 @@ static struct resp_conn *conn_new(struct resp *r)
     c->server = r;
     c->flush = (struct env_defer){ .cb = on_flush, .arg = c, .late = true };
     c->id = ++r->next_id;
-    c->accepted_ms = c->asked_ms = uv_now(r->o.loop);
+    c->accepted_ms = c->last_request_ms = uv_now(r->o.loop);
     auth_reset(c);
     c->next = r->conns;
     if (r->conns != NULL) {
@@ -315,11 +316,11 @@ size_t resp_connections(const struct resp *r) { return r->count; }
 
 /* Returns true if the client has read none of its pending output for STALLED_MS. Any progress
  * restarts the timeout, so a slow client can still receive a long response. */
-static bool stalled(struct resp_conn *c, uint64_t now)
+static bool is_stalled(struct resp_conn *c, uint64_t now)
 {
-    size_t untaken = in_stream(c);
-    if (c->stalled_ms != 0 && untaken < c->untaken) {
-        c->untaken = untaken;
+    size_t unsent = queued_in_stream(c);
+    if (c->stalled_ms != 0 && unsent < c->stalled_bytes) {
+        c->stalled_bytes = unsent;
         c->stalled_ms = now + 1;
     }
     return c->stalled_ms != 0 && now >= c->stalled_ms + STALLED_MS;
@@ -327,21 +328,22 @@ static bool stalled(struct resp_conn *c, uint64_t now)
 
 /* Returns true if an unauthenticated connection has been idle for UNAUTHENTICATED_MS and has no
  * subscriptions or pending requests. */
-static bool unused(const struct resp_conn *c, uint64_t now)
+static bool is_idle_unauthenticated(const struct resp_conn *c, uint64_t now)
 {
     bool open = c->authenticated || access_count(c->server->o.access) == 0 || c->subs != NULL ||
-                c->owed > 0;
-    return !open && now >= c->asked_ms + UNAUTHENTICATED_MS;
+                c->pending > 0;
+    return !open && now >= c->last_request_ms + UNAUTHENTICATED_MS;
 }
 
-static bool overdue(struct resp_conn *c, uint64_t now)
+static bool has_timed_out(struct resp_conn *c, uint64_t now)
 {
-    return stalled(c, now) || unused(c, now) || (c->linger_ms != 0 && now >= c->linger_ms);
+    return is_stalled(c, now) || is_idle_unauthenticated(c, now) ||
+           (c->linger_ms != 0 && now >= c->linger_ms);
 }
 
 /* Returns true if this node has lost contact with the cluster. A node that is still starting does
  * not count, because its subscribers get all changes once it catches up. */
-static bool is_cut_off(const struct resp *r)
+static bool is_partitioned(const struct resp *r)
 {
     struct cluster *c = service_cluster(r->o.service);
     struct error e;
@@ -355,13 +357,13 @@ static void on_sweep(uv_timer_t *t)
     r->commands_last_s = r->commands - r->commands_counted;
     r->commands_counted = r->commands;
     sentinel_sweep(r);
-    bool cut_off = is_cut_off(r);
+    bool partitioned = is_partitioned(r);
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
-        if (!c->closing && overdue(c, now)) {
+        if (!c->closing && has_timed_out(c, now)) {
             resp_conn_kill(c);
         } else if (c->partial_ms != 0 && now >= c->partial_ms + PARTIAL_MS) {
-            parse_late(c);
-        } else if (cut_off && !c->closing && push_follows_event(c)) {
+            parse_timed_out(c);
+        } else if (partitioned && !c->closing && push_follows_event(c)) {
             push_free(c);
             resp_conn_end(c);
         } else {
@@ -377,7 +379,7 @@ int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
         return error_set(e, ERR_NOMEM, "resp: out of memory");
     }
     r->o = *o;
-    r->o.untaken_max = o->untaken_max != 0 ? o->untaken_max : OUT_BYTES_ALL_MAX;
+    r->o.unsent_max = o->unsent_max != 0 ? o->unsent_max : OUT_BYTES_ALL_MAX;
     r->started_ms = uv_now(o->loop);
     o->env->ops->random(o->env, &r->unique, sizeof r->unique);
     (void)uv_timer_init(o->loop, &r->sweep);
@@ -387,18 +389,18 @@ int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
     return 0;
 }
 
-void resp_finish(struct resp *r)
+void resp_free_when_closed(struct resp *r)
 {
     if (!r->closing || !r->sweep_closed || r->count > 0 || r->auth_first != NULL) {
         return;
     }
     while (r->spare != NULL) {
-        struct resp_request *x = r->spare;
-        r->spare = x->next;
-        buf_free(&x->words);
-        buf_free(&x->answer);
-        mem_free(x->argv);
-        mem_free(x);
+        struct resp_request *req = r->spare;
+        r->spare = req->next;
+        buf_free(&req->arg_bytes);
+        buf_free(&req->response);
+        mem_free(req->argv);
+        mem_free(req);
     }
     void (*cb)(void *) = r->cb;
     void *arg = r->arg;
@@ -412,7 +414,7 @@ static void on_sweep_closed(uv_handle_t *h)
 {
     struct resp *r = h->data;
     r->sweep_closed = true;
-    resp_finish(r);
+    resp_free_when_closed(r);
 }
 
 void resp_close(struct resp *r, void (*cb)(void *arg), void *arg)

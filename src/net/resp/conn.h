@@ -22,12 +22,12 @@
 #include "service/requests/transaction.h"
 
 enum request_state {
-    REQUEST_DONE,    /* The response is complete. */
-    REQUEST_SERVICE, /* The service is processing the request. */
-    REQUEST_AUTH,    /* A background thread is checking the password. Parsing is paused. */
-    REQUEST_WAITING, /* A console statement that is waiting for an earlier one. */
-    REQUEST_RUNNING, /* A console statement or a backup that is running. */
-    REQUEST_HELD,    /* A part of an EXEC or BATCH that has not started yet. */
+    REQUEST_DONE,     /* The response is complete. */
+    REQUEST_SERVICE,  /* The service is processing the request. */
+    REQUEST_AUTH,     /* A background thread is checking the password. Parsing is paused. */
+    REQUEST_WAITING,  /* A console statement that is waiting for an earlier one. */
+    REQUEST_RUNNING,  /* A console statement or a backup that is running. */
+    REQUEST_DEFERRED, /* A part of an EXEC or BATCH that has not started yet. */
 };
 
 struct resp_request {
@@ -36,9 +36,9 @@ struct resp_request {
     struct request request;
     struct span *argv;
     size_t argc, argv_cap;
-    struct buf words;  /* Storage for the bytes that argv points to. */
-    struct buf answer; /* Buffers the response while earlier requests are pending. */
-    size_t counted;    /* Bytes that this request adds to conn->pending_bytes. */
+    struct buf arg_bytes; /* Storage for the bytes that argv points to. */
+    struct buf response;  /* Buffers the response while earlier requests are pending. */
+    size_t counted;       /* Bytes that this request adds to conn->pending_bytes. */
     enum request_state state;
     bool part;      /* True if the response is an element of an EXEC or BATCH array. */
     bool write;     /* True for a write that resend detection tracks (see repeats.c). */
@@ -51,10 +51,10 @@ struct resp_input {
     struct buf rest; /* Input that was read but not parsed yet. */
     size_t rest_at;
     struct resp_request *building; /* NULL between requests and while a request is being skipped. */
-    size_t words;                  /* Number of arguments still to read. */
-    size_t word_bytes; /* Bytes still to read of the current argument, including CR LF. */
+    size_t args_left;              /* Number of arguments still to read. */
+    size_t arg_bytes_left; /* Bytes still to read of the current argument, including CR LF. */
     /* `skipping` is true while the rest of an oversized request is discarded. */
-    bool in_word, passing;
+    bool in_arg, skipping;
 };
 
 struct subscription {
@@ -91,11 +91,11 @@ struct conn_backup;
 
 /* Per-connection state for detecting writes that a client library resends automatically (see
  * repeats.c). */
-struct repeats {
+struct resend_state {
     uint64_t window_ms; /* The user's `resends` setting. */
     uint64_t *writes;   /* Hashes of the writes received before the first response to a write. */
     size_t count, cap;
-    bool settled; /* True once a write has completed. Later writes cannot be resends. */
+    bool write_completed; /* True once a write has completed. Later writes cannot be resends. */
 };
 
 #define LOST_WRITES 64
@@ -106,8 +106,8 @@ struct lost_writes {
     struct {
         uint64_t hash, at_ms;
     } list[LOST_WRITES];
-    size_t count;     /* Total number recorded. Only the newest LOST_WRITES are kept. */
-    uint64_t told_ms; /* Time of the last warning, or 0 if none. */
+    size_t count;       /* Total number recorded. Only the newest LOST_WRITES are kept. */
+    uint64_t warned_ms; /* Time of the last warning, or 0 if none. */
 };
 
 struct resp_conn {
@@ -119,37 +119,37 @@ struct resp_conn {
     struct resp_input in;
 
     struct resp_request *head, *tail;
-    size_t owed;                  /* Number of requests in the list. */
-    size_t owed_bytes;            /* Total size of their arguments. */
+    size_t pending;               /* Number of requests in the list. */
+    size_t pending_bytes;         /* Total size of their arguments. */
     uint64_t appended, collected; /* Total number of requests added to and removed from the list. */
-    struct resp_request *held;    /* The next part of an EXEC or BATCH to run. */
-    size_t parts_open;            /* Number of parts that are running. */
-    bool parts_write;             /* True if the running parts are writes. */
+    struct resp_request *next_part; /* The next part of an EXEC or BATCH to run. */
+    size_t parts_running;           /* Number of parts that are running. */
+    bool parts_write;               /* True if the running parts are writes. */
     /* Length of `out` when it holds only an array header, which is not worth a separate write. */
-    size_t lone_head;
+    size_t lone_header_len;
     struct multi multi;
 
     struct buf out; /* Output that has not been passed to the stream yet. */
     /* Bytes of push messages in `out`, in the stream (an upper bound) and in the request list. */
-    size_t pushed_out, pushed_sending, pushed_behind;
+    size_t pushed_out, pushed_sending, pushed_queued;
     /* True while the stream has unsent bytes. Responses accumulate in `out` until it drains. */
     bool writing;
-    size_t waiting; /* This connection's share of server->unsent. */
+    size_t counted_unsent; /* This connection's share of server->unsent. */
 
     struct policy_user user;
     /* Newest log index seen, so that the connection reads its own writes (see request.h). */
     uint64_t seen_index;
-    struct repeats repeats;
+    struct resend_state resends;
     bool authenticated, resp3, reading, eof, ending /* closes after all output is sent */, closing;
     unsigned failures;
-    uint64_t id, accepted_ms, asked_ms /* initially accepted_ms */, partial_ms, stalled_ms;
-    size_t untaken;  /* Bytes queued in the stream when stalled_ms was last set. */
-    struct buf name; /* The name set by CLIENT SETNAME. */
+    uint64_t id, accepted_ms, last_request_ms /* initially accepted_ms */, partial_ms, stalled_ms;
+    size_t stalled_bytes; /* Bytes queued in the stream when stalled_ms was last set. */
+    struct buf name;      /* The name set by CLIENT SETNAME. */
     struct auth_job *auth;
 
     struct subscription *subs;
     size_t subs_count;
-    bool pushes_wait; /* True if push messages are waiting for output to drain. */
+    bool pushes_blocked; /* True if push messages are waiting for output to drain. */
 
     struct session *session;
     struct task *task;
@@ -164,16 +164,16 @@ struct resp {
     struct resp_options o;
     struct resp_conn *conns;
     size_t count;
-    size_t untaken; /* Total output of all connections that clients have not read yet. */
+    size_t unsent; /* Total output of all connections that clients have not read yet. */
     struct resp_request *spare;
     size_t spare_count;
     uv_timer_t sweep;
     uint64_t next_id;
     size_t others_up; /* Number of other reachable nodes at the last sentinel_sweep(). */
     struct lost_writes lost;
-    uint64_t unique;  /* Counter that makes generated request IDs unique. */
-    char no_verb[16]; /* Cache of the last command name that was not in the verb table. */
-    size_t no_verb_len;
+    uint64_t unique;        /* Counter that makes generated request IDs unique. */
+    char last_non_verb[16]; /* Cache of the last command name that was not in the verb table. */
+    size_t last_non_verb_len;
     uint64_t started_ms, commands, commands_counted, commands_last_s;
     /* Queued password checks. The first one is running on a background thread. */
     struct auth_job *auth_first, *auth_last;
@@ -185,52 +185,55 @@ struct resp {
 };
 
 /* conn.c */
-void resp_conn_end(struct resp_conn *c);   /* Closes after all output has been sent. */
-void resp_conn_kill(struct resp_conn *c);  /* Closes immediately. */
-void resp_conn_touch(struct resp_conn *c); /* Flushes at the end of this event loop iteration. */
-void resp_finish(struct resp *r);
-void resp_conn_read(struct resp_conn *c, bool on);
+void resp_conn_end(struct resp_conn *c);  /* Closes after all output has been sent. */
+void resp_conn_kill(struct resp_conn *c); /* Closes immediately. */
+void resp_conn_schedule_flush(
+    struct resp_conn *c); /* Flushes at the end of this event loop iteration. */
+void resp_free_when_closed(struct resp *r);
+void resp_conn_set_reading(struct resp_conn *c, bool on);
 /* Returns the bytes in `out` and in the stream. */
 size_t resp_conn_unsent(const struct resp_conn *c);
 
 /* pipeline.c */
 struct resp_request *request_new(struct resp *r); /* Returns NULL if out of memory. */
-void request_free(struct resp *r, struct resp_request *x);
+void request_free(struct resp *r, struct resp_request *req);
 void requests_free(struct resp *r, struct resp_request *list);
-void request_swap_words(struct resp_request *a, struct resp_request *b);
-void request_append(struct resp_conn *c, struct resp_request *x);
-struct buf *answer_out(struct resp_request *x); /* Returns the buffer to write the response to. */
-void answer_done(struct resp_request *x);       /* Marks the response as complete. May free `x`. */
-void answers_collect(struct resp_conn *c); /* Moves completed responses to conn->out, in order. */
+void request_swap_args(struct resp_request *a, struct resp_request *b);
+void request_append(struct resp_conn *c, struct resp_request *req);
+struct buf *
+resp_output(struct resp_request *req);        /* Returns the buffer to write the response to. */
+void resp_complete(struct resp_request *req); /* Marks the response as complete. May free `x`. */
+void resp_collect_responses(
+    struct resp_conn *c); /* Moves completed responses to conn->out, in order. */
 
 /* parse.c */
 /* Parses input until a flow control limit is reached, and buffers the rest. */
 void parse_feed(struct resp_conn *c, const char *bytes, size_t len);
-void parse_rest(struct resp_conn *c); /* Continues parsing the buffered input. */
+void parse_buffered(struct resp_conn *c); /* Continues parsing the buffered input. */
 /* Reports that a request timed out and closes the connection. */
-void parse_late(struct resp_conn *c);
+void parse_timed_out(struct resp_conn *c);
 void parse_free(struct resp_conn *c);
-bool resp_conn_has_room(const struct resp_conn *c);
+bool resp_conn_can_parse(const struct resp_conn *c);
 /* Splits a line at spaces and tabs into the arguments of `x`. Single or double quotes protect
  * spaces. Returns false if the quotes are unbalanced or there are too many arguments. Call
  * request_resolve_args() afterwards to set the argument pointers. */
-bool parse_line(struct resp_request *x, const char *p, const char *end);
+bool parse_line(struct resp_request *req, const char *p, const char *end);
 /* Appends one argument. Call request_resolve_args() after the last one. */
-bool request_add_word(struct resp_request *x, struct span word);
-void request_words(struct resp_request *x);
+bool request_add_arg(struct resp_request *req, struct span word);
+void request_resolve_args(struct resp_request *req);
 
 /* verbs.c (the individual verbs are declared in verbs.h) */
 /* Runs one parsed request, or queues it inside MULTI. */
-void verb_dispatch(struct resp_conn *c, struct resp_request *x);
+void verb_dispatch(struct resp_conn *c, struct resp_request *req);
 /* Completes the request with an error response. */
-void verb_error(struct resp_request *x, const struct error *e);
-void verb_ok(struct resp_request *x);
-void verb_fail(struct resp_request *x, int code, const char *hint, const char *fmt, ...)
+void verb_error(struct resp_request *req, const struct error *e);
+void verb_ok(struct resp_request *req);
+void verb_fail(struct resp_request *req, int code, const char *hint, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
 /* batch_verb.c: runs the requests in `list` and responds to `x` with an array of their
  * responses. */
-void parts_begin(struct resp_conn *c, struct resp_request *x, struct resp_request *list,
+void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_request *list,
                  size_t count);
 void parts_run(struct resp_conn *c); /* Starts the parts that are ready to run. */
 
@@ -239,7 +242,7 @@ void multi_free(struct resp_conn *c); /* multi_verbs.c: discards all MULTI and W
 /* auth_verbs.c */
 void auth_reset(struct resp_conn *c); /* Makes the connection unauthenticated again. */
 /* Detaches a closing connection from its pending password check. */
-void auth_forget(struct resp_conn *c);
+void auth_detach(struct resp_conn *c);
 
 /* push.c */
 void push_free(struct resp_conn *c); /* Ends all subscriptions. */
@@ -249,7 +252,7 @@ bool push_follows_event(const struct resp_conn *c);
 /* Sends `text` to all subscribers of the channel. */
 void push_publish(struct resp *r, const char *channel, struct span text);
 /* Extracts the ID from `event:ID`. Returns false for any other channel name. */
-bool push_event(struct span channel, struct span *event);
+bool push_parse_channel(struct span channel, struct span *event);
 
 /* sentinel_verbs.c */
 /* Notifies Sentinel clients when a node has become unreachable. Called once per second. */
@@ -257,17 +260,17 @@ void sentinel_sweep(struct resp *r);
 
 /* repeats.c */
 /* Adds a generated request ID to a write that has none, if the user has `resends` configured. */
-void repeats_mark(struct resp_conn *c, struct resp_request *x, size_t skip);
+void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t skip);
 /* Records the pending writes of a client that has disconnected. */
-void repeats_lose(struct resp_conn *c);
-void repeats_free(struct resp_conn *c);
+void resends_record_lost(struct resp_conn *c);
+void resends_free(struct resp_conn *c);
 
 /* console_verbs.c */
 void console_pump(struct resp_conn *c); /* Starts the next statement, or resumes a paused one. */
 void console_free(struct resp_conn *c);
 /* Returns true if the connection is running something that must stop when the client disconnects: a
  * statement, a script or a node command that streams output. */
-bool console_streams(const struct resp_conn *c);
+bool console_is_streaming(const struct resp_conn *c);
 
 /* backup_verb.c */
 void backup_pump(struct resp_conn *c); /* Requests the next chunk if the output buffer has space. */

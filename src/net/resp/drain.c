@@ -20,7 +20,7 @@ bool drain_linger(struct resp_conn *c)
     }
     c->linger_ms = uv_now(c->server->o.loop) + CLIENT_LINGER_MS;
     c->stream_ops->stream_finish(c->stream);
-    resp_conn_read(c, true);
+    resp_conn_set_reading(c, true);
     return true;
 }
 
@@ -30,7 +30,7 @@ static void begin_drain(struct resp_conn *c)
         return;
     }
     push_free(c);
-    resp_conn_read(c, false);
+    resp_conn_set_reading(c, false);
     if (c->task != NULL) {
         scripts_kill(c->task, "this node is stopping");
     }

@@ -31,14 +31,14 @@ enum parsed {
     PARSE_BAD,  /* An error was sent, and nothing more is parsed. */
 };
 
-bool resp_conn_has_room(const struct resp_conn *c)
+bool resp_conn_can_parse(const struct resp_conn *c)
 {
-    return !c->closing && !c->ending && c->auth == NULL && c->held == NULL && !c->multi.waiting &&
-           c->owed < PIPELINE_REQUESTS_MAX && c->owed_bytes < PIPELINE_BYTES_MAX &&
-           resp_conn_unsent(c) < OUT_BYTES_SOFT;
+    return !c->closing && !c->ending && c->auth == NULL && c->next_part == NULL &&
+           !c->multi.waiting && c->pending < PIPELINE_REQUESTS_MAX &&
+           c->pending_bytes < PIPELINE_BYTES_MAX && resp_conn_unsent(c) < OUT_BYTES_SOFT;
 }
 
-static size_t bytes_max(const struct resp_conn *c)
+static size_t request_size_limit(const struct resp_conn *c)
 {
     bool open = c->authenticated || access_count(c->server->o.access) == 0;
     return open ? REQUEST_BYTES_MAX : UNAUTHENTICATED_BYTES_MAX;
@@ -46,13 +46,13 @@ static size_t bytes_max(const struct resp_conn *c)
 
 static enum parsed protocol_error(struct resp_conn *c, const char *text)
 {
-    struct resp_request *x = request_new(c->server);
-    if (x == NULL) {
+    struct resp_request *req = request_new(c->server);
+    if (req == NULL) {
         resp_conn_kill(c);
         return PARSE_BAD;
     }
-    request_append(c, x);
-    verb_fail(x, ERR_BADARG, "the connection is closed", "protocol error: %s", text);
+    request_append(c, req);
+    verb_fail(req, ERR_BADARG, "the connection is closed", "protocol error: %s", text);
     resp_conn_end(c);
     return PARSE_BAD;
 }
@@ -60,61 +60,61 @@ static enum parsed protocol_error(struct resp_conn *c, const char *text)
 /* ---- Arguments ---- */
 
 /* Adds an argument of `len` bytes to argv. The caller appends the bytes to x->arg_bytes. */
-static bool add_word(struct resp_request *x, size_t len)
+static bool add_arg(struct resp_request *req, size_t len)
 {
-    if (x->argc == x->argv_cap) {
-        size_t cap = x->argv_cap == 0 ? 16 : x->argv_cap * 2;
-        struct span *argv = mem_realloc(x->argv, cap * sizeof *argv);
+    if (req->argc == req->argv_cap) {
+        size_t cap = req->argv_cap == 0 ? 16 : req->argv_cap * 2;
+        struct span *argv = mem_realloc(req->argv, cap * sizeof *argv);
         if (argv == NULL) {
             return false;
         }
-        x->argv = argv;
-        x->argv_cap = cap;
+        req->argv = argv;
+        req->argv_cap = cap;
     }
     /* The buffer may still move, so request_resolve_args() sets the pointer later. */
-    x->argv[x->argc++] = span_make("", len);
+    req->argv[req->argc++] = span_make("", len);
     return true;
 }
 
-bool request_add_word(struct resp_request *x, struct span word)
+bool request_add_arg(struct resp_request *req, struct span arg)
 {
-    buf_put(&x->words, word.data, word.len);
-    return x->argc < REQUEST_ARGS_MAX && add_word(x, word.len) && !x->words.failed;
+    buf_put(&req->arg_bytes, arg.data, arg.len);
+    return req->argc < REQUEST_ARGS_MAX && add_arg(req, arg.len) && !req->arg_bytes.failed;
 }
 
-void request_words(struct resp_request *x)
+void request_resolve_args(struct resp_request *req)
 {
-    const char *p = (const char *)x->words.data;
-    for (size_t i = 0; i < x->argc; i++) {
-        if (x->argv[i].len > 0) {
-            x->argv[i].data = p;
-            p += x->argv[i].len;
+    const char *p = (const char *)req->arg_bytes.data;
+    for (size_t i = 0; i < req->argc; i++) {
+        if (req->argv[i].len > 0) {
+            req->argv[i].data = p;
+            p += req->argv[i].len;
         }
     }
 }
 
-static void take(struct resp_conn *c, struct resp_request *x)
+static void dispatch_request(struct resp_conn *c, struct resp_request *req)
 {
-    request_words(x);
+    request_resolve_args(req);
     c->partial_ms = 0;
-    c->asked_ms = uv_now(c->server->o.loop);
-    x->state = REQUEST_SERVICE;
+    c->last_request_ms = uv_now(c->server->o.loop);
+    req->state = REQUEST_SERVICE;
     c->server->commands++;
-    request_append(c, x);
-    verb_dispatch(c, x);
+    request_append(c, req);
+    verb_dispatch(c, req);
 }
 
 /* ---- Arrays ---------------------------------------------------------------------- */
 
 /* Reads a header of the form `TYPE number CR LF`. On PARSE_BAD, *bad describes the problem. */
-static enum parsed read_header(struct input *in, char type, int64_t *out, const char **bad)
+static enum parsed read_header(struct input *in, char type, int64_t *out, const char **problem)
 {
     const char *p = in->p, *end = in->end;
     if (p == end) {
         return PARSE_MORE;
     }
     if (*p++ != type) {
-        *bad = "a request is an array of bulk strings";
+        *problem = "a request is an array of bulk strings";
         return PARSE_BAD;
     }
     bool minus = p < end && *p == '-';
@@ -127,7 +127,7 @@ static enum parsed read_header(struct input *in, char type, int64_t *out, const 
         return PARSE_MORE;
     }
     if (p == digits || (*digits == '0' && p - digits > 1) || p[0] != '\r' || p[1] != '\n') {
-        *bad = "a length is a short number and CR LF";
+        *problem = "a length is a short number and CR LF";
         return PARSE_BAD;
     }
     in->p = p + 2;
@@ -136,26 +136,26 @@ static enum parsed read_header(struct input *in, char type, int64_t *out, const 
 }
 
 /* Rejects the current request with TOOBIG and makes the parser discard the rest of it. */
-static enum parsed pass_over(struct resp_conn *c, const char *hint, const char *text)
+static enum parsed reject_and_skip(struct resp_conn *c, const char *hint, const char *text)
 {
     struct resp_input *r = &c->in;
-    struct resp_request *x = r->building;
+    struct resp_request *req = r->building;
     r->building = NULL;
-    r->passing = true;
-    buf_clear(&x->words);
-    request_append(c, x);
-    verb_fail(x, ERR_TOOBIG, hint, "%s", text);
+    r->skipping = true;
+    buf_clear(&req->arg_bytes);
+    request_append(c, req);
+    verb_fail(req, ERR_TOOBIG, hint, "%s", text);
     return PARSED;
 }
 
 static enum parsed begin_array(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
-    const char *bad = NULL;
+    const char *problem = NULL;
     int64_t count = 0;
-    enum parsed rc = read_header(in, '*', &count, &bad);
+    enum parsed rc = read_header(in, '*', &count, &problem);
     if (rc != PARSED) {
-        return rc == PARSE_BAD ? protocol_error(c, bad) : rc;
+        return rc == PARSE_BAD ? protocol_error(c, problem) : rc;
     }
     if (count > COUNT_MAX) {
         return protocol_error(c, "a request has at most 4096 words");
@@ -168,108 +168,108 @@ static enum parsed begin_array(struct resp_conn *c, struct input *in)
     if (r->building == NULL) {
         return protocol_error(c, "out of memory");
     }
-    r->words = (size_t)count;
-    r->in_word = false;
+    r->args_left = (size_t)count;
+    r->in_arg = false;
     return count <= REQUEST_ARGS_MAX
                ? PARSED
-               : pass_over(c, "send less at once", "a request has at most 4096 words");
+               : reject_and_skip(c, "send less at once", "a request has at most 4096 words");
 }
 
-static enum parsed begin_word(struct resp_conn *c, struct input *in)
+static enum parsed begin_arg(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
-    const char *bad = NULL;
+    const char *problem = NULL;
     int64_t length = 0;
-    enum parsed rc = read_header(in, '$', &length, &bad);
+    enum parsed rc = read_header(in, '$', &length, &problem);
     if (rc != PARSED) {
-        return rc == PARSE_BAD ? protocol_error(c, bad) : rc;
+        return rc == PARSE_BAD ? protocol_error(c, problem) : rc;
     }
     if (length < 0 || length > LENGTH_MAX) {
         return protocol_error(c, "a word has 0 to 16777216 bytes");
     }
-    r->in_word = true;
-    r->word_bytes = (size_t)length + 2;
-    if (r->passing) {
+    r->in_arg = true;
+    r->arg_bytes_left = (size_t)length + 2;
+    if (r->skipping) {
         return PARSED;
     }
-    size_t most = bytes_max(c);
-    if (r->building->words.len + (size_t)length > most) {
-        return most == REQUEST_BYTES_MAX
-                   ? pass_over(c, "send less at once", "a request has at most 16 MiB")
-                   : pass_over(c, "AUTH first", "a request before AUTH has at most 16 KiB");
+    size_t limit = request_size_limit(c);
+    if (r->building->arg_bytes.len + (size_t)length > limit) {
+        return limit == REQUEST_BYTES_MAX
+                   ? reject_and_skip(c, "send less at once", "a request has at most 16 MiB")
+                   : reject_and_skip(c, "AUTH first", "a request before AUTH has at most 16 KiB");
     }
-    return add_word(r->building, (size_t)length) ? PARSED : protocol_error(c, "out of memory");
+    return add_arg(r->building, (size_t)length) ? PARSED : protocol_error(c, "out of memory");
 }
 
-static enum parsed read_word(struct resp_conn *c, struct input *in)
+static enum parsed read_arg(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
     size_t have = (size_t)(in->end - in->p);
-    if (r->word_bytes > 2) {
-        size_t n = r->word_bytes - 2 < have ? r->word_bytes - 2 : have;
-        if (!r->passing) {
-            buf_put(&r->building->words, in->p, n);
+    if (r->arg_bytes_left > 2) {
+        size_t n = r->arg_bytes_left - 2 < have ? r->arg_bytes_left - 2 : have;
+        if (!r->skipping) {
+            buf_put(&r->building->arg_bytes, in->p, n);
         }
-        r->word_bytes -= n;
+        r->arg_bytes_left -= n;
         in->p += n;
         have -= n;
     }
-    if (r->word_bytes > 2 || have < 2) {
+    if (r->arg_bytes_left > 2 || have < 2) {
         return PARSE_MORE;
     }
     if (in->p[0] != '\r' || in->p[1] != '\n') {
         return protocol_error(c, "a bulk string must end with CR LF");
     }
     in->p += 2;
-    r->in_word = false;
-    r->words--;
+    r->in_arg = false;
+    r->args_left--;
     return PARSED;
 }
 
 static enum parsed end_array(struct resp_conn *c)
 {
     struct resp_input *r = &c->in;
-    struct resp_request *x = r->building;
+    struct resp_request *req = r->building;
     r->building = NULL;
-    if (r->passing) {
-        r->passing = false;
+    if (r->skipping) {
+        r->skipping = false;
         c->partial_ms = 0;
         return PARSED;
     }
-    if (x->words.failed) {
-        request_free(c->server, x);
+    if (req->arg_bytes.failed) {
+        request_free(c->server, req);
         return protocol_error(c, "out of memory");
     }
-    take(c, x);
+    dispatch_request(c, req);
     return PARSED;
 }
 
 /* ---- Inline commands ------------------------------------------------------------- */
 
-bool parse_line(struct resp_request *x, const char *p, const char *end)
+bool parse_line(struct resp_request *req, const char *p, const char *end)
 {
     while (true) {
         while (p < end && (*p == ' ' || *p == '\t')) {
             p++;
         }
         if (p == end) {
-            return !x->words.failed;
+            return !req->arg_bytes.failed;
         }
-        size_t from = x->words.len;
+        size_t from = req->arg_bytes.len;
         char quote = *p == '"' || *p == '\'' ? *p++ : 0;
         const char *plain = p;
         while (p < end && (quote != 0 ? *p != quote : *p != ' ' && *p != '\t')) {
             if (quote == '"' && *p == '\\' && p + 1 < end) {
-                buf_put(&x->words, plain, (size_t)(p - plain));
+                buf_put(&req->arg_bytes, plain, (size_t)(p - plain));
                 plain = ++p; /* The character after the backslash is taken literally. */
             }
             p++;
         }
-        buf_put(&x->words, plain, (size_t)(p - plain));
+        buf_put(&req->arg_bytes, plain, (size_t)(p - plain));
         if (quote != 0 && p++ == end) {
             return false;
         }
-        if (x->argc >= REQUEST_ARGS_MAX || !add_word(x, x->words.len - from)) {
+        if (req->argc >= REQUEST_ARGS_MAX || !add_arg(req, req->arg_bytes.len - from)) {
             return false;
         }
     }
@@ -288,60 +288,60 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
     }
     in->p = end + 1;
     end = end > p && end[-1] == '\r' ? end - 1 : end;
-    struct resp_request *x = request_new(c->server);
-    if (x == NULL || memchr(p, 0, (size_t)(end - p)) != NULL || !parse_line(x, p, end)) {
-        if (x != NULL) {
-            request_free(c->server, x);
+    struct resp_request *req = request_new(c->server);
+    if (req == NULL || memchr(p, 0, (size_t)(end - p)) != NULL || !parse_line(req, p, end)) {
+        if (req != NULL) {
+            request_free(c->server, req);
         }
         return protocol_error(c, "the line has unbalanced quotes, a NUL or too many words");
     }
-    if (x->argc == 0) { /* An empty line is ignored, as in Redis. */
-        request_free(c->server, x);
+    if (req->argc == 0) { /* An empty line is ignored, as in Redis. */
+        request_free(c->server, req);
         c->partial_ms = 0;
     } else {
-        take(c, x);
+        dispatch_request(c, req);
     }
     return PARSED;
 }
 
 /* ---- Main loop ---- */
 
-static enum parsed step(struct resp_conn *c, struct input *in)
+static enum parsed parse_step(struct resp_conn *c, struct input *in)
 {
     struct resp_input *r = &c->in;
-    if (r->building == NULL && !r->passing) {
+    if (r->building == NULL && !r->skipping) {
         if (in->p == in->end) {
             return PARSE_MORE;
         }
         return *in->p == '*' ? begin_array(c, in) : read_line(c, in);
     }
-    if (r->words == 0) {
+    if (r->args_left == 0) {
         return end_array(c);
     }
-    return r->in_word ? read_word(c, in) : begin_word(c, in);
+    return r->in_arg ? read_arg(c, in) : begin_arg(c, in);
 }
 
 static bool between_requests(const struct resp_conn *c)
 {
-    return c->in.building == NULL && !c->in.passing && c->in.rest_at == c->in.rest.len;
+    return c->in.building == NULL && !c->in.skipping && c->in.rest_at == c->in.rest.len;
 }
 
 static void parse(struct resp_conn *c, struct input *in)
 {
-    while (resp_conn_has_room(c) && step(c, in) == PARSED) {
+    while (resp_conn_can_parse(c) && parse_step(c, in) == PARSED) {
     }
 }
 
 /* Starts the timeout for an incomplete request. It does not start while flow control has paused the
  * connection, because that delay is not the client's fault. */
-static void watch_the_clock(struct resp_conn *c)
+static void start_partial_timeout(struct resp_conn *c)
 {
-    if (resp_conn_has_room(c) && !between_requests(c) && c->partial_ms == 0) {
+    if (resp_conn_can_parse(c) && !between_requests(c) && c->partial_ms == 0) {
         c->partial_ms = uv_now(c->server->o.loop) + 1;
     }
 }
 
-void parse_rest(struct resp_conn *c)
+void parse_buffered(struct resp_conn *c)
 {
     struct resp_input *r = &c->in;
     if (r->rest.len > 0) {
@@ -354,10 +354,10 @@ void parse_rest(struct resp_conn *c)
             r->rest_at = 0;
         }
     }
-    watch_the_clock(c);
+    start_partial_timeout(c);
 }
 
-static void keep_rest(struct resp_conn *c, const char *bytes, size_t len)
+static void buffer_input(struct resp_conn *c, const char *bytes, size_t len)
 {
     struct resp_input *r = &c->in;
     if (r->rest_at > 0) {
@@ -374,20 +374,20 @@ static void keep_rest(struct resp_conn *c, const char *bytes, size_t len)
 void parse_feed(struct resp_conn *c, const char *bytes, size_t len)
 {
     if (c->in.rest.len > 0) {
-        keep_rest(c, bytes, len);
-        parse_rest(c);
+        buffer_input(c, bytes, len);
+        parse_buffered(c);
         return;
     }
     /* Usually the input holds only complete requests and is parsed without a copy. */
     struct input in = { bytes, bytes + len };
     parse(c, &in);
     if (in.p < in.end) {
-        keep_rest(c, in.p, (size_t)(in.end - in.p));
+        buffer_input(c, in.p, (size_t)(in.end - in.p));
     }
-    watch_the_clock(c);
+    start_partial_timeout(c);
 }
 
-void parse_late(struct resp_conn *c)
+void parse_timed_out(struct resp_conn *c)
 {
     c->partial_ms = 0;
     (void)protocol_error(c, "the request did not end in time");

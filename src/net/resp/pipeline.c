@@ -12,129 +12,129 @@
 
 struct resp_request *request_new(struct resp *r)
 {
-    struct resp_request *x = r->spare;
-    if (x != NULL) {
-        r->spare = x->next;
+    struct resp_request *req = r->spare;
+    if (req != NULL) {
+        r->spare = req->next;
         r->spare_count--;
     } else {
-        x = mem_zalloc(sizeof *x);
-        if (x == NULL) {
+        req = mem_zalloc(sizeof *req);
+        if (req == NULL) {
             return NULL;
         }
     }
-    x->next = NULL;
-    x->conn = NULL;
-    x->argc = 0;
-    x->state = REQUEST_DONE;
-    x->part = x->push = x->write = false;
-    x->request.impl = NULL;
-    x->request.output = NULL;
-    return x;
+    req->next = NULL;
+    req->conn = NULL;
+    req->argc = 0;
+    req->state = REQUEST_DONE;
+    req->part = req->push = req->write = false;
+    req->request.impl = NULL;
+    req->request.output = NULL;
+    return req;
 }
 
-void request_free(struct resp *r, struct resp_request *x)
+void request_free(struct resp *r, struct resp_request *req)
 {
     if (r->closing || r->spare_count >= SPARE_MAX) {
-        buf_free(&x->words);
-        buf_free(&x->answer);
-        mem_free(x->argv);
-        mem_free(x);
+        buf_free(&req->arg_bytes);
+        buf_free(&req->response);
+        mem_free(req->argv);
+        mem_free(req);
         return;
     }
-    x->state = REQUEST_DONE;
-    x->conn = NULL;
-    buf_recycle(&x->words, SPARE_BYTES_MAX);
-    buf_recycle(&x->answer, SPARE_BYTES_MAX);
-    if (x->argv_cap * sizeof *x->argv > SPARE_BYTES_MAX) {
-        mem_free(x->argv);
-        x->argv = NULL;
-        x->argv_cap = 0;
+    req->state = REQUEST_DONE;
+    req->conn = NULL;
+    buf_recycle(&req->arg_bytes, SPARE_BYTES_MAX);
+    buf_recycle(&req->response, SPARE_BYTES_MAX);
+    if (req->argv_cap * sizeof *req->argv > SPARE_BYTES_MAX) {
+        mem_free(req->argv);
+        req->argv = NULL;
+        req->argv_cap = 0;
     }
-    x->next = r->spare;
-    r->spare = x;
+    req->next = r->spare;
+    r->spare = req;
     r->spare_count++;
 }
 
 void requests_free(struct resp *r, struct resp_request *list)
 {
     while (list != NULL) {
-        struct resp_request *x = list;
-        list = x->next;
-        request_free(r, x);
+        struct resp_request *req = list;
+        list = req->next;
+        request_free(r, req);
     }
 }
 
-void request_swap_words(struct resp_request *a, struct resp_request *b)
+void request_swap_args(struct resp_request *a, struct resp_request *b)
 {
     struct resp_request old = *a;
     a->argv = b->argv;
     a->argc = b->argc;
     a->argv_cap = b->argv_cap;
-    a->words = b->words;
+    a->arg_bytes = b->arg_bytes;
     b->argv = old.argv;
     b->argc = old.argc;
     b->argv_cap = old.argv_cap;
-    b->words = old.words;
+    b->arg_bytes = old.arg_bytes;
 }
 
-void request_append(struct resp_conn *c, struct resp_request *x)
+void request_append(struct resp_conn *c, struct resp_request *req)
 {
-    x->conn = c;
-    x->next = NULL;
+    req->conn = c;
+    req->next = NULL;
     if (c->tail != NULL) {
-        c->tail->next = x;
+        c->tail->next = req;
     } else {
-        c->head = x;
+        c->head = req;
     }
-    c->tail = x;
-    c->owed++;
+    c->tail = req;
+    c->pending++;
     c->appended++;
-    x->counted = x->words.len;
-    c->owed_bytes += x->counted;
+    req->counted = req->arg_bytes.len;
+    c->pending_bytes += req->counted;
 }
 
-struct buf *answer_out(struct resp_request *x)
+struct buf *resp_output(struct resp_request *req)
 {
-    return x->conn->head == x ? &x->conn->out : &x->answer;
+    return req->conn->head == req ? &req->conn->out : &req->response;
 }
 
-void answer_done(struct resp_request *x)
+void resp_complete(struct resp_request *req)
 {
-    struct resp_conn *c = x->conn;
-    x->state = REQUEST_DONE;
-    if (x->part) {
-        c->parts_open--;
+    struct resp_conn *c = req->conn;
+    req->state = REQUEST_DONE;
+    if (req->part) {
+        c->parts_running--;
     }
-    if (c->head == x) {
-        answers_collect(c); /* This frees x. */
+    if (c->head == req) {
+        resp_collect_responses(c); /* This frees x. */
     }
-    resp_conn_touch(c);
+    resp_conn_schedule_flush(c);
 }
 
-void answers_collect(struct resp_conn *c)
+void resp_collect_responses(struct resp_conn *c)
 {
     while (c->head != NULL) {
-        struct resp_request *x = c->head;
-        if (x->answer.failed) {
+        struct resp_request *req = c->head;
+        if (req->response.failed) {
             c->out.failed = true;
         }
-        buf_put(&c->out, x->answer.data, x->answer.len);
-        if (x->push) {
-            c->pushed_behind -= x->answer.len;
-            c->pushed_out += x->answer.len;
+        buf_put(&c->out, req->response.data, req->response.len);
+        if (req->push) {
+            c->pushed_queued -= req->response.len;
+            c->pushed_out += req->response.len;
         }
-        buf_clear(&x->answer);
-        if (x->state != REQUEST_DONE) {
+        buf_clear(&req->response);
+        if (req->state != REQUEST_DONE) {
             return;
         }
-        c->head = x->next;
+        c->head = req->next;
         if (c->head == NULL) {
             c->tail = NULL;
         }
-        ASSERT(c->owed > 0);
-        c->owed--;
+        ASSERT(c->pending > 0);
+        c->pending--;
         c->collected++;
-        c->owed_bytes -= x->counted;
-        request_free(c->server, x);
+        c->pending_bytes -= req->counted;
+        request_free(c->server, req);
     }
 }

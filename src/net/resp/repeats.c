@@ -20,31 +20,31 @@
 #define LOG_MODULE "net"
 #include "base/log.h"
 
-#define LOST_MS       10000
-#define TOLD_EVERY_MS 60000
+#define LOST_MS             10000
+#define WARNING_INTERVAL_MS 60000
 
-static bool has_id(const struct resp_request *x)
+static bool has_request_id(const struct resp_request *req)
 {
     static const char option[] = "--request";
-    for (size_t i = 1; i < x->argc; i++) {
-        if (x->argv[i].len >= sizeof option - 1 &&
-            memcmp(x->argv[i].data, option, sizeof option - 1) == 0) {
+    for (size_t i = 1; i < req->argc; i++) {
+        if (req->argv[i].len >= sizeof option - 1 &&
+            memcmp(req->argv[i].data, option, sizeof option - 1) == 0) {
             return true;
         }
     }
     return false;
 }
 
-static bool is_write(const struct resp_conn *c, const struct resp_request *x, size_t skip)
+static bool is_write(const struct resp_conn *c, const struct resp_request *req, size_t skip)
 {
     const struct command_def *def =
-        registry_find(service_registry(c->server->o.service), x->argv[skip]);
+        registry_find(service_registry(c->server->o.service), req->argv[skip]);
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
 /* Records a write's hash. Returns how many identical writes, including this one, the connection has
  * sent before its first write completed. */
-static unsigned count_equal(struct repeats *r, uint64_t hash)
+static unsigned count_identical(struct resend_state *r, uint64_t hash)
 {
     unsigned n = 1;
     for (size_t i = 0; i < r->count; i++) {
@@ -63,7 +63,7 @@ static unsigned count_equal(struct repeats *r, uint64_t hash)
     return n;
 }
 
-static void warn_if_lost(struct resp_conn *c, const struct resp_request *x, uint64_t hash)
+static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, uint64_t hash)
 {
     struct lost_writes *l = &c->server->lost;
     uint64_t now = uv_now(c->server->o.loop);
@@ -72,57 +72,57 @@ static void warn_if_lost(struct resp_conn *c, const struct resp_request *x, uint
         if (same && c->server->o.scripts != NULL) {
             scripts_resent(c->server->o.scripts);
         }
-        if (same && (l->told_ms == 0 || now >= l->told_ms + TOLD_EVERY_MS)) {
-            l->told_ms = now;
+        if (same && (l->warned_ms == 0 || now >= l->warned_ms + WARNING_INTERVAL_MS)) {
+            l->warned_ms = now;
             log_warn(
                 "a client lost its connection and sent `%.*s` again without a request id: it may "
                 "have had two effects; give writes --request ID, or the user `resends`",
-                (int)x->argv[0].len, x->argv[0].data);
+                (int)req->argv[0].len, req->argv[0].data);
         }
     }
 }
 
-void repeats_mark(struct resp_conn *c, struct resp_request *x, size_t skip)
+void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t skip)
 {
-    struct repeats *r = &c->repeats;
+    struct resend_state *r = &c->resends;
     uint64_t now = uv_now(c->server->o.loop);
-    bool fresh =
-        !r->settled && now <= c->accepted_ms + (r->window_ms != 0 ? r->window_ms : LOST_MS);
-    if ((r->window_ms == 0 && (!fresh || c->server->lost.count == 0)) || !is_write(c, x, skip) ||
-        has_id(x)) {
+    bool may_be_resend =
+        !r->write_completed && now <= c->accepted_ms + (r->window_ms != 0 ? r->window_ms : LOST_MS);
+    if ((r->window_ms == 0 && (!may_be_resend || c->server->lost.count == 0)) ||
+        !is_write(c, req, skip) || has_request_id(req)) {
         return;
     }
-    uint64_t hash = hash64(x->words.data, x->words.len);
-    x->write = true;
+    uint64_t hash = hash64(req->arg_bytes.data, req->arg_bytes.len);
+    req->write = true;
     if (r->window_ms == 0) {
-        warn_if_lost(c, x, hash);
+        warn_if_lost(c, req, hash);
         return;
     }
     char text[RESEND_ID_BYTES];
     struct resend id = { .window_ms = r->window_ms,
-                         .back = fresh ? count_equal(r, hash) : 0,
+                         .back = may_be_resend ? count_identical(r, hash) : 0,
                          .name = hash64(c->name.data, c->name.len),
                          .unique = c->server->unique++ };
     resend_id(&id, text);
-    if (request_add_word(x, span_of("--request")) && request_add_word(x, span_of(text))) {
-        request_words(x);
+    if (request_add_arg(req, span_of("--request")) && request_add_arg(req, span_of(text))) {
+        request_resolve_args(req);
     }
 }
 
-void repeats_lose(struct resp_conn *c)
+void resends_record_lost(struct resp_conn *c)
 {
     struct lost_writes *l = &c->server->lost;
-    for (const struct resp_request *x = c->head; x != NULL; x = x->next) {
-        if (x->state == REQUEST_SERVICE && x->request.impl != NULL && is_write(c, x, 0) &&
-            !has_id(x)) {
-            l->list[l->count % LOST_WRITES].hash = hash64(x->words.data, x->words.len);
+    for (const struct resp_request *req = c->head; req != NULL; req = req->next) {
+        if (req->state == REQUEST_SERVICE && req->request.impl != NULL && is_write(c, req, 0) &&
+            !has_request_id(req)) {
+            l->list[l->count % LOST_WRITES].hash = hash64(req->arg_bytes.data, req->arg_bytes.len);
             l->list[l->count++ % LOST_WRITES].at_ms = uv_now(c->server->o.loop);
         }
     }
 }
 
-void repeats_free(struct resp_conn *c)
+void resends_free(struct resp_conn *c)
 {
-    mem_free(c->repeats.writes);
-    c->repeats = (struct repeats){ 0 };
+    mem_free(c->resends.writes);
+    c->resends = (struct resend_state){ 0 };
 }

@@ -17,7 +17,7 @@ struct resp_options {
     struct scripts *scripts; /* If NULL, console sessions are unavailable. */
     struct access *access;   /* If NULL, every client has admin access. */
     /* Limit on the unsent output of all clients together. 0 means OUT_BYTES_ALL_MAX. */
-    size_t untaken_max;
+    size_t unsent_max;
 };
 int resp_new(const struct resp_options *o, struct resp **out, struct error *e);
 /* Takes ownership of a stream of `env` that has not been started. Closes it if out of memory. */

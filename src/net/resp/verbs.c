@@ -8,13 +8,13 @@
 
 #include "base/text.h"
 
-void verb_error(struct resp_request *x, const struct error *e)
+void verb_error(struct resp_request *req, const struct error *e)
 {
-    put_error(answer_out(x), e);
-    answer_done(x);
+    put_error(resp_output(req), e);
+    resp_complete(req);
 }
 
-void verb_fail(struct resp_request *x, int code, const char *hint, const char *fmt, ...)
+void verb_fail(struct resp_request *req, int code, const char *hint, const char *fmt, ...)
 {
     struct error e;
     va_list args;
@@ -22,48 +22,48 @@ void verb_fail(struct resp_request *x, int code, const char *hint, const char *f
     (void)error_vset(&e, code, fmt, args);
     va_end(args);
     error_hint(&e, "%s", hint);
-    verb_error(x, &e);
+    verb_error(req, &e);
 }
 
-void verb_ok(struct resp_request *x)
+void verb_ok(struct resp_request *req)
 {
-    put_simple(answer_out(x), "OK");
-    answer_done(x);
+    put_simple(resp_output(req), "OK");
+    resp_complete(req);
 }
 
-static void verb_ping(struct resp_conn *c, struct resp_request *x)
+static void verb_ping(struct resp_conn *c, struct resp_request *req)
 {
-    struct buf *b = answer_out(x);
+    struct buf *b = resp_output(req);
     if (c->subs_count > 0 && !c->resp3) {
         put_array(b, 2);
         put_text(b, "pong");
-        put_bulk(b, x->argc > 1 ? x->argv[1] : span_of(""));
-    } else if (x->argc > 1) {
-        put_bulk(b, x->argv[1]);
+        put_bulk(b, req->argc > 1 ? req->argv[1] : span_of(""));
+    } else if (req->argc > 1) {
+        put_bulk(b, req->argv[1]);
     } else {
         put_simple(b, "PONG");
     }
-    answer_done(x);
+    resp_complete(req);
 }
 
-static void verb_echo(struct resp_conn *c, struct resp_request *x)
+static void verb_echo(struct resp_conn *c, struct resp_request *req)
 {
     (void)c;
-    put_bulk(answer_out(x), x->argv[1]);
-    answer_done(x);
+    put_bulk(resp_output(req), req->argv[1]);
+    resp_complete(req);
 }
 
-static void verb_select(struct resp_conn *c, struct resp_request *x)
+static void verb_select(struct resp_conn *c, struct resp_request *req)
 {
     (void)c;
-    if (span_is(x->argv[1], "0")) {
-        verb_ok(x);
+    if (span_is(req->argv[1], "0")) {
+        verb_ok(req);
     } else {
-        verb_fail(x, ERR_BADARG, "use SELECT 0, or none at all", "there is one database, 0");
+        verb_fail(req, ERR_BADARG, "use SELECT 0, or none at all", "there is one database, 0");
     }
 }
 
-static void verb_reset(struct resp_conn *c, struct resp_request *x)
+static void verb_reset(struct resp_conn *c, struct resp_request *req)
 {
     multi_free(c);
     auth_reset(c);
@@ -73,18 +73,18 @@ static void verb_reset(struct resp_conn *c, struct resp_request *x)
     backup_free(c);
     c->resp3 = false;
     buf_clear(&c->name);
-    put_simple(answer_out(x), "RESET");
-    answer_done(x);
+    put_simple(resp_output(req), "RESET");
+    resp_complete(req);
 }
 
-static void verb_quit(struct resp_conn *c, struct resp_request *x)
+static void verb_quit(struct resp_conn *c, struct resp_request *req)
 {
-    verb_ok(x);
+    verb_ok(req);
     resp_conn_end(c);
 }
 
 #define QUEUED     VERB_QUEUED
-#define AT_ONCE    VERB_AT_ONCE
+#define IMMEDIATE  VERB_IMMEDIATE
 #define SUBSCRIBED VERB_SUBSCRIBED
 #define YIELDS     VERB_YIELDS
 #define EVENTS     VERB_EVENTS
@@ -93,8 +93,8 @@ static const struct resp_verb verbs[] = {
     { "PING", 1, 2, ACCESS_PUBLIC, QUEUED | SUBSCRIBED, verb_ping, "PING [TEXT]" },
     { "ECHO", 2, 2, ACCESS_PUBLIC, QUEUED, verb_echo, "ECHO TEXT" },
     { "SELECT", 2, 2, ACCESS_PUBLIC, QUEUED, verb_select, "SELECT 0" },
-    { "RESET", 1, 1, ACCESS_PUBLIC, AT_ONCE | SUBSCRIBED, verb_reset, "RESET" },
-    { "QUIT", 1, 0, ACCESS_PUBLIC, AT_ONCE | SUBSCRIBED, verb_quit, "QUIT" },
+    { "RESET", 1, 1, ACCESS_PUBLIC, IMMEDIATE | SUBSCRIBED, verb_reset, "RESET" },
+    { "QUIT", 1, 0, ACCESS_PUBLIC, IMMEDIATE | SUBSCRIBED, verb_quit, "QUIT" },
     { "AUTH", 2, 3, ACCESS_PUBLIC, 0, auth_verb, "AUTH [USER] PASSWORD" },
     { "HELLO", 1, 0, ACCESS_PUBLIC, 0, auth_hello,
       "HELLO [2|3] [AUTH USER PASSWORD] [SETNAME NAME]" },
@@ -107,10 +107,10 @@ static const struct resp_verb verbs[] = {
       "SUBSCRIBE event:ID[:INDEX]..." },
     { "UNSUBSCRIBE", 1, 0, ACCESS_PUBLIC, SUBSCRIBED, push_unsubscribe,
       "UNSUBSCRIBE [event:ID...]" },
-    { "MULTI", 1, 1, ACCESS_PUBLIC, AT_ONCE, multi_begin, "MULTI" },
-    { "EXEC", 1, 1, ACCESS_PUBLIC, AT_ONCE, multi_exec, "EXEC" },
-    { "DISCARD", 1, 1, ACCESS_PUBLIC, AT_ONCE, multi_discard, "DISCARD" },
-    { "WATCH", 2, 0, ACCESS_PUBLIC, AT_ONCE | EVENTS, multi_watch, "WATCH event:ID..." },
+    { "MULTI", 1, 1, ACCESS_PUBLIC, IMMEDIATE, multi_begin, "MULTI" },
+    { "EXEC", 1, 1, ACCESS_PUBLIC, IMMEDIATE, multi_exec, "EXEC" },
+    { "DISCARD", 1, 1, ACCESS_PUBLIC, IMMEDIATE, multi_discard, "DISCARD" },
+    { "WATCH", 2, 0, ACCESS_PUBLIC, IMMEDIATE | EVENTS, multi_watch, "WATCH event:ID..." },
     { "UNWATCH", 1, 1, ACCESS_PUBLIC, QUEUED | YIELDS, multi_unwatch, "UNWATCH" },
     { "BATCH", 2, 0, ACCESS_PUBLIC, YIELDS, batch_verb, "BATCH REQUEST..." },
     { "ROLE", 1, 1, ACCESS_PUBLIC, QUEUED | YIELDS, sentinel_role, "ROLE" },
@@ -135,15 +135,15 @@ const struct resp_verb *verb_at(size_t i)
 
 /* Returns true if the request means a registry command with the same name as the verb `v`. A user's
  * command may be older than the verb, and the console has its own `watch ID` command. */
-static bool is_command(const struct resp_conn *c, const struct resp_request *x,
+static bool is_command(const struct resp_conn *c, const struct resp_request *req,
                        const struct resp_verb *v)
 {
     struct span event;
     if ((v->flags & VERB_EVENTS) != 0) {
-        return x->argc < 2 || !push_event(x->argv[1], &event);
+        return req->argc < 2 || !push_parse_channel(req->argv[1], &event);
     }
     return (v->flags & VERB_YIELDS) != 0 &&
-           registry_find(service_registry(c->server->o.service), x->argv[0]) != NULL;
+           registry_find(service_registry(c->server->o.service), req->argv[0]) != NULL;
 }
 
 const struct resp_verb *verb_named(struct span name)
@@ -160,23 +160,23 @@ const struct resp_verb *verb_named(struct span name)
 
 /* Finds a verb by name. The last name that was not a verb is cached, because clients usually repeat
  * the same command and the table is long. */
-static const struct resp_verb *look_up(struct resp *r, struct span name)
+static const struct resp_verb *find_verb_cached(struct resp *r, struct span name)
 {
-    if (span_eq(name, span_make(r->no_verb, r->no_verb_len))) {
+    if (span_eq(name, span_make(r->last_non_verb, r->last_non_verb_len))) {
         return NULL;
     }
     const struct resp_verb *v = verb_named(name);
-    if (v == NULL && name.len <= sizeof r->no_verb) {
-        memcpy(r->no_verb, name.data, name.len);
-        r->no_verb_len = name.len;
+    if (v == NULL && name.len <= sizeof r->last_non_verb) {
+        memcpy(r->last_non_verb, name.data, name.len);
+        r->last_non_verb_len = name.len;
     }
     return v;
 }
 
-const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *x)
+const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *req)
 {
-    const struct resp_verb *v = look_up(c->server, x->argv[0]);
-    return v != NULL && !is_command(c, x, v) ? v : NULL;
+    const struct resp_verb *v = find_verb_cached(c->server, req->argv[0]);
+    return v != NULL && !is_command(c, req, v) ? v : NULL;
 }
 
 int verb_check_access(const struct resp_conn *c, const char *name, int access, struct error *e)
@@ -190,13 +190,13 @@ int verb_check_access(const struct resp_conn *c, const char *name, int access, s
     return e->code;
 }
 
-int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struct resp_request *x,
+int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struct resp_request *req,
                struct error *e)
 {
     if (verb_check_access(c, v->name, v->access, e) != 0) {
         return e->code;
     }
-    if (x->argc < v->words_min || (v->words_max != 0 && x->argc > v->words_max)) {
+    if (req->argc < v->argc_min || (v->argc_max != 0 && req->argc > v->argc_max)) {
         char name[32];
         size_t n = 0;
         for (; v->name[n] != 0 && n + 1 < sizeof name; n++) {
@@ -212,59 +212,59 @@ int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struc
 
 /* Writes the service's response: JSON as a bulk string, or an error as one line with its code,
  * message and hint. */
-static void on_answer(struct request *r, const struct answer *a)
+static void on_response(struct request *r, const struct answer *a)
 {
-    struct resp_request *x = r->arg;
-    struct buf *b = answer_out(x);
-    if (x->write) {
-        x->conn->repeats.settled = true;
+    struct resp_request *req = r->arg;
+    struct buf *b = resp_output(req);
+    if (req->write) {
+        req->conn->resends.write_completed = true;
     }
     if (a->code == 0) {
         put_bulk(b, a->json);
     } else {
         put_error(b, a->error);
     }
-    answer_done(x);
+    resp_complete(req);
 }
 
-void verb_prepare(struct resp_conn *c, struct resp_request *x, size_t skip)
+void verb_prepare(struct resp_conn *c, struct resp_request *req, size_t skip)
 {
-    repeats_mark(c, x, skip);
-    x->state = REQUEST_SERVICE;
-    x->request = (struct request){
-        .argv = x->argv + skip,
-        .argc = x->argc - skip,
+    resends_assign_id(c, req, skip);
+    req->state = REQUEST_SERVICE;
+    req->request = (struct request){
+        .argv = req->argv + skip,
+        .argc = req->argc - skip,
         .user = c->user,
-        .cb = on_answer,
-        .arg = x,
+        .cb = on_response,
+        .arg = req,
         .client = c->id,
         .seen_index = &c->seen_index,
     };
 }
 
-void verb_run(struct resp_conn *c, struct resp_request *x, const struct resp_verb *v)
+void verb_run(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v)
 {
     struct error e;
     if (v == NULL) {
-        verb_prepare(c, x, 0);
-        service_submit(c->server->o.service, &x->request);
-    } else if (verb_check(c, v, x, &e) != 0) {
-        verb_error(x, &e);
+        verb_prepare(c, req, 0);
+        service_submit(c->server->o.service, &req->request);
+    } else if (verb_check(c, v, req, &e) != 0) {
+        verb_error(req, &e);
     } else {
-        v->run(c, x);
+        v->run(c, req);
     }
 }
 
-void verb_dispatch(struct resp_conn *c, struct resp_request *x)
+void verb_dispatch(struct resp_conn *c, struct resp_request *req)
 {
-    const struct resp_verb *v = verb_find(c, x);
+    const struct resp_verb *v = verb_find(c, req);
     unsigned flags = v != NULL ? v->flags : 0;
-    if (c->multi.open && (flags & VERB_AT_ONCE) == 0) {
-        multi_queue(c, x, v);
+    if (c->multi.open && (flags & VERB_IMMEDIATE) == 0) {
+        multi_queue(c, req, v);
     } else if (c->subs_count > 0 && !c->resp3 && (flags & VERB_SUBSCRIBED) == 0) {
-        verb_fail(x, ERR_BADARG, "UNSUBSCRIBE first, or use RESP3 (HELLO 3)",
+        verb_fail(req, ERR_BADARG, "UNSUBSCRIBE first, or use RESP3 (HELLO 3)",
                   "this connection is subscribed: only (UN)SUBSCRIBE, PING, RESET, QUIT");
     } else {
-        verb_run(c, x, v);
+        verb_run(c, req, v);
     }
 }

@@ -8,7 +8,7 @@
 enum verb_flags {
     /* Allowed inside MULTI and BATCH, because it returns one immediate response. */
     VERB_QUEUED = 1,
-    VERB_AT_ONCE = 2,    /* Runs immediately inside MULTI instead of being queued. */
+    VERB_IMMEDIATE = 2,  /* Runs immediately inside MULTI instead of being queued. */
     VERB_SUBSCRIBED = 4, /* Allowed on a RESP2 connection that has subscriptions. */
     VERB_YIELDS = 8,     /* A policy command with the same name takes precedence. */
     VERB_EVENTS = 16,    /* Counts as this verb only if its first argument is `event:ID`. */
@@ -17,57 +17,57 @@ enum verb_flags {
 struct resp_verb {
     const char *name;
     /* These counts include the verb's name. A maximum of 0 means no limit. */
-    size_t words_min, words_max;
+    size_t argc_min, argc_max;
     int access; /* The required enum access_level. */
     unsigned flags;
-    void (*run)(struct resp_conn *c, struct resp_request *x);
+    void (*run)(struct resp_conn *c, struct resp_request *req);
     const char *usage;
 };
 
 const struct resp_verb *verb_at(size_t i); /* Returns NULL if `i` is past the last verb. */
 const struct resp_verb *verb_named(struct span name);
 /* Returns the verb that `x` names, or NULL if the request should go to the service as a command. */
-const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *x);
+const struct resp_verb *verb_find(const struct resp_conn *c, const struct resp_request *req);
 int verb_check_access(const struct resp_conn *c, const char *name, int access, struct error *e);
 /* Checks the user's access level and the number of arguments. Returns 0 or an error code. */
-int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struct resp_request *x,
+int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struct resp_request *req,
                struct error *e);
 /* Runs the verb `v`, which is the result of verb_find(). If `v` is NULL, submits the request to the
  * service. */
-void verb_run(struct resp_conn *c, struct resp_request *x, const struct resp_verb *v);
+void verb_run(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v);
 /* Fills x->request for service_submit(), leaving out the first `skip` arguments. */
-void verb_prepare(struct resp_conn *c, struct resp_request *x, size_t skip);
+void verb_prepare(struct resp_conn *c, struct resp_request *req, size_t skip);
 
 /* auth_verbs.c */
-void auth_verb(struct resp_conn *c, struct resp_request *x);
-void auth_hello(struct resp_conn *c, struct resp_request *x);
+void auth_verb(struct resp_conn *c, struct resp_request *req);
+void auth_hello(struct resp_conn *c, struct resp_request *req);
 /* admin_verbs.c */
-void admin_client(struct resp_conn *c, struct resp_request *x);
-void admin_command(struct resp_conn *c, struct resp_request *x);
+void admin_client(struct resp_conn *c, struct resp_request *req);
+void admin_command(struct resp_conn *c, struct resp_request *req);
 /* info_verb.c */
-void info_verb(struct resp_conn *c, struct resp_request *x);
+void info_verb(struct resp_conn *c, struct resp_request *req);
 /* sentinel_verbs.c */
-void sentinel_verb(struct resp_conn *c, struct resp_request *x);
-void sentinel_role(struct resp_conn *c, struct resp_request *x);
+void sentinel_verb(struct resp_conn *c, struct resp_request *req);
+void sentinel_role(struct resp_conn *c, struct resp_request *req);
 /* push.c */
-void push_subscribe(struct resp_conn *c, struct resp_request *x);
-void push_unsubscribe(struct resp_conn *c, struct resp_request *x);
+void push_subscribe(struct resp_conn *c, struct resp_request *req);
+void push_unsubscribe(struct resp_conn *c, struct resp_request *req);
 /* multi_verbs.c */
-void multi_begin(struct resp_conn *c, struct resp_request *x);
-void multi_exec(struct resp_conn *c, struct resp_request *x);
-void multi_discard(struct resp_conn *c, struct resp_request *x);
-void multi_watch(struct resp_conn *c, struct resp_request *x);
-void multi_unwatch(struct resp_conn *c, struct resp_request *x);
-void multi_queue(struct resp_conn *c, struct resp_request *x, const struct resp_verb *v);
+void multi_begin(struct resp_conn *c, struct resp_request *req);
+void multi_exec(struct resp_conn *c, struct resp_request *req);
+void multi_discard(struct resp_conn *c, struct resp_request *req);
+void multi_watch(struct resp_conn *c, struct resp_request *req);
+void multi_unwatch(struct resp_conn *c, struct resp_request *req);
+void multi_queue(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v);
 /* batch_verb.c */
-void batch_verb(struct resp_conn *c, struct resp_request *x);
+void batch_verb(struct resp_conn *c, struct resp_request *req);
 /* console_verbs.c */
-void console_session(struct resp_conn *c, struct resp_request *x);
-void console_statement(struct resp_conn *c, struct resp_request *x);
-void console_kill(struct resp_conn *c, struct resp_request *x);
-void console_prompt(struct resp_conn *c, struct resp_request *x);
-void console_call(struct resp_conn *c, struct resp_request *x);
+void console_session(struct resp_conn *c, struct resp_request *req);
+void console_statement(struct resp_conn *c, struct resp_request *req);
+void console_kill(struct resp_conn *c, struct resp_request *req);
+void console_prompt(struct resp_conn *c, struct resp_request *req);
+void console_call(struct resp_conn *c, struct resp_request *req);
 /* backup_verb.c */
-void backup_verb(struct resp_conn *c, struct resp_request *x);
+void backup_verb(struct resp_conn *c, struct resp_request *req);
 
 #endif

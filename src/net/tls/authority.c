@@ -27,9 +27,9 @@
 /* Converts `bytes` to a number in the range 1 to order - 1. */
 static bool to_scalar(const uint8_t *bytes, int len, const BIGNUM *order, BIGNUM *out, BN_CTX *ctx)
 {
-    BIGNUM *most = BN_CTX_get(ctx);
-    return most != NULL && BN_copy(most, order) != NULL && BN_sub_word(most, 1) == 1 &&
-           BN_bin2bn(bytes, len, out) != NULL && BN_mod(out, out, most, ctx) == 1 &&
+    BIGNUM *modulus = BN_CTX_get(ctx);
+    return modulus != NULL && BN_copy(modulus, order) != NULL && BN_sub_word(modulus, 1) == 1 &&
+           BN_bin2bn(bytes, len, out) != NULL && BN_mod(out, out, modulus, ctx) == 1 &&
            BN_add_word(out, 1) == 1;
 }
 
@@ -39,9 +39,9 @@ static EVP_PKEY *make_key(const EC_GROUP *group, const BIGNUM *number, BN_CTX *c
     EVP_PKEY *key = NULL;
     EC_POINT *point = EC_POINT_new(group);
     OSSL_PARAM_BLD *build = OSSL_PARAM_BLD_new();
-    EVP_PKEY_CTX *maker = EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
+    EVP_PKEY_CTX *key_ctx = EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
     OSSL_PARAM *params = NULL;
-    if (point != NULL && build != NULL && maker != NULL &&
+    if (point != NULL && build != NULL && key_ctx != NULL &&
         EC_POINT_mul(group, point, number, NULL, NULL, ctx) == 1 &&
         EC_POINT_point2oct(group, point, POINT_CONVERSION_UNCOMPRESSED, point_bytes, POINT_BYTES,
                            ctx) == POINT_BYTES &&
@@ -49,29 +49,29 @@ static EVP_PKEY *make_key(const EC_GROUP *group, const BIGNUM *number, BN_CTX *c
         OSSL_PARAM_BLD_push_BN(build, OSSL_PKEY_PARAM_PRIV_KEY, number) == 1 &&
         OSSL_PARAM_BLD_push_octet_string(build, OSSL_PKEY_PARAM_PUB_KEY, point_bytes,
                                          POINT_BYTES) == 1 &&
-        (params = OSSL_PARAM_BLD_to_param(build)) != NULL && EVP_PKEY_fromdata_init(maker) == 1) {
-        (void)EVP_PKEY_fromdata(maker, &key, EVP_PKEY_KEYPAIR, params);
+        (params = OSSL_PARAM_BLD_to_param(build)) != NULL && EVP_PKEY_fromdata_init(key_ctx) == 1) {
+        (void)EVP_PKEY_fromdata(key_ctx, &key, EVP_PKEY_KEYPAIR, params);
     }
     OSSL_PARAM_free(params);
     OSSL_PARAM_BLD_free(build);
-    EVP_PKEY_CTX_free(maker);
+    EVP_PKEY_CTX_free(key_ctx);
     EC_POINT_free(point);
     return key;
 }
 
 /* Replaces the certificate's signature with a deterministic ECDSA signature (FIPS 186-5, 6.4.1)
  * whose nonce is derived from the seed. */
-static bool sign_again(X509 *x, const uint8_t seed[SEED_BYTES], const EC_GROUP *group,
-                       const BIGNUM *key, BN_CTX *ctx)
+static bool sign_deterministically(X509 *x, const uint8_t seed[SEED_BYTES], const EC_GROUP *group,
+                                   const BIGNUM *key, BN_CTX *ctx)
 {
-    uint8_t *said = NULL, *der = NULL, digest[32], number[64];
-    int said_len = i2d_re_X509_tbs(x, &said), der_len = -1;
+    uint8_t *signed_data = NULL, *der = NULL, digest[32], number[64];
+    int signed_len = i2d_re_X509_tbs(x, &signed_data), der_len = -1;
     const BIGNUM *order = EC_GROUP_get0_order(group);
     BIGNUM *k = BN_CTX_get(ctx), *e = BN_CTX_get(ctx), *r = BN_new(), *s = BN_new();
     EC_POINT *point = EC_POINT_new(group);
     ECDSA_SIG *signature = ECDSA_SIG_new();
-    bool ok = said_len > 0 && point != NULL && signature != NULL && r != NULL && s != NULL &&
-              EVP_Digest(said, (size_t)said_len, digest, NULL, EVP_sha256(), NULL) == 1 &&
+    bool ok = signed_len > 0 && point != NULL && signature != NULL && r != NULL && s != NULL &&
+              EVP_Digest(signed_data, (size_t)signed_len, digest, NULL, EVP_sha256(), NULL) == 1 &&
               HMAC(EVP_sha512(), seed, SEED_BYTES, digest, sizeof digest, number, NULL) != NULL &&
               to_scalar(number, sizeof number, order, k, ctx) &&
               EC_POINT_mul(group, point, k, NULL, NULL, ctx) == 1 &&
@@ -83,13 +83,13 @@ static bool sign_again(X509 *x, const uint8_t seed[SEED_BYTES], const EC_GROUP *
         r = s = NULL;
         der_len = i2d_ECDSA_SIG(signature, &der);
     }
-    const ASN1_BIT_STRING *there;
-    X509_get0_signature(&there, NULL, x);
-    ok = der_len > 0 && ASN1_STRING_set((ASN1_STRING *)(uintptr_t)there, der, der_len) == 1;
+    const ASN1_BIT_STRING *old_signature;
+    X509_get0_signature(&old_signature, NULL, x);
+    ok = der_len > 0 && ASN1_STRING_set((ASN1_STRING *)(uintptr_t)old_signature, der, der_len) == 1;
     BN_free(r);
     BN_free(s);
     OPENSSL_cleanse(number, sizeof number);
-    OPENSSL_free(said);
+    OPENSSL_free(signed_data);
     OPENSSL_free(der);
     ECDSA_SIG_free(signature);
     EC_POINT_free(point);
@@ -98,7 +98,7 @@ static bool sign_again(X509 *x, const uint8_t seed[SEED_BYTES], const EC_GROUP *
 
 /* Fills in the CA certificate's name, validity period and extensions. The name contains a hash of
  * the public key ("Usher cluster 1f3a..."), so each cluster's CA has a different name. */
-static bool describe(X509 *x, EVP_PKEY *key)
+static bool fill_ca_fields(X509 *x, EVP_PKEY *key)
 {
     uint8_t *public = NULL, digest[32];
     char name[64];
@@ -112,13 +112,13 @@ static bool describe(X509 *x, EVP_PKEY *key)
                    digest[2], digest[3]);
     digest[0] &= 0x7f; /* A serial number must be positive and at most 20 bytes long. */
     digest[0] |= 0x40;
-    return certificate_name(x, name, digest) &&
+    return certificate_set_subject(x, name, digest) &&
            ASN1_TIME_set_string_X509(X509_getm_notBefore(x), "20250101000000Z") == 1 &&
            ASN1_TIME_set_string_X509(X509_getm_notAfter(x), "20491231235959Z") == 1 &&
            X509_set_issuer_name(x, X509_get_subject_name(x)) == 1 && X509_set_pubkey(x, key) == 1 &&
-           certificate_extend(x, x, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
-           certificate_extend(x, x, NID_key_usage, "critical,keyCertSign,cRLSign") &&
-           certificate_extend(x, x, NID_subject_key_identifier, "hash");
+           certificate_add_extension(x, x, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
+           certificate_add_extension(x, x, NID_key_usage, "critical,keyCertSign,cRLSign") &&
+           certificate_add_extension(x, x, NID_subject_key_identifier, "hash");
 }
 
 static bool make_authority(struct authority *a, const uint8_t seed[SEED_BYTES])
@@ -132,9 +132,9 @@ static bool make_authority(struct authority *a, const uint8_t seed[SEED_BYTES])
         ok = number != NULL &&
              to_scalar(seed, SEED_BYTES, EC_GROUP_get0_order(group), number, ctx) &&
              (a->key = make_key(group, number, ctx)) != NULL &&
-             (a->certificate = X509_new()) != NULL && describe(a->certificate, a->key) &&
+             (a->certificate = X509_new()) != NULL && fill_ca_fields(a->certificate, a->key) &&
              X509_sign(a->certificate, a->key, EVP_sha256()) > 0 &&
-             sign_again(a->certificate, seed, group, number, ctx) &&
+             sign_deterministically(a->certificate, seed, group, number, ctx) &&
              X509_verify(a->certificate, a->key) == 1;
         BN_CTX_end(ctx);
     }

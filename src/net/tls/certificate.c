@@ -17,7 +17,7 @@
 
 void certificate_free(struct certificate *c)
 {
-    X509_free(c->own);
+    X509_free(c->leaf);
     EVP_PKEY_free(c->key);
     sk_X509_pop_free(c->chain, X509_free);
     memset(c, 0, sizeof *c);
@@ -57,10 +57,10 @@ static int read_chain(const char *path, struct certificate *out, struct error *e
     if (bio == NULL) {
         return ERR_BADARG;
     }
-    out->own = PEM_read_bio_X509(bio, NULL, NULL, NULL);
+    out->leaf = PEM_read_bio_X509(bio, NULL, NULL, NULL);
     out->chain = sk_X509_new_null();
     X509 *next = NULL;
-    while (out->own != NULL && out->chain != NULL &&
+    while (out->leaf != NULL && out->chain != NULL &&
            (next = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL) {
         if (sk_X509_push(out->chain, next) <= 0) {
             X509_free(next);
@@ -69,27 +69,27 @@ static int read_chain(const char *path, struct certificate *out, struct error *e
     }
     /* OpenSSL reports "no start line" at the end of the file. Any other error means that a
      * certificate is corrupt. */
-    bool whole = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    bool at_eof = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
     BIO_free(bio);
-    if (out->own == NULL) {
+    if (out->leaf == NULL) {
         (void)error_set(e, ERR_BADARG, "%s holds no certificate", path);
         error_hint(e, "it has to be PEM: -----BEGIN CERTIFICATE-----");
         return ERR_BADARG;
     }
-    return whole ? 0
-                 : error_set(e, ERR_BADARG, "%s: a certificate behind the first is damaged", path);
+    return at_eof ? 0
+                  : error_set(e, ERR_BADARG, "%s: a certificate behind the first is damaged", path);
 }
 
 static int read_key(const char *path, struct certificate *out, struct error *e)
 {
-    bool locked = false;
+    bool encrypted = false;
     BIO *bio = open_pem(path, e);
     if (bio == NULL) {
         return ERR_BADARG;
     }
-    out->key = PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, &locked);
+    out->key = PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, &encrypted);
     BIO_free(bio);
-    if (locked) {
+    if (encrypted) {
         (void)error_set(e, ERR_BADARG,
                         "the key in %s has a passphrase, and nobody is there to type it", path);
         error_hint(e, "`openssl pkey -in %s` writes it without one", path);
@@ -105,7 +105,7 @@ int certificate_read(const char *certificate, const char *key, struct certificat
     ERR_clear_error();
     int code = read_chain(certificate, out, e);
     code = code != 0 ? code : read_key(key, out, e);
-    if (code == 0 && X509_check_private_key(out->own, out->key) != 1) {
+    if (code == 0 && X509_check_private_key(out->leaf, out->key) != 1) {
         code = error_set(e, ERR_BADARG, "the key in %s is not that of the certificate in %s", key,
                          certificate);
     }
@@ -114,13 +114,13 @@ int certificate_read(const char *certificate, const char *key, struct certificat
         certificate_free(out);
         return code;
     }
-    out->ends_s = unix_time(X509_get0_notAfter(out->own));
+    out->expires_s = unix_time(X509_get0_notAfter(out->leaf));
     return 0;
 }
 
 /* ---- Issuing certificates ---- */
 
-bool certificate_name(X509 *x, const char *name, const uint8_t serial[16])
+bool certificate_set_subject(X509 *x, const char *name, const uint8_t serial[16])
 {
     BIGNUM *number = BN_bin2bn(serial, 16, NULL);
     bool ok = number != NULL && X509_set_version(x, X509_VERSION_3) == 1 &&
@@ -131,7 +131,7 @@ bool certificate_name(X509 *x, const char *name, const uint8_t serial[16])
     return ok;
 }
 
-bool certificate_extend(X509 *x, X509 *issuer, int nid, const char *value)
+bool certificate_add_extension(X509 *x, X509 *issuer, int nid, const char *value)
 {
     X509V3_CTX ctx;
     X509V3_set_ctx(&ctx, issuer, x, NULL, NULL, 0);
@@ -142,7 +142,7 @@ bool certificate_extend(X509 *x, X509 *issuer, int nid, const char *value)
 }
 
 /* Writes the subject alternative names in OpenSSL's syntax: "DNS:localhost,IP:127.0.0.1,...". */
-static void put_names(struct buf *b, const char *const *names)
+static void put_alt_names(struct buf *b, const char *const *names)
 {
     struct in6_addr ip;
     buf_put_str(b, "DNS:localhost,IP:127.0.0.1,IP:::1");
@@ -155,34 +155,37 @@ static void put_names(struct buf *b, const char *const *names)
     buf_put_u8(b, 0);
 }
 
-int certificate_make(const struct authority *a, const char *const *names, int64_t now_s,
-                     struct certificate *out, struct error *e)
+int certificate_issue(const struct authority *a, const char *const *names, int64_t now_s,
+                      struct certificate *out, struct error *e)
 {
     uint8_t serial[16] = { 0 };
     struct buf all = BUF_INIT;
     memset(out, 0, sizeof *out);
-    put_names(&all, names);
-    out->own = X509_new();
+    put_alt_names(&all, names);
+    out->leaf = X509_new();
     out->key = EVP_EC_gen("P-256");
-    bool ok = !all.failed && out->own != NULL && out->key != NULL &&
+    bool ok = !all.failed && out->leaf != NULL && out->key != NULL &&
               RAND_bytes(serial, sizeof serial) == 1;
     serial[0] = (uint8_t)((serial[0] & 0x7f) | 0x40);
     /* The certificate is valid from one day ago, to tolerate clock skew. */
-    ok = ok && certificate_name(out->own, "Usher node", serial) &&
-         ASN1_TIME_set(X509_getm_notBefore(out->own), now_s - DAY_S) != NULL &&
-         ASN1_TIME_set(X509_getm_notAfter(out->own), now_s + CERTIFICATE_DAYS * DAY_S) != NULL &&
-         X509_set_issuer_name(out->own, X509_get_subject_name(a->certificate)) == 1 &&
-         X509_set_pubkey(out->own, out->key) == 1 &&
-         certificate_extend(out->own, a->certificate, NID_basic_constraints, "critical,CA:FALSE") &&
-         certificate_extend(out->own, a->certificate, NID_key_usage, "critical,digitalSignature") &&
-         certificate_extend(out->own, a->certificate, NID_ext_key_usage, "serverAuth") &&
-         certificate_extend(out->own, a->certificate, NID_subject_alt_name, (char *)all.data) &&
-         certificate_extend(out->own, a->certificate, NID_subject_key_identifier, "hash") &&
-         certificate_extend(out->own, a->certificate, NID_authority_key_identifier,
-                            "keyid:always") &&
-         X509_sign(out->own, a->key, EVP_sha256()) > 0;
+    ok = ok && certificate_set_subject(out->leaf, "Usher node", serial) &&
+         ASN1_TIME_set(X509_getm_notBefore(out->leaf), now_s - DAY_S) != NULL &&
+         ASN1_TIME_set(X509_getm_notAfter(out->leaf), now_s + CERTIFICATE_DAYS * DAY_S) != NULL &&
+         X509_set_issuer_name(out->leaf, X509_get_subject_name(a->certificate)) == 1 &&
+         X509_set_pubkey(out->leaf, out->key) == 1 &&
+         certificate_add_extension(out->leaf, a->certificate, NID_basic_constraints,
+                                   "critical,CA:FALSE") &&
+         certificate_add_extension(out->leaf, a->certificate, NID_key_usage,
+                                   "critical,digitalSignature") &&
+         certificate_add_extension(out->leaf, a->certificate, NID_ext_key_usage, "serverAuth") &&
+         certificate_add_extension(out->leaf, a->certificate, NID_subject_alt_name,
+                                   (char *)all.data) &&
+         certificate_add_extension(out->leaf, a->certificate, NID_subject_key_identifier, "hash") &&
+         certificate_add_extension(out->leaf, a->certificate, NID_authority_key_identifier,
+                                   "keyid:always") &&
+         X509_sign(out->leaf, a->key, EVP_sha256()) > 0;
     buf_free(&all);
-    out->ends_s = now_s + CERTIFICATE_DAYS * DAY_S;
+    out->expires_s = now_s + CERTIFICATE_DAYS * DAY_S;
     if (!ok) {
         certificate_free(out);
         return error_set(e, ERR_INTERNAL, "cannot make a certificate: %s",

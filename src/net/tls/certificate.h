@@ -9,10 +9,10 @@
 #include "net/tls/authority.h"
 
 struct certificate {
-    X509 *own;
+    X509 *leaf;
     EVP_PKEY *key;
     STACK_OF(X509) * chain; /* Intermediate certificates. May be NULL. */
-    int64_t ends_s;         /* Expiry time, in Unix seconds. */
+    int64_t expires_s;      /* Expiry time, in Unix seconds. */
 };
 
 /* Reads a certificate chain and its key, which may be in the same file. This call blocks. On
@@ -21,12 +21,12 @@ int certificate_read(const char *certificate, const char *key, struct certificat
                      struct error *e);
 /* Generates a key and issues a certificate for the given host names and IP addresses. It is valid
  * for CERTIFICATE_DAYS. */
-int certificate_make(const struct authority *a, const char *const *names, int64_t now_s,
-                     struct certificate *out, struct error *e);
+int certificate_issue(const struct authority *a, const char *const *names, int64_t now_s,
+                      struct certificate *out, struct error *e);
 void certificate_free(struct certificate *c);
 
 /* Helpers for building a certificate. They return false if out of memory. */
-bool certificate_name(X509 *x, const char *name, const uint8_t serial[16]);
-bool certificate_extend(X509 *x, X509 *issuer, int nid, const char *value);
+bool certificate_set_subject(X509 *x, const char *name, const uint8_t serial[16]);
+bool certificate_add_extension(X509 *x, X509 *issuer, int nid, const char *value);
 
 #endif

@@ -24,14 +24,14 @@ struct renewal {
     struct env_job job;
     struct tls *tls;
     int64_t now_s;
-    struct certificate made;
+    struct certificate new_certificate;
     int code;
     struct error e;
 };
 
 /* ---- The context --------------------------------------------------------------------------- */
 
-static SSL_CTX *context_new(const struct certificate *c, SSL_CTX *before)
+static SSL_CTX *context_new(const struct certificate *c, SSL_CTX *previous)
 {
     unsigned char tickets[TICKET_BYTES];
     SSL_CTX *x = SSL_CTX_new(TLS_server_method());
@@ -46,9 +46,9 @@ static SSL_CTX *context_new(const struct certificate *c, SSL_CTX *before)
     (void)SSL_CTX_set_session_cache_mode(x, SSL_SESS_CACHE_OFF);
     bool ok = SSL_CTX_set_min_proto_version(x, TLS1_2_VERSION) == 1 &&
               SSL_CTX_set_cipher_list(x, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1 &&
-              SSL_CTX_use_cert_and_key(x, c->own, c->key, c->chain, 1) == 1;
-    if (ok && before != NULL) {
-        ok = SSL_CTX_get_tlsext_ticket_keys(before, tickets, sizeof tickets) == 1 &&
+              SSL_CTX_use_cert_and_key(x, c->leaf, c->key, c->chain, 1) == 1;
+    if (ok && previous != NULL) {
+        ok = SSL_CTX_get_tlsext_ticket_keys(previous, tickets, sizeof tickets) == 1 &&
              SSL_CTX_set_tlsext_ticket_keys(x, tickets, sizeof tickets) == 1;
         OPENSSL_cleanse(tickets, sizeof tickets);
     }
@@ -60,7 +60,7 @@ static SSL_CTX *context_new(const struct certificate *c, SSL_CTX *before)
 }
 
 /* Formats a Unix time as a date such as "2026-12-24" and returns `out`. */
-static const char *day_of(int64_t time_s, char out[32])
+static const char *format_date(int64_t time_s, char out[32])
 {
     time_t t = (time_t)time_s;
     struct tm tm;
@@ -68,7 +68,7 @@ static const char *day_of(int64_t time_s, char out[32])
     return out;
 }
 
-static int install(struct tls *t, struct certificate *c, struct error *e)
+static int install_certificate(struct tls *t, struct certificate *c, struct error *e)
 {
     SSL_CTX *x = context_new(c, t->context);
     if (x == NULL) {
@@ -77,7 +77,7 @@ static int install(struct tls *t, struct certificate *c, struct error *e)
     }
     SSL_CTX_free(t->context);
     t->context = x;
-    t->ends_s = c->ends_s;
+    t->expires_s = c->expires_s;
     return 0;
 }
 
@@ -87,28 +87,28 @@ static int get_certificate(const struct tls *t, int64_t now_s, struct certificat
                            struct error *e)
 {
     return t->authority != NULL
-               ? certificate_make(t->authority, (const char *const *)t->names, now_s, out, e)
+               ? certificate_issue(t->authority, (const char *const *)t->names, now_s, out, e)
                : certificate_read(t->certificate, t->key, out, e);
 }
 
-static int check_end(const struct tls *t, const struct certificate *c, int64_t now_s,
-                     struct error *e)
+static int check_not_expired(const struct tls *t, const struct certificate *c, int64_t now_s,
+                             struct error *e)
 {
     char day[32];
-    return c->ends_s > now_s ? 0
-                             : error_set(e, ERR_BADARG, "the certificate in %s has ended on %s",
-                                         t->certificate, day_of(c->ends_s, day));
+    return c->expires_s > now_s ? 0
+                                : error_set(e, ERR_BADARG, "the certificate in %s has ended on %s",
+                                            t->certificate, format_date(c->expires_s, day));
 }
 
 static int64_t now_s(const struct tls *t)
 {
-    return (int64_t)(t->below->ops->wall_ms(t->below) / 1000);
+    return (int64_t)(t->inner->ops->wall_ms(t->inner) / 1000);
 }
 
 static void renewal_run(struct env_job *job)
 {
     struct renewal *r = job->arg;
-    r->code = get_certificate(r->tls, r->now_s, &r->made, &r->e);
+    r->code = get_certificate(r->tls, r->now_s, &r->new_certificate, &r->e);
 }
 
 static void renewal_done(struct env_job *job)
@@ -117,15 +117,16 @@ static void renewal_done(struct env_job *job)
     struct tls *t = r->tls;
     char day[32];
     t->renewal = NULL;
-    r->code = r->code != 0 ? r->code : check_end(t, &r->made, r->now_s, &r->e);
-    r->code = r->code != 0 ? r->code : install(t, &r->made, &r->e);
+    r->code = r->code != 0 ? r->code : check_not_expired(t, &r->new_certificate, r->now_s, &r->e);
+    r->code = r->code != 0 ? r->code : install_certificate(t, &r->new_certificate, &r->e);
     if (r->code == 0) {
-        log_info("new connections get a new certificate, good until %s", day_of(t->ends_s, day));
+        log_info("new connections get a new certificate, good until %s",
+                 format_date(t->expires_s, day));
     } else {
-        log_error("the old certificate stays, good until %s: %s", day_of(t->ends_s, day),
+        log_error("the old certificate stays, good until %s: %s", format_date(t->expires_s, day),
                   r->e.message);
     }
-    certificate_free(&r->made);
+    certificate_free(&r->new_certificate);
     mem_free(r);
 }
 
@@ -142,19 +143,19 @@ void tls_renew(struct tls *t)
     r->now_s = now_s(t);
     r->job = (struct env_job){ .run = renewal_run, .done = renewal_done, .arg = r };
     t->renewal = r;
-    t->below->ops->job(t->below, &r->job);
+    t->inner->ops->job(t->inner, &r->job);
 }
 
-static void tell_end(const struct tls *t)
+static void warn_if_expiring(const struct tls *t)
 {
     char day[32];
-    if (now_s(t) >= t->ends_s) {
+    if (now_s(t) >= t->expires_s) {
         log_error("the certificate in %s has ended on %s: clients refuse it; renew it, then send "
                   "this node SIGHUP",
-                  t->certificate, day_of(t->ends_s, day));
-    } else if (now_s(t) >= t->ends_s - CERTIFICATE_WARN_DAYS * DAY_S) {
+                  t->certificate, format_date(t->expires_s, day));
+    } else if (now_s(t) >= t->expires_s - CERTIFICATE_WARN_DAYS * DAY_S) {
         log_warn("the certificate in %s ends on %s; renew it, then send this node SIGHUP",
-                 t->certificate, day_of(t->ends_s, day));
+                 t->certificate, format_date(t->expires_s, day));
     }
 }
 
@@ -162,11 +163,11 @@ static void on_check(void *arg)
 {
     struct tls *t = arg;
     if (t->authority == NULL) {
-        tell_end(t);
-    } else if (now_s(t) >= t->ends_s - CERTIFICATE_RENEW_DAYS * DAY_S) {
+        warn_if_expiring(t);
+    } else if (now_s(t) >= t->expires_s - CERTIFICATE_RENEW_DAYS * DAY_S) {
         tls_renew(t);
     }
-    t->below->ops->timer_start(t->check, t->authority != NULL ? CHECK_MS : 24 * CHECK_MS);
+    t->inner->ops->timer_start(t->check, t->authority != NULL ? CHECK_MS : 24 * CHECK_MS);
 }
 
 /* ---- Startup and shutdown ---- */
@@ -201,7 +202,7 @@ static int prepare(struct tls *t, const struct tls_options *o, int64_t now, stru
     }
     int code = o->certificate == NULL ? authority_new(o->secret, &t->authority, e) : 0;
     code = code != 0 ? code : get_certificate(t, now, c, e);
-    return code != 0 ? code : install(t, c, e);
+    return code != 0 ? code : install_certificate(t, c, e);
 }
 
 static void free_prepared(struct tls *t)
@@ -217,7 +218,7 @@ static void free_prepared(struct tls *t)
     mem_free(t);
 }
 
-int tls_try(const struct tls_options *o, struct error *e)
+int tls_check_options(const struct tls_options *o, struct error *e)
 {
     struct certificate c = { 0 };
     struct tls *t = mem_zalloc(sizeof *t);
@@ -225,7 +226,7 @@ int tls_try(const struct tls_options *o, struct error *e)
         return error_set(e, ERR_NOMEM, "out of memory");
     }
     int code = prepare(t, o, (int64_t)time(NULL), &c, e);
-    code = code != 0 ? code : check_end(t, &c, (int64_t)time(NULL), e);
+    code = code != 0 ? code : check_not_expired(t, &c, (int64_t)time(NULL), e);
     certificate_free(&c);
     free_prepared(t);
     return code;
@@ -239,7 +240,7 @@ int tls_new(const struct tls_options *o, struct tls **out, struct error *e)
     if (t == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    t->below = o->env;
+    t->inner = o->env;
     tls_env_init(t);
     t->check = o->env->ops->timer_new(o->env, on_check, t);
     int code = tls_streams_init(t) ? 0 : error_set(e, ERR_NOMEM, "out of memory");
@@ -261,6 +262,6 @@ void tls_free(struct tls *t)
     }
     ASSERT(t->renewal == NULL);
     tls_streams_free(t);
-    t->below->ops->timer_free(t->check);
+    t->inner->ops->timer_free(t->check);
     free_prepared(t);
 }

@@ -32,7 +32,7 @@ struct tls_options {
 int tls_new(const struct tls_options *o, struct tls **out, struct error *e);
 /* Checks that tls_new() would succeed with these options and that the certificate has not expired.
  * Does not use `o->env`. */
-int tls_try(const struct tls_options *o, struct error *e);
+int tls_check_options(const struct tls_options *o, struct error *e);
 /* Frees the TLS state. Call it after tls_close(), or before any connection was accepted. Does
  * nothing if `t` is NULL. */
 void tls_free(struct tls *t);
@@ -59,13 +59,13 @@ struct env *tls_env(struct tls *t);
 /* Takes ownership of a connected stream of the underlying env and starts the handshake. The stream
  * is closed if the handshake fails or exceeds TLS_HANDSHAKE_MS, if the client then sends nothing
  * for SILENT_MS, or if TLS_WAITING_MAX newer connections are waiting. */
-void tls_accept(struct tls *t, struct env_stream *below, struct tls_origin from, tls_first_cb first,
+void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from, tls_first_cb first,
                 void *arg);
 /* Wraps an unencrypted stream for use with tls_env(). If out of memory, closes the stream and
  * returns NULL. */
-struct env_stream *tls_plain(struct tls *t, struct env_stream *below);
+struct env_stream *tls_plain(struct tls *t, struct env_stream *inner);
 /* Sends `text` on a stream that was passed to tls_first_cb, then closes the stream. */
-void tls_refuse(struct env_stream *s, const char *text);
+void tls_reject(struct env_stream *s, const char *text);
 /* Closes all streams and stops the timers. Calls cb, possibly before returning, when no stream is
  * left. Do not accept connections afterwards. */
 void tls_close(struct tls *t, void (*cb)(void *arg), void *arg);

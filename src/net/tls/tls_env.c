@@ -4,74 +4,74 @@
  * env. */
 #include "net/tls/tls_room.h"
 
-static struct env *below(const struct env *env) { return ((const struct tls *)env)->below; }
+static struct env *inner(const struct env *env) { return ((const struct tls *)env)->inner; }
 
-static uint64_t mono_ms(struct env *env) { return below(env)->ops->mono_ms(below(env)); }
-static uint64_t mono_ns(struct env *env) { return below(env)->ops->mono_ns(below(env)); }
-static uint64_t wall_ms(struct env *env) { return below(env)->ops->wall_ms(below(env)); }
+static uint64_t mono_ms(struct env *env) { return inner(env)->ops->mono_ms(inner(env)); }
+static uint64_t mono_ns(struct env *env) { return inner(env)->ops->mono_ns(inner(env)); }
+static uint64_t wall_ms(struct env *env) { return inner(env)->ops->wall_ms(inner(env)); }
 
 static void fill_random(struct env *env, void *out, size_t len)
 {
-    below(env)->ops->random(below(env), out, len);
+    inner(env)->ops->random(inner(env), out, len);
 }
 
 static struct env_timer *timer_new(struct env *env, void (*cb)(void *arg), void *arg)
 {
-    return below(env)->ops->timer_new(below(env), cb, arg);
+    return inner(env)->ops->timer_new(inner(env), cb, arg);
 }
 
-static void defer(struct env *env, struct env_defer *d) { below(env)->ops->defer(below(env), d); }
+static void defer(struct env *env, struct env_defer *d) { inner(env)->ops->defer(inner(env), d); }
 static void undefer(struct env *env, struct env_defer *d)
 {
-    below(env)->ops->undefer(below(env), d);
+    inner(env)->ops->undefer(inner(env), d);
 }
 
 static void stay_awake(struct env *env, uint64_t until_ns)
 {
-    below(env)->ops->stay_awake(below(env), until_ns);
+    inner(env)->ops->stay_awake(inner(env), until_ns);
 }
 
-static void job(struct env *env, struct env_job *j) { below(env)->ops->job(below(env), j); }
-static void rest(struct env *env, struct env_job *j) { below(env)->ops->rest(below(env), j); }
+static void job(struct env *env, struct env_job *j) { inner(env)->ops->job(inner(env), j); }
+static void rest(struct env *env, struct env_job *j) { inner(env)->ops->rest(inner(env), j); }
 
 static int file_open(struct env *env, const char *path, int flags, struct env_file **out,
                      struct error *e)
 {
-    return below(env)->ops->file_open(below(env), path, flags, out, e);
+    return inner(env)->ops->file_open(inner(env), path, flags, out, e);
 }
 
 static int rename_path(struct env *env, const char *from, const char *to, struct error *e)
 {
-    return below(env)->ops->rename(below(env), from, to, e);
+    return inner(env)->ops->rename(inner(env), from, to, e);
 }
 
 static int remove_path(struct env *env, const char *path, struct error *e)
 {
-    return below(env)->ops->remove(below(env), path, e);
+    return inner(env)->ops->remove(inner(env), path, e);
 }
 
 static int make_dir(struct env *env, const char *path, struct error *e)
 {
-    return below(env)->ops->make_dir(below(env), path, e);
+    return inner(env)->ops->make_dir(inner(env), path, e);
 }
 
 static int sync_dir(struct env *env, const char *path, struct error *e)
 {
-    return below(env)->ops->sync_dir(below(env), path, e);
+    return inner(env)->ops->sync_dir(inner(env), path, e);
 }
 
 static int list_dir(struct env *env, const char *path, env_names_cb cb, void *arg, struct error *e)
 {
-    return below(env)->ops->list_dir(below(env), path, cb, arg, e);
+    return inner(env)->ops->list_dir(inner(env), path, cb, arg, e);
 }
 
 static int free_bytes(struct env *env, const char *path, uint64_t *bytes, struct error *e)
 {
-    return below(env)->ops->free_bytes(below(env), path, bytes, e);
+    return inner(env)->ops->free_bytes(inner(env), path, bytes, e);
 }
 
 /* An outgoing connection in progress. Outgoing connections do not use this module's TLS. */
-struct dialling {
+struct connect_request {
     struct tls *t;
     env_connect_cb cb;
     void *arg;
@@ -79,22 +79,22 @@ struct dialling {
 
 static void on_connected(void *arg, int status, struct env_stream *s)
 {
-    struct dialling d = *(struct dialling *)arg;
+    struct connect_request d = *(struct connect_request *)arg;
     mem_free(arg);
     struct env_stream *plain = s != NULL ? tls_plain(d.t, s) : NULL;
     d.cb(d.arg, status == 0 && plain == NULL ? ERR_NOMEM : status, plain);
 }
 
-static void dial(struct env *env, const char *address, env_connect_cb cb, void *arg)
+static void connect_plain(struct env *env, const char *address, env_connect_cb cb, void *arg)
 {
-    struct dialling *d = mem_must_alloc(sizeof *d);
-    *d = (struct dialling){ (struct tls *)env, cb, arg };
-    below(env)->ops->connect(below(env), address, on_connected, d);
+    struct connect_request *d = mem_must_alloc(sizeof *d);
+    *d = (struct connect_request){ (struct tls *)env, cb, arg };
+    inner(env)->ops->connect(inner(env), address, on_connected, d);
 }
 
 void tls_env_init(struct tls *t)
 {
-    t->ops = *t->below->ops;
+    t->ops = *t->inner->ops;
     t->ops.mono_ms = mono_ms;
     t->ops.mono_ns = mono_ns;
     t->ops.wall_ms = wall_ms;
@@ -112,7 +112,7 @@ void tls_env_init(struct tls *t)
     t->ops.sync_dir = sync_dir;
     t->ops.list_dir = list_dir;
     t->ops.free_bytes = free_bytes;
-    t->ops.connect = dial;
+    t->ops.connect = connect_plain;
     t->ops.stream_start = tls_stream_start;
     t->ops.stream_write = tls_stream_write;
     t->ops.stream_queued = tls_stream_queued;

@@ -20,7 +20,7 @@ struct tls_stream;
 struct tls {
     struct env env; /* Must be the first member, because tls_env.c casts it to struct tls. */
     struct env_ops ops;
-    struct env *below;
+    struct env *inner;
     SSL_CTX *context;
     BIO_METHOD *bio;
 
@@ -31,19 +31,19 @@ struct tls {
     void (*closed)(void *arg);
     void *closed_arg;
     /* Streams that have received handshake data and are waiting for it to be processed. */
-    QUEUE(struct tls_stream) shaking;
-    struct env_defer shake;
+    QUEUE(struct tls_stream) handshakes;
+    struct env_defer handshake_task;
     /* `backoff` delays further handshakes so that the event loop can do other work. */
-    struct env_timer *rest, *sweep;
-    bool resting;
-    struct log_limit failed;
+    struct env_timer *backoff, *sweep;
+    bool backing_off;
+    struct log_limit failure_log;
     /* Read buffer shared by all streams. Its contents are consumed immediately. */
     uint8_t record[RECORD_BYTES];
 
     /* The source of the certificate (see tls.c). */
     char *certificate, *key, **names;
     struct authority *authority;
-    int64_t ends_s;
+    int64_t expires_s;
     struct renewal *renewal; /* The renewal in progress, or NULL. */
     struct env_timer *check;
 };

@@ -31,23 +31,23 @@
 #define LOG_MODULE "tls"
 #include "net/tls/tls_room.h"
 
-#define SWEEP_MS      1000
-#define SHAKE_REST_MS 1
-#define REPEAT_MS     10000
+#define SWEEP_MS             1000
+#define HANDSHAKE_BACKOFF_MS 1
+#define LOG_INTERVAL_MS      10000
 /* Maximum number of bytes that encryption adds to a record. */
-#define RECORD_EXTRA  64
+#define RECORD_OVERHEAD      64
 
-enum stream_phase { STREAM_SHAKING, STREAM_SILENT, STREAM_REFUSED, STREAM_OPEN };
+enum stream_phase { STREAM_HANDSHAKE, STREAM_DETECTING, STREAM_REJECTED, STREAM_OPEN };
 
 struct tls_stream {
     struct tls_stream *prev, *next; /* Links in tls->streams. */
     struct tls *tls;
-    struct env_stream *below;
+    struct env_stream *inner;
     SSL *ssl; /* NULL for an unencrypted stream, which passes all data through. */
     enum stream_phase phase;
 
-    struct tls_stream *older, *newer, *shake_next;
-    bool shakes; /* True while the stream is in tls->handshakes. */
+    struct tls_stream *older, *newer, *handshake_next;
+    bool handshake_queued; /* True while the stream is in tls->handshakes. */
     uint64_t since_ms;
     tls_first_cb first;
     void *first_arg;
@@ -55,19 +55,19 @@ struct tls_stream {
 
     struct env_stream_events events;
     void *arg;
-    struct env_defer read_on;
+    struct env_defer deliver_buffered;
     struct span wire;
-    struct buf rest, sealed;
-    struct buf early; /* Plaintext that was read before the stream had an owner. */
-    struct buf text;  /* Output that waits for encryption, starting at plaintext_at. */
-    size_t text_at;
+    struct buf unread, encrypted;
+    struct buf early;     /* Plaintext that was read before the stream had an owner. */
+    struct buf plaintext; /* Output that waits for encryption, starting at plaintext_at. */
+    size_t plaintext_at;
     bool started, paused, ended, finishing, closing;
     bool broken; /* True after a fatal error. OpenSSL must not be called again. */
     int status;
 };
 
-static struct tls_stream *of(struct env_stream *s) { return (struct tls_stream *)s; }
-static const struct env_ops *ops_of(const struct tls_stream *s) { return s->tls->below->ops; }
+static struct tls_stream *tls_stream_of(struct env_stream *s) { return (struct tls_stream *)s; }
+static const struct env_ops *ops_of(const struct tls_stream *s) { return s->tls->inner->ops; }
 
 /* ---- The BIO ------------------------------------------------------------------------------- */
 
@@ -88,9 +88,9 @@ static int bio_read(BIO *bio, char *out, size_t len, size_t *got)
 static int bio_write(BIO *bio, const char *data, size_t len, size_t *put)
 {
     struct tls_stream *s = BIO_get_data(bio);
-    buf_put(&s->sealed, data, len);
+    buf_put(&s->encrypted, data, len);
     *put = len;
-    return !s->sealed.failed;
+    return !s->encrypted.failed;
 }
 
 static long bio_ctrl(BIO *bio, int what, long number, void *pointer)
@@ -103,10 +103,10 @@ static void stream_free(struct tls_stream *s)
 {
     struct tls *t = s->tls;
     SSL_free(s->ssl);
-    buf_free(&s->rest);
-    buf_free(&s->sealed);
+    buf_free(&s->unread);
+    buf_free(&s->encrypted);
     buf_free(&s->early);
-    buf_free(&s->text);
+    buf_free(&s->plaintext);
     *(s->prev != NULL ? &s->prev->next : &t->streams) = s->next;
     if (s->next != NULL) {
         s->next->prev = s->prev;
@@ -121,21 +121,21 @@ static void stream_free(struct tls_stream *s)
 
 /* ---- Closing ---- */
 
-static void send_sealed(struct tls_stream *s)
+static void send_encrypted(struct tls_stream *s)
 {
-    if (s->sealed.len > 0) {
-        ops_of(s)->stream_write(s->below, &s->sealed);
+    if (s->encrypted.len > 0) {
+        ops_of(s)->stream_write(s->inner, &s->encrypted);
     }
 }
 
 /* Removes the stream from the handshake queue and from the list of streams without an owner. Called
  * when the stream gets an owner or is closed. */
-static void stop_waiting(struct tls_stream *s)
+static void leave_waiting_lists(struct tls_stream *s)
 {
     struct tls *t = s->tls;
-    if (s->shakes) {
-        QUEUE_REMOVE(&t->shaking, s, shake_next);
-        s->shakes = false;
+    if (s->handshake_queued) {
+        QUEUE_REMOVE(&t->handshakes, s, handshake_next);
+        s->handshake_queued = false;
     }
     if (s->phase != STREAM_OPEN) {
         *(s->older != NULL ? &s->older->newer : &t->oldest) = s->newer;
@@ -145,15 +145,15 @@ static void stop_waiting(struct tls_stream *s)
     }
 }
 
-static void close_below(struct tls_stream *s, int status)
+static void close_inner(struct tls_stream *s, int status)
 {
     if (!s->closing) {
         s->closing = true;
         s->status = status;
-        ops_of(s)->undefer(s->tls->below, &s->read_on);
-        stop_waiting(s);
-        send_sealed(s);
-        ops_of(s)->stream_close(s->below);
+        ops_of(s)->undefer(s->tls->inner, &s->deliver_buffered);
+        leave_waiting_lists(s);
+        send_encrypted(s);
+        ops_of(s)->stream_close(s->inner);
     }
 }
 
@@ -165,115 +165,117 @@ static const char *ssl_reason(void)
 
 /* Handles an OpenSSL call that did not succeed. Returns true if the call only needs more I/O and
  * can be retried. Otherwise closes the stream and returns false. */
-static bool may_go_on(struct tls_stream *s)
+static bool can_retry(struct tls_stream *s)
 {
-    int why = SSL_get_error(s->ssl, 0);
-    if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) {
+    int ssl_error = SSL_get_error(s->ssl, 0);
+    if (ssl_error == SSL_ERROR_WANT_READ || ssl_error == SSL_ERROR_WANT_WRITE) {
         return true;
     }
     s->broken = true;
-    bool shaking = s->phase == STREAM_SHAKING;
-    if (shaking && log_allowed(&s->tls->failed, ops_of(s)->mono_ms(s->tls->below), REPEAT_MS)) {
+    bool in_handshake = s->phase == STREAM_HANDSHAKE;
+    if (in_handshake &&
+        log_allowed(&s->tls->failure_log, ops_of(s)->mono_ms(s->tls->inner), LOG_INTERVAL_MS)) {
         log_info("a client's handshake failed: %s", ssl_reason());
     }
-    close_below(s, ERR_IO);
+    close_inner(s, ERR_IO);
     return false;
 }
 
 /* ---- Writing ------------------------------------------------------------------------------- */
 
 /* Sends close_notify and shuts down the sending side. All plaintext must already be encrypted. */
-static void tell_end(struct tls_stream *s)
+static void send_close_notify(struct tls_stream *s)
 {
     ERR_clear_error();
     (void)SSL_shutdown(s->ssl);
-    send_sealed(s);
-    ops_of(s)->stream_finish(s->below);
+    send_encrypted(s);
+    ops_of(s)->stream_finish(s->inner);
 }
 
-static void seal_text(struct tls_stream *s)
+static void encrypt_pending(struct tls_stream *s)
 {
-    if (s->text.len == 0) {
+    if (s->plaintext.len == 0) {
         return;
     }
-    while (s->text_at < s->text.len && ops_of(s)->stream_queued(s->below) < TLS_SEALED_BYTES) {
-        size_t len = s->text.len - s->text_at, done = 0;
+    while (s->plaintext_at < s->plaintext.len &&
+           ops_of(s)->stream_queued(s->inner) < TLS_SEALED_BYTES) {
+        size_t len = s->plaintext.len - s->plaintext_at, done = 0;
         len = len < TLS_SEALED_BYTES ? len : TLS_SEALED_BYTES;
-        (void)buf_reserve(&s->sealed, len + (len / RECORD_BYTES + 1) * RECORD_EXTRA);
+        (void)buf_reserve(&s->encrypted, len + (len / RECORD_BYTES + 1) * RECORD_OVERHEAD);
         ERR_clear_error();
-        if (SSL_write_ex(s->ssl, s->text.data + s->text_at, len, &done) != 1) {
-            if (may_go_on(s)) {
-                send_sealed(s);
+        if (SSL_write_ex(s->ssl, s->plaintext.data + s->plaintext_at, len, &done) != 1) {
+            if (can_retry(s)) {
+                send_encrypted(s);
             }
             return;
         }
-        s->text_at += done;
-        send_sealed(s);
+        s->plaintext_at += done;
+        send_encrypted(s);
     }
-    if (s->text_at == s->text.len) {
-        s->text_at = 0;
-        buf_free(&s->text);
+    if (s->plaintext_at == s->plaintext.len) {
+        s->plaintext_at = 0;
+        buf_free(&s->plaintext);
         if (s->finishing) {
-            tell_end(s);
+            send_close_notify(s);
         }
     }
 }
 
 void tls_stream_write(struct env_stream *stream, struct buf *b)
 {
-    struct tls_stream *s = of(stream);
+    struct tls_stream *s = tls_stream_of(stream);
     if (s->ssl == NULL) {
-        ops_of(s)->stream_write(s->below, b);
+        ops_of(s)->stream_write(s->inner, b);
         return;
     }
     if (s->closing || s->finishing || b->len == 0) {
         buf_free(b);
         return;
     }
-    if (s->text.len == 0) {
-        s->text = *b;
+    if (s->plaintext.len == 0) {
+        s->plaintext = *b;
         buf_init(b);
     } else {
-        buf_put(&s->text, b->data, b->len);
+        buf_put(&s->plaintext, b->data, b->len);
         buf_free(b);
-        if (s->text.failed) {
-            close_below(s, ERR_NOMEM);
+        if (s->plaintext.failed) {
+            close_inner(s, ERR_NOMEM);
             return;
         }
     }
-    seal_text(s);
+    encrypt_pending(s);
 }
 
 size_t tls_stream_queued(struct env_stream *stream)
 {
-    struct tls_stream *s = of(stream);
-    return s->text.len - s->text_at + ops_of(s)->stream_queued(s->below);
+    struct tls_stream *s = tls_stream_of(stream);
+    return s->plaintext.len - s->plaintext_at + ops_of(s)->stream_queued(s->inner);
 }
 
 void tls_stream_push(struct env_stream *stream)
 {
-    ops_of(of(stream))->stream_push(of(stream)->below);
+    ops_of(tls_stream_of(stream))->stream_push(tls_stream_of(stream)->inner);
 }
 
 void tls_stream_finish(struct env_stream *stream)
 {
-    struct tls_stream *s = of(stream);
+    struct tls_stream *s = tls_stream_of(stream);
     if (s->ssl == NULL) {
-        ops_of(s)->stream_finish(s->below);
+        ops_of(s)->stream_finish(s->inner);
     } else if (!s->closing && !s->finishing) {
         s->finishing = true;
-        if (s->text.len == 0) {
-            tell_end(s);
+        if (s->plaintext.len == 0) {
+            send_close_notify(s);
         }
     }
 }
 
 void tls_stream_close(struct env_stream *stream)
 {
-    struct tls_stream *s = of(stream);
+    struct tls_stream *s = tls_stream_of(stream);
     if (s->ssl == NULL && !s->started) {
         /* A stream that was never started has no close callback, so it is freed here. */
-        ops_of(s)->stream_close(s->below);
+        ops_of(s)->stream_close(s->inner);
         stream_free(s);
         return;
     }
@@ -281,18 +283,18 @@ void tls_stream_close(struct env_stream *stream)
         ERR_clear_error();
         (void)SSL_shutdown(s->ssl);
     }
-    close_below(s, 0);
+    close_inner(s, 0);
 }
 
 /* ---- Reading ------------------------------------------------------------------------------- */
 
 /* Makes the buffered input and the new bytes available to OpenSSL, then calls `use`. Input that
  * `use` does not consume is kept for the next call. */
-static void take_bytes(struct tls_stream *s, const uint8_t *bytes, size_t len,
-                       void (*use)(struct tls_stream *s))
+static void process_input(struct tls_stream *s, const uint8_t *bytes, size_t len,
+                          void (*use)(struct tls_stream *s))
 {
-    struct buf kept = s->rest;
-    buf_init(&s->rest);
+    struct buf kept = s->unread;
+    buf_init(&s->unread);
     if (kept.len > 0) {
         buf_put(&kept, bytes, len);
         bytes = kept.data;
@@ -300,10 +302,10 @@ static void take_bytes(struct tls_stream *s, const uint8_t *bytes, size_t len,
     }
     s->wire = span_make((const char *)bytes, len);
     use(s);
-    buf_put(&s->rest, s->wire.data, s->wire.len);
+    buf_put(&s->unread, s->wire.data, s->wire.len);
     s->wire = SPAN_EMPTY;
-    if (kept.failed || s->rest.failed) {
-        close_below(s, ERR_NOMEM);
+    if (kept.failed || s->unread.failed) {
+        close_inner(s, ERR_NOMEM);
     }
     buf_free(&kept);
 }
@@ -318,9 +320,9 @@ static size_t read_record(struct tls_stream *s)
         return len;
     }
     if (SSL_get_error(s->ssl, 0) != SSL_ERROR_ZERO_RETURN) {
-        (void)may_go_on(s);
+        (void)can_retry(s);
     } else if (s->phase != STREAM_OPEN || s->events.ended == NULL) {
-        close_below(s, 0);
+        close_inner(s, 0);
     } else if (!s->ended) {
         s->ended = true;
         s->events.ended(s->arg);
@@ -330,28 +332,28 @@ static size_t read_record(struct tls_stream *s)
 
 /* Returns true if there is input to decrypt. This check avoids a useless SSL_read, which would cost
  * a buffer allocation on every request. */
-static bool has_unread(const struct tls_stream *s)
+static bool has_input(const struct tls_stream *s)
 {
     return s->wire.len > 0 || SSL_has_pending(s->ssl) == 1;
 }
 
-static void read_text(struct tls_stream *s)
+static void deliver_plaintext(struct tls_stream *s)
 {
     size_t len = 1;
-    while (len > 0 && !s->paused && !s->closing && has_unread(s)) {
+    while (len > 0 && !s->paused && !s->closing && has_input(s)) {
         len = read_record(s);
         if (len > 0) {
             s->events.data(s->arg, s->tls->record, len);
         }
     }
     if (!s->closing) {
-        send_sealed(s);
-        seal_text(s); /* A write may have been waiting for this input. */
+        send_encrypted(s);
+        encrypt_pending(s); /* A write may have been waiting for this input. */
     }
 }
 
 /* Delivers input that arrived while the stream was paused or had no owner. */
-static void read_on(void *arg)
+static void deliver_buffered(void *arg)
 {
     struct tls_stream *s = arg;
     struct buf early = s->early;
@@ -363,108 +365,108 @@ static void read_on(void *arg)
         s->events.data(s->arg, early.data, early.len);
         buf_free(&early);
     }
-    take_bytes(s, NULL, 0, read_text);
+    process_input(s, NULL, 0, deliver_plaintext);
 }
 
 /* Decrypts the client's first bytes and passes them to the protocol detection callback. */
-static void read_first(struct tls_stream *s)
+static void detect_protocol(struct tls_stream *s)
 {
     size_t len = 1;
-    while (len > 0 && s->phase == STREAM_SILENT && !s->closing) {
+    while (len > 0 && s->phase == STREAM_DETECTING && !s->closing) {
         len = read_record(s);
         buf_put(&s->early, s->tls->record, len);
         if (s->early.failed) {
-            close_below(s, ERR_NOMEM);
+            close_inner(s, ERR_NOMEM);
         } else if (len > 0 && s->first(s->first_arg, (struct env_stream *)s, s->from, s->early.data,
                                        s->early.len)) {
             break;
         }
     }
     if (!s->closing) {
-        send_sealed(s);
+        send_encrypted(s);
     }
 }
 
-static const struct env_stream_events below_events;
+static const struct env_stream_events inner_events;
 
 void tls_stream_start(struct env_stream *stream, const struct env_stream_events *events, void *arg)
 {
-    struct tls_stream *s = of(stream);
+    struct tls_stream *s = tls_stream_of(stream);
     ASSERT(!s->started && !s->closing);
     s->events = *events;
     s->arg = arg;
     s->started = true;
     if (s->ssl != NULL) {
-        stop_waiting(s);
-        ops_of(s)->defer(s->tls->below, &s->read_on);
+        leave_waiting_lists(s);
+        ops_of(s)->defer(s->tls->inner, &s->deliver_buffered);
     } else {
-        ops_of(s)->stream_start(s->below, &below_events, s);
+        ops_of(s)->stream_start(s->inner, &inner_events, s);
     }
 }
 
 void tls_stream_pause(struct env_stream *stream, bool paused)
 {
-    struct tls_stream *s = of(stream);
+    struct tls_stream *s = tls_stream_of(stream);
     if (s->closing || s->paused == paused) {
         return;
     }
     s->paused = paused;
-    ops_of(s)->stream_pause(s->below, paused);
+    ops_of(s)->stream_pause(s->inner, paused);
     if (!paused && s->ssl != NULL) {
-        ops_of(s)->defer(s->tls->below, &s->read_on);
+        ops_of(s)->defer(s->tls->inner, &s->deliver_buffered);
     }
 }
 
 /* ---- Handshakes ---------------------------------------------------------------------------- */
 
-static void shake(struct tls_stream *s)
+static void continue_handshake(struct tls_stream *s)
 {
     ERR_clear_error();
     if (SSL_do_handshake(s->ssl) == 1) {
-        s->phase = STREAM_SILENT;
-        s->since_ms = ops_of(s)->mono_ms(s->tls->below);
-        read_first(s);
-    } else if (may_go_on(s)) {
-        send_sealed(s);
+        s->phase = STREAM_DETECTING;
+        s->since_ms = ops_of(s)->mono_ms(s->tls->inner);
+        detect_protocol(s);
+    } else if (can_retry(s)) {
+        send_encrypted(s);
     }
 }
 
 /* Processes queued handshakes for up to TLS_SHAKE_NS. Runs at the end of an event loop iteration,
  * or when the backoff timer fires. */
-static void shake_some(void *arg)
+static void run_handshakes(void *arg)
 {
     struct tls *t = arg;
-    const struct env_ops *ops = t->below->ops;
-    uint64_t begun_ns = ops->mono_ns(t->below);
-    t->resting = false;
-    while (t->shaking.first != NULL && !t->resting) {
-        struct tls_stream *s = t->shaking.first;
-        QUEUE_POP(&t->shaking, shake_next);
-        s->shakes = false;
-        take_bytes(s, NULL, 0, shake);
+    const struct env_ops *ops = t->inner->ops;
+    uint64_t start_ns = ops->mono_ns(t->inner);
+    t->backing_off = false;
+    while (t->handshakes.first != NULL && !t->backing_off) {
+        struct tls_stream *s = t->handshakes.first;
+        QUEUE_POP(&t->handshakes, handshake_next);
+        s->handshake_queued = false;
+        process_input(s, NULL, 0, continue_handshake);
         if (!s->closing && !s->paused) {
-            ops->stream_pause(s->below, false);
+            ops->stream_pause(s->inner, false);
         }
-        t->resting = ops->mono_ns(t->below) - begun_ns >= TLS_SHAKE_NS;
+        t->backing_off = ops->mono_ns(t->inner) - start_ns >= TLS_SHAKE_NS;
     }
-    t->resting = t->shaking.first != NULL;
-    if (t->resting) {
-        ops->timer_start(t->rest, SHAKE_REST_MS);
+    t->backing_off = t->handshakes.first != NULL;
+    if (t->backing_off) {
+        ops->timer_start(t->backoff, HANDSHAKE_BACKOFF_MS);
     }
 }
 
-static void wait_for_turn(struct tls_stream *s, const uint8_t *bytes, size_t len)
+static void queue_handshake(struct tls_stream *s, const uint8_t *bytes, size_t len)
 {
     struct tls *t = s->tls;
-    buf_put(&s->rest, bytes, len);
-    ops_of(s)->stream_pause(s->below, true);
-    if (s->rest.failed) {
-        close_below(s, ERR_NOMEM);
-    } else if (!s->shakes) {
-        s->shakes = true;
-        QUEUE_PUSH(&t->shaking, s, shake_next);
-        if (!t->resting) {
-            ops_of(s)->defer(t->below, &t->shake);
+    buf_put(&s->unread, bytes, len);
+    ops_of(s)->stream_pause(s->inner, true);
+    if (s->unread.failed) {
+        close_inner(s, ERR_NOMEM);
+    } else if (!s->handshake_queued) {
+        s->handshake_queued = true;
+        QUEUE_PUSH(&t->handshakes, s, handshake_next);
+        if (!t->backing_off) {
+            ops_of(s)->defer(t->inner, &t->handshake_task);
         }
     }
 }
@@ -476,17 +478,17 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     struct tls_stream *s = arg;
     if (s->ssl == NULL) {
         s->events.data(s->arg, bytes, len);
-    } else if (s->closing || s->phase == STREAM_REFUSED) {
+    } else if (s->closing || s->phase == STREAM_REJECTED) {
         return;
-    } else if (s->phase == STREAM_SHAKING) {
-        wait_for_turn(s, bytes, len);
-    } else if (s->phase == STREAM_SILENT) {
-        take_bytes(s, bytes, len, read_first);
+    } else if (s->phase == STREAM_HANDSHAKE) {
+        queue_handshake(s, bytes, len);
+    } else if (s->phase == STREAM_DETECTING) {
+        process_input(s, bytes, len, detect_protocol);
     } else if (s->early.len > 0) {
         /* deliver_buffered() is already scheduled and will process these bytes. */
-        buf_put(&s->rest, bytes, len);
+        buf_put(&s->unread, bytes, len);
     } else {
-        take_bytes(s, bytes, len, read_text);
+        process_input(s, bytes, len, deliver_plaintext);
     }
 }
 
@@ -497,7 +499,7 @@ static void on_drained(void *arg)
         return;
     }
     if (s->ssl != NULL) {
-        seal_text(s);
+        encrypt_pending(s);
     }
     if (s->started && !s->closing && tls_stream_queued(arg) == 0 && s->events.drained != NULL) {
         s->events.drained(s->arg);
@@ -510,7 +512,7 @@ static void on_ended(void *arg)
     if (s->ssl == NULL && s->events.ended != NULL) {
         s->events.ended(s->arg);
     } else if (!s->ended) { /* Without close_notify, the connection counts as truncated. */
-        close_below(s, s->ssl == NULL || s->phase != STREAM_OPEN ? 0 : ERR_IO);
+        close_inner(s, s->ssl == NULL || s->phase != STREAM_OPEN ? 0 : ERR_IO);
     }
 }
 
@@ -520,8 +522,8 @@ static void on_closed(void *arg, int status)
     if (!s->closing) {
         s->closing = true;
         s->status = status == 0 && s->ssl != NULL && !s->ended ? ERR_IO : status;
-        ops_of(s)->undefer(s->tls->below, &s->read_on);
-        stop_waiting(s);
+        ops_of(s)->undefer(s->tls->inner, &s->deliver_buffered);
+        leave_waiting_lists(s);
     }
     if (s->started) {
         s->events.closed(s->arg, s->status);
@@ -529,7 +531,7 @@ static void on_closed(void *arg, int status)
     stream_free(s);
 }
 
-static const struct env_stream_events below_events = {
+static const struct env_stream_events inner_events = {
     .data = on_data,
     .drained = on_drained,
     .closed = on_closed,
@@ -538,11 +540,11 @@ static const struct env_stream_events below_events = {
 
 /* ---- Creating streams ---- */
 
-static struct tls_stream *stream_new(struct tls *t, struct env_stream *below)
+static struct tls_stream *stream_new(struct tls *t, struct env_stream *inner)
 {
     struct tls_stream *s = mem_zalloc(sizeof *s);
     if (s == NULL) {
-        t->below->ops->stream_close(below);
+        t->inner->ops->stream_close(inner);
         return NULL;
     }
     s->next = t->streams;
@@ -551,22 +553,22 @@ static struct tls_stream *stream_new(struct tls *t, struct env_stream *below)
     }
     t->streams = s;
     s->tls = t;
-    s->below = below;
+    s->inner = inner;
     s->phase = STREAM_OPEN;
-    s->read_on = (struct env_defer){ .cb = read_on, .arg = s };
+    s->deliver_buffered = (struct env_defer){ .cb = deliver_buffered, .arg = s };
     s->wire = SPAN_EMPTY;
     return s;
 }
 
-struct env_stream *tls_plain(struct tls *t, struct env_stream *below)
+struct env_stream *tls_plain(struct tls *t, struct env_stream *inner)
 {
-    return (struct env_stream *)stream_new(t, below);
+    return (struct env_stream *)stream_new(t, inner);
 }
 
-void tls_accept(struct tls *t, struct env_stream *below, struct tls_origin from, tls_first_cb first,
+void tls_accept(struct tls *t, struct env_stream *inner, struct tls_origin from, tls_first_cb first,
                 void *arg)
 {
-    struct tls_stream *s = stream_new(t, below);
+    struct tls_stream *s = stream_new(t, inner);
     if (s == NULL) {
         return;
     }
@@ -574,7 +576,7 @@ void tls_accept(struct tls *t, struct env_stream *below, struct tls_origin from,
     s->ssl = SSL_new(t->context);
     if (s->ssl == NULL || bio == NULL) {
         BIO_free(bio);
-        t->below->ops->stream_close(below);
+        t->inner->ops->stream_close(inner);
         stream_free(s);
         return;
     }
@@ -585,8 +587,8 @@ void tls_accept(struct tls *t, struct env_stream *below, struct tls_origin from,
     s->first = first;
     s->first_arg = arg;
     s->from = from;
-    s->phase = STREAM_SHAKING;
-    s->since_ms = t->below->ops->mono_ms(t->below);
+    s->phase = STREAM_HANDSHAKE;
+    s->since_ms = t->inner->ops->mono_ms(t->inner);
     if (t->waiting >= TLS_WAITING_MAX) {
         (void)tls_drop_oldest(t);
     }
@@ -594,17 +596,17 @@ void tls_accept(struct tls *t, struct env_stream *below, struct tls_origin from,
     *(s->older != NULL ? &s->older->newer : &t->oldest) = s;
     t->newest = s;
     t->waiting++;
-    t->below->ops->stream_start(below, &below_events, s);
+    t->inner->ops->stream_start(inner, &inner_events, s);
 }
 
-void tls_refuse(struct env_stream *stream, const char *text)
+void tls_reject(struct env_stream *stream, const char *plaintext)
 {
-    struct tls_stream *s = of(stream);
+    struct tls_stream *s = tls_stream_of(stream);
     struct buf b = BUF_INIT;
-    ASSERT(s->phase == STREAM_SILENT);
-    s->phase = STREAM_REFUSED;
-    s->since_ms = ops_of(s)->mono_ms(s->tls->below);
-    buf_put_str(&b, text);
+    ASSERT(s->phase == STREAM_DETECTING);
+    s->phase = STREAM_REJECTED;
+    s->since_ms = ops_of(s)->mono_ms(s->tls->inner);
+    buf_put_str(&b, plaintext);
     tls_stream_write(stream, &b);
     tls_stream_finish(stream);
 }
@@ -612,7 +614,7 @@ void tls_refuse(struct env_stream *stream, const char *text)
 bool tls_drop_oldest(struct tls *t)
 {
     if (t->oldest != NULL) {
-        close_below(t->oldest, 0);
+        close_inner(t->oldest, 0);
         return true;
     }
     return false;
@@ -620,8 +622,8 @@ bool tls_drop_oldest(struct tls *t)
 
 void tls_close(struct tls *t, void (*cb)(void *arg), void *arg)
 {
-    t->below->ops->timer_stop(t->sweep);
-    t->below->ops->timer_stop(t->check);
+    t->inner->ops->timer_stop(t->sweep);
+    t->inner->ops->timer_stop(t->check);
     if (t->streams == NULL) {
         cb(arg);
         return;
@@ -634,11 +636,11 @@ void tls_close(struct tls *t, void (*cb)(void *arg), void *arg)
     }
 }
 
-static uint64_t patience_ms(enum stream_phase phase)
+static uint64_t phase_timeout_ms(enum stream_phase phase)
 {
     switch (phase) {
-    case STREAM_SHAKING: return TLS_HANDSHAKE_MS;
-    case STREAM_REFUSED: return CLIENT_LINGER_MS;
+    case STREAM_HANDSHAKE: return TLS_HANDSHAKE_MS;
+    case STREAM_REJECTED: return CLIENT_LINGER_MS;
     default: return SILENT_MS;
     }
 }
@@ -646,23 +648,23 @@ static uint64_t patience_ms(enum stream_phase phase)
 static void sweep(void *arg)
 {
     struct tls *t = arg;
-    uint64_t now = t->below->ops->mono_ms(t->below);
+    uint64_t now = t->inner->ops->mono_ms(t->inner);
     for (struct tls_stream *s = t->oldest, *next; s != NULL; s = next) {
         next = s->newer;
-        if (now - s->since_ms >= patience_ms(s->phase)) {
-            close_below(s, 0);
+        if (now - s->since_ms >= phase_timeout_ms(s->phase)) {
+            close_inner(s, 0);
         }
     }
-    t->below->ops->timer_start(t->sweep, SWEEP_MS);
+    t->inner->ops->timer_start(t->sweep, SWEEP_MS);
 }
 
 bool tls_streams_init(struct tls *t)
 {
-    const struct env_ops *ops = t->below->ops;
+    const struct env_ops *ops = t->inner->ops;
     t->bio = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "usher stream");
-    t->shake = (struct env_defer){ .cb = shake_some, .arg = t };
-    t->rest = ops->timer_new(t->below, shake_some, t);
-    t->sweep = ops->timer_new(t->below, sweep, t);
+    t->handshake_task = (struct env_defer){ .cb = run_handshakes, .arg = t };
+    t->backoff = ops->timer_new(t->inner, run_handshakes, t);
+    t->sweep = ops->timer_new(t->inner, sweep, t);
     if (t->bio == NULL || BIO_meth_set_read_ex(t->bio, bio_read) != 1 ||
         BIO_meth_set_write_ex(t->bio, bio_write) != 1 || BIO_meth_set_ctrl(t->bio, bio_ctrl) != 1) {
         return false;
@@ -674,8 +676,8 @@ bool tls_streams_init(struct tls *t)
 void tls_streams_free(struct tls *t)
 {
     ASSERT(t->streams == NULL);
-    t->below->ops->undefer(t->below, &t->shake);
-    t->below->ops->timer_free(t->rest);
-    t->below->ops->timer_free(t->sweep);
+    t->inner->ops->undefer(t->inner, &t->handshake_task);
+    t->inner->ops->timer_free(t->backoff);
+    t->inner->ops->timer_free(t->sweep);
     BIO_meth_free(t->bio);
 }

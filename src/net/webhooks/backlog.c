@@ -36,7 +36,7 @@ struct backlog_writer {
     size_t head_len;
     uint64_t tail_from, kept, batch_reached;
     uint64_t tail_totals[MESSAGE_KINDS]; /* message counts before the tail */
-    uint64_t noted;                      /* the index in the newest REACH record */
+    uint64_t has_checkpoint;             /* the index in the newest REACH record */
     uint64_t oldest, next_id;            /* the lowest file ID that may exist; the next file's ID */
     struct backlog_file file;            /* the batch's target file, before the write */
     uint64_t full_id;                    /* the previous file if it needs a sync, otherwise 0 */
@@ -256,7 +256,7 @@ void backlog_reach(struct backlog *b, uint64_t index)
         memcpy(w->tail_totals, b->totals, sizeof b->totals);
     }
     record_put_reach(&w->tail, index, 0);
-    w->noted = index;
+    w->has_checkpoint = index;
     next_job(b, false);
 }
 
@@ -282,9 +282,9 @@ void backlog_drop(struct backlog *b, uint64_t index)
 void backlog_tick(struct backlog *b)
 {
     struct backlog_writer *w = b->writer;
-    if (b->reached > w->noted) {
+    if (b->reached > w->has_checkpoint) {
         record_put_reach(&w->tail, b->reached, 0);
-        w->noted = b->reached;
+        w->has_checkpoint = b->reached;
     }
     next_job(b, w->unsynced);
 }
@@ -357,7 +357,7 @@ static int open_files(struct backlog *b, uint64_t applied, struct error *e)
     }
     bool none = b->count == 0;
     b->reached = none ? applied : b->reached;
-    w->kept = w->noted = w->tail_from = b->reached;
+    w->kept = w->has_checkpoint = w->tail_from = b->reached;
     w->unsynced = w->named = !none; /* the previous process may have been killed before it synced */
     memcpy(w->tail_totals, b->totals, sizeof b->totals);
     backlog_skip(b, applied);

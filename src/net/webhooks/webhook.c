@@ -42,11 +42,11 @@ struct webhook {
     struct backlog_reading *reading;
     struct webhook_post *first, *last;
     uint64_t lost; /* the entry of a message dropped for lack of memory, or 0 */
-    size_t count, bytes, under_way;
+    size_t count, bytes, in_flight;
     unsigned fails;    /* consecutive failures */
     uint64_t pause_ms; /* nothing is sent before this time */
     struct env_timer *timer;
-    uint64_t messages, sent, refused, last_ms;
+    uint64_t messages, sent, failed, last_ms;
     char last_text[ERROR_MESSAGE_BYTES];
 };
 
@@ -86,7 +86,7 @@ static void remove_post(struct webhook *w, struct webhook_post *p)
     w->last = w->last == p ? before : w->last;
     w->count--;
     w->bytes -= p->len;
-    w->under_way -= p->sending;
+    w->in_flight -= p->sending;
     mem_free(p);
 }
 
@@ -159,7 +159,7 @@ static void record_failure(struct webhook *w, struct webhook_post *p, uint64_t r
 {
     uint64_t now = now_of(w), pause = backoff_ms(w, ++p->tries);
     p->due_ms = now + (pause > requested_ms ? pause : requested_ms);
-    w->refused++;
+    w->failed++;
     pause = ++w->fails >= FAILS_MAX ? backoff_ms(w, w->fails - FAILS_MAX + 1) : 0;
     uint64_t until = now + (pause > requested_ms ? pause : requested_ms);
     /* A parallel request may have received a longer Retry-After. */
@@ -174,7 +174,7 @@ static void on_reply(void *arg, const struct http_reply *r)
     struct webhook_post *p = arg;
     struct webhook *w = p->webhook;
     p->sending = false;
-    w->under_way--;
+    w->in_flight--;
     w->last_ms = w->o.env->ops->wall_ms(w->o.env);
     /* The status alone decides. The body is never used, so it may be truncated or too large. */
     if (r->status == 0) {
@@ -229,7 +229,7 @@ static void post(struct webhook *w, struct webhook_post *p)
     struct error e;
     if (call_receiver(w, p, &e) == 0) {
         p->sending = true;
-        w->under_way++;
+        w->in_flight++;
     } else {
         w->last_ms = w->o.env->ops->wall_ms(w->o.env);
         (void)snprintf(w->last_text, sizeof w->last_text, "%s", e.message);
@@ -254,12 +254,12 @@ static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
 static uint64_t send_due(struct webhook *w, uint64_t now)
 {
     uint64_t next = UINT64_MAX;
-    size_t lanes = w->fails > 0 ? 1 : WEBHOOK_CALLS_MAX;
+    size_t max_parallel = w->fails > 0 ? 1 : WEBHOOK_CALLS_MAX;
     if (w->pause_ms > now) {
-        return w->first != NULL && w->under_way == 0 ? w->pause_ms : UINT64_MAX;
+        return w->first != NULL && w->in_flight == 0 ? w->pause_ms : UINT64_MAX;
     }
-    for (struct webhook_post *p = w->first; p != NULL && w->under_way < lanes && w->pause_ms <= now;
-         p = p->next) {
+    for (struct webhook_post *p = w->first;
+         p != NULL && w->in_flight < max_parallel && w->pause_ms <= now; p = p->next) {
         if (p->sending || is_blocked(w, p)) {
             continue;
         }
@@ -339,12 +339,12 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
     *out = (struct webhook_state){ .sending = w->sending,
                                    .ended = w->ended,
                                    .failing = w->fails >= FAILS_MAX,
-                                   .taken = delivered_index(w),
+                                   .delivered = delivered_index(w),
                                    .messages = w->messages,
                                    .last_ms = w->last_ms,
                                    .last = w->last_text,
                                    .sent = w->sent,
-                                   .refused = w->refused };
+                                   .failed = w->failed };
     if (!w->sending) {
         return;
     }
@@ -355,7 +355,7 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
         next = p->due_ms < next ? p->due_ms : next;
     }
     next = next > w->pause_ms ? next : w->pause_ms;
-    if (w->first != NULL && w->under_way == 0 && next > now) {
+    if (w->first != NULL && w->in_flight == 0 && next > now) {
         out->next_ms = wall + (next - now);
     }
 }

@@ -32,17 +32,17 @@ void webhook_wake(struct webhook *w);  /* call it when the backlog has grown */
 void webhook_retry(struct webhook *w); /* retries immediately, ignoring the backoff */
 
 struct webhook_state {
-    bool sending;      /* this node is sending */
-    bool ended;        /* the receiver responded with 410 */
-    bool failing;      /* the receiver, or one message, failed several times in a row */
-    uint64_t taken;    /* everything up to this entry is delivered */
-    uint64_t messages; /* messages read so far; if it changes, `taken` is worth saving */
+    bool sending;       /* this node is sending */
+    bool ended;         /* the receiver responded with 410 */
+    bool failing;       /* the receiver, or one message, failed several times in a row */
+    uint64_t delivered; /* everything up to this entry is delivered */
+    uint64_t messages;  /* messages read so far; if it changes, `delivered` is worth saving */
     uint64_t waiting;
-    uint64_t since_ms;      /* the time of the oldest undelivered message, or 0 */
-    uint64_t next_ms;       /* the time of the next attempt; 0 for now or never */
-    uint64_t last_ms;       /* the time of the last response or error, or 0 */
-    const char *last;       /* its status or cause, such as "204" */
-    uint64_t sent, refused; /* successful and failed attempts since the node started */
+    uint64_t since_ms;     /* the time of the oldest undelivered message, or 0 */
+    uint64_t next_ms;      /* the time of the next attempt; 0 for now or never */
+    uint64_t last_ms;      /* the time of the last response or error, or 0 */
+    const char *last;      /* its status or cause, such as "204" */
+    uint64_t sent, failed; /* successful and failed attempts since the node started */
 };
 void webhook_state(const struct webhook *w, struct webhook_state *out);
 

@@ -25,12 +25,12 @@ static uint64_t read_member(struct span json, const char *name)
     return value;
 }
 
-static bool read_key(const struct noted_webhook *x, const char *key, struct span *json)
+static bool read_key(const struct tracked_webhook *x, const char *key, struct span *json)
 {
     return store_kv(cluster_store(x->o->cluster), span_of(key), json);
 }
 
-bool note_read(const struct noted_webhook *x, struct webhook_note *out)
+bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint *out)
 {
     struct span json;
     if (!read_key(x, x->key, &json)) {
@@ -41,7 +41,7 @@ bool note_read(const struct noted_webhook *x, struct webhook_note *out)
     return true;
 }
 
-uint64_t note_read_retry(const struct noted_webhook *x)
+uint64_t checkpoint_read_retry(const struct tracked_webhook *x)
 {
     struct span json;
     struct json_scan s;
@@ -54,7 +54,7 @@ uint64_t note_read_retry(const struct noted_webhook *x)
     return value;
 }
 
-static const char *state_name(const struct noted_webhook *x, const struct webhook_state *s)
+static const char *state_name(const struct tracked_webhook *x, const struct webhook_state *s)
 {
     if (x->ended) {
         return "ended";
@@ -69,12 +69,12 @@ static void field_time(struct buf *b, const char *key, uint64_t ms)
     }
 }
 
-static uint64_t delivered_index(const struct noted_webhook *x, const struct webhook_state *s)
+static uint64_t delivered_index(const struct tracked_webhook *x, const struct webhook_state *s)
 {
-    return x->ended ? x->noted_index : s->taken;
+    return x->ended ? x->checkpoint_index : s->delivered;
 }
 
-void note_put(struct buf *b, const struct noted_webhook *x, const struct webhook_state *s)
+void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct webhook_state *s)
 {
     buf_put_u8(b, '{');
     json_field_int(b, "index", (int64_t)delivered_index(x, s));
@@ -94,27 +94,27 @@ static uint64_t progress(const struct webhook_state *s) { return s->sent + s->me
 
 static void on_saved(struct request *r, const struct answer *a)
 {
-    struct noted_webhook *x = r->arg;
+    struct tracked_webhook *x = r->arg;
     x->saving = false;
-    x->noted_ms = x->o->env->ops->mono_ms(x->o->env);
+    x->checkpoint_ms = x->o->env->ops->mono_ms(x->o->env);
     if (a->code == 0) {
-        x->noted = true;
-        x->refused = false;
-        x->noted_index = x->saved_index;
-        x->noted_entry = a->index;
-        x->noted_progress = progress(&x->saved);
-        x->noted_failing = x->saved.failing;
-        x->noted_ended = x->saved.ended;
-    } else if (!x->refused && a->code != ERR_CANCELED) {
-        x->refused = true;
+        x->has_checkpoint = true;
+        x->failed = false;
+        x->checkpoint_index = x->saved_index;
+        x->checkpoint_entry = a->index;
+        x->checkpoint_progress = progress(&x->saved);
+        x->checkpoint_failing = x->saved.failing;
+        x->checkpoint_ended = x->saved.ended;
+    } else if (!x->failed && a->code != ERR_CANCELED) {
+        x->failed = true;
         log_warn("cannot save the progress of %s: %s", x->config->name, a->error->message);
     }
 }
 
-static void save(struct noted_webhook *x, const struct webhook_state *s)
+static void save(struct tracked_webhook *x, const struct webhook_state *s)
 {
     buf_clear(&x->text);
-    note_put(&x->text, x, s);
+    checkpoint_put(&x->text, x, s);
     if (x->text.failed) {
         buf_free(&x->text);
         return;
@@ -136,17 +136,18 @@ static void save(struct noted_webhook *x, const struct webhook_state *s)
 
 /* Returns whether to save a checkpoint now. State that a new leader needs is saved immediately, and
  * progress periodically. */
-static bool should_save(const struct noted_webhook *x, const struct webhook_state *s,
+static bool should_save(const struct tracked_webhook *x, const struct webhook_state *s,
                         uint64_t age_ms)
 {
     uint64_t index = delivered_index(x, s);
-    if (x->refused && age_ms < WEBHOOK_SAVE_MS) {
+    if (x->failed && age_ms < WEBHOOK_SAVE_MS) {
         return false;
     }
-    if (!x->noted || x->ended != x->noted_ended || s->failing != x->noted_failing) {
+    if (!x->has_checkpoint || x->ended != x->checkpoint_ended ||
+        s->failing != x->checkpoint_failing) {
         return true;
     }
-    if (index != x->noted_index && progress(s) != x->noted_progress) {
+    if (index != x->checkpoint_index && progress(s) != x->checkpoint_progress) {
         return age_ms >= WEBHOOK_SAVE_MS;
     }
     if (s->failing) {
@@ -154,21 +155,21 @@ static bool should_save(const struct noted_webhook *x, const struct webhook_stat
         bool lacks_next = x->saved.next_ms == 0 && s->next_ms != 0;
         return lacks_next || age_ms >= WEBHOOK_TELL_MS;
     }
-    return index > x->noted_entry && age_ms >= WEBHOOK_IDLE_SAVE_MS;
+    return index > x->checkpoint_entry && age_ms >= WEBHOOK_IDLE_SAVE_MS;
 }
 
-void note_save_if_stale(struct noted_webhook *x, const struct webhook_state *s)
+void checkpoint_save_if_stale(struct tracked_webhook *x, const struct webhook_state *s)
 {
-    uint64_t age_ms = x->o->env->ops->mono_ms(x->o->env) - x->noted_ms;
+    uint64_t age_ms = x->o->env->ops->mono_ms(x->o->env) - x->checkpoint_ms;
     if (!x->saving && should_save(x, s, age_ms)) {
         save(x, s);
     }
 }
 
-void note_begin(struct noted_webhook *x)
+void checkpoint_begin(struct tracked_webhook *x)
 {
     struct webhook_state s;
     webhook_state(x->webhook, &s);
-    x->noted_progress = progress(&s);
-    x->noted_ms = x->o->env->ops->mono_ms(x->o->env);
+    x->checkpoint_progress = progress(&s);
+    x->checkpoint_ms = x->o->env->ops->mono_ms(x->o->env);
 }

@@ -1,4 +1,4 @@
-/* The checkpoint ("note") of a webhook records its progress for the next leader and for operators.
+/* The checkpoint of a webhook records its progress for the next leader and for operators.
  * It is stored in the replicated state under the key `webhooks/NAME`, with the `set` command. */
 #ifndef USHER_NET_WEBHOOK_NOTES_H
 #define USHER_NET_WEBHOOK_NOTES_H
@@ -8,11 +8,11 @@
 
 #define WEBHOOK_KEY_BYTES_MAX 80
 
-struct webhook_note {
+struct webhook_checkpoint {
     uint64_t index, ended_ms; /* ended_ms is 0 unless the webhook was stopped by a 410 */
 };
 
-struct noted_webhook {
+struct tracked_webhook {
     struct webhook *webhook;
     const struct webhooks_options *o;
     const struct config_webhook *config;
@@ -20,10 +20,10 @@ struct noted_webhook {
     bool ended;
     uint64_t ended_ms, retried; /* `retried` is the last value of retry_key acted on */
     /* The newest committed checkpoint, and the state that it recorded. */
-    bool noted, noted_failing, noted_ended;
-    uint64_t noted_index, noted_entry, noted_progress, noted_ms;
+    bool has_checkpoint, checkpoint_failing, checkpoint_ended;
+    uint64_t checkpoint_index, checkpoint_entry, checkpoint_progress, checkpoint_ms;
     /* The checkpoint that is being saved. */
-    bool saving, refused;
+    bool saving, failed;
     struct webhook_state saved;
     uint64_t saved_index;
     struct request request;
@@ -31,15 +31,15 @@ struct noted_webhook {
     struct buf text;
 };
 
-/* false if there is none */
-bool note_read(const struct noted_webhook *x, struct webhook_note *out);
+/* Reads the stored checkpoint. Returns false if there is none. */
+bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint *out);
 /* Returns the time of the last `webhooks --retry`, from the key `webhooks/NAME/retry`, or 0. */
-uint64_t note_read_retry(const struct noted_webhook *x);
+uint64_t checkpoint_read_retry(const struct tracked_webhook *x);
 /* Resets the progress baseline when this node starts sending. */
-void note_begin(struct noted_webhook *x);
+void checkpoint_begin(struct tracked_webhook *x);
 /* Saves a checkpoint if the last one is out of date. Call it once a second. */
-void note_save_if_stale(struct noted_webhook *x, const struct webhook_state *s);
+void checkpoint_save_if_stale(struct tracked_webhook *x, const struct webhook_state *s);
 /* Appends the checkpoint as JSON. */
-void note_put(struct buf *b, const struct noted_webhook *x, const struct webhook_state *s);
+void checkpoint_put(struct buf *b, const struct tracked_webhook *x, const struct webhook_state *s);
 
 #endif

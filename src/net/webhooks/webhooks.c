@@ -22,7 +22,7 @@
 struct webhooks {
     struct webhooks_options o;
     struct backlog *backlog;
-    struct noted_webhook *list;
+    struct tracked_webhook *list;
     size_t count;
     unsigned kinds;
     int role;
@@ -42,33 +42,33 @@ static uint64_t applied_of(const struct webhooks *w)
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
-static void begin(struct webhooks *w, struct noted_webhook *x)
+static void begin(struct webhooks *w, struct tracked_webhook *x)
 {
-    struct webhook_note note = { 0 };
-    bool known = note_read(x, &note);
-    x->retried = note_read_retry(x);
-    x->ended = note.ended_ms > x->retried;
-    x->ended_ms = note.ended_ms;
-    x->noted = known && note.ended_ms <= x->retried;
-    x->noted_failing = x->noted_ended = false;
-    x->noted_index = note.index;
+    struct webhook_checkpoint checkpoint = { 0 };
+    bool known = checkpoint_read(x, &checkpoint);
+    x->retried = checkpoint_read_retry(x);
+    x->ended = checkpoint.ended_ms > x->retried;
+    x->ended_ms = checkpoint.ended_ms;
+    x->has_checkpoint = known && checkpoint.ended_ms <= x->retried;
+    x->checkpoint_failing = x->checkpoint_ended = false;
+    x->checkpoint_index = checkpoint.index;
     if (x->ended) {
-        x->noted = x->noted_ended = true;
+        x->has_checkpoint = x->checkpoint_ended = true;
     } else {
         /* Changes that happened while the webhook was stopped are not delivered. */
-        uint64_t index = note.ended_ms != 0 ? applied_of(w) : note.index;
+        uint64_t index = checkpoint.ended_ms != 0 ? applied_of(w) : checkpoint.index;
         webhook_begin(x->webhook, known ? index : w->first);
     }
-    note_begin(x);
+    checkpoint_begin(x);
 }
 
-static void handle_retry_request(struct webhooks *w, struct noted_webhook *x)
+static void handle_retry_request(struct webhooks *w, struct tracked_webhook *x)
 {
-    uint64_t asked = note_read_retry(x);
-    if (asked <= x->retried) {
+    uint64_t requested = checkpoint_read_retry(x);
+    if (requested <= x->retried) {
         return;
     }
-    x->retried = asked;
+    x->retried = requested;
     log_info("%s: a retry was requested", x->config->name);
     if (x->ended) {
         x->ended = false;
@@ -78,7 +78,7 @@ static void handle_retry_request(struct webhooks *w, struct noted_webhook *x)
     }
 }
 
-static void check_webhook(struct webhooks *w, struct noted_webhook *x)
+static void check_webhook(struct webhooks *w, struct tracked_webhook *x)
 {
     struct webhook_state s;
     webhook_state(x->webhook, &s);
@@ -92,7 +92,7 @@ static void check_webhook(struct webhooks *w, struct noted_webhook *x)
         x->ended = true;
         x->ended_ms = w->o.env->ops->wall_ms(w->o.env);
     }
-    note_save_if_stale(x, &s);
+    checkpoint_save_if_stale(x, &s);
 }
 
 /* Drops the messages that every receiver has accepted according to the committed checkpoints. A
@@ -102,11 +102,11 @@ static void drop_delivered(struct webhooks *w)
 {
     uint64_t least = UINT64_MAX;
     for (size_t i = 0; i < w->count; i++) {
-        const struct noted_webhook *x = &w->list[i];
-        struct webhook_note note = { 0 };
-        bool known = w->role == ROLE_LEADER ? x->noted : note_read(x, &note);
-        uint64_t index = w->role == ROLE_LEADER ? x->noted_index : note.index;
-        if (note.ended_ms == 0 && !x->ended && (!known || index < least)) {
+        const struct tracked_webhook *x = &w->list[i];
+        struct webhook_checkpoint checkpoint = { 0 };
+        bool known = w->role == ROLE_LEADER ? x->has_checkpoint : checkpoint_read(x, &checkpoint);
+        uint64_t index = w->role == ROLE_LEADER ? x->checkpoint_index : checkpoint.index;
+        if (checkpoint.ended_ms == 0 && !x->ended && (!known || index < least)) {
             least = known ? index : 0;
         }
     }
@@ -180,8 +180,8 @@ void webhooks_json(const struct webhooks *w, struct buf *out)
 {
     buf_put_u8(out, '[');
     for (size_t i = 0; i < w->count; i++) {
-        const struct noted_webhook *x = &w->list[i];
-        struct span noted = span_of("null");
+        const struct tracked_webhook *x = &w->list[i];
+        struct span stored = span_of("null");
         struct webhook_state s;
         json_put_comma(out);
         buf_put_u8(out, '{');
@@ -190,13 +190,13 @@ void webhooks_json(const struct webhooks *w, struct buf *out)
         json_put_key(out, "here");
         webhook_state(x->webhook, &s);
         if (s.sending || x->ended) {
-            note_put(out, x, &s);
+            checkpoint_put(out, x, &s);
         } else {
             buf_put_str(out, "null");
         }
-        (void)store_kv(store_of(w), span_of(x->key), &noted);
+        (void)store_kv(store_of(w), span_of(x->key), &stored);
         json_put_key(out, "noted");
-        buf_put(out, noted.data, noted.len);
+        buf_put(out, stored.data, stored.len);
         buf_put_u8(out, '}');
     }
     buf_put_u8(out, ']');
@@ -214,7 +214,7 @@ void webhooks_metrics(const struct webhooks *w, struct buf *out)
         buf_printf(out, "usher_webhook_attempts_total{webhook=\"%s\",outcome=\"taken\"} %llu\n",
                    name, (unsigned long long)s.sent);
         buf_printf(out, "usher_webhook_attempts_total{webhook=\"%s\",outcome=\"refused\"} %llu\n",
-                   name, (unsigned long long)s.refused);
+                   name, (unsigned long long)s.failed);
     }
     buf_put_str(out, "# HELP usher_webhook_waiting Undelivered messages of a webhook; reported by "
                      "the leader only.\n# TYPE usher_webhook_waiting gauge\n");
@@ -231,7 +231,7 @@ void webhooks_metrics(const struct webhooks *w, struct buf *out)
 
 static int add_webhook(struct webhooks *w, const struct config_webhook *config, struct error *e)
 {
-    struct noted_webhook *x = &w->list[w->count];
+    struct tracked_webhook *x = &w->list[w->count];
     const struct webhook_options o = { .env = w->o.env,
                                        .config = config,
                                        .client = w->o.client,

@@ -1,6 +1,6 @@
 #include "unit/net/resp_world.h"
 
-void world_tell(struct resp_world *w, struct request *r)
+void world_respond(struct resp_world *w, struct request *r)
 {
     struct buf b = BUF_INIT;
     buf_put_u8(&b, '[');
@@ -26,7 +26,7 @@ static void world_node_command(void *arg, struct request *r, const struct call *
         strcpy(e.message, "one\r\n-two"); /* Simulates untrusted text that contains a line break. */
         service_answer(w->service, r, e.code, &e, span_of(""));
     } else {
-        world_tell(w, r);
+        world_respond(w, r);
     }
 }
 
@@ -117,7 +117,7 @@ void world_start_files(struct resp_world *w, bool users, bool scripts, const cha
                                .service = w->service,
                                .scripts = w->scripts,
                                .access = w->access,
-                               .untaken_max = 8 * 1024 * 1024 };
+                               .unsent_max = 8 * 1024 * 1024 };
     assert_int_equal(resp_new(&ro, &w->resp, &e), 0);
     assert_int_equal(uv_timer_init(&w->loop, &w->guard), 0);
     w->guard.data = w;
@@ -151,7 +151,7 @@ void world_stop(struct resp_world *w)
         (void)uv_run(&w->loop, UV_RUN_ONCE);
     }
     for (size_t i = 0; i < w->kept_count; i++) {
-        world_tell(w, w->kept[i]);
+        world_respond(w, w->kept[i]);
     }
     if (w->scripts != NULL) {
         scripts_free(w->scripts);
@@ -227,7 +227,7 @@ void world_write(struct resp_world *w, int fd, const void *data, size_t len)
     }
 }
 
-struct buf world_talk(struct resp_world *w, const void *data, size_t len)
+struct buf world_exchange(struct resp_world *w, const void *data, size_t len)
 {
     struct buf out = BUF_INIT;
     int fd = world_connect(w);

@@ -37,7 +37,7 @@ struct resp_world {
     size_t kept_count, canceled;
 };
 
-void world_tell(struct resp_world *w, struct request *r);
+void world_respond(struct resp_world *w, struct request *r);
 
 /* Starts the fixture. `files` is a NULL-terminated list of node scripts, or NULL. */
 void world_start_files(struct resp_world *w, bool users, bool scripts, const char *const *files);
@@ -60,6 +60,6 @@ void world_write(struct resp_world *w, int fd, const void *data, size_t len);
 
 /* Sends `data` on a new connection, half-closes it and returns all output, NUL-terminated. The
  * caller frees the result with buf_free(). */
-struct buf world_talk(struct resp_world *w, const void *data, size_t len);
+struct buf world_exchange(struct resp_world *w, const void *data, size_t len);
 
 #endif

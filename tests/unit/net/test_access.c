@@ -11,14 +11,14 @@
 #include "net/access.h"
 #include "net/sniff.h"
 
-static enum access_verdict check(const struct access *a, const char *name, const char *password,
-                                 struct policy_user *user)
+static enum access_result check(const struct access *a, const char *name, const char *password,
+                                struct policy_user *user)
 {
     return access_check(a, span_of(name), span_of(password), user);
 }
 
 /* An unauthenticated client has admin access if there are no users, and public access otherwise. */
-static void test_anonymous(void **state)
+static void test_anonymous_access_level(void **state)
 {
     (void)state;
     struct error e;
@@ -32,7 +32,7 @@ static void test_anonymous(void **state)
 
 /* The correct password returns the user with its access level and roles. Anything else is
  * rejected. */
-static void test_plain(void **state)
+static void test_plain_text_password(void **state)
 {
     (void)state;
     struct error e;
@@ -41,20 +41,20 @@ static void test_plain(void **state)
     struct access *a = access_new();
     assert_int_equal(access_add(a, "ann", "pw", ACCESS_OPERATOR, roles, &e), 0);
     assert_int_equal(access_add(a, "bob", "pw2", ACCESS_CLIENT, NULL, &e), 0);
-    assert_int_equal(check(a, "ann", "pw", &u), ACCESS_RIGHT);
+    assert_int_equal(check(a, "ann", "pw", &u), ACCESS_GRANTED);
     assert_true(span_is(u.name, "ann"));
     assert_int_equal(u.access, ACCESS_OPERATOR);
     assert_string_equal(u.roles[1], "vip");
     assert_null(u.roles[2]);
-    assert_int_equal(check(a, "ann", "pw2", &u), ACCESS_WRONG);
-    assert_int_equal(check(a, "ann", "", &u), ACCESS_WRONG);
-    assert_int_equal(check(a, "", "pw", &u), ACCESS_WRONG);
-    assert_int_equal(check(a, "eve", "pw", &u), ACCESS_WRONG);
+    assert_int_equal(check(a, "ann", "pw2", &u), ACCESS_DENIED);
+    assert_int_equal(check(a, "ann", "", &u), ACCESS_DENIED);
+    assert_int_equal(check(a, "", "pw", &u), ACCESS_DENIED);
+    assert_int_equal(check(a, "eve", "pw", &u), ACCESS_DENIED);
     access_free(a);
 }
 
 /* A hashed password needs the slow check only once. After that, it is cached. */
-static void test_hash(void **state)
+static void test_hashed_password_is_cached(void **state)
 {
     (void)state;
     struct error e;
@@ -69,14 +69,14 @@ static void test_hash(void **state)
     assert_false(access_check_slow(a, span_of("slow"), span_of("slo")));
     assert_false(access_check_slow(a, span_of("eve"), span_of("slow")));
     assert_true(access_check_slow(a, span_of("slow"), span_of("slow")));
-    access_learn(a, span_of("slow"), span_of("slow"), &u);
-    assert_int_equal(check(a, "slow", "slow", &u), ACCESS_RIGHT);
+    access_cache_password(a, span_of("slow"), span_of("slow"), &u);
+    assert_int_equal(check(a, "slow", "slow", &u), ACCESS_GRANTED);
     assert_int_equal(check(a, "slow", "wrong", &u), ACCESS_SLOW);
     access_free(a);
 }
 
 /* An invalid name, an empty password, a duplicate user and a malformed hash are rejected. */
-static void test_bad_users(void **state)
+static void test_rejects_invalid_users(void **state)
 {
     (void)state;
     struct error e;
@@ -98,13 +98,13 @@ static void test_bad_users(void **state)
 
 /* The first bytes determine the protocol, and the detector never waits for more bytes than it
  * needs. */
-static void test_sniff(void **state)
+static void test_detects_protocol(void **state)
 {
     (void)state;
     static const struct {
         const char *bytes;
         size_t len;
-        enum sniff verdict;
+        enum sniff protocol;
         size_t need;
     } cases[] = {
         { "", 0, SNIFF_MORE, 1 },
@@ -125,8 +125,8 @@ static void test_sniff(void **state)
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         size_t need = 0;
-        assert_int_equal(sniff(cases[i].bytes, cases[i].len, &need), cases[i].verdict);
-        if (cases[i].verdict == SNIFF_MORE) {
+        assert_int_equal(sniff(cases[i].bytes, cases[i].len, &need), cases[i].protocol);
+        if (cases[i].protocol == SNIFF_MORE) {
             assert_int_equal(need, cases[i].need);
         }
     }
@@ -141,7 +141,7 @@ static int no_leaks(void **state)
 
 /* A hash from access_hash() accepts its password. An unknown name takes the same slow path as a
  * known one. */
-static void test_made_hash(void **state)
+static void test_generated_hash_verifies(void **state)
 {
     (void)state;
     struct error e;
@@ -152,7 +152,7 @@ static void test_made_hash(void **state)
     assert_int_equal(access_hash(span_of("pw"), 1000, again, &e), 0);
     assert_string_not_equal(hash, again);
     assert_int_equal(access_hash(span_of(""), 1000, again, &e), ERR_BADARG);
-    assert_int_equal(check(a, "eve", "pw", &u), ACCESS_WRONG);
+    assert_int_equal(check(a, "eve", "pw", &u), ACCESS_DENIED);
     assert_int_equal(access_add(a, "ann", hash, ACCESS_CLIENT, NULL, &e), 0);
     assert_int_equal(check(a, "ann", "pw", &u), ACCESS_SLOW);
     assert_true(access_check_slow(a, span_of("ann"), span_of("pw")));
@@ -165,12 +165,12 @@ static void test_made_hash(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(test_anonymous, no_leaks),
-        cmocka_unit_test_teardown(test_plain, no_leaks),
-        cmocka_unit_test_teardown(test_hash, no_leaks),
-        cmocka_unit_test_teardown(test_bad_users, no_leaks),
-        cmocka_unit_test_teardown(test_made_hash, no_leaks),
-        cmocka_unit_test(test_sniff),
+        cmocka_unit_test_teardown(test_anonymous_access_level, no_leaks),
+        cmocka_unit_test_teardown(test_plain_text_password, no_leaks),
+        cmocka_unit_test_teardown(test_hashed_password_is_cached, no_leaks),
+        cmocka_unit_test_teardown(test_rejects_invalid_users, no_leaks),
+        cmocka_unit_test_teardown(test_generated_hash_verifies, no_leaks),
+        cmocka_unit_test(test_detects_protocol),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,7 +20,7 @@
 #include "net/webhooks/backlog_read.h"
 #include "sim/env_sim.h"
 
-#define LIVES 40
+#define RESTARTS 40
 
 struct backlog_world {
     struct sim *sim;
@@ -151,10 +151,10 @@ static void read_all(struct backlog_world *w, uint64_t after)
 /* Runs one simulation and returns the number of gaps. With `careful`, snapshots are taken only
  * after their messages are synced. Otherwise the entries that a snapshot covers may be missed, but
  * no others. */
-static unsigned live(uint64_t seed, bool careful)
+static unsigned simulate(uint64_t seed, bool careful)
 {
     struct backlog_world w = { .sim = sim_new(seed) };
-    for (int life = 0; life < LIVES; life++) {
+    for (int restart = 0; restart < RESTARTS; restart++) {
         start(&w);
         for (uint64_t n = sim_rand(w.sim, 60); n > 0; n--) {
             commit_entry(&w, ++w.applied);
@@ -178,25 +178,25 @@ static unsigned live(uint64_t seed, bool careful)
     }
     start(&w);
     read_all(&w, 0);
-    assert_true(w.applied > LIVES);
+    assert_true(w.applied > RESTARTS);
     stop(&w, SIM_KILL);
     sim_free(w.sim);
     return w.missed;
 }
 
-static void test_lives(void **state)
+static void test_survives_crashes(void **state)
 {
     (void)state;
     unsigned missed = 0;
     for (uint64_t seed = 1; seed <= 15; seed++) {
-        assert_int_equal(live(seed, true), 0);
-        missed += live(seed, false);
+        assert_int_equal(simulate(seed, true), 0);
+        missed += simulate(seed, false);
     }
     assert_true(missed > 0);
 }
 
 /* Delivered messages are removed file by file. A reader that requests them later gets a gap. */
-static void test_dropped(void **state)
+static void test_dropped_messages_leave_a_gap(void **state)
 {
     (void)state;
     struct backlog_world w = { .sim = sim_new(1), .body_len = BACKLOG_FILE_BYTES / 3 };
@@ -224,7 +224,7 @@ static void test_dropped(void **state)
 }
 
 /* A damaged file loses only the messages after the damage. */
-static void test_damage(void **state)
+static void test_damage_loses_only_later_messages(void **state)
 {
     (void)state;
     for (uint64_t byte = 0; byte < 400; byte += 7) {
@@ -254,9 +254,9 @@ static void test_damage(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_lives),
-        cmocka_unit_test(test_dropped),
-        cmocka_unit_test(test_damage),
+        cmocka_unit_test(test_survives_crashes),
+        cmocka_unit_test(test_dropped_messages_leave_a_gap),
+        cmocka_unit_test(test_damage_loses_only_later_messages),
     };
     log_set_level(LOG_NONE);
     return cmocka_run_group_tests(tests, NULL, NULL);

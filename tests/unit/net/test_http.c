@@ -5,7 +5,7 @@
 
 #include "base/limits.h"
 
-struct house {
+struct fixture {
     struct resp_world w; /* Only its service and event loop are used here. */
     struct http *http;
     bool closed, drained;
@@ -21,81 +21,81 @@ static uint64_t skewed_ms(struct env *env) { return real_ops->mono_ms(env) + ske
 static const char *const names[] = { "tickets.example", NULL };
 static const char *const origins[] = { "https://shop.example", NULL };
 
-static struct house *house_new(bool users)
+static struct fixture *fixture_new(bool users)
 {
-    struct house *h = mem_zalloc(sizeof *h);
+    struct fixture *f = mem_zalloc(sizeof *f);
     struct error e = { 0 };
-    world_start(&h->w, users);
+    world_start(&f->w, users);
     skew_ms = 0;
-    real_ops = h->w.env->ops;
+    real_ops = f->w.env->ops;
     skewed_ops = *real_ops;
     skewed_ops.mono_ms = skewed_ms;
-    h->w.env->ops = &skewed_ops;
-    struct http_options o = { .env = h->w.env,
-                              .service = h->w.service,
-                              .access = h->w.access,
+    f->w.env->ops = &skewed_ops;
+    struct http_options o = { .env = f->w.env,
+                              .service = f->w.service,
+                              .access = f->w.access,
                               .names = names,
                               .origins = origins };
-    assert_int_equal(http_new(&o, &h->http, &e), 0);
-    return h;
+    assert_int_equal(http_new(&o, &f->http, &e), 0);
+    return f;
 }
 
 static int setup(void **state)
 {
-    *state = house_new(false);
+    *state = fixture_new(false);
     return 0;
 }
 
 static int setup_users(void **state)
 {
-    *state = house_new(true);
+    *state = fixture_new(true);
     return 0;
 }
 
-static void on_closed(void *arg) { ((struct house *)arg)->closed = true; }
-static void on_drained(void *arg) { ((struct house *)arg)->drained = true; }
+static void on_closed(void *arg) { ((struct fixture *)arg)->closed = true; }
+static void on_drained(void *arg) { ((struct fixture *)arg)->drained = true; }
 
 static int teardown(void **state)
 {
-    struct house *h = *state;
-    http_close(h->http, on_closed, h);
-    while (!h->closed) {
-        (void)uv_run(&h->w.loop, UV_RUN_ONCE);
+    struct fixture *f = *state;
+    http_close(f->http, on_closed, f);
+    while (!f->closed) {
+        (void)uv_run(&f->w.loop, UV_RUN_ONCE);
     }
-    h->w.env->ops = real_ops;
-    world_stop(&h->w);
-    mem_free(h);
+    f->w.env->ops = real_ops;
+    world_stop(&f->w);
+    mem_free(f);
     assert_int_equal(mem_test_live(), 0);
     return 0;
 }
 
-static int dial(struct house *h, bool local)
+static int dial(struct fixture *f, bool local)
 {
     int fds[2];
     struct error e = { 0 };
     struct env_stream *stream;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds), 0);
-    assert_int_equal(env_uv_adopt(h->w.env, fds[0], &stream, &e), 0);
-    http_accept(h->http, stream, &(struct http_peer){ .local = local });
+    assert_int_equal(env_uv_adopt(f->w.env, fds[0], &stream, &e), 0);
+    http_accept(f->http, stream, &(struct http_peer){ .local = local });
     return fds[1];
 }
 
 /* Sends `text` on a new connection and returns all output. The caller frees it. */
-static char *talk(struct house *h, bool local, const char *text)
+static char *exchange(struct fixture *f, bool local, const char *text)
 {
     struct buf out = BUF_INIT;
-    int fd = dial(h, local);
-    world_write(&h->w, fd, text, strlen(text));
+    int fd = dial(f, local);
+    world_write(&f->w, fd, text, strlen(text));
     (void)shutdown(fd, SHUT_WR);
-    assert_true(world_read(&h->w, fd, &out, SIZE_MAX));
+    assert_true(world_read(&f->w, fd, &out, SIZE_MAX));
     (void)close(fd);
     buf_put_u8(&out, 0);
     return (char *)out.data;
 }
 
-static void expect(struct house *h, bool local, const char *text, const char *const *wanted)
+static void expect(struct fixture *f, bool local, const char *text, const char *const *wanted)
 {
-    char *got = talk(h, local, text), *at = got;
+    char *got = exchange(f, local, text), *at = got;
     for (; *wanted != NULL; wanted++) {
         char *found = strstr(at, *wanted);
         if (found == NULL) {
@@ -105,12 +105,13 @@ static void expect(struct house *h, bool local, const char *text, const char *co
     }
     mem_free(got);
 }
-#define EXPECT(h, text, ...)     expect(h, true, text, (const char *const[]){ __VA_ARGS__, NULL })
-#define EXPECT_FAR(h, text, ...) expect(h, false, text, (const char *const[]){ __VA_ARGS__, NULL })
+#define EXPECT(f, text, ...) expect(f, true, text, (const char *const[]){ __VA_ARGS__, NULL })
+#define EXPECT_REMOTE(f, text, ...)                                                                \
+    expect(f, false, text, (const char *const[]){ __VA_ARGS__, NULL })
 
-#define HOST             "Host: localhost:8000\r\n"
-#define HEAD(path, more) "POST " path " HTTP/1.1\r\n" HOST "Content-Type: application/json\r\n" more
-#define ASK(path, more)  HEAD(path, more "Content-Length: 0\r\n\r\n")
+#define HOST                   "Host: localhost:8000\r\n"
+#define HEAD(path, more)       "POST " path " HTTP/1.1\r\n" HOST "Content-Type: application/json\r\n" more
+#define EMPTY_POST(path, more) HEAD(path, more "Content-Length: 0\r\n\r\n")
 #define TELL(word)                                                                                 \
     HEAD("/v1/tell", "Transfer-Encoding: chunked\r\n\r\n")                                         \
     "b\r\n{\"words\":[\"\r\n"                                                                      \
@@ -127,24 +128,24 @@ static const char *post(const char *path, const char *json)
 
 /* Pipelined requests get their responses in order, even if a later one completes first. A
  * half-closed client still gets all of them. */
-static void test_order(void **state)
+static void test_responses_keep_request_order(void **state)
 {
-    struct house *h = *state;
+    struct fixture *f = *state;
     struct buf out = BUF_INIT;
-    EXPECT(h, TELL("a") TELL("b") TELL("c"), "200 OK", "[\"a\"]", "200 OK", "[\"b\"]", "200 OK",
+    EXPECT(f, TELL("a") TELL("b") TELL("c"), "200 OK", "[\"a\"]", "200 OK", "[\"b\"]", "200 OK",
            "[\"c\"]");
-    int fd = dial(h, true);
+    int fd = dial(f, true);
     const char *late = HEAD("/v1/tell", "Content-Length: 19\r\n\r\n{\"words\":[\"later\"]}");
-    world_write(&h->w, fd, late, strlen(late));
-    world_write(&h->w, fd, TELL("b"), strlen(TELL("b")));
+    world_write(&f->w, fd, late, strlen(late));
+    world_write(&f->w, fd, TELL("b"), strlen(TELL("b")));
     for (int i = 0; i < 20; i++) {
-        world_step(&h->w);
+        world_step(&f->w);
     }
-    assert_int_equal(h->w.kept_count, 1);
+    assert_int_equal(f->w.kept_count, 1);
     assert_int_equal(recv(fd, &(char){ 0 }, 1, MSG_DONTWAIT), -1);
-    world_tell(&h->w, h->w.kept[--h->w.kept_count]);
+    world_respond(&f->w, f->w.kept[--f->w.kept_count]);
     (void)shutdown(fd, SHUT_WR);
-    assert_true(world_read(&h->w, fd, &out, SIZE_MAX));
+    assert_true(world_read(&f->w, fd, &out, SIZE_MAX));
     buf_put_u8(&out, 0);
     char *first = strstr((char *)out.data, "[\"later\"]");
     assert_true(first != NULL && strstr(first, "[\"b\"]") != NULL);
@@ -153,91 +154,92 @@ static void test_order(void **state)
 }
 
 /* Nothing is parsed after a malformed request, but earlier requests get their responses. */
-static void test_framing(void **state)
+static void test_stops_after_malformed_request(void **state)
 {
-    struct house *h = *state;
-    EXPECT(h, TELL("a") "GET / HTTP/1.1\r\n\r\n" TELL("b"), "[\"a\"]", "400 Bad Request",
+    struct fixture *f = *state;
+    EXPECT(f, TELL("a") "GET / HTTP/1.1\r\n\r\n" TELL("b"), "[\"a\"]", "400 Bad Request",
            "application/problem+json", "Connection: close", "\"status\":400");
-    char *got = talk(h, true, "GET / HTTP/1.1\r\n\r\n" TELL("b"));
+    char *got = exchange(f, true, "GET / HTTP/1.1\r\n\r\n" TELL("b"));
     assert_null(strstr(got, "[\"b\"]"));
     mem_free(got);
-    EXPECT(h, HEAD("/v1/tell", "Content-Length: 99999999\r\n\r\n"), "413 Content Too Large",
+    EXPECT(f, HEAD("/v1/tell", "Content-Length: 99999999\r\n\r\n"), "413 Content Too Large",
            "Connection: close");
-    EXPECT(h, HEAD("/v1/tell", "Content-Length: 5\r\n\r\n{}"), "400 ", "ends too early");
-    EXPECT(h, HEAD("/v1/tell", "Expect: 100-continue\r\nContent-Length: 99999999\r\n\r\n"),
+    EXPECT(f, HEAD("/v1/tell", "Content-Length: 5\r\n\r\n{}"), "400 ", "ends too early");
+    EXPECT(f, HEAD("/v1/tell", "Expect: 100-continue\r\nContent-Length: 99999999\r\n\r\n"),
            "HTTP/1.1 413 ");
-    EXPECT(h, HEAD("/v1/tell", "Connection: close\r\nContent-Length: 0\r\n\r\n") TELL("b"),
+    EXPECT(f, HEAD("/v1/tell", "Connection: close\r\nContent-Length: 0\r\n\r\n") TELL("b"),
            "Connection: close\r\n", "[]");
 }
 
 /* A client that sends Expect gets "100 Continue" when the server is ready for the body. */
-static void test_continue(void **state)
+static void test_sends_100_continue(void **state)
 {
-    struct house *h = *state;
+    struct fixture *f = *state;
     struct buf out = BUF_INIT;
-    int fd = dial(h, true);
+    int fd = dial(f, true);
     const char *head = HEAD("/v1/tell", "Expect: 100-continue\r\nContent-Length: 2\r\n\r\n");
-    world_write(&h->w, fd, head, strlen(head));
-    assert_false(world_read(&h->w, fd, &out, 25));
+    world_write(&f->w, fd, head, strlen(head));
+    assert_false(world_read(&f->w, fd, &out, 25));
     assert_memory_equal(out.data, "HTTP/1.1 100 Continue\r\n\r\n", 25);
-    world_write(&h->w, fd, "{}", 2);
-    assert_false(world_read(&h->w, fd, &out, 40));
+    world_write(&f->w, fd, "{}", 2);
+    assert_false(world_read(&f->w, fd, &out, 40));
     assert_memory_equal(out.data + 25, "HTTP/1.1 200 OK", 15);
     (void)close(fd);
     buf_free(&out);
 }
 
 /* A client that keeps sending after its request was rejected gets the response, not a TCP reset. */
-static void test_refused_upload(void **state)
+static void test_rejected_upload_gets_response(void **state)
 {
-    struct house *h = *state;
+    struct fixture *f = *state;
     struct buf out = BUF_INIT;
     static char body[256 * 1024];
-    int fd = dial(h, true);
+    int fd = dial(f, true);
     const char *head = HEAD("/v1/tell", "Content-Length: 99999999\r\n\r\n");
-    world_write(&h->w, fd, head, strlen(head));
+    world_write(&f->w, fd, head, strlen(head));
     for (int i = 0; i < 8; i++) {
-        world_write(&h->w, fd, body, sizeof body);
+        world_write(&f->w, fd, body, sizeof body);
     }
-    assert_true(world_read(&h->w, fd, &out, SIZE_MAX));
+    assert_true(world_read(&f->w, fd, &out, SIZE_MAX));
     assert_memory_equal(out.data, "HTTP/1.1 413 ", 13);
     buf_free(&out);
     (void)close(fd);
 }
 
 /* Named arguments are converted, and errors name the invalid argument. */
-static void test_arguments(void **state)
+static void test_named_arguments(void **state)
 {
-    struct house *h = *state;
-    EXPECT(h, post("/v1/tell", "{\"words\":[\"a b\",7,true,\"--x\",1.50]}"),
+    struct fixture *f = *state;
+    EXPECT(f, post("/v1/tell", "{\"words\":[\"a b\",7,true,\"--x\",1.50]}"),
            "[\"--\",\"a b\",\"7\",\"true\",\"--x\",\"1.50\"]");
-    EXPECT(h, post("/v1/tell", "{\"word\":[]}"), "400 ", "tell has no argument 'word'",
+    EXPECT(f, post("/v1/tell", "{\"word\":[]}"), "400 ", "tell has no argument 'word'",
            "did you mean 'words'?");
-    EXPECT(h, post("/v1/tell", "[]"), "400 ", "a JSON object");
-    EXPECT(h, post("/v1/tell", "{\"w"), "400 ", "JSON");
-    EXPECT(h, post("/v1/tell", "\xef\xbb\xbf{\"words\":[\"a\"]}"), "200 ", "[\"a\"]");
-    EXPECT(h, post("/v1/tell", "\xff\xfe{"), "400 ", "UTF-16");
-    EXPECT(h, ASK("/v1/tel", ""), "404 ", "unknown command 'tel'", "did you mean 'tell'?");
-    EXPECT(h, ASK("/v1/te%6Cl", ""), "200 ");
-    EXPECT(h, ASK("/v1/te%6", ""), "404 ");
-    EXPECT(h, ASK("/v2/tell", ""), "404 ");
-    EXPECT(h, "GET /v1/tell HTTP/1.1\r\n" HOST "\r\n", "405 ", "Allow: POST, OPTIONS");
-    EXPECT(h, "OPTIONS /v1/events HTTP/1.1\r\n" HOST "\r\n", "204 ", "Allow: GET, HEAD, POST");
-    EXPECT(h, ASK("/v1/tell", "Idempotency-Key: a b\r\n"), "400 ", "Idempotency-Key");
-    EXPECT(h, ASK("/v1/tell", "Idempotency-Key: a\r\nIdempotency-Key: b\r\n"), "400 ");
-    EXPECT(h, ASK("/v1/tell", "Idempotency-Key: \"a\\\"b\"\r\n"), "[\"--request\",\"a\\\"b\"]");
+    EXPECT(f, post("/v1/tell", "[]"), "400 ", "a JSON object");
+    EXPECT(f, post("/v1/tell", "{\"w"), "400 ", "JSON");
+    EXPECT(f, post("/v1/tell", "\xef\xbb\xbf{\"words\":[\"a\"]}"), "200 ", "[\"a\"]");
+    EXPECT(f, post("/v1/tell", "\xff\xfe{"), "400 ", "UTF-16");
+    EXPECT(f, EMPTY_POST("/v1/tel", ""), "404 ", "unknown command 'tel'", "did you mean 'tell'?");
+    EXPECT(f, EMPTY_POST("/v1/te%6Cl", ""), "200 ");
+    EXPECT(f, EMPTY_POST("/v1/te%6", ""), "404 ");
+    EXPECT(f, EMPTY_POST("/v2/tell", ""), "404 ");
+    EXPECT(f, "GET /v1/tell HTTP/1.1\r\n" HOST "\r\n", "405 ", "Allow: POST, OPTIONS");
+    EXPECT(f, "OPTIONS /v1/events HTTP/1.1\r\n" HOST "\r\n", "204 ", "Allow: GET, HEAD, POST");
+    EXPECT(f, EMPTY_POST("/v1/tell", "Idempotency-Key: a b\r\n"), "400 ", "Idempotency-Key");
+    EXPECT(f, EMPTY_POST("/v1/tell", "Idempotency-Key: a\r\nIdempotency-Key: b\r\n"), "400 ");
+    EXPECT(f, EMPTY_POST("/v1/tell", "Idempotency-Key: \"a\\\"b\"\r\n"),
+           "[\"--request\",\"a\\\"b\"]");
 }
 
 /* Pages from other origins and local proxies do not get admin access. */
-static void test_strangers(void **state)
+static void test_proxies_and_other_origins_are_not_admin(void **state)
 {
-    struct house *h = *state;
-    EXPECT(h, ASK("/v1/manage", ""), "200 ");
-    EXPECT(h, ASK("/v1/manage", "Sec-Fetch-Site: same-origin\r\n"), "200 ");
-    EXPECT(h, ASK("/v1/manage", "Sec-Fetch-Site: none\r\n"), "200 ");
-    EXPECT(h, ASK("/v1/manage", "Origin: http://localhost:8000\r\n"), "200 ");
-    EXPECT_FAR(h, ASK("/v1/manage", ""), "401 ", "NOAUTH");
-    static const char *const strange[] = {
+    struct fixture *f = *state;
+    EXPECT(f, EMPTY_POST("/v1/manage", ""), "200 ");
+    EXPECT(f, EMPTY_POST("/v1/manage", "Sec-Fetch-Site: same-origin\r\n"), "200 ");
+    EXPECT(f, EMPTY_POST("/v1/manage", "Sec-Fetch-Site: none\r\n"), "200 ");
+    EXPECT(f, EMPTY_POST("/v1/manage", "Origin: http://localhost:8000\r\n"), "200 ");
+    EXPECT_REMOTE(f, EMPTY_POST("/v1/manage", ""), "401 ", "NOAUTH");
+    static const char *const untrusted[] = {
         "Forwarded: for=10.0.0.1\r\n",
         "X-Forwarded-For: 127.0.0.1\r\n",
         "Via: 1.1 proxy\r\n",
@@ -248,27 +250,28 @@ static void test_strangers(void **state)
         "Origin: http://evil.example\r\n",
         "Sec-Fetch-Site: cross-site\r\nOrigin: https://shop.example\r\n",
     };
-    for (size_t i = 0; i < sizeof strange / sizeof *strange; i++) {
+    for (size_t i = 0; i < sizeof untrusted / sizeof *untrusted; i++) {
         char text[400];
         (void)snprintf(text, sizeof text, HEAD("/v1/manage", "Content-Length: 0\r\n%s\r\n"),
-                       strange[i]);
-        EXPECT(h, text, "HTTP/1.1 40", "\"code\":\"NO");
+                       untrusted[i]);
+        EXPECT(f, text, "HTTP/1.1 40", "\"code\":\"NO");
     }
-    EXPECT(h, ASK("/v1/tell", "Via: 1.1 proxy\r\n"), "200 "); /* Public commands still work. */
-    EXPECT(h, "POST /v1/tell HTTP/1.1\r\n" HOST "Content-Length: 0\r\n\r\n", "415 ");
-    EXPECT(h,
+    EXPECT(f, EMPTY_POST("/v1/tell", "Via: 1.1 proxy\r\n"),
+           "200 "); /* Public commands still work. */
+    EXPECT(f, "POST /v1/tell HTTP/1.1\r\n" HOST "Content-Length: 0\r\n\r\n", "415 ");
+    EXPECT(f,
            "POST /v1/tell HTTP/1.1\r\n" HOST
            "Content-Type: text/plain\r\nContent-Length: 2\r\n\r\n{}",
            "415 ");
-    EXPECT(h,
+    EXPECT(f,
            "POST /v1/tell HTTP/1.1\r\n" HOST
            "Content-Type: application/json; charset=utf-8\r\nContent-Length: 2\r\n\r\n{}",
            "200 ");
 }
 
-static void test_hosts(void **state)
+static void test_rejects_unknown_hosts(void **state)
 {
-    struct house *h = *state;
+    struct fixture *f = *state;
     static const char *const known[] = { "localhost", "127.0.0.1:8000",  "[::1]:8000",
                                          "10.1.2.3",  "Tickets.Example", "tickets.example:443" };
     static const char *const foreign[] = { "evil.example", "localhost.evil.example",
@@ -276,32 +279,33 @@ static void test_hosts(void **state)
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
         char text[200];
         (void)snprintf(text, sizeof text, "OPTIONS * HTTP/1.1\r\nHost: %s\r\n\r\n", known[i]);
-        EXPECT(h, text, "204 ");
+        EXPECT(f, text, "204 ");
     }
     for (size_t i = 0; i < sizeof foreign / sizeof *foreign; i++) {
         char text[200];
         (void)snprintf(text, sizeof text, "GET /v1/events HTTP/1.1\r\nHost: %s\r\n\r\n",
                        foreign[i]);
-        EXPECT(h, text, "421 Misdirected Request", "web.names");
+        EXPECT(f, text, "421 Misdirected Request", "web.names");
     }
 }
 
 /* Pages from an origin in `web.origins` may call the API, but that does not authenticate them. */
 static void test_cors(void **state)
 {
-    struct house *h = *state;
-    EXPECT(h,
+    struct fixture *f = *state;
+    EXPECT(f,
            "OPTIONS /v1/tell HTTP/1.1\r\n" HOST "Origin: https://shop.example\r\n"
            "Access-Control-Request-Method: POST\r\n\r\n",
            "204 ", "Vary: Origin", "Access-Control-Allow-Origin: https://shop.example",
            "Access-Control-Allow-Headers: Authorization, Content-Type, Idempotency-Key");
-    char *got = talk(h, true,
-                     "OPTIONS /v1/tell HTTP/1.1\r\n" HOST "Origin: https://evil.example\r\n"
-                     "Access-Control-Request-Method: POST\r\n\r\n");
+    char *got = exchange(f, true,
+                         "OPTIONS /v1/tell HTTP/1.1\r\n" HOST "Origin: https://evil.example\r\n"
+                         "Access-Control-Request-Method: POST\r\n\r\n");
     assert_null(strstr(got, "Access-Control"));
     assert_non_null(strstr(got, "Vary: Origin"));
     mem_free(got);
-    EXPECT(h, ASK("/v1/tell", "Sec-Fetch-Site: cross-site\r\nOrigin: https://shop.example\r\n"),
+    EXPECT(f,
+           EMPTY_POST("/v1/tell", "Sec-Fetch-Site: cross-site\r\nOrigin: https://shop.example\r\n"),
            "200 ", "Access-Control-Allow-Origin: https://shop.example",
            "Access-Control-Expose-Headers: ETag, Link, Location, RateLimit, "
            "RateLimit-Policy, Retry-After, Usher-Changed-Since");
@@ -309,16 +313,18 @@ static void test_cors(void **state)
 
 /* Basic authentication accepts plain and hashed passwords, and rejects wrong or malformed
  * credentials. */
-static void test_login(void **state)
+static void test_basic_authentication(void **state)
 {
-    struct house *h = *state;
+    struct fixture *f = *state;
 #define BASIC(text) "Authorization: Basic " text "\r\n"
-    EXPECT(h, ASK("/v1/manage", ""), "401 ");
-    EXPECT(h, ASK("/v1/manage", BASIC("cm9vdDpzZWNyZXQ=")), "200 "); /* root:secret */
-    EXPECT(h, ASK("/v1/manage", "Authorization: basic  cm9vdDpzZWNyZXQ=\r\n"), "200 ");
-    EXPECT(h, ASK("/v1/manage", BASIC("YXBwOnB3")), "403 ");     /* app:pw, with client access */
-    EXPECT(h, ASK("/v1/manage", BASIC("c2xvdzpzbG93")), "200 "); /* slow:slow, a hashed password */
-    EXPECT(h, ASK("/v1/manage", BASIC("c2xvdzpzbG93")) ASK("/v1/tell", ""), "200 ", "200 ");
+    EXPECT(f, EMPTY_POST("/v1/manage", ""), "401 ");
+    EXPECT(f, EMPTY_POST("/v1/manage", BASIC("cm9vdDpzZWNyZXQ=")), "200 "); /* root:secret */
+    EXPECT(f, EMPTY_POST("/v1/manage", "Authorization: basic  cm9vdDpzZWNyZXQ=\r\n"), "200 ");
+    EXPECT(f, EMPTY_POST("/v1/manage", BASIC("YXBwOnB3")), "403 "); /* app:pw, with client access */
+    EXPECT(f, EMPTY_POST("/v1/manage", BASIC("c2xvdzpzbG93")),
+           "200 "); /* slow:slow, a hashed password */
+    EXPECT(f, EMPTY_POST("/v1/manage", BASIC("c2xvdzpzbG93")) EMPTY_POST("/v1/tell", ""), "200 ",
+           "200 ");
     static const char *const wrong[] = { "cm9vdDp3cm9uZw==",
                                          "c2xvdzp3cm9uZw==",
                                          "bm9ib2R5Ong=",
@@ -331,27 +337,27 @@ static void test_login(void **state)
         (void)snprintf(text, sizeof text,
                        HEAD("/v1/tell", "Authorization: Basic %s\r\nContent-Length: 0\r\n\r\n"),
                        wrong[i]);
-        EXPECT(h, text, "401 Unauthorized", "WWW-Authenticate: Basic", "NOAUTH");
+        EXPECT(f, text, "401 Unauthorized", "WWW-Authenticate: Basic", "NOAUTH");
     }
     /* This node has no cluster, so it cannot know whether the key exists. */
-    EXPECT(h, ASK("/v1/tell", "Authorization: Bearer usher_x\r\n"), "503 ", "NOTREADY");
+    EXPECT(f, EMPTY_POST("/v1/tell", "Authorization: Bearer usher_x\r\n"), "503 ", "NOTREADY");
 }
 
 /* An incomplete request head and an idle connection both time out. */
-static void test_slow(void **state)
+static void test_slow_and_idle_clients_time_out(void **state)
 {
-    struct house *h = *state;
+    struct fixture *f = *state;
     struct buf out = BUF_INIT;
-    int slow = dial(h, true), idle = dial(h, true);
-    world_write(&h->w, slow, "GET / HT", 8);
-    world_step(&h->w);
+    int slow = dial(f, true), idle = dial(f, true);
+    world_write(&f->w, slow, "GET / HT", 8);
+    world_step(&f->w);
     skew_ms = HTTP_HEAD_MS + 1;
-    assert_true(world_read(&h->w, slow, &out, SIZE_MAX));
+    assert_true(world_read(&f->w, slow, &out, SIZE_MAX));
     assert_memory_equal(out.data, "HTTP/1.1 408 ", 13);
     (void)close(slow);
     buf_clear(&out);
     skew_ms = HTTP_IDLE_MS + 1;
-    assert_true(world_read(&h->w, idle, &out, SIZE_MAX));
+    assert_true(world_read(&f->w, idle, &out, SIZE_MAX));
     assert_int_equal(out.len, 0);
     (void)close(idle);
     buf_free(&out);
@@ -359,134 +365,135 @@ static void test_slow(void **state)
 
 /* The server stops reading from a client that does not read its responses, and no response is
  * lost. */
-static void test_pressure(void **state)
+static void test_backpressure(void **state)
 {
-    struct house *h = *state;
-    struct buf ask = BUF_INIT, out = BUF_INIT;
+    struct fixture *f = *state;
+    struct buf request = BUF_INIT, out = BUF_INIT;
     enum { COUNT = 400, BYTES = 20000 };
-    buf_printf(&ask, HEAD("/v1/tell", "Content-Length: %d\r\n\r\n"), BYTES + 14);
-    buf_put_str(&ask, "{\"words\":[\"");
+    buf_printf(&request, HEAD("/v1/tell", "Content-Length: %d\r\n\r\n"), BYTES + 14);
+    buf_put_str(&request, "{\"words\":[\"");
     for (int i = 0; i < BYTES; i++) {
-        buf_put_u8(&ask, 'x');
+        buf_put_u8(&request, 'x');
     }
-    buf_put_str(&ask, "\"]}");
-    int fd = dial(h, true);
-    size_t sent = 0, all = ask.len * COUNT;
+    buf_put_str(&request, "\"]}");
+    int fd = dial(f, true);
+    size_t sent = 0, all = request.len * COUNT;
     char bytes[65536];
     unsigned quiet = 0;
     while (quiet < 200) { /* Send until the node stops reading. */
-        size_t at = sent % ask.len;
-        ssize_t n = sent < all ? send(fd, ask.data + at, ask.len - at, MSG_NOSIGNAL) : -1;
+        size_t at = sent % request.len;
+        ssize_t n = sent < all ? send(fd, request.data + at, request.len - at, MSG_NOSIGNAL) : -1;
         quiet = n > 0 ? 0 : quiet + 1;
         sent += n > 0 ? (size_t)n : 0;
-        world_step(&h->w);
+        world_step(&f->w);
     }
     assert_true(sent < all);
-    world_deadline(&h->w, 20000);
+    world_deadline(&f->w, 20000);
     size_t got = 0, want = (size_t)COUNT * (BYTES + 4);
     while (got < want) {
-        size_t at = sent % ask.len;
-        ssize_t n = sent < all ? send(fd, ask.data + at, ask.len - at, MSG_NOSIGNAL) : 0;
+        size_t at = sent % request.len;
+        ssize_t n = sent < all ? send(fd, request.data + at, request.len - at, MSG_NOSIGNAL) : 0;
         sent += n > 0 ? (size_t)n : 0;
         n = read(fd, bytes, sizeof bytes);
         got += n > 0 ? (size_t)n : 0;
-        world_step(&h->w);
-        assert_false(h->w.late);
+        world_step(&f->w);
+        assert_false(f->w.late);
     }
     (void)close(fd);
-    buf_free(&ask);
+    buf_free(&request);
     buf_free(&out);
 }
 
 /* Draining finishes the requests that were already read and starts no others. */
-static void test_drain(void **state)
+static void test_drain_finishes_started_requests(void **state)
 {
-    struct house *h = *state;
+    struct fixture *f = *state;
     struct buf out = BUF_INIT;
-    int fd = dial(h, true), idle = dial(h, true);
+    int fd = dial(f, true), idle = dial(f, true);
     const char *late = HEAD("/v1/tell", "Content-Length: 19\r\n\r\n{\"words\":[\"later\"]}");
-    world_write(&h->w, fd, late, strlen(late));
-    while (h->w.kept_count == 0) {
-        world_step(&h->w);
+    world_write(&f->w, fd, late, strlen(late));
+    while (f->w.kept_count == 0) {
+        world_step(&f->w);
     }
-    http_drain(h->http, on_drained, h);
-    world_write(&h->w, fd, TELL("b"), strlen(TELL("b")));
-    assert_true(world_read(&h->w, idle, &out, SIZE_MAX));
+    http_drain(f->http, on_drained, f);
+    world_write(&f->w, fd, TELL("b"), strlen(TELL("b")));
+    assert_true(world_read(&f->w, idle, &out, SIZE_MAX));
     assert_int_equal(out.len, 0);
     (void)close(idle);
-    world_tell(&h->w, h->w.kept[--h->w.kept_count]);
-    assert_true(world_read(&h->w, fd, &out, SIZE_MAX));
+    world_respond(&f->w, f->w.kept[--f->w.kept_count]);
+    assert_true(world_read(&f->w, fd, &out, SIZE_MAX));
     buf_put_u8(&out, 0);
     assert_non_null(strstr((char *)out.data, "Connection: close"));
     assert_non_null(strstr((char *)out.data, "[\"later\"]"));
     assert_null(strstr((char *)out.data, "[\"b\"]"));
     (void)close(fd);
-    while (!h->drained) {
-        world_step(&h->w);
+    while (!f->drained) {
+        world_step(&f->w);
     }
     buf_free(&out);
 }
 
 static void close_now(void *arg)
 {
-    struct house *h = arg;
-    http_close(h->http, on_closed, h);
+    struct fixture *f = arg;
+    http_close(f->http, on_closed, f);
 }
 
 /* The server can be closed from inside the drain callback, as happens when a node stops. */
 static void test_close_when_drained(void **state)
 {
-    struct house *h = *state;
-    int fd = dial(h, true);
-    world_write(&h->w, fd, TELL("a"), strlen(TELL("a")));
-    http_drain(h->http, close_now, h);
+    struct fixture *f = *state;
+    int fd = dial(f, true);
+    world_write(&f->w, fd, TELL("a"), strlen(TELL("a")));
+    http_drain(f->http, close_now, f);
     (void)close(fd);
-    while (!h->closed) {
-        world_step(&h->w);
+    while (!f->closed) {
+        world_step(&f->w);
     }
     struct error e = { 0 };
-    struct http_options o = { .env = h->w.env, .service = h->w.service };
-    h->closed = false;
-    assert_int_equal(http_new(&o, &h->http, &e), 0); /* The teardown needs a server to close. */
+    struct http_options o = { .env = f->w.env, .service = f->w.service };
+    f->closed = false;
+    assert_int_equal(http_new(&o, &f->http, &e), 0); /* The teardown needs a server to close. */
 }
 
 /* A connection is freed when its client disconnects during a request. */
-static void test_gone(void **state)
+static void test_disconnect_during_request(void **state)
 {
-    struct house *h = *state;
-    int fd = dial(h, true);
+    struct fixture *f = *state;
+    int fd = dial(f, true);
     const char *late = HEAD("/v1/tell", "Content-Length: 19\r\n\r\n{\"words\":[\"later\"]}");
-    world_write(&h->w, fd, late, strlen(late));
-    while (h->w.kept_count == 0) {
-        world_step(&h->w);
+    world_write(&f->w, fd, late, strlen(late));
+    while (f->w.kept_count == 0) {
+        world_step(&f->w);
     }
     struct linger hard = { 1, 0 };
     (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &hard, sizeof hard);
     (void)close(fd);
     skew_ms = 2ull * STALLED_MS + HTTP_IDLE_MS;
-    world_tell(&h->w, h->w.kept[--h->w.kept_count]);
-    while (http_connections(h->http) > 0) {
-        world_step(&h->w);
+    world_respond(&f->w, f->w.kept[--f->w.kept_count]);
+    while (http_connections(f->http) > 0) {
+        world_step(&f->w);
     }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_order, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_framing, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_continue, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_refused_upload, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_arguments, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_strangers, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_hosts, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_responses_keep_request_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_stops_after_malformed_request, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_sends_100_continue, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_rejected_upload_gets_response, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_named_arguments, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_proxies_and_other_origins_are_not_admin, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_rejects_unknown_hosts, setup, teardown),
         cmocka_unit_test_setup_teardown(test_cors, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_login, setup_users, teardown),
-        cmocka_unit_test_setup_teardown(test_slow, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_pressure, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_drain, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_basic_authentication, setup_users, teardown),
+        cmocka_unit_test_setup_teardown(test_slow_and_idle_clients_time_out, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_backpressure, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_drain_finishes_started_requests, setup, teardown),
         cmocka_unit_test_setup_teardown(test_close_when_drained, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_gone, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_disconnect_during_request, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,7 +26,7 @@ static void read_all(const char *bytes, size_t len, struct rng *pieces, struct b
     enum http_step step = HTTP_MORE;
     size_t at = 0;
     http_reader_begin(&r, &q);
-    while (step != HTTP_BROKEN && (at < len || step == HTTP_HEAD)) {
+    while (step != HTTP_INVALID && (at < len || step == HTTP_HEAD)) {
         size_t used, n = len - at;
         n = pieces != NULL && n > 0 ? 1 + rng_below(pieces, n < 40 ? (uint32_t)n : 40) : n;
         step = http_reader_feed(&r, bytes + at, n, &used);
@@ -41,7 +41,7 @@ static void read_all(const char *bytes, size_t len, struct rng *pieces, struct b
             step = HTTP_MORE;
         }
     }
-    if (step == HTTP_BROKEN) {
+    if (step == HTTP_INVALID) {
         buf_printf(out, "%d\n", r.status);
         assert_non_null(r.reason);
     } else if (!http_reader_idle(&r)) {
@@ -67,7 +67,7 @@ static void expect(const char *bytes, const char *want)
 #define READ_POST(n, it) "POST localhost:8000 /v1/x? 2 fields, " n " bytes:" it "\n"
 
 /* Typical client requests are accepted. */
-static void test_accepts(void **state)
+static void test_accepts_valid_requests(void **state)
 {
     (void)state;
     expect("", "");
@@ -93,7 +93,7 @@ static void test_accepts(void **state)
 }
 
 /* Input that two parsers could interpret differently is rejected with 400. */
-static void test_ambiguous(void **state)
+static void test_rejects_ambiguous_requests(void **state)
 {
     static const char *const cases[] = {
         POST("Content-Length: 5\r\nContent-Length: 5\r\n\r\nhello"),
@@ -186,7 +186,7 @@ static void test_ambiguous(void **state)
 }
 
 /* An exceeded limit is reported immediately, not at the end of the request. */
-static void test_limits(void **state)
+static void test_enforces_size_limits(void **state)
 {
     static char text[64 * 1024];
     (void)state;
@@ -334,7 +334,7 @@ static void write_case(FILE *file, const struct buf *bytes)
 }
 
 /* For any input, the result does not depend on how the input is split into pieces. */
-static void test_pieces(void **state)
+static void test_result_is_independent_of_splitting(void **state)
 {
     const char *path = getenv("USHER_HTTP_CASES");
     FILE *file = path != NULL ? fopen(path, "w") : NULL;
@@ -372,10 +372,10 @@ static void test_pieces(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_accepts),
-        cmocka_unit_test(test_ambiguous),
-        cmocka_unit_test(test_limits),
-        cmocka_unit_test(test_pieces),
+        cmocka_unit_test(test_accepts_valid_requests),
+        cmocka_unit_test(test_rejects_ambiguous_requests),
+        cmocka_unit_test(test_enforces_size_limits),
+        cmocka_unit_test(test_result_is_independent_of_splitting),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

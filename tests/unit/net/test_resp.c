@@ -41,13 +41,13 @@ static int teardown(void **state)
 
 static void expect(struct resp_world *w, const char *in, size_t len, const char *out)
 {
-    struct buf got = world_talk(w, in, len);
+    struct buf got = world_exchange(w, in, len);
     assert_string_equal((char *)got.data, out);
     buf_free(&got);
 }
 
 /* The verbs that Redis clients send when they connect get the expected responses. */
-static void test_verbs(void **state)
+static void test_connection_setup_verbs(void **state)
 {
     struct resp_world *w = *state;
     expect(w, SIZED("*1\r\n$4\r\nPING\r\n"), "+PONG\r\n");
@@ -64,27 +64,27 @@ static void test_verbs(void **state)
     expect(w, SIZED("QUIT\r\nPING\r\n"), "+OK\r\n");
     expect(w, SIZED("HELLO 4\r\n"),
            "-NOPROTO BADARG protocol versions 2 and 3 are spoken here\r\n");
-    struct buf hello = world_talk(w, SIZED("HELLO 3 SETNAME x\r\nCLIENT GETNAME\r\n"));
+    struct buf hello = world_exchange(w, SIZED("HELLO 3 SETNAME x\r\nCLIENT GETNAME\r\n"));
     assert_non_null(strstr((char *)hello.data, "%7\r\n$6\r\nserver\r\n$5\r\nusher\r\n"));
     assert_non_null(strstr((char *)hello.data, "$5\r\nproto\r\n:3\r\n"));
     assert_non_null(strstr((char *)hello.data, "$1\r\nx\r\n"));
     buf_free(&hello);
-    hello = world_talk(w, SIZED("HELLO\r\n"));
+    hello = world_exchange(w, SIZED("HELLO\r\n"));
     assert_memory_equal(hello.data, "*14\r\n", 5);
     buf_free(&hello);
-    struct buf docs = world_talk(w, SIZED("COMMAND DOCS tell nothing\r\nINFO\r\nCOMMAND\r\n"));
+    struct buf docs = world_exchange(w, SIZED("COMMAND DOCS tell nothing\r\nINFO\r\nCOMMAND\r\n"));
     assert_begins(&docs, SIZED("*2\r\n$4\r\ntell\r\n*8\r\n$7\r\nsummary\r\n"));
     assert_non_null(strstr((char *)docs.data, "server:usher\r\n"));
     buf_free(&docs);
 }
 
 /* Other commands go to the service. Results are bulk strings, and errors are single lines. */
-static void test_commands(void **state)
+static void test_commands_go_to_service(void **state)
 {
     struct resp_world *w = *state;
     expect(w, SIZED("*3\r\n$4\r\nTELL\r\n$1\r\na\r\n$3\r\nb c\r\n"), "$11\r\n[\"a\",\"b c\"]\r\n");
     expect(w, SIZED("tell 'a b' \"c\\\"d\"\r\n"), "$14\r\n[\"a b\",\"c\\\"d\"]\r\n");
-    struct buf got = world_talk(w, SIZED("tel\r\n"));
+    struct buf got = world_exchange(w, SIZED("tel\r\n"));
     assert_begins(&got, SIZED("-NOTFOUND "));
     assert_non_null(strstr((char *)got.data, "tell"));
     buf_free(&got);
@@ -127,7 +127,7 @@ static void test_multi_aborted(void **state)
     char in[200];
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         (void)snprintf(in, sizeof in, "MULTI\r\ntell a\r\n%s\r\nEXEC\r\nMULTI\r\nEXEC\r\n", bad[i]);
-        struct buf got = world_talk(w, in, strlen(in));
+        struct buf got = world_exchange(w, in, strlen(in));
         assert_begins(&got, SIZED("+OK\r\n+QUEUED\r\n-"));
         assert_non_null(strstr((char *)got.data, ABORTED "+OK\r\n*0\r\n"));
         buf_free(&got);
@@ -146,7 +146,7 @@ static void test_multi_order(void **state)
     world_write(w, fd, SIZED("MULTI\r\ntell later\r\ntell b\r\nEXEC\r\nPING\r\n"));
     (void)world_read(w, fd, &got, 27);
     assert_int_equal(w->kept_count, 1);
-    world_tell(w, w->kept[0]);
+    world_respond(w, w->kept[0]);
     w->kept_count = 0;
     (void)world_read(w, fd, &got, sizeof want - 1);
     assert_int_equal(got.len, sizeof want - 1);
@@ -156,7 +156,7 @@ static void test_multi_order(void **state)
 }
 
 /* Nothing leaks if a client disconnects between MULTI and EXEC, or in the middle of the array. */
-static void test_multi_cut(void **state)
+static void test_disconnect_during_multi(void **state)
 {
     struct resp_world *w = *state;
     int fd = world_connect(w);
@@ -171,7 +171,7 @@ static void test_multi_cut(void **state)
 }
 
 /* The array header of a BATCH is not sent in a separate write. */
-static void test_batch_answered_as_one(void **state)
+static void test_batch_header_is_not_sent_alone(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -181,7 +181,7 @@ static void test_batch_answered_as_one(void **state)
     expect(w, SIZED("PING\r\n"), "+PONG\r\n"); /* This runs several event loop iterations. */
     assert_int_equal(w->kept_count, 1);
     assert_int_equal(read(fd, &byte, 1), -1);
-    world_tell(w, w->kept[0]);
+    world_respond(w, w->kept[0]);
     w->kept_count = 0;
     (void)world_read(w, fd, &got, 1);
     assert_true(span_is(buf_span(&got), "*1\r\n$9\r\n[\"later\"]\r\n"));
@@ -193,16 +193,16 @@ static void test_batch_answered_as_one(void **state)
 static void test_batch(void **state)
 {
     struct resp_world *w = *state;
-    static const char *const words[] = { "BATCH",        "tell 'a'", "[\"tell\",\"b \\\"c\\\"\",7]",
-                                         "tell 'x",      "",         "[\"tell\",{}]",
-                                         "[\"tell\"] x", "PING",     "QUIT" };
+    static const char *const args[] = { "BATCH",        "tell 'a'", "[\"tell\",\"b \\\"c\\\"\",7]",
+                                        "tell 'x",      "",         "[\"tell\",{}]",
+                                        "[\"tell\"] x", "PING",     "QUIT" };
     struct buf in = BUF_INIT;
-    buf_printf(&in, "*%zu\r\n", sizeof words / sizeof words[0]);
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        buf_printf(&in, "$%zu\r\n%s\r\n", strlen(words[i]), words[i]);
+    buf_printf(&in, "*%zu\r\n", sizeof args / sizeof args[0]);
+    for (size_t i = 0; i < sizeof args / sizeof args[0]; i++) {
+        buf_printf(&in, "$%zu\r\n%s\r\n", strlen(args[i]), args[i]);
     }
     buf_put_str(&in, "ECHO x\r\n");
-    struct buf got = world_talk(w, in.data, in.len);
+    struct buf got = world_exchange(w, in.data, in.len);
     static const char *const want[] = {
         "*8\r\n$5\r\n[\"a\"]\r\n$15\r\n[\"b \\\"c\\\"\",\"7\"]\r\n",
         "-BADARG unbalanced quotes, or too many words; a line, or a JSON list",
@@ -224,13 +224,13 @@ static void test_batch(void **state)
 }
 
 /* Line breaks and control bytes in an error message cannot end the response early. */
-static void test_error_line(void **state)
+static void test_error_stays_on_one_line(void **state)
 {
     expect(*state, SIZED("tell wrong\r\nPING\r\n"), "-TAKEN one?\?-two\r\n+PONG\r\n");
 }
 
 /* Responses are sent in the order of the requests, however late the first one completes. */
-static void test_order(void **state)
+static void test_responses_keep_request_order(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -243,8 +243,8 @@ static void test_order(void **state)
     assert_int_equal(w->kept_count, 2);
     char byte;
     assert_int_equal(read(fd, &byte, 1), -1); /* Nothing has been sent yet. */
-    world_tell(w, w->kept[1]);
-    world_tell(w, w->kept[0]);
+    world_respond(w, w->kept[1]);
+    world_respond(w, w->kept[0]);
     w->kept_count = 0;
     const char *want =
         "$9\r\n[\"later\"]\r\n$5\r\n[\"b\"]\r\n+PONG\r\n$9\r\n[\"later\"]\r\n$1\r\nx\r\n";
@@ -255,7 +255,7 @@ static void test_order(void **state)
 }
 
 /* When a client disconnects, its requests are canceled and their late responses are discarded. */
-static void test_cancel(void **state)
+static void test_disconnect_cancels_requests(void **state)
 {
     struct resp_world *w = *state;
     int fd = world_connect(w);
@@ -269,7 +269,7 @@ static void test_cancel(void **state)
     (void)close(fd);
     /* On a socket pair, the server sees only end of file. It detects the close when a write fails
      * with EPIPE. */
-    world_tell(w, w->kept[0]);
+    world_respond(w, w->kept[0]);
     world_deadline(w, 5000);
     while (resp_connections(w->resp) > 0 && !w->late) {
         world_step(w);
@@ -300,7 +300,7 @@ static void test_one_byte_at_a_time(void **state)
 }
 
 /* Each malformed request gets one error line, and the connection is closed. */
-static void test_hostile(void **state)
+static void test_rejects_malformed_requests(void **state)
 {
     struct resp_world *w = *state;
     static const struct {
@@ -330,7 +330,7 @@ static void test_hostile(void **state)
         { SIZED("tell \0\r\n"), "NUL" },
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct buf got = world_talk(w, cases[i].in, cases[i].len);
+        struct buf got = world_exchange(w, cases[i].in, cases[i].len);
         const char *text = (const char *)got.data;
         if (strncmp(text, "-BADARG protocol error: ", 24) != 0 ||
             strstr(text, cases[i].why) == NULL || strchr(text, '\n') != text + got.len - 2) {
@@ -362,40 +362,40 @@ static void test_long_lines(void **state)
     size_t len = 65 * 1024 + 100;
     char *line = mem_alloc(len);
     memset(line, 'a', len);
-    struct buf got = world_talk(w, line, len);
+    struct buf got = world_exchange(w, line, len);
     assert_non_null(strstr((char *)got.data, "the line is too long"));
     buf_free(&got);
     for (size_t i = 1; i < len; i += 2) {
         line[i] = ' ';
     }
     memcpy(line + 20000, "\r\n", 2);
-    got = world_talk(w, line, 20002);
+    got = world_exchange(w, line, 20002);
     assert_non_null(strstr((char *)got.data, "too many words"));
     buf_free(&got);
     mem_free(line);
 }
 
-static void put_words(struct buf *in, int words)
+static void put_request_with_args(struct buf *in, int args)
 {
-    buf_printf(in, "*%d\r\n$4\r\ntell\r\n", words);
-    for (int i = 1; i < words; i++) {
+    buf_printf(in, "*%d\r\n$4\r\ntell\r\n", args);
+    for (int i = 1; i < args; i++) {
         buf_put_str(in, "$1\r\nx\r\n");
     }
 }
 
 /* The maximum number of arguments is accepted. One more is rejected, but the connection stays open,
  * because a client library would otherwise resend the request forever. */
-static void test_word_limit(void **state)
+static void test_argument_count_limit(void **state)
 {
     struct resp_world *w = *state;
     struct buf in = BUF_INIT;
-    put_words(&in, REQUEST_ARGS_MAX);
-    struct buf got = world_talk(w, in.data, in.len);
+    put_request_with_args(&in, REQUEST_ARGS_MAX);
+    struct buf got = world_exchange(w, in.data, in.len);
     assert_int_equal(got.data[0], '$');
     buf_free(&got);
-    put_words(&in, REQUEST_ARGS_MAX + 1);
+    put_request_with_args(&in, REQUEST_ARGS_MAX + 1);
     buf_put_str(&in, "PING\r\n");
-    got = world_talk(w, in.data, in.len);
+    got = world_exchange(w, in.data, in.len);
     const char *text = strstr((char *)got.data, "-TOOBIG ");
     assert_non_null(text);
     assert_string_equal(strchr(text, '\n'), "\n+PONG\r\n");
@@ -419,14 +419,14 @@ static void test_byte_limit(void **state)
 }
 
 /* An empty request is ignored, as in Redis. */
-static void test_empty(void **state)
+static void test_ignores_empty_requests(void **state)
 {
     expect(*state, SIZED("*0\r\n*-1\r\n\r\n*1\r\n$4\r\nPING\r\n"), "+PONG\r\n");
 }
 
 /* A client that keeps sending after a protocol error still receives the error. Closing a TCP socket
  * with unread input would send a reset instead. */
-static void test_refusal_arrives(void **state)
+static void test_error_reaches_sending_client(void **state)
 {
     struct resp_world *w = *state;
     struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
@@ -456,7 +456,7 @@ static void test_refusal_arrives(void **state)
 
 /* Every request sent before a half-close gets its response, even if there are more than the
  * pipeline limit. */
-static void test_half_closed(void **state)
+static void test_half_closed_client_gets_responses(void **state)
 {
     struct resp_world *w = *state;
     struct buf in = BUF_INIT;
@@ -473,7 +473,7 @@ static void test_half_closed(void **state)
         world_step(w);
     }
     assert_int_equal(w->kept_count, 1);
-    world_tell(w, w->kept[0]);
+    world_respond(w, w->kept[0]);
     w->kept_count = 0;
     assert_true(world_read(w, fd, &got, SIZE_MAX));
     assert_int_equal(got.len, 15 + REQUESTS * 7);
@@ -531,7 +531,7 @@ static void test_flood_without_reading(void **state)
 }
 
 /* Opens a connection and requests `n` responses of 100 kB each. Returns the socket. */
-static int ask_for_much(struct resp_world *w, int n)
+static int request_large_output(struct resp_world *w, int n)
 {
     struct buf in = BUF_INIT;
     put_echoes(&in, n, 100000);
@@ -544,14 +544,14 @@ static int ask_for_much(struct resp_world *w, int n)
 /* Many clients each leave a little output unread, and together they exceed the total limit (8 MiB
  * here). The client with the most unread output is disconnected first, and at least half of the
  * others get all of theirs. */
-static void test_many_without_reading(void **state)
+static void test_total_output_limit(void **state)
 {
     struct resp_world *w = *state;
     enum { CLIENTS = 20 };
-    int fds[CLIENTS], large = ask_for_much(w, 9);
+    int fds[CLIENTS], large = request_large_output(w, 9);
     size_t ended = 0;
     for (int i = 0; i < CLIENTS; i++) {
-        fds[i] = ask_for_much(w, 7);
+        fds[i] = request_large_output(w, 7);
     }
     struct buf got = BUF_INIT;
     assert_true(world_read(w, large, &got, 9 * 100011));
@@ -564,7 +564,7 @@ static void test_many_without_reading(void **state)
     assert_in_range(ended, 1, CLIENTS / 2);
     world_step(w);
     assert_int_equal(resp_connections(w->resp), 0);
-    struct buf again = world_talk(w, "PING\r\n", 6);
+    struct buf again = world_exchange(w, "PING\r\n", 6);
     assert_string_equal((const char *)again.data, "+PONG\r\n");
     buf_free(&again);
     buf_free(&got);
@@ -573,32 +573,32 @@ static void test_many_without_reading(void **state)
 
 /* If users are configured, an unauthenticated client can run only public commands and send only
  * small requests. */
-static void test_users(void **state)
+static void test_access_levels(void **state)
 {
     struct resp_world *w = *state;
-    struct buf got = world_talk(w, SIZED("tell a\r\nmanage\r\nUSHER.SESSION\r\n"));
+    struct buf got = world_exchange(w, SIZED("tell a\r\nmanage\r\nUSHER.SESSION\r\n"));
     assert_begins(&got, SIZED("$5\r\n[\"a\"]\r\n-NOAUTH "));
     buf_free(&got);
-    got = world_talk(w, SIZED("AUTH app pw\r\nmanage\r\n"));
+    got = world_exchange(w, SIZED("AUTH app pw\r\nmanage\r\n"));
     assert_begins(&got, SIZED("+OK\r\n-NOPERM `manage` needs access `admin`; user app"));
     buf_free(&got);
     expect(w, SIZED("AUTH root secret\r\nmanage x\r\n"), "+OK\r\n$5\r\n[\"x\"]\r\n");
-    got = world_talk(w, SIZED("HELLO 3 AUTH root secret\r\nmanage x\r\nRESET\r\nmanage x\r\n"));
+    got = world_exchange(w, SIZED("HELLO 3 AUTH root secret\r\nmanage x\r\nRESET\r\nmanage x\r\n"));
     assert_non_null(strstr((char *)got.data, "$5\r\n[\"x\"]\r\n+RESET\r\n-NOAUTH"));
     buf_free(&got);
-    got = world_talk(w, SIZED("*2\r\n$4\r\nECHO\r\n$16381\r\n"));
+    got = world_exchange(w, SIZED("*2\r\n$4\r\nECHO\r\n$16381\r\n"));
     assert_begins(&got, SIZED("-TOOBIG a request before AUTH has at most 16 KiB"));
     buf_free(&got);
 }
 
 /* A hashed password is checked in the background, and later pipelined requests wait for the
  * result. */
-static void test_slow_password(void **state)
+static void test_hashed_password(void **state)
 {
     struct resp_world *w = *state;
     expect(w, SIZED("AUTH slow slow\r\nmanage x\r\n"), "+OK\r\n$5\r\n[\"x\"]\r\n");
     expect(w, SIZED("AUTH slow slow\r\nmanage x\r\n"), "+OK\r\n$5\r\n[\"x\"]\r\n");
-    struct buf got = world_talk(w, SIZED("AUTH slow wrong\r\nmanage x\r\n"));
+    struct buf got = world_exchange(w, SIZED("AUTH slow wrong\r\nmanage x\r\n"));
     assert_begins(&got, SIZED("-NOAUTH wrong user name or password"));
     assert_non_null(strstr((char *)got.data, "\n-NOAUTH `manage`"));
     buf_free(&got);
@@ -608,7 +608,7 @@ static void test_slow_password(void **state)
 }
 
 /* A HELLO with a wrong password changes neither the protocol nor the client name. */
-static void test_hello_wrong(void **state)
+static void test_failed_hello_changes_nothing(void **state)
 {
     struct resp_world *w = *state;
     static const char *const wrong[] = { "root", "slow" };
@@ -616,7 +616,7 @@ static void test_hello_wrong(void **state)
         char in[100];
         (void)snprintf(in, sizeof in, "HELLO 3 AUTH %s no SETNAME me\r\nCLIENT GETNAME\r\n",
                        wrong[i]);
-        struct buf got = world_talk(w, in, strlen(in));
+        struct buf got = world_exchange(w, in, strlen(in));
         assert_begins(&got, SIZED("-NOAUTH "));
         assert_string_equal(strchr((char *)got.data, '\n'), "\n$-1\r\n");
         buf_free(&got);
@@ -627,7 +627,7 @@ static void test_hello_wrong(void **state)
 static void test_auth_without_users(void **state)
 {
     struct resp_world *w = *state;
-    struct buf got = world_talk(w, SIZED("AUTH pw\r\nAUTH default pw\r\nHELLO 3 AUTH a b\r\n"));
+    struct buf got = world_exchange(w, SIZED("AUTH pw\r\nAUTH default pw\r\nHELLO 3 AUTH a b\r\n"));
     assert_non_null(
         strstr((char *)got.data, "called without any password configured for the default user"));
     assert_non_null(strstr((char *)got.data, "\n+OK\r\n%7\r\n"));
@@ -635,14 +635,14 @@ static void test_auth_without_users(void **state)
 }
 
 /* The connection is closed after a few wrong passwords. RESET does not allow more attempts. */
-static void test_guessing(void **state)
+static void test_wrong_passwords_close_connection(void **state)
 {
     struct resp_world *w = *state;
     struct buf in = BUF_INIT;
     for (int i = 0; i < 100; i++) {
         buf_printf(&in, "AUTH root guess%d\r\nRESET\r\n", i);
     }
-    struct buf got = world_talk(w, in.data, in.len);
+    struct buf got = world_exchange(w, in.data, in.len);
     size_t lines = 0;
     for (size_t i = 0; i < got.len; i++) {
         lines += got.data[i] == '\n';
@@ -676,7 +676,7 @@ static void test_subscribe(void **state)
     assert_memory_equal(got.data, want, got.len);
     buf_free(&got);
     (void)close(fd);
-    got = world_talk(w, SIZED("SUBSCRIBE seats\r\n"));
+    got = world_exchange(w, SIZED("SUBSCRIBE seats\r\n"));
     assert_begins(&got, SIZED("-BADARG there is no such channel"));
     buf_free(&got);
 }
@@ -723,7 +723,7 @@ static void test_slow_reader(void **state)
 }
 
 /* An incomplete request gets a timeout error before the connection is closed. */
-static void test_late_request(void **state)
+static void test_incomplete_request_times_out(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -739,17 +739,17 @@ static void test_late_request(void **state)
 }
 
 /* If users are configured, an idle unauthenticated connection is closed. */
-static void test_public_connection(void **state)
+static void test_idle_unauthenticated_client_times_out(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
     int fd = world_connect(w);
     struct resp_conn *c = w->resp->conns;
-    c->asked_ms = uv_now(&w->loop) - UNAUTHENTICATED_MS;
+    c->last_request_ms = uv_now(&w->loop) - UNAUTHENTICATED_MS;
     world_write(w, fd, SIZED("PING\r\n"));
     (void)world_read(w, fd, &got, 7);
     assert_true(survives_sweeps(w));
-    c->asked_ms = uv_now(&w->loop) - UNAUTHENTICATED_MS;
+    c->last_request_ms = uv_now(&w->loop) - UNAUTHENTICATED_MS;
     assert_false(survives_sweeps(w));
     buf_free(&got);
     (void)close(fd);
@@ -759,37 +759,37 @@ int main(void)
 {
 #define WITH(test, up) cmocka_unit_test_setup_teardown(test, up, teardown)
     const struct CMUnitTest tests[] = {
-        WITH(test_verbs, setup),
-        WITH(test_commands, setup),
+        WITH(test_connection_setup_verbs, setup),
+        WITH(test_commands_go_to_service, setup),
         WITH(test_multi, setup),
         WITH(test_multi_aborted, setup),
         WITH(test_multi_order, setup),
-        WITH(test_multi_cut, setup),
+        WITH(test_disconnect_during_multi, setup),
         WITH(test_batch, setup),
-        WITH(test_batch_answered_as_one, setup),
-        WITH(test_error_line, setup),
-        WITH(test_order, setup),
-        WITH(test_cancel, setup),
+        WITH(test_batch_header_is_not_sent_alone, setup),
+        WITH(test_error_stays_on_one_line, setup),
+        WITH(test_responses_keep_request_order, setup),
+        WITH(test_disconnect_cancels_requests, setup),
         WITH(test_one_byte_at_a_time, setup),
-        WITH(test_hostile, setup),
+        WITH(test_rejects_malformed_requests, setup),
         WITH(test_error_closes, setup),
         WITH(test_long_lines, setup),
-        WITH(test_word_limit, setup),
+        WITH(test_argument_count_limit, setup),
         WITH(test_byte_limit, setup),
-        WITH(test_empty, setup),
-        WITH(test_refusal_arrives, setup),
-        WITH(test_half_closed, setup),
+        WITH(test_ignores_empty_requests, setup),
+        WITH(test_error_reaches_sending_client, setup),
+        WITH(test_half_closed_client_gets_responses, setup),
         WITH(test_flood_without_reading, setup),
-        WITH(test_many_without_reading, setup),
-        WITH(test_users, setup_users),
-        WITH(test_slow_password, setup_users),
-        WITH(test_hello_wrong, setup_users),
+        WITH(test_total_output_limit, setup),
+        WITH(test_access_levels, setup_users),
+        WITH(test_hashed_password, setup_users),
+        WITH(test_failed_hello_changes_nothing, setup_users),
         WITH(test_auth_without_users, setup),
-        WITH(test_guessing, setup_users),
+        WITH(test_wrong_passwords_close_connection, setup_users),
         WITH(test_subscribe, setup),
         WITH(test_slow_reader, setup),
-        WITH(test_public_connection, setup_users),
-        WITH(test_late_request, setup),
+        WITH(test_idle_unauthenticated_client_times_out, setup_users),
+        WITH(test_incomplete_request_times_out, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,7 +36,7 @@ static void prepare(struct client *c, int number)
 
 /* Sends and reads as much as possible. If `leaves` is true, the client closes without waiting for
  * its response. */
-static void client_turn(struct client *c, bool leaves)
+static void client_step(struct client *c, bool leaves)
 {
     char piece[65536];
     ssize_t n = send(c->fd, c->request.data + c->sent, c->request.len - c->sent, MSG_NOSIGNAL);
@@ -52,7 +52,7 @@ static void client_turn(struct client *c, bool leaves)
     }
 }
 
-static void test_each_gets_its_own(void **state)
+static void test_each_client_gets_its_response(void **state)
 {
     (void)state;
     struct resp_world w;
@@ -67,7 +67,7 @@ static void test_each_gets_its_own(void **state)
         any = false;
         for (int i = 0; i < CLIENTS; i++) {
             if (clients[i].fd >= 0) {
-                client_turn(&clients[i], i % 7 == 0);
+                client_step(&clients[i], i % 7 == 0);
                 any = true;
             }
         }
@@ -83,7 +83,7 @@ static void test_each_gets_its_own(void **state)
 }
 
 /* Batched socket calls never block, even on blocking sockets. */
-static void test_no_call_waits(void **state)
+static void test_socket_calls_never_block(void **state)
 {
     (void)state;
     static char bytes[65536];
@@ -146,39 +146,42 @@ static void test_ring_is_used(void **state)
     if (child == 0) {
         bool set = add_filter(SYS_recvfrom, SECCOMP_RET_KILL_PROCESS) &&
                    add_filter(SYS_sendto, SECCOMP_RET_KILL_PROCESS);
-        test_no_call_waits(state);
+        test_socket_calls_never_block(state);
         _exit(!set);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
 }
 
-static void test_ring_takes_nothing(void **state)
+static void test_ring_submit_fails(void **state)
 {
     forbid(SYS_io_uring_enter, SECCOMP_RET_ERRNO | EAGAIN);
-    test_each_gets_its_own(state);
+    test_each_client_gets_its_response(state);
 }
 
-static void test_ring_refused(void **state)
+static void test_ring_setup_denied(void **state)
 {
     forbid(SYS_io_uring_setup, SECCOMP_RET_ERRNO | EPERM);
-    test_each_gets_its_own(state);
-    test_no_call_waits(state);
+    test_each_client_gets_its_response(state);
+    test_socket_calls_never_block(state);
 }
 
-static void test_ring_switched_off(void **state)
+static void test_ring_disabled(void **state)
 {
     forbid(SYS_io_uring_setup, SECCOMP_RET_KILL_PROCESS);
     assert_int_equal(setenv("USHER_IO_URING", "0", 1), 0);
-    test_each_gets_its_own(state);
+    test_each_client_gets_its_response(state);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_gets_its_own), cmocka_unit_test(test_no_call_waits),
-        cmocka_unit_test(test_ring_is_used),      cmocka_unit_test(test_ring_takes_nothing),
-        cmocka_unit_test(test_ring_refused),      cmocka_unit_test(test_ring_switched_off),
+        cmocka_unit_test(test_each_client_gets_its_response),
+        cmocka_unit_test(test_socket_calls_never_block),
+        cmocka_unit_test(test_ring_is_used),
+        cmocka_unit_test(test_ring_submit_fails),
+        cmocka_unit_test(test_ring_setup_denied),
+        cmocka_unit_test(test_ring_disabled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

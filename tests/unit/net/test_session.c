@@ -45,7 +45,7 @@ static int setup_leave(void **state)
 }
 
 /* Sets up node commands that stream output: a little, a lot, and endlessly. */
-static int setup_talk(void **state)
+static int setup_streaming(void **state)
 {
     return setup_script(
         state,
@@ -109,7 +109,7 @@ static int session(struct resp_world *w)
 
 /* A line streams its output and ends with `done`. Globals persist between lines. Pipelined lines
  * run one after the other, and their responses stay in order with those of other requests. */
-static void test_lines(void **state)
+static void test_lines_run_in_order(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -130,7 +130,7 @@ static void test_lines(void **state)
 
 /* An error ends with status 1 and its message. An incomplete statement ends with status 2 and no
  * error. */
-static void test_status(void **state)
+static void test_statement_status(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -147,7 +147,7 @@ static void test_status(void **state)
 }
 
 /* A script receives its arguments, and its exit status is returned. */
-static void test_run(void **state)
+static void test_run_script(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -204,7 +204,7 @@ static void test_flow_control(void **state)
 }
 
 /* A running statement is stopped when its console disconnects. */
-static void test_gone(void **state)
+static void test_disconnect_stops_statement(void **state)
 {
     struct resp_world *w = *state;
     int fd = session(w);
@@ -272,15 +272,15 @@ static void test_reset_among_waiting(void **state)
 }
 
 /* The console requires operator access. */
-static void test_access(void **state)
+static void test_requires_operator(void **state)
 {
     struct resp_world *w = *state;
-    struct buf got = world_talk(w, SIZED("USHER.SESSION\r\nAUTH app pw\r\nUSHER.SESSION\r\n"));
+    struct buf got = world_exchange(w, SIZED("USHER.SESSION\r\nAUTH app pw\r\nUSHER.SESSION\r\n"));
     assert_memory_equal(got.data, "-NOAUTH ", 8);
     assert_non_null(strstr((char *)got.data, "+OK\r\n-NOPERM "));
     buf_free(&got);
-    got = world_talk(w, SIZED("AUTH root secret\r\nUSHER.LINE x\r\nUSHER.SESSION x\r\n"
-                              "USHER.NOSUCH\r\n"));
+    got = world_exchange(w, SIZED("AUTH root secret\r\nUSHER.LINE x\r\nUSHER.SESSION x\r\n"
+                                  "USHER.NOSUCH\r\n"));
     assert_non_null(strstr((char *)got.data, "+OK\r\n-BADARG no console session"));
     assert_non_null(strstr((char *)got.data, "-NOTFOUND "));
     buf_free(&got);
@@ -288,10 +288,10 @@ static void test_access(void **state)
 
 /* A node command that calls exit() with a nonzero status returns an error, and the node keeps
  * running. */
-static void test_exit(void **state)
+static void test_command_calls_exit(void **state)
 {
     struct resp_world *w = *state;
-    struct buf got = world_talk(w, SIZED("LEAVE 3\r\nPING\r\n"));
+    struct buf got = world_exchange(w, SIZED("LEAVE 3\r\nPING\r\n"));
     assert_non_null(strstr((char *)got.data, "-BADARG "));
     assert_non_null(strstr((char *)got.data, "exit(3)"));
     assert_non_null(strstr((char *)got.data, "+PONG"));
@@ -300,12 +300,12 @@ static void test_exit(void **state)
 
 /* USHER.CALL streams a node command's output before its response. A plain request gets only the
  * same response, and the command can tell which way it was called. */
-static void test_call(void **state)
+static void test_call_streams_output(void **state)
 {
     struct resp_world *w = *state;
     struct buf got =
-        world_talk(w, SIZED("USHER.CALL say\r\nSAY\r\nUSHER.CALL whether\r\nWHETHER\r\n"
-                            "USHER.CALL\r\nUSHER.CALL nosuch\r\nUSHER.AGAIN say\r\n"));
+        world_exchange(w, SIZED("USHER.CALL say\r\nSAY\r\nUSHER.CALL whether\r\nWHETHER\r\n"
+                                "USHER.CALL\r\nUSHER.CALL nosuch\r\nUSHER.AGAIN say\r\n"));
     const char *text = (char *)got.data;
     const char *columns = strstr(text, "*2\r\n$7\r\ncolumns\r\n$5\r\n[\"i\"]\r\n");
     const char *progress = strstr(text, "*2\r\n$8\r\nprogress\r\n$5\r\nat it\r\n");
@@ -322,21 +322,21 @@ static void test_call(void **state)
     buf_free(&got);
 }
 
-static void wait_alone(struct resp_world *w)
+static void wait_until_forever_stops(struct resp_world *w)
 {
     world_deadline(w, 5000);
-    bool alone = false;
-    while (!alone && !w->late) {
-        struct buf got = world_talk(w, SIZED("PS\r\n"));
-        alone = count(&got, "forever") == 0;
+    bool stopped = false;
+    while (!stopped && !w->late) {
+        struct buf got = world_exchange(w, SIZED("PS\r\n"));
+        stopped = count(&got, "forever") == 0;
         buf_free(&got);
     }
-    assert_true(alone);
+    assert_true(stopped);
 }
 
 /* An endless command stops when its connection closes or the calling statement is killed. In the
  * second case, the session stays usable. */
-static void test_call_ends(void **state)
+static void test_call_stops_with_caller(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -344,14 +344,14 @@ static void test_call_ends(void **state)
     world_write(w, fd, SIZED("USHER.CALL forever\r\n"));
     read_until(w, fd, &got, "progress", 3);
     (void)close(fd);
-    wait_alone(w);
+    wait_until_forever_stops(w);
     buf_clear(&got);
     fd = session(w);
     world_write(w, fd, SIZED("USHER.LINE forever\r\n"));
     read_until(w, fd, &got, "progress", 3);
     world_write(w, fd, SIZED("USHER.KILL\r\n"));
     read_until(w, fd, &got, "interrupted", 1);
-    wait_alone(w);
+    wait_until_forever_stops(w);
     world_write(w, fd, SIZED("USHER.LINE \"= 6 * 7\"\r\n"));
     read_until(w, fd, &got, "$2\r\n42\r\n", 1);
     buf_free(&got);
@@ -359,7 +359,7 @@ static void test_call_ends(void **state)
 }
 
 /* A command is paused while its client reads slowly, and no output is lost. */
-static void test_call_flow(void **state)
+static void test_call_flow_control(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -381,8 +381,9 @@ static void test_call_flow(void **state)
 static void test_call_access(void **state)
 {
     struct resp_world *w = *state;
-    struct buf got = world_talk(w, SIZED("USHER.CALL help\r\nUSHER.CALL ps\r\nUSHER.PROMPT\r\n"
-                                         "USHER.COMPLETE h\r\nAUTH app pw\r\nUSHER.CALL ps\r\n"));
+    struct buf got =
+        world_exchange(w, SIZED("USHER.CALL help\r\nUSHER.CALL ps\r\nUSHER.PROMPT\r\n"
+                                "USHER.COMPLETE h\r\nAUTH app pw\r\nUSHER.CALL ps\r\n"));
     assert_memory_equal(got.data, "*2\r\n$4\r\nnode", 12);
     assert_int_equal(count(&got, "-NOAUTH "), 3);
     assert_int_equal(count(&got, "-NOPERM "), 1);
@@ -390,7 +391,7 @@ static void test_call_access(void **state)
 }
 
 /* A resent line is not run again, unless it is a command with a request ID. */
-static void test_again(void **state)
+static void test_resent_line_does_not_run_twice(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -406,7 +407,7 @@ static void test_again(void **state)
 }
 
 /* Completion suggests commands and the Lua names of the calling session. */
-static void test_complete(void **state)
+static void test_completion(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -429,7 +430,7 @@ static void test_complete(void **state)
 
 /* A misspelled command gets a suggestion, an unknown name is not treated as nil, and invalid Lua is
  * still reported as a Lua error. */
-static void test_guess(void **state)
+static void test_suggests_misspelled_command(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -450,7 +451,7 @@ static void test_guess(void **state)
 
 /* A line is rejected while the node runs its maximum number of scripts. The session works again
  * once some have finished. */
-static void test_no_room(void **state)
+static void test_script_limit(void **state)
 {
     struct resp_world *w = *state;
     struct buf got = BUF_INIT;
@@ -477,24 +478,24 @@ int main(void)
 {
 #define WITH(test, up) cmocka_unit_test_setup_teardown(test, up, teardown)
     const struct CMUnitTest tests[] = {
-        WITH(test_lines, setup),
-        WITH(test_status, setup),
-        WITH(test_run, setup),
+        WITH(test_lines_run_in_order, setup),
+        WITH(test_statement_status, setup),
+        WITH(test_run_script, setup),
         WITH(test_kill, setup),
         WITH(test_flow_control, setup),
-        WITH(test_gone, setup),
+        WITH(test_disconnect_stops_statement, setup),
         WITH(test_reset, setup),
-        WITH(test_reset_among_waiting, setup_talk),
-        WITH(test_access, setup_users),
-        WITH(test_exit, setup_leave),
-        WITH(test_call, setup_talk),
-        WITH(test_call_ends, setup_talk),
-        WITH(test_call_flow, setup_talk),
+        WITH(test_reset_among_waiting, setup_streaming),
+        WITH(test_requires_operator, setup_users),
+        WITH(test_command_calls_exit, setup_leave),
+        WITH(test_call_streams_output, setup_streaming),
+        WITH(test_call_stops_with_caller, setup_streaming),
+        WITH(test_call_flow_control, setup_streaming),
         WITH(test_call_access, setup_users),
-        WITH(test_again, setup_talk),
-        WITH(test_complete, setup_talk),
-        WITH(test_guess, setup_talk),
-        WITH(test_no_room, setup_talk),
+        WITH(test_resent_line_does_not_run_twice, setup_streaming),
+        WITH(test_completion, setup_streaming),
+        WITH(test_suggests_misspelled_command, setup_streaming),
+        WITH(test_script_limit, setup_streaming),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,61 +25,61 @@ static int teardown(void **state)
     return 0;
 }
 
-static void assert_heard(struct tls_client *c, const char *text)
+static void assert_received(struct tls_client *c, const char *text)
 {
-    assert_true(tls_client_heard(c, strlen(text)));
+    assert_true(tls_client_wait_for(c, strlen(text)));
     assert_memory_equal(c->got.data, text, strlen(text));
 }
 
 /* TLS 1.2 and 1.3 carry data in both directions, and the client trusts the certificate. TLS 1.1 is
  * rejected. */
-static void test_versions(void **state)
+static void test_protocol_versions(void **state)
 {
     static const int versions[] = { TLS1_2_VERSION, TLS1_3_VERSION };
     for (size_t i = 0; i < 2; i++) {
         struct tls_client c = { 0 };
         tls_client_open(*state, &c, NULL, versions[i]);
         assert_int_equal(c.failed, 0);
-        assert_true(c.shaken);
+        assert_true(c.handshake_done);
         assert_int_equal(SSL_version(c.ssl), versions[i]);
-        tls_client_say(&c, "hold 1 ann A1", 13);
-        assert_heard(&c, "hold 1 ann A1");
+        tls_client_send(&c, "hold 1 ann A1", 13);
+        assert_received(&c, "hold 1 ann A1");
         tls_client_close(&c);
     }
     struct tls_client old = { 0 };
     tls_client_open(*state, &old, NULL, TLS1_1_VERSION);
-    assert_false(old.shaken);
+    assert_false(old.handshake_done);
     tls_client_close(&old);
 }
 
 /* A client can resume its session, even after the certificate was renewed. */
-static void test_resumed(void **state)
+static void test_session_resumption(void **state)
 {
     struct tls_world *w = *state;
     static const int versions[] = { TLS1_2_VERSION, TLS1_3_VERSION };
     for (size_t i = 0; i < 2; i++) {
         struct tls_client a = { 0 }, b = { 0 };
         tls_client_open(w, &a, NULL, versions[i]);
-        tls_client_say(&a, "x", 1);
-        assert_heard(&a, "x");
+        tls_client_send(&a, "x", 1);
+        assert_received(&a, "x");
         assert_non_null(a.session);
         assert_false(SSL_session_reused(a.ssl));
         tls_renew(w->tls);
         sim_run(w->sim, 1000);
         tls_client_open(w, &b, &a, versions[i]);
-        assert_true(b.shaken);
+        assert_true(b.handshake_done);
         assert_true(SSL_session_reused(b.ssl));
-        tls_client_say(&b, "y", 1);
-        assert_heard(&b, "y");
-        tls_client_say(&a, "z", 1); /* The old connection still works. */
-        assert_heard(&a, "xz");
+        tls_client_send(&b, "y", 1);
+        assert_received(&b, "y");
+        tls_client_send(&a, "z", 1); /* The old connection still works. */
+        assert_received(&a, "xz");
         tls_client_close(&b);
         tls_client_close(&a);
     }
 }
 
 /* Megabytes of data pass unchanged in both directions, and unsent bytes are counted as queued. */
-static void test_large(void **state)
+static void test_large_transfers(void **state)
 {
     struct tls_world *w = *state;
     struct tls_client c = { 0 };
@@ -88,19 +88,19 @@ static void test_large(void **state)
         buf_put_u32(&text, i * 2654435761u);
     }
     tls_client_open(w, &c, NULL, 0);
-    tls_client_say(&c, "x", 1);
-    assert_heard(&c, "x");
+    tls_client_send(&c, "x", 1);
+    assert_received(&c, "x");
     struct env *env = tls_env(w->tls);
     struct buf b = BUF_INIT;
     buf_put(&b, text.data, text.len);
     env->ops->stream_write(w->served->stream, &b);
     assert_true(env->ops->stream_queued(w->served->stream) >= text.len);
-    assert_true(tls_client_heard(&c, 1 + text.len));
+    assert_true(tls_client_wait_for(&c, 1 + text.len));
     assert_memory_equal(c.got.data + 1, text.data, text.len);
     assert_int_equal(env->ops->stream_queued(w->served->stream), 0);
     w->served->echoes = false;
     buf_clear(&w->served->got);
-    tls_client_say(&c, text.data, text.len);
+    tls_client_send(&c, text.data, text.len);
     sim_run(w->sim, 5000);
     assert_int_equal(w->served->got.len, text.len);
     assert_memory_equal(w->served->got.data, text.data, text.len);
@@ -109,21 +109,21 @@ static void test_large(void **state)
 }
 
 /* A paused stream delivers nothing. After it resumes, it delivers everything. */
-static void test_paused(void **state)
+static void test_pause_and_resume(void **state)
 {
     struct tls_world *w = *state;
     struct tls_client c = { 0 };
     struct env *env = tls_env(w->tls);
     tls_client_open(w, &c, NULL, 0);
-    tls_client_say(&c, "one ", 4);
-    assert_heard(&c, "one ");
+    tls_client_send(&c, "one ", 4);
+    assert_received(&c, "one ");
     env->ops->stream_pause(w->served->stream, true);
-    tls_client_say(&c, "two ", 4);
-    tls_client_say(&c, "three", 5);
+    tls_client_send(&c, "two ", 4);
+    tls_client_send(&c, "three", 5);
     sim_run(w->sim, 1000);
     assert_int_equal(w->served->got.len, 4);
     env->ops->stream_pause(w->served->stream, false);
-    assert_heard(&c, "one two three");
+    assert_received(&c, "one two three");
     tls_client_close(&c);
 }
 
@@ -134,23 +134,23 @@ static void test_key_update(void **state)
     tls_client_open(*state, &c, NULL, TLS1_3_VERSION);
     for (int i = 1; i <= 5; i++) {
         assert_int_equal(SSL_key_update(c.ssl, SSL_KEY_UPDATE_REQUESTED), 1);
-        tls_client_say(&c, "again", 5);
-        assert_true(tls_client_heard(&c, 5 * (size_t)i));
+        tls_client_send(&c, "again", 5);
+        assert_true(tls_client_wait_for(&c, 5 * (size_t)i));
     }
     tls_client_close(&c);
 }
 
 /* After close_notify, the server can still respond. A connection that closes without it is an
  * error. */
-static void test_ends(void **state)
+static void test_close_notify_and_truncation(void **state)
 {
     struct tls_world *w = *state;
     struct tls_client c = { 0 };
     tls_client_open(w, &c, NULL, 0);
-    tls_client_say(&c, "bye", 3);
+    tls_client_send(&c, "bye", 3);
     (void)SSL_shutdown(c.ssl);
-    tls_client_push(&c);
-    assert_heard(&c, "bye");
+    tls_client_flush(&c);
+    assert_received(&c, "bye");
     sim_run(w->sim, 100);
     assert_true(w->served->ended);
     assert_true(c.ended);
@@ -158,8 +158,8 @@ static void test_ends(void **state)
     assert_true(w->served->closed);
 
     tls_client_open(w, &c, NULL, 0);
-    tls_client_say(&c, "cut", 3);
-    assert_heard(&c, "cut");
+    tls_client_send(&c, "cut", 3);
+    assert_received(&c, "cut");
     tls_client_close(&c);
     assert_false(w->served->ended);
     assert_true(w->served->closed);
@@ -167,7 +167,7 @@ static void test_ends(void **state)
 }
 
 /* The first bytes may arrive one at a time. A rejected client receives the error text. */
-static void test_first(void **state)
+static void test_protocol_detection(void **state)
 {
     struct tls_world *w = *state;
     struct tls_client c = { 0 };
@@ -175,15 +175,15 @@ static void test_first(void **state)
     tls_client_open(w, &c, NULL, 0);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(w->served_count, 0);
-        tls_client_say(&c, &"abc"[i], 1);
+        tls_client_send(&c, &"abc"[i], 1);
         sim_run(w->sim, 100);
     }
-    assert_int_equal(w->firsts, 3);
-    assert_heard(&c, "abc");
+    assert_int_equal(w->detection_calls, 3);
+    assert_received(&c, "abc");
     tls_client_close(&c);
     tls_client_open(w, &c, NULL, 0);
-    tls_client_say(&c, "!!!", 3);
-    assert_heard(&c, "-NO\r\n");
+    tls_client_send(&c, "!!!", 3);
+    assert_received(&c, "-NO\r\n");
     sim_run(w->sim, 100);
     assert_true(c.ended);
     tls_client_close(&c);
@@ -192,13 +192,13 @@ static void test_first(void **state)
 
 /* A client that stalls during the handshake, or sends nothing after it, is disconnected after a
  * timeout. */
-static void test_silent(void **state)
+static void test_stalled_clients_time_out(void **state)
 {
     struct tls_world *w = *state;
     struct tls_client mute = { .mute = true }, silent = { 0 };
     tls_client_open(w, &mute, NULL, 0);
     tls_client_open(w, &silent, NULL, 0);
-    assert_true(silent.shaken);
+    assert_true(silent.handshake_done);
     sim_run(w->sim, TLS_HANDSHAKE_MS - 2000);
     assert_false(mute.closed);
     sim_run(w->sim, 3500);
@@ -211,17 +211,17 @@ static void test_silent(void **state)
 }
 
 /* A rejected client that does not close its connection is disconnected after a timeout. */
-static void test_refused(void **state)
+static void test_rejected_client_times_out(void **state)
 {
     struct tls_world *w = *state;
-    struct tls_client c = { .stubborn = true };
+    struct tls_client c = { .stays_open = true };
     tls_client_open(w, &c, NULL, 0);
-    tls_client_say(&c, "!", 1);
+    tls_client_send(&c, "!", 1);
     sim_run(w->sim, CLIENT_LINGER_MS - 2000);
     assert_true(tls_drop_oldest(w->tls));
     tls_client_close(&c);
     tls_client_open(w, &c, NULL, 0);
-    tls_client_say(&c, "!", 1);
+    tls_client_send(&c, "!", 1);
     sim_run(w->sim, CLIENT_LINGER_MS + 2000);
     assert_false(tls_drop_oldest(w->tls));
     tls_client_close(&c);
@@ -229,13 +229,13 @@ static void test_refused(void **state)
 
 /* A flood of stalled clients evicts only other stalled clients. An active client is still
  * served. */
-static void test_flood(void **state)
+static void test_flood_evicts_stalled_clients(void **state)
 {
     struct tls_world *w = *state;
     struct tls_client *many = mem_zalloc((TLS_WAITING_MAX + 50) * sizeof *many), c = { 0 };
     tls_client_open(w, &c, NULL, 0);
-    tls_client_say(&c, "x", 1);
-    assert_heard(&c, "x");
+    tls_client_send(&c, "x", 1);
+    assert_received(&c, "x");
     for (size_t i = 0; i < TLS_WAITING_MAX + 50; i++) {
         many[i].mute = true;
         tls_client_open(w, &many[i], NULL, 0);
@@ -247,8 +247,8 @@ static void test_flood(void **state)
         open += !many[i].closed;
     }
     assert_true(open <= TLS_WAITING_MAX);
-    tls_client_say(&c, "y", 1);
-    assert_heard(&c, "xy");
+    tls_client_send(&c, "y", 1);
+    assert_received(&c, "xy");
     for (size_t i = 0; i < TLS_WAITING_MAX + 50; i++) {
         tls_client_close(&many[i]);
     }
@@ -257,7 +257,7 @@ static void test_flood(void **state)
 }
 
 /* Input that is not TLS closes the connection and never reaches the server. */
-static void test_garbage(void **state)
+static void test_invalid_input_closes_connection(void **state)
 {
     struct tls_world *w = *state;
     static const char *const texts[] = { "\x16\x03\x01", "\x16 this is no handshake at all",
@@ -272,21 +272,21 @@ static void test_garbage(void **state)
         assert_true(c.closed);
         tls_client_close(&c);
     }
-    assert_int_equal(w->firsts, 0);
+    assert_int_equal(w->detection_calls, 0);
 }
 
 /* A certificate from the cluster's CA is renewed automatically before it expires. */
-static void test_renewed(void **state)
+static void test_certificate_is_renewed(void **state)
 {
     struct tls_world *w = *state;
     struct tls_client a = { 0 }, b = { 0 };
     tls_client_open(w, &a, NULL, 0);
-    assert_true(a.shaken);
+    assert_true(a.handshake_done);
     sim_set_wall_offset(w->server, (CERTIFICATE_DAYS - CERTIFICATE_RENEW_DAYS + 1) * DAY_MS);
     sim_set_wall_offset(w->net, (CERTIFICATE_DAYS - CERTIFICATE_RENEW_DAYS + 1) * DAY_MS);
     sim_run(w->sim, 3700 * 1000);
     tls_client_open(w, &b, NULL, 0);
-    assert_true(b.shaken);
+    assert_true(b.handshake_done);
     assert_int_not_equal(
         X509_cmp(SSL_get0_peer_certificate(a.ssl), SSL_get0_peer_certificate(b.ssl)), 0);
     tls_client_close(&b);
@@ -321,7 +321,7 @@ static void on_plain(void *arg, int status, struct env_stream *s)
 }
 
 /* Unencrypted streams pass through the same env. */
-static void test_plain(void **state)
+static void test_plain_streams_pass_through(void **state)
 {
     struct {
         struct tls_world *w;
@@ -340,11 +340,19 @@ int main(void)
 {
 #define WITH_WORLD(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        WITH_WORLD(test_versions), WITH_WORLD(test_resumed),    WITH_WORLD(test_large),
-        WITH_WORLD(test_paused),   WITH_WORLD(test_key_update), WITH_WORLD(test_ends),
-        WITH_WORLD(test_first),    WITH_WORLD(test_silent),     WITH_WORLD(test_refused),
-        WITH_WORLD(test_flood),    WITH_WORLD(test_garbage),    WITH_WORLD(test_renewed),
-        WITH_WORLD(test_plain),
+        WITH_WORLD(test_protocol_versions),
+        WITH_WORLD(test_session_resumption),
+        WITH_WORLD(test_large_transfers),
+        WITH_WORLD(test_pause_and_resume),
+        WITH_WORLD(test_key_update),
+        WITH_WORLD(test_close_notify_and_truncation),
+        WITH_WORLD(test_protocol_detection),
+        WITH_WORLD(test_stalled_clients_time_out),
+        WITH_WORLD(test_rejected_client_times_out),
+        WITH_WORLD(test_flood_evicts_stalled_clients),
+        WITH_WORLD(test_invalid_input_closes_connection),
+        WITH_WORLD(test_certificate_is_renewed),
+        WITH_WORLD(test_plain_streams_pass_through),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

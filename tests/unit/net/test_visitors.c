@@ -24,7 +24,7 @@ static void make_v4(uint32_t number, uint8_t out[16])
 }
 
 /* A hold stops counting when it expires or is released. */
-static void test_holds(void **state)
+static void test_holds_expire_and_release(void **state)
 {
     (void)state;
     struct visitors *v = visitors_new();
@@ -32,28 +32,31 @@ static void test_holds(void **state)
     char order[16];
     make_v4(1, home);
     for (unsigned i = 0; i < GUEST_HOLDS_MAX; i++) {
-        assert_int_equal(visitors_wait(v, home, QUOTA_HOLDS, 1, START), 0);
+        assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, 1, START), 0);
         (void)snprintf(order, sizeof order, "%u", i);
-        visitors_hold(v, home, span_of(order), 2, START + 60000 + i, START);
+        visitors_set_hold(v, home, span_of(order), 2, START + 60000 + i, START);
     }
-    assert_int_equal(visitors_wait(v, home, QUOTA_HOLDS, 1, START), 60);
+    assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, 1, START), 60);
     assert_int_equal(
-        visitors_wait(v, home, QUOTA_SEATS, GUEST_SEATS_MAX - 2 * GUEST_HOLDS_MAX, START), 0);
-    assert_int_not_equal(
-        visitors_wait(v, home, QUOTA_SEATS, GUEST_SEATS_MAX - 2 * GUEST_HOLDS_MAX + 1, START), 0);
-    visitors_hold(v, home, span_of("7"), 0, 0, START); /* Release one hold. */
-    assert_int_equal(visitors_wait(v, home, QUOTA_HOLDS, 1, START), 0);
-    visitors_hold(v, home, span_of("8"), 0, 0, START);
-    visitors_hold(v, home, span_of("8"), 0, 0, START); /* A second release has no effect. */
-    assert_int_equal(visitors_wait(v, home, QUOTA_HOLDS, 2, START), 0);
-    assert_int_not_equal(visitors_wait(v, home, QUOTA_HOLDS, 3, START), 0);
-    assert_int_equal(visitors_wait(v, home, QUOTA_HOLDS, GUEST_HOLDS_MAX, START + 70000), 0);
+        visitors_wait_seconds(v, home, QUOTA_SEATS, GUEST_SEATS_MAX - 2 * GUEST_HOLDS_MAX, START),
+        0);
+    assert_int_not_equal(visitors_wait_seconds(v, home, QUOTA_SEATS,
+                                               GUEST_SEATS_MAX - 2 * GUEST_HOLDS_MAX + 1, START),
+                         0);
+    visitors_set_hold(v, home, span_of("7"), 0, 0, START); /* Release one hold. */
+    assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, 1, START), 0);
+    visitors_set_hold(v, home, span_of("8"), 0, 0, START);
+    visitors_set_hold(v, home, span_of("8"), 0, 0, START); /* A second release has no effect. */
+    assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, 2, START), 0);
+    assert_int_not_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, 3, START), 0);
+    assert_int_equal(visitors_wait_seconds(v, home, QUOTA_HOLDS, GUEST_HOLDS_MAX, START + 70000),
+                     0);
     visitors_free(v);
     assert_int_equal(mem_test_live(), 0);
 }
 
 /* Each IPv4 address is counted separately, and IPv6 addresses are counted per /64 network. */
-static void test_addresses(void **state)
+static void test_counts_per_network(void **state)
 {
     (void)state;
     struct visitors *v = visitors_new();
@@ -68,18 +71,19 @@ static void test_addresses(void **state)
         visitors_count(v, one, QUOTA_CHANGES, 1, START);
         visitors_count(v, i % 2 == 0 ? v6 : neighbour, QUOTA_CHANGES, 1, START);
     }
-    assert_int_equal(visitors_wait(v, one, QUOTA_CHANGES, 1, START), GUEST_CHANGES_S);
-    assert_int_equal(visitors_wait(v, next, QUOTA_CHANGES, 1, START), 0);
-    assert_int_equal(visitors_wait(v, v6, QUOTA_CHANGES, 1, START), GUEST_CHANGES_S);
-    assert_int_equal(visitors_wait(v, other, QUOTA_CHANGES, 1, START), 0);
+    assert_int_equal(visitors_wait_seconds(v, one, QUOTA_CHANGES, 1, START), GUEST_CHANGES_S);
+    assert_int_equal(visitors_wait_seconds(v, next, QUOTA_CHANGES, 1, START), 0);
+    assert_int_equal(visitors_wait_seconds(v, v6, QUOTA_CHANGES, 1, START), GUEST_CHANGES_S);
+    assert_int_equal(visitors_wait_seconds(v, other, QUOTA_CHANGES, 1, START), 0);
     assert_int_equal(
-        visitors_wait(v, one, QUOTA_CHANGES, 1, START + (uint64_t)GUEST_CHANGES_S * 1000), 0);
+        visitors_wait_seconds(v, one, QUOTA_CHANGES, 1, START + (uint64_t)GUEST_CHANGES_S * 1000),
+        0);
     visitors_free(v);
     assert_int_equal(mem_test_live(), 0);
 }
 
 /* A repeated code is not counted again, and is allowed even when the quota is used up. */
-static void test_codes(void **state)
+static void test_repeated_code_counts_once(void **state)
 {
     (void)state;
     struct visitors *v = visitors_new();
@@ -88,18 +92,18 @@ static void test_codes(void **state)
     make_v4(1, home);
     for (unsigned i = 0; i < 3 * GUEST_CODES_MAX; i++) {
         (void)snprintf(code, sizeof code, "%u", i / 3);
-        assert_int_equal(visitors_code(v, home, span_of(code), START), 0);
+        assert_int_equal(visitors_count_code(v, home, span_of(code), START), 0);
     }
-    assert_int_equal(visitors_code(v, home, span_of("new"), START), GUEST_CODES_S);
-    assert_int_equal(visitors_code(v, home, span_of("0"), START), 0);
-    assert_int_equal(visitors_code(v, home, span_of("new"), START + (uint64_t)GUEST_CODES_S * 1000),
-                     0);
+    assert_int_equal(visitors_count_code(v, home, span_of("new"), START), GUEST_CODES_S);
+    assert_int_equal(visitors_count_code(v, home, span_of("0"), START), 0);
+    assert_int_equal(
+        visitors_count_code(v, home, span_of("new"), START + (uint64_t)GUEST_CODES_S * 1000), 0);
     visitors_free(v);
     assert_int_equal(mem_test_live(), 0);
 }
 
 /* The table never exceeds VISITORS_MAX entries, and it keeps recently active addresses. */
-static void test_many(void **state)
+static void test_table_size_is_bounded(void **state)
 {
     (void)state;
     struct visitors *v = visitors_new();
@@ -110,21 +114,22 @@ static void test_many(void **state)
     }
     for (uint32_t i = 1; i <= 2 * VISITORS_MAX; i++) {
         make_v4(i, address);
-        visitors_stream(v, address, true);
+        visitors_count_stream(v, address, true);
         if (i % 1000 == 0) {
-            visitors_stream(v, busy, true);
+            visitors_count_stream(v, busy, true);
         }
         if (i == VISITORS_MAX) {
             int64_t live = mem_test_live();
             make_v4(3 * VISITORS_MAX, address);
-            visitors_stream(v, address, true);
+            visitors_count_stream(v, address, true);
             assert_int_equal(mem_test_live(), live);
         }
     }
-    assert_int_not_equal(visitors_wait(v, busy, QUOTA_CHANGES, 1, START), 0);
+    assert_int_not_equal(visitors_wait_seconds(v, busy, QUOTA_CHANGES, 1, START), 0);
     make_v4(1, address);
-    visitors_stream(v, address, false); /* Closing a stream of an evicted address is harmless. */
-    assert_int_equal(visitors_wait(v, address, QUOTA_STREAMS, GUEST_STREAMS_MAX, START), 0);
+    visitors_count_stream(v, address,
+                          false); /* Closing a stream of an evicted address is harmless. */
+    assert_int_equal(visitors_wait_seconds(v, address, QUOTA_STREAMS, GUEST_STREAMS_MAX, START), 0);
     visitors_free(v);
     assert_int_equal(mem_test_live(), 0);
 }
@@ -132,10 +137,10 @@ static void test_many(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_holds),
-        cmocka_unit_test(test_addresses),
-        cmocka_unit_test(test_codes),
-        cmocka_unit_test(test_many),
+        cmocka_unit_test(test_holds_expire_and_release),
+        cmocka_unit_test(test_counts_per_network),
+        cmocka_unit_test(test_repeated_code_counts_once),
+        cmocka_unit_test(test_table_size_is_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

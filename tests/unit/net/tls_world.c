@@ -61,12 +61,12 @@ static bool on_first(void *arg, struct env_stream *s, struct tls_origin from, co
     struct tls_world *w = arg;
     assert_true(from.web && !from.local);
     assert_true(len > 0);
-    w->firsts++;
+    w->detection_calls++;
     if (len < w->first_bytes) {
         return false;
     }
     if (bytes[0] == '!') {
-        tls_refuse(s, "-NO\r\n");
+        tls_reject(s, "-NO\r\n");
     } else {
         tls_world_serve(w, s);
     }
@@ -127,7 +127,7 @@ void tls_world_stop(struct tls_world *w)
 
 /* ---- The client's side --------------------------------------------------------------------- */
 
-void tls_client_push(struct tls_client *c)
+void tls_client_flush(struct tls_client *c)
 {
     char *bytes;
     long len = BIO_get_mem_data(c->out, &bytes);
@@ -139,18 +139,18 @@ void tls_client_push(struct tls_client *c)
     (void)BIO_reset(c->out);
 }
 
-static void shake(struct tls_client *c)
+static void continue_handshake(struct tls_client *c)
 {
     ERR_clear_error();
     int rc = SSL_do_handshake(c->ssl);
     int why = SSL_get_error(c->ssl, rc);
     if (rc == 1) {
-        c->shaken = true;
+        c->handshake_done = true;
     } else if (why != SSL_ERROR_WANT_READ) {
         long verdict = SSL_get_verify_result(c->ssl);
         c->failed = verdict != X509_V_OK ? (int)verdict : -1;
     }
-    tls_client_push(c);
+    tls_client_flush(c);
 }
 
 static void client_data(void *arg, const uint8_t *bytes, size_t len)
@@ -162,14 +162,14 @@ static void client_data(void *arg, const uint8_t *bytes, size_t len)
         return;
     }
     assert_int_equal(BIO_write(c->in, bytes, (int)len), (int)len);
-    if (!c->shaken) {
-        shake(c);
+    if (!c->handshake_done) {
+        continue_handshake(c);
     }
-    while (c->shaken && SSL_read_ex(c->ssl, text, sizeof text, &n) == 1) {
+    while (c->handshake_done && SSL_read_ex(c->ssl, text, sizeof text, &n) == 1) {
         buf_put(&c->got, text, n);
     }
     c->ended = (SSL_get_shutdown(c->ssl) & SSL_RECEIVED_SHUTDOWN) != 0;
-    tls_client_push(c);
+    tls_client_flush(c);
 }
 
 static void client_closed(void *arg, int status)
@@ -179,20 +179,20 @@ static void client_closed(void *arg, int status)
 }
 
 /* Ignores the end of the stream, so that the client stays connected. */
-static void client_stays(void *arg) { (void)arg; }
+static void ignore_end(void *arg) { (void)arg; }
 
 static const struct env_stream_events client_events = { client_data, NULL, client_closed, NULL };
-static const struct env_stream_events stubborn_events = { client_data, NULL, client_closed,
-                                                          client_stays };
+static const struct env_stream_events stay_open_events = { client_data, NULL, client_closed,
+                                                           ignore_end };
 
 static void on_connected(void *arg, int status, struct env_stream *stream)
 {
     struct tls_client *c = arg;
     assert_int_equal(status, 0);
     c->stream = stream;
-    c->w->net->ops->stream_start(stream, c->stubborn ? &stubborn_events : &client_events, c);
+    c->w->net->ops->stream_start(stream, c->stays_open ? &stay_open_events : &client_events, c);
     if (!c->mute) {
-        shake(c);
+        continue_handshake(c);
     }
 }
 
@@ -207,11 +207,11 @@ static int keep_session(SSL *ssl, SSL_SESSION *session)
 void tls_client_open(struct tls_world *w, struct tls_client *c, struct tls_client *before,
                      int version)
 {
-    bool mute = c->mute, stubborn = c->stubborn;
+    bool mute = c->mute, stays_open = c->stays_open;
     memset(c, 0, sizeof *c);
     c->w = w;
     c->mute = mute;
-    c->stubborn = stubborn;
+    c->stays_open = stays_open;
     c->context = SSL_CTX_new(TLS_client_method());
     (void)SSL_CTX_set_session_cache_mode(c->context, SSL_SESS_CACHE_CLIENT);
     SSL_CTX_sess_set_new_cb(c->context, keep_session);
@@ -235,15 +235,15 @@ void tls_client_open(struct tls_world *w, struct tls_client *c, struct tls_clien
     sim_run(w->sim, 100);
 }
 
-void tls_client_say(struct tls_client *c, const void *data, size_t len)
+void tls_client_send(struct tls_client *c, const void *data, size_t len)
 {
     size_t done;
     assert_int_equal(SSL_write_ex(c->ssl, data, len, &done), 1);
     assert_int_equal(done, len);
-    tls_client_push(c);
+    tls_client_flush(c);
 }
 
-bool tls_client_heard(struct tls_client *c, size_t len)
+bool tls_client_wait_for(struct tls_client *c, size_t len)
 {
     for (int i = 0; i < 1000 && c->got.len < len && !c->closed; i++) {
         sim_run(c->w->sim, 10);

@@ -38,7 +38,7 @@ struct tls_world {
     struct tls *tls;
     X509 *authority;
     struct tls_served *served; /* Newest first. */
-    size_t firsts, served_count;
+    size_t detection_calls, served_count;
     size_t first_bytes; /* Number of bytes that protocol detection waits for. */
     bool silent;        /* If true, new streams do not echo. */
     bool closed;
@@ -57,8 +57,8 @@ struct tls_client {
     struct buf got;
     SSL_SESSION *session; /* The newest session ticket. */
     bool mute;            /* If true, the client never starts a handshake. */
-    bool stubborn;        /* If true, the client stays connected after the server has closed. */
-    bool shaken, ended, closed;
+    bool stays_open;      /* If true, the client stays connected after the server has closed. */
+    bool handshake_done, ended, closed;
     int failed; /* An X509_V_ERR_ code, -1 for another failure, or 0. */
 };
 
@@ -66,10 +66,10 @@ struct tls_client {
  * session to resume, or NULL. `version` is the only TLS version to offer, or 0 for any. */
 void tls_client_open(struct tls_world *w, struct tls_client *c, struct tls_client *before,
                      int version);
-void tls_client_say(struct tls_client *c, const void *data, size_t len);
-void tls_client_push(struct tls_client *c); /* Sends OpenSSL's pending output. */
+void tls_client_send(struct tls_client *c, const void *data, size_t len);
+void tls_client_flush(struct tls_client *c); /* Sends OpenSSL's pending output. */
 void tls_client_close(struct tls_client *c);
 /* Waits until `len` bytes have arrived in total. */
-bool tls_client_heard(struct tls_client *c, size_t len);
+bool tls_client_wait_for(struct tls_client *c, size_t len);
 
 #endif

@@ -41,7 +41,7 @@ static const struct {
     { 505, "HTTP Version Not Supported" },
 };
 
-static const char *reason_of(int status)
+static const char *reason_phrase(int status)
 {
     for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
         if (reasons[i].status == status) {
@@ -71,19 +71,19 @@ static const char *date_now(struct http *h)
     return h->date;
 }
 
-void answer_header(struct http_exchange *x, const char *name, const char *fmt, ...)
+void response_add_header(struct http_exchange *x, const char *name, const char *fmt, ...)
 {
     struct buf *b = &x->headers;
-    va_list args, again;
+    va_list args, args_copy;
     va_start(args, fmt);
-    va_copy(again, args);
+    va_copy(args_copy, args);
     int len = vsnprintf(NULL, 0, fmt, args);
     x->has_retry_after = x->has_retry_after || strcmp(name, "Retry-After") == 0;
     buf_put_str(b, name);
     buf_put_str(b, ": ");
     if (len >= 0 && buf_reserve(b, (size_t)len + 1)) {
         uint8_t *value = b->data + b->len;
-        (void)vsnprintf((char *)value, (size_t)len + 1, fmt, again);
+        (void)vsnprintf((char *)value, (size_t)len + 1, fmt, args_copy);
         for (int i = 0; i < len; i++) {
             if (value[i] < 0x20 || value[i] == 0x7f) {
                 value[i] = ' '; /* A line break would start another header (RFC 9110, 5.5). */
@@ -94,7 +94,7 @@ void answer_header(struct http_exchange *x, const char *name, const char *fmt, .
         b->failed = true;
     }
     buf_put_str(b, "\r\n");
-    va_end(again);
+    va_end(args_copy);
     va_end(args);
 }
 
@@ -107,7 +107,7 @@ static void put_headers(struct buf *b, struct http_exchange *x)
 }
 
 /* Returns true if the connection will close after this response. */
-static bool is_last(const struct http_exchange *x)
+static bool is_last_response(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
     return x->next == NULL && (c->ending || x->in.last || (c->reading == x && x->in.has_body));
@@ -116,21 +116,21 @@ static bool is_last(const struct http_exchange *x)
 static const char *cache_control(const struct http_exchange *x, int status)
 {
     static const char *const rules[] = {
-        [CACHE_NOWHERE] = "no-store",
+        [CACHE_NONE] = "no-store",
         [CACHE_PRIVATE] = "private, no-cache",
         [CACHE_SHARED] = "no-cache",
     };
-    return rules[status < 400 ? x->cache : CACHE_NOWHERE];
+    return rules[status < 400 ? x->cache : CACHE_NONE];
 }
 
-void answer_body(struct http_exchange *x, int status, const char *type, struct span body)
+void respond(struct http_exchange *x, int status, const char *type, struct span body)
 {
     struct buf *b = exchange_out(x);
     /* The header is built in pieces, because printf would dominate the cost. */
     buf_put_str(b, "HTTP/1.1 ");
     json_put_int(b, status);
     buf_put_u8(b, ' ');
-    buf_put_str(b, reason_of(status));
+    buf_put_str(b, reason_phrase(status));
     buf_put_str(b, "\r\nDate: ");
     buf_put_str(b, date_now(x->conn->server));
     buf_put_str(b, "\r\nCache-Control: ");
@@ -145,7 +145,7 @@ void answer_body(struct http_exchange *x, int status, const char *type, struct s
     }
     buf_put_str(b, "\r\n");
     put_headers(b, x);
-    if (is_last(x)) {
+    if (is_last_response(x)) {
         buf_put_str(b, "Connection: close\r\n");
         /* Without this header, an HTTP/1.0 client waits for the connection to close. */
     } else if (x->in.version_1_0) {
@@ -158,7 +158,7 @@ void answer_body(struct http_exchange *x, int status, const char *type, struct s
     exchange_done(x);
 }
 
-void answer_stream(struct http_exchange *x, const char *type)
+void respond_stream(struct http_exchange *x, const char *type)
 {
     struct buf *b = exchange_out(x);
     buf_printf(b, "HTTP/1.1 200 OK\r\nDate: %s\r\nContent-Type: %s\r\n", date_now(x->conn->server),
@@ -167,25 +167,25 @@ void answer_stream(struct http_exchange *x, const char *type)
     buf_put_str(b, "X-Content-Type-Options: nosniff\r\nConnection: close\r\n\r\n");
 }
 
-void answer_json(struct http_exchange *x, struct span json)
+void respond_json(struct http_exchange *x, struct span json)
 {
-    answer_body(x, 200, "application/json", json);
+    respond(x, 200, "application/json", json);
 }
 
 /* ---- Caching and compression ---- */
 
-void answer_tag(struct http_exchange *x, uint64_t hash, char tag[ANSWER_TAG_BYTES])
+void response_add_etag(struct http_exchange *x, uint64_t hash, char tag[ETAG_BYTES])
 {
-    (void)snprintf(tag, ANSWER_TAG_BYTES, "\"%016llx\"", (unsigned long long)hash);
-    answer_header(x, "ETag", "W/%s", tag);
+    (void)snprintf(tag, ETAG_BYTES, "\"%016llx\"", (unsigned long long)hash);
+    response_add_header(x, "ETag", "W/%s", tag);
 }
 
-bool answer_known(struct http_exchange *x, const char *tag)
+bool respond_if_not_modified(struct http_exchange *x, const char *tag)
 {
     struct span list;
     for (size_t i = 0; (list = http_request_field(&x->in, "if-none-match", i)).data != NULL; i++) {
         if (span_is(list, "*") || memmem(list.data, list.len, tag, strlen(tag)) != NULL) {
-            answer_body(x, 304, NULL, span_make("", 0));
+            respond(x, 304, NULL, span_make("", 0));
             return true;
         }
     }
@@ -215,10 +215,10 @@ bool accepts_gzip(const struct http_exchange *x)
     return false;
 }
 
-void answer_continue(struct http_exchange *x)
+void respond_continue(struct http_exchange *x)
 {
     buf_put_str(exchange_out(x), "HTTP/1.1 100 Continue\r\n\r\n");
-    http_conn_touch(x->conn);
+    http_conn_schedule_flush(x->conn);
 }
 
 /* ---- Error responses ---- */
@@ -257,27 +257,27 @@ int problem_status(const struct error *e, bool has_key)
     return has_key && e->reason == REASON_REQUEST_ID_REUSED ? 422 : error_http(e->code);
 }
 
-void answer_problem(struct http_exchange *x, int status, const struct error *e, struct span fields)
+void respond_problem(struct http_exchange *x, int status, const struct error *e, struct span fields)
 {
     struct buf b = BUF_INIT;
     status = status != 0 ? status : error_http(e->code);
     if ((status == 429 || status == 503) && !x->has_retry_after) {
-        answer_header(x, "Retry-After", "1");
+        response_add_header(x, "Retry-After", "1");
     }
     if (status == 401) {
-        answer_header(x, "WWW-Authenticate", "Basic realm=\"usher\", charset=\"UTF-8\"");
-        answer_header(x, "WWW-Authenticate", "Bearer realm=\"usher\"");
+        response_add_header(x, "WWW-Authenticate", "Basic realm=\"usher\", charset=\"UTF-8\"");
+        response_add_header(x, "WWW-Authenticate", "Bearer realm=\"usher\"");
     }
     put_problem(&b, status, e, fields);
     if (b.failed) {
         x->conn->out.failed = true;
     }
-    answer_body(x, status, "application/problem+json", span_make((const char *)b.data, b.len));
+    respond(x, status, "application/problem+json", span_make((const char *)b.data, b.len));
     buf_free(&b);
 }
 
-void answer_fail(struct http_exchange *x, int status, int code, const char *hint, const char *fmt,
-                 ...)
+void respond_error(struct http_exchange *x, int status, int code, const char *hint, const char *fmt,
+                   ...)
 {
     struct error e;
     va_list args;
@@ -285,5 +285,5 @@ void answer_fail(struct http_exchange *x, int status, int code, const char *hint
     (void)error_vset(&e, code, fmt, args);
     va_end(args);
     error_hint(&e, "%s", hint);
-    answer_problem(x, status, &e, span_make("", 0));
+    respond_problem(x, status, &e, span_make("", 0));
 }

@@ -30,21 +30,21 @@ void http_conn_kill(struct http_conn *c)
         const struct env_ops *ops = c->server->o.env->ops;
         c->closing = true;
         ops->undefer(c->server->o.env, &c->flush);
-        login_forget(c);
+        login_detach(c);
         ops->stream_close(c->stream); /* The stream calls on_closed() later. */
     }
 }
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-static bool has_room(const struct http_conn *c)
+static bool can_start_request(const struct http_conn *c)
 {
     return !c->closing && !c->ending && c->exchanges < HTTP_PIPELINE_MAX &&
            c->bytes < PIPELINE_BYTES_MAX && c->out.len + c->queued < OUT_BYTES_SOFT;
 }
 
 /* Rejects the request that is being read and ends the connection after that response. */
-static void refuse_rest(struct http_conn *c, int status, int code, const char *reason)
+static void reject_and_close(struct http_conn *c, int status, int code, const char *reason)
 {
     struct http_exchange *x = c->reading;
     c->reading = NULL;
@@ -52,50 +52,50 @@ static void refuse_rest(struct http_conn *c, int status, int code, const char *r
     if (c->tail != x) {
         exchange_queue(x);
     }
-    answer_fail(x, status, code, "", "%s", reason);
+    respond_error(x, status, code, "", "%s", reason);
 }
 
-static void refuse_broken(struct http_conn *c)
+static void reject_malformed(struct http_conn *c)
 {
     int status = c->reader.status;
     int code = status == 413 || status == 414 || status == 431 ? ERR_TOOBIG : ERR_BADARG;
-    refuse_rest(c, status, status == 503 ? ERR_NOMEM : code, c->reader.reason);
+    reject_and_close(c, status, status == 503 ? ERR_NOMEM : code, c->reader.reason);
 }
 
 /* Checks that an https URL was requested over TLS, or through a trusted gateway that received it
  * over TLS (RFC 9110, 7.4). Otherwise rejects the request and returns false. */
-static bool scheme_fits(struct http_exchange *x)
+static bool check_scheme(struct http_exchange *x)
 {
     if (!x->in.https || proxy_secure(x)) {
         return true;
     }
-    answer_fail(x, 421, ERR_BADARG,
-                "use TLS, or list the gateway in web.proxies and let it send X-Forwarded-Proto",
-                "the request is for an https URL, but the connection is not encrypted");
+    respond_error(x, 421, ERR_BADARG,
+                  "use TLS, or list the gateway in web.proxies and let it send X-Forwarded-Proto",
+                  "the request is for an https URL, but the connection is not encrypted");
     return false;
 }
 
 /* Handles a complete request head. It authenticates the request and decides whether to accept it
  * before the body is read. */
-static void head_read(struct http_conn *c)
+static void on_head_complete(struct http_conn *c)
 {
     struct http_exchange *x = c->reading;
-    bool more_comes = x->in.has_body || x->in.last;
+    bool must_close = x->in.has_body || x->in.last;
     exchange_queue(x);
-    if (!scheme_fits(x) || !guard_admits(x)) {
+    if (!check_scheme(x) || !guard_accepts(x)) {
         if (c->login == NULL) {
-            exchange_refused(c, more_comes);
+            exchange_rejected(c, must_close);
         }
         return;
     }
-    c->head_ms = 0;
+    c->head_start_ms = 0;
 }
 
-static void request_read(struct http_conn *c)
+static void on_request_complete(struct http_conn *c)
 {
     struct http_exchange *x = c->reading;
     c->reading = NULL;
-    c->begun_ms = 0;
+    c->request_start_ms = 0;
     c->ending = c->ending || x->in.last;
     route_dispatch(x);
 }
@@ -108,33 +108,33 @@ static bool begin_request(struct http_conn *c)
         return false;
     }
     http_reader_begin(&c->reader, &c->reading->in);
-    c->begun_ms = c->head_ms = now_ms(c->server);
+    c->request_start_ms = c->head_start_ms = now_ms(c->server);
     return true;
 }
 
 /* Parses input up to the flow control limits and returns the number of bytes consumed. */
-static size_t read_some(struct http_conn *c, const uint8_t *bytes, size_t len)
+static size_t parse_input(struct http_conn *c, const uint8_t *bytes, size_t len)
 {
     size_t at = 0, used;
     enum http_step step = HTTP_REQUEST;
     while (!c->closing && c->login == NULL && step != HTTP_MORE) {
-        if (c->reading == NULL && (at == len || !has_room(c) || !begin_request(c))) {
+        if (c->reading == NULL && (at == len || !can_start_request(c) || !begin_request(c))) {
             break;
         }
         step = http_reader_feed(&c->reader, bytes + at, len - at, &used);
         at += used;
-        exchange_count(c->reading);
-        if (step == HTTP_BROKEN) {
-            refuse_broken(c);
+        exchange_update_size(c->reading);
+        if (step == HTTP_INVALID) {
+            reject_malformed(c);
         } else if (c->server->held > HTTP_HELD_BYTES_MAX) {
-            refuse_rest(c, 0, ERR_BUSY, "this node holds too many large requests");
+            reject_and_close(c, 0, ERR_BUSY, "this node holds too many large requests");
         } else if (step == HTTP_HEAD) {
-            head_read(c);
+            on_head_complete(c);
         } else if (step == HTTP_REQUEST) {
-            request_read(c);
-        } else if (c->reading->in.expects) {
-            c->reading->in.expects = false;
-            answer_continue(c->reading);
+            on_request_complete(c);
+        } else if (c->reading->in.expects_continue) {
+            c->reading->in.expects_continue = false;
+            respond_continue(c->reading);
         }
     }
     return at;
@@ -149,12 +149,12 @@ static void pause_stream(struct http_conn *c, bool paused)
 }
 
 /* Parses the buffered input, then resumes reading from the socket. */
-static void resume(struct http_conn *c)
+static void resume_reading(struct http_conn *c)
 {
     if (c->ending) {
         buf_free(&c->in); /* An ending connection discards all input. */
     } else if (c->in.len > 0 || c->reading != NULL) {
-        size_t used = read_some(c, c->in.data, c->in.len);
+        size_t used = parse_input(c, c->in.data, c->in.len);
         if (used > 0) {
             memmove(c->in.data, c->in.data + used, c->in.len - used);
             c->in.len -= used;
@@ -171,11 +171,11 @@ static void on_data(void *arg, const uint8_t *bytes, size_t len)
     if (c->ending || c->closing) {
         return;
     }
-    size_t used = c->in.len == 0 ? read_some(c, bytes, len) : 0;
+    size_t used = c->in.len == 0 ? parse_input(c, bytes, len) : 0;
     if (used < len && !c->ending && !c->closing) {
         buf_put(&c->in, bytes + used, len - used);
         pause_stream(c, true);
-        http_conn_touch(c);
+        http_conn_schedule_flush(c);
     }
     if (c->in.failed) {
         http_conn_kill(c);
@@ -186,33 +186,33 @@ static void on_ended(void *arg)
 {
     struct http_conn *c = arg;
     c->eof = true;
-    http_conn_touch(c);
+    http_conn_schedule_flush(c);
 }
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
-static void count_queued(struct http_conn *c)
+static void update_queued_total(struct http_conn *c)
 {
     size_t now = c->closing ? 0 : c->server->o.env->ops->stream_queued(c->stream);
     c->server->queued += now - c->queued;
     c->queued = now;
 }
 
-static void cut_off(struct http_conn *c)
+static void drop_slow_client(struct http_conn *c)
 {
     log_info("a client does not read its answers: cut off");
     http_conn_kill(c);
-    count_queued(c);
+    update_queued_total(c);
 }
 
 /* Disconnects the client with the most unsent output. Without this, many clients that each stay
  * below their own limit could exhaust memory. */
-static void cut_off_largest(struct http_conn *most)
+static void drop_largest_backlog(struct http_conn *largest)
 {
-    for (struct http_conn *c = most->server->conns; c != NULL; c = c->next) {
-        most = c->queued > most->queued ? c : most;
+    for (struct http_conn *c = largest->server->conns; c != NULL; c = c->next) {
+        largest = c->queued > largest->queued ? c : largest;
     }
-    cut_off(most);
+    drop_slow_client(largest);
 }
 
 static void write_out(struct http_conn *c)
@@ -224,12 +224,12 @@ static void write_out(struct http_conn *c)
     if (c->out.len > 0) {
         c->written += c->out.len;
         c->server->o.env->ops->stream_write(c->stream, &c->out);
-        count_queued(c);
+        update_queued_total(c);
     }
     if (c->queued > OUT_BYTES_MAX) {
-        cut_off(c);
+        drop_slow_client(c);
     } else if (c->server->queued > OUT_BYTES_ALL_MAX) {
-        cut_off_largest(c);
+        drop_largest_backlog(c);
     }
 }
 
@@ -252,12 +252,12 @@ static void finish_stream(struct http_conn *c)
 static void on_flush(void *arg)
 {
     struct http_conn *c = arg;
-    exchanges_written(c);
+    exchanges_collect(c);
     if (c->login == NULL) {
-        resume(c);
+        resume_reading(c);
     }
     if (!c->closing && c->eof && c->in.len == 0 && c->reading != NULL && c->login == NULL) {
-        refuse_rest(c, 400, ERR_BADARG, "the request ends too early");
+        reject_and_close(c, 400, ERR_BADARG, "the request ends too early");
     }
     if (!c->closing) {
         write_out(c);
@@ -273,11 +273,11 @@ static void on_flush(void *arg)
 static void on_drained(void *arg)
 {
     struct http_conn *c = arg;
-    count_queued(c);
+    update_queued_total(c);
     if (c->head != NULL && c->head->stream != NULL) {
         http_stream_drained(c->head);
     }
-    http_conn_touch(c);
+    http_conn_schedule_flush(c);
 }
 
 /* ---- Opening and closing ---- */
@@ -289,8 +289,8 @@ static void on_closed(void *arg, int status)
     (void)status;
     c->closing = true;
     h->o.env->ops->undefer(h->o.env, &c->flush);
-    login_forget(c);
-    count_queued(c);
+    login_detach(c);
+    update_queued_total(c);
     if (c->reading != NULL && c->tail != c->reading) {
         exchange_free(c->reading);
     }
@@ -329,7 +329,7 @@ void http_accept(struct http *h, struct env_stream *stream, const struct http_pe
     c->peer = *peer;
     c->flush = (struct env_defer){ .cb = on_flush, .arg = c, .late = true };
     c->id = ++h->next_id;
-    c->idle_ms = c->taken_ms = now_ms(h);
+    c->idle_ms = c->sent_ms = now_ms(h);
     c->next = h->conns;
     if (h->conns != NULL) {
         h->conns->prev = c;
@@ -341,36 +341,38 @@ void http_accept(struct http *h, struct env_stream *stream, const struct http_pe
 
 /* ---- Timeouts and shutdown ---- */
 
-static bool streams(const struct http_conn *c)
+static bool is_streaming(const struct http_conn *c)
 {
     return c->tail != NULL && c->tail->stream != NULL;
 }
 
 /* Returns true if the client has read none of its pending output for STALLED_MS. Any progress
  * restarts the timeout, so a slow client can still receive a long response. */
-static bool stalled(struct http_conn *c, uint64_t now)
+static bool is_stalled(struct http_conn *c, uint64_t now)
 {
-    count_queued(c);
-    uint64_t taken = c->written - c->queued;
-    if (c->queued == 0 || taken != c->taken) {
-        c->taken = taken;
-        c->taken_ms = now;
+    update_queued_total(c);
+    uint64_t sent = c->written - c->queued;
+    if (c->queued == 0 || sent != c->sent) {
+        c->sent = sent;
+        c->sent_ms = now;
     }
-    return now >= c->taken_ms + STALLED_MS;
+    return now >= c->sent_ms + STALLED_MS;
 }
 
 void http_conn_sweep(struct http_conn *c, uint64_t now)
 {
     bool idle = c->head == NULL && c->reading == NULL;
-    bool late = c->begun_ms != 0 && now >= c->begun_ms + PARTIAL_MS;
-    late = late || (c->begun_ms != 0 && c->head_ms != 0 && now >= c->head_ms + HTTP_HEAD_MS);
-    bool abandoned = streams(c) && c->eof; /* The client closed its side of an endless stream. */
-    if (stalled(c, now) || abandoned ||
+    bool late = c->request_start_ms != 0 && now >= c->request_start_ms + PARTIAL_MS;
+    late = late || (c->request_start_ms != 0 && c->head_start_ms != 0 &&
+                    now >= c->head_start_ms + HTTP_HEAD_MS);
+    bool abandoned =
+        is_streaming(c) && c->eof; /* The client closed its side of an endless stream. */
+    if (is_stalled(c, now) || abandoned ||
         (idle && now >= c->idle_ms + (c->finished ? HTTP_END_MS : HTTP_IDLE_MS))) {
         http_conn_kill(c);
     } else if (late && c->reading != NULL && c->login == NULL) {
-        refuse_rest(c, 408, ERR_BADARG, "the request took too long to arrive");
-    } else if (streams(c)) {
+        reject_and_close(c, 408, ERR_BADARG, "the request took too long to arrive");
+    } else if (is_streaming(c)) {
         http_stream_tick(c->tail, now);
     }
 }
@@ -378,11 +380,11 @@ void http_conn_sweep(struct http_conn *c, uint64_t now)
 void http_conn_stop(struct http_conn *c)
 {
     if (c->reading != NULL && c->login == NULL) {
-        refuse_rest(c, 0, ERR_NOTREADY, "this node is stopping; nothing was done");
+        reject_and_close(c, 0, ERR_NOTREADY, "this node is stopping; nothing was done");
     }
     c->ending = true;
-    if (streams(c)) {
+    if (is_streaming(c)) {
         http_stream_end(c->tail);
     }
-    http_conn_touch(c);
+    http_conn_schedule_flush(c);
 }

@@ -25,43 +25,43 @@ struct http_exchange;
 struct http_stream;
 struct http_streams;
 struct http_work;
-struct kept_page;
+struct cached_page;
 struct proxies;
-struct ready_file;
-struct ready_layouts;
-struct shop_visit;
+struct cached_file;
+struct layout_cache;
+struct shop_request;
 struct visitors;
 
 /* Selects which caches may store a response. An error response is never cacheable. */
 enum http_cache {
-    CACHE_NOWHERE, /* Not cacheable. This is the default. */
+    CACHE_NONE,    /* Not cacheable. This is the default. */
     CACHE_PRIVATE, /* Only the client may cache it, and must revalidate it. */
     CACHE_SHARED /* Proxies may cache it too. Only for responses that are the same for everyone. */
 };
 
 /* A callback that converts the service's result into an HTTP response. */
-typedef void (*exchange_answer_fn)(struct http_exchange *x, const struct answer *a);
+typedef void (*exchange_result_fn)(struct http_exchange *x, const struct answer *a);
 
 struct http_exchange {
     struct http_exchange *next;
     struct http_conn *conn;
     struct http_request in;
-    struct word_list words; /* The name and arguments of the command to run. */
+    struct arg_list args;   /* The name and arguments of the command to run. */
     struct request request; /* In use by the service while `submitted` is true. */
-    exchange_answer_fn answered;
+    exchange_result_fn on_result;
     struct policy_user user;
     char key_name[ID_BYTES_MAX + 8]; /* Storage for user.name when the request uses an API key. */
     struct buf headers;              /* Response headers in addition to the standard ones. */
-    struct buf answer;               /* Buffers the response while earlier exchanges are pending. */
+    struct buf response;             /* Buffers the response while earlier exchanges are pending. */
     /* Size of the request, as counted in the totals of the connection and the server. */
     size_t held;
     enum http_cache cache;
-    bool asked, done;
+    bool submitted, done;
     bool has_retry_after;       /* True if `headers` contains Retry-After. */
     struct batch_job *batch;    /* Set for a batch request (http_batch.c). */
     struct http_stream *stream; /* Set for an event stream (http_stream.c). */
     struct http_work *work;     /* Set while waiting for a background job. */
-    struct shop_visit *shop;    /* Set for a request to the shop (http_shop.c). */
+    struct shop_request *shop;  /* Set for a request to the shop (http_shop.c). */
 };
 
 typedef void (*http_work_fn)(struct http_work *w);
@@ -77,7 +77,7 @@ struct http_work {
     struct http_exchange *exchange;
     http_work_fn run; /* Runs on a background thread. */
     http_work_done_fn done;
-    struct buf in, out, packed;
+    struct buf in, out, compressed;
     struct error error;
 };
 
@@ -97,10 +97,10 @@ struct http_conn {
     struct buf out;
     size_t queued; /* Bytes passed to the stream that the client has not read yet. */
     /* Total bytes passed to the stream, and total bytes sent as of the last sweep. */
-    uint64_t written, taken;
-    uint64_t taken_ms; /* Time at which `sent` last increased. */
+    uint64_t written, sent;
+    uint64_t sent_ms; /* Time at which `sent` last increased. */
     /* Start times of the incomplete request and of its incomplete head, or 0. */
-    uint64_t begun_ms, head_ms;
+    uint64_t request_start_ms, head_start_ms;
     uint64_t idle_ms;        /* Time at which the connection became idle or sent its FIN. */
     uint64_t id, seen_index; /* seen_index lets a connection read its own writes (see request.h). */
     /* The login check in progress, or NULL. Reading is paused during it. */
@@ -130,17 +130,18 @@ struct http {
     /* Cached OpenAPI 3.1 and 3.2 documents, built when registry_changes() was openapi_of. */
     struct buf openapi[2];
     uint64_t openapi_of;
-    struct ready_file *page; /* One cache entry for each element of page_files (http_page.c). */
-    size_t works;            /* Number of background jobs in progress. */
-    struct ready_layouts *layouts;
-    struct kept_page *kept_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
+    struct cached_file *page; /* One cache entry for each element of page_files (http_page.c). */
+    size_t jobs_running;      /* Number of background jobs in progress. */
+    struct layout_cache *layouts;
+    struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
     struct visitors *visitors;
     uint64_t shop_holds; /* Counter that names the provisional holds of guests. */
     struct proxies *proxies;
     struct login_throttle *throttle; /* NULL until the first login. */
     uint64_t failures_second;        /* The second that failures_logged refers to. */
     unsigned failures_logged; /* Number of failed logins in that second, for limiting log output. */
-    void (*exchange_gone)(struct http_exchange *x); /* Called just before an exchange is freed. */
+    void (*exchange_cleanup)(
+        struct http_exchange *x); /* Called just before an exchange is freed. */
     /* Scheduled whenever something ends that http_drain() or http_close() may be waiting for. */
     struct env_defer end;
     bool closing, draining;
@@ -153,53 +154,55 @@ struct http {
 /* The following functions are grouped by file. Each file calls only the files listed before it. */
 
 /* http_exchange.c */
-void http_conn_touch(struct http_conn *c); /* Flushes at the end of this event loop iteration. */
+void http_conn_schedule_flush(
+    struct http_conn *c); /* Flushes at the end of this event loop iteration. */
 struct http_exchange *exchange_new(struct http_conn *c); /* Returns NULL if out of memory. */
 void exchange_free(struct http_exchange *x);
 /* Updates the byte totals after the request has grown. */
-void exchange_count(struct http_exchange *x);
+void exchange_update_size(struct http_exchange *x);
 void exchanges_free_spare(struct http *h);
 void exchange_queue(struct http_exchange *x);
 /* Stops reading the current request, which was rejected after its head. If `must_close` is true,
  * for example because a body follows, the connection ends after the response. */
-void exchange_refused(struct http_conn *c, bool more_comes);
+void exchange_rejected(struct http_conn *c, bool must_close);
 /* Returns the buffer to append the response to. The response may be written in pieces until
  * exchange_done() is called. */
 struct buf *exchange_out(struct http_exchange *x);
 void exchange_done(struct http_exchange *x); /* Marks the response as complete. May free `x`. */
-void exchanges_written(struct http_conn *c);
+void exchanges_collect(struct http_conn *c);
 /* Submits the command in x->args to the service. The callback receives the result, possibly before
  * this function returns. */
-void exchange_ask(struct http_exchange *x, exchange_answer_fn answered);
+void exchange_submit(struct http_exchange *x, exchange_result_fn on_result);
 
 /* http_response.c: a function that sends a complete response also completes the exchange, which may
  * free it. */
 /* Adds a header of any length to the coming response. Control bytes in the value become spaces. */
-void answer_header(struct http_exchange *x, const char *name, const char *fmt, ...)
+void response_add_header(struct http_exchange *x, const char *name, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-void answer_body(struct http_exchange *x, int status, const char *type, struct span body);
+void respond(struct http_exchange *x, int status, const char *type, struct span body);
 /* Writes the headers of a streamed response, which ends when the connection closes. Write its body
  * to exchange_out(). */
-void answer_stream(struct http_exchange *x, const char *type);
-void answer_json(struct http_exchange *x, struct span json);
+void respond_stream(struct http_exchange *x, const char *type);
+void respond_json(struct http_exchange *x, struct span json);
 /* response_add_etag() adds an ETag header derived from `hash` and stores the tag for
  * respond_if_not_modified(). */
-#define ANSWER_TAG_BYTES 24
-void answer_tag(struct http_exchange *x, uint64_t hash, char tag[ANSWER_TAG_BYTES]);
+#define ETAG_BYTES 24
+void response_add_etag(struct http_exchange *x, uint64_t hash, char tag[ETAG_BYTES]);
 /* If If-None-Match contains `tag`, responds with 304 and returns true. */
-bool answer_known(struct http_exchange *x, const char *tag);
+bool respond_if_not_modified(struct http_exchange *x, const char *tag);
 bool accepts_gzip(const struct http_exchange *x);
 /* Sends an RFC 9457 error response. If `status` is 0, it is derived from the error code. */
-void answer_problem(struct http_exchange *x, int status, const struct error *e, struct span fields);
-void answer_fail(struct http_exchange *x, int status, int code, const char *hint, const char *fmt,
-                 ...) __attribute__((format(printf, 5, 6)));
-void answer_continue(struct http_exchange *x); /* Sends "100 Continue". */
+void respond_problem(struct http_exchange *x, int status, const struct error *e,
+                     struct span fields);
+void respond_error(struct http_exchange *x, int status, int code, const char *hint, const char *fmt,
+                   ...) __attribute__((format(printf, 5, 6)));
+void respond_continue(struct http_exchange *x); /* Sends "100 Continue". */
 void put_problem(struct buf *b, int status, const struct error *e, struct span fields);
 int problem_status(const struct error *e, bool has_key);
 
 /* http_guard.c: decides whether to accept a request before its body is read, and sets x->user.
  * Returns false if it rejected the request or if conn->login is still checking the credentials. */
-bool guard_admits(struct http_exchange *x);
+bool guard_accepts(struct http_exchange *x);
 /* Returns true if a local request without credentials can have admin access. */
 bool guard_trusts_local(const struct http *h);
 
@@ -207,7 +210,7 @@ bool guard_trusts_local(const struct http *h);
  * conn->login is checking the credentials and will resume the request later. */
 bool login_check(struct http_exchange *x);
 /* Detaches a closing connection from its pending login check. */
-void login_forget(struct http_conn *c);
+void login_detach(struct http_conn *c);
 
 /* http_proxy.c: these functions describe the request as the client sent it to a reverse proxy.
  * Returned spans are valid as long as the exchange. */
@@ -237,28 +240,28 @@ void proxy_put_url(const struct http_exchange *x, struct buf *out);
 struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http_work_done_fn done);
 void http_work_start(struct http_work *w);
 /* Detaches the job from an exchange that is being freed. */
-void http_work_forget(struct http_exchange *x);
+void http_work_detach(struct http_exchange *x);
 
 /* http_paths.c */
 /* path_matches() returns true if `path` matches the pattern. It stores the text that each wildcard
  * matched in `parts`, still percent-encoded. */
-#define PATH_STARS_MAX 2
-bool path_fits(const char *form, struct span path, struct span parts[PATH_STARS_MAX]);
+#define PATH_WILDCARDS_MAX 2
+bool path_matches(const char *form, struct span path, struct span parts[PATH_WILDCARDS_MAX]);
 /* Returns true if the request uses `method`. HEAD also counts as GET. */
-bool path_method(const struct http_exchange *x, const char *method);
+bool method_matches(const struct http_exchange *x, const char *method);
 /* Responds to a request that matched no route: with 404, or with the allowed methods if the path
  * has a GET route (`reads`) or a POST route (`writes`). */
-void answer_no_route(struct http_exchange *x, bool reads, bool writes);
+void respond_no_route(struct http_exchange *x, bool reads, bool writes);
 
 /* http_paging.c */
 /* Returns true if the query is a cursor instead of arguments. */
 bool paging_has_cursor(const struct http_exchange *x);
 /* Appends the options that the cursor encodes to x->args. Returns false after responding with an
  * error. */
-bool paging_put_words(struct http_exchange *x, const char *command);
+bool paging_put_args(struct http_exchange *x, const char *command);
 /* Returns the prefetched page for the request's cursor, or *a if there is none. The result is valid
  * until the response has been sent. */
-struct answer paging_answer(const struct http_exchange *x, const struct answer *a);
+struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a);
 /* Adds a Link header for the next page, and Usher-Changed-Since if the state has changed since the
  * first page. */
 void paging_put_headers(struct http_exchange *x, const struct answer *a);
@@ -272,21 +275,22 @@ struct span without_index(const struct answer *a);
 /* Sends the result of a read, or 304 if the client's cached copy is current. `shown` is the body,
  * and its first `tagged_len` bytes determine the ETag. `a` is the command's response, for the
  * paging headers. */
-void answer_read(struct http_exchange *x, struct span shown, size_t tagged_len,
-                 const struct answer *a);
+void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
+                  const struct answer *a);
 /* Sends a read command's result unchanged. */
-void read_answered(struct http_exchange *x, const struct answer *a);
+void on_read_result(struct http_exchange *x, const struct answer *a);
 
 /* http_arguments.c: on failure, these functions respond with an error and return false. */
 /* Reads the Idempotency-Key header. Sets *len to 0 if there is none. */
-bool request_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *len);
+bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *len);
 /* Gets the body as JSON text, without a byte order mark. */
-bool json_body(struct http_exchange *x, struct span *json);
+bool read_json_body(struct http_exchange *x, struct span *json);
 /* These two fill x->args with a command and its arguments, taken from a JSON object or from the
  * URL. For a URL, `parts` holds the leading positional arguments. */
-bool words_of_json(struct http_exchange *x, struct span command, struct span json, struct span key);
-bool words_of_query(struct http_exchange *x, const char *command, const struct span *parts,
-                    size_t count);
+bool args_from_json(struct http_exchange *x, struct span command, struct span json,
+                    struct span key);
+bool args_from_query(struct http_exchange *x, const char *command, const struct span *parts,
+                     size_t count);
 
 /* http_batch.c */
 void http_batch_run(struct http_exchange *x);
@@ -294,17 +298,17 @@ void http_batch_run(struct http_exchange *x);
 void http_batch_free(struct http_exchange *x);
 
 /* http_shop*.c: the guest API under /shop/ */
-void shop_answer(struct http_exchange *x);
+void shop_serve(struct http_exchange *x);
 /* Frees the shop state of an exchange that is being freed. */
 void shop_free(struct http_exchange *x);
 /* Sets a guest cookie on the shop page if the browser has none. */
-void shop_welcome(struct http_exchange *x);
+void shop_set_page_cookie(struct http_exchange *x);
 void shop_layouts_free(struct http *h);
 /* Responds with the QR code of the ticket for the order in `a`. */
-void ticket_answered(struct http_exchange *x, const struct answer *a);
+void on_ticket_result(struct http_exchange *x, const struct answer *a);
 
 /* http_page.c */
-void page_answer(struct http_exchange *x, struct span name); /* Serves one file of the web pages. */
+void page_serve(struct http_exchange *x, struct span name); /* Serves one file of the web pages. */
 /* Redirects a POST to a shop page, such as a return from a payment provider, to a GET of the same
  * page. */
 void page_redirect(struct http_exchange *x);
@@ -316,8 +320,8 @@ void monitoring_ready(struct http_exchange *x);
 void monitoring_metrics(struct http_exchange *x);
 
 /* http_openapi.c: /openapi.json, /llms.txt */
-void openapi_answer(struct http_exchange *x);
-void llms_answer(struct http_exchange *x);
+void openapi_serve(struct http_exchange *x);
+void llms_serve(struct http_exchange *x);
 
 /* http_routes.c */
 void route_dispatch(struct http_exchange *x);

@@ -10,7 +10,7 @@
 #define SPARE_MAX       1024
 #define SPARE_BYTES_MAX 4096 /* Larger buffers are freed instead of pooled. */
 
-void http_conn_touch(struct http_conn *c)
+void http_conn_schedule_flush(struct http_conn *c)
 {
     if (!c->closing) {
         c->server->o.env->ops->defer(c->server->o.env, &c->flush);
@@ -30,8 +30,8 @@ struct http_exchange *exchange_new(struct http_conn *c)
     if (x != NULL) {
         x->next = NULL;
         x->conn = c;
-        x->cache = CACHE_NOWHERE;
-        x->asked = x->done = x->has_retry_after = false;
+        x->cache = CACHE_NONE;
+        x->submitted = x->done = x->has_retry_after = false;
         x->request.impl = NULL;
     }
     return x;
@@ -40,9 +40,9 @@ struct http_exchange *exchange_new(struct http_conn *c)
 static void destroy(struct http_exchange *x)
 {
     http_request_free(&x->in);
-    word_list_free(&x->words);
+    arg_list_free(&x->args);
     buf_free(&x->headers);
-    buf_free(&x->answer);
+    buf_free(&x->response);
     mem_free(x);
 }
 
@@ -53,14 +53,17 @@ static void set_held_bytes(struct http_exchange *x, size_t bytes)
     x->held = bytes;
 }
 
-void exchange_count(struct http_exchange *x) { set_held_bytes(x, x->in.head.len + x->in.body.len); }
+void exchange_update_size(struct http_exchange *x)
+{
+    set_held_bytes(x, x->in.head.len + x->in.body.len);
+}
 
 void exchange_free(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
     set_held_bytes(x, 0);
-    h->exchange_gone(x);
-    if (x->asked) {
+    h->exchange_cleanup(x);
+    if (x->submitted) {
         service_cancel(h->o.service, &x->request);
     }
     if (h->closing || h->spare_count >= SPARE_MAX) {
@@ -69,11 +72,11 @@ void exchange_free(struct http_exchange *x)
     }
     buf_recycle(&x->in.head, SPARE_BYTES_MAX);
     buf_recycle(&x->in.body, SPARE_BYTES_MAX);
-    buf_recycle(&x->words.bytes, SPARE_BYTES_MAX);
-    buf_recycle(&x->words.spans, SPARE_BYTES_MAX);
+    buf_recycle(&x->args.bytes, SPARE_BYTES_MAX);
+    buf_recycle(&x->args.spans, SPARE_BYTES_MAX);
     buf_recycle(&x->headers, SPARE_BYTES_MAX);
-    buf_recycle(&x->answer, SPARE_BYTES_MAX);
-    x->words.count = 0;
+    buf_recycle(&x->response, SPARE_BYTES_MAX);
+    x->args.count = 0;
     x->next = h->spare;
     h->spare = x;
     h->spare_count++;
@@ -100,16 +103,16 @@ void exchange_queue(struct http_exchange *x)
     c->exchanges++;
 }
 
-void exchange_refused(struct http_conn *c, bool more_comes)
+void exchange_rejected(struct http_conn *c, bool must_close)
 {
     c->reading = NULL;
-    c->begun_ms = 0;
-    c->ending = c->ending || more_comes;
+    c->request_start_ms = 0;
+    c->ending = c->ending || must_close;
 }
 
 struct buf *exchange_out(struct http_exchange *x)
 {
-    return x->conn->head == x ? &x->conn->out : &x->answer;
+    return x->conn->head == x ? &x->conn->out : &x->response;
 }
 
 void exchange_done(struct http_exchange *x)
@@ -117,18 +120,18 @@ void exchange_done(struct http_exchange *x)
     struct http_conn *c = x->conn;
     x->done = true;
     if (c->head == x) {
-        exchanges_written(c); /* This frees x. */
+        exchanges_collect(c); /* This frees x. */
     }
-    http_conn_touch(c);
+    http_conn_schedule_flush(c);
 }
 
-void exchanges_written(struct http_conn *c)
+void exchanges_collect(struct http_conn *c)
 {
     while (c->head != NULL) {
         struct http_exchange *x = c->head;
-        c->out.failed = c->out.failed || x->answer.failed;
-        buf_put(&c->out, x->answer.data, x->answer.len);
-        buf_clear(&x->answer);
+        c->out.failed = c->out.failed || x->response.failed;
+        buf_put(&c->out, x->response.data, x->response.len);
+        buf_clear(&x->response);
         if (!x->done) {
             return;
         }
@@ -142,31 +145,31 @@ void exchanges_written(struct http_conn *c)
     }
 }
 
-static void on_answer(struct request *r, const struct answer *a)
+static void on_service_result(struct request *r, const struct answer *a)
 {
     struct http_exchange *x = r->arg;
-    x->asked = false;
-    x->answered(x, a);
+    x->submitted = false;
+    x->on_result(x, a);
 }
 
-void exchange_ask(struct http_exchange *x, exchange_answer_fn answered)
+void exchange_submit(struct http_exchange *x, exchange_result_fn on_result)
 {
     struct http_conn *c = x->conn;
-    const struct span *argv = word_list_spans(&x->words);
+    const struct span *argv = arg_list_spans(&x->args);
     if (argv == NULL) {
         struct error e;
         (void)error_set(&e, ERR_NOMEM, "out of memory");
         error_hint(&e, "try again");
-        answered(x, &(struct answer){ .code = e.code, .error = &e });
+        on_result(x, &(struct answer){ .code = e.code, .error = &e });
         return;
     }
-    x->answered = answered;
-    x->asked = true;
+    x->on_result = on_result;
+    x->submitted = true;
     x->request = (struct request){
         .argv = argv,
-        .argc = x->words.count,
+        .argc = x->args.count,
         .user = x->user,
-        .cb = on_answer,
+        .cb = on_service_result,
         .arg = x,
         .client = c->id,
         .seen_index = &c->seen_index,

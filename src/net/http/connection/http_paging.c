@@ -23,22 +23,22 @@
 
 struct list_cursor {
     /* Log indices of the first page and of the page that returned this cursor. */
-    uint64_t began, index;
+    uint64_t first_index, index;
     size_t after_len;
     char after[ID_BYTES_MAX];
 };
 
-struct kept_page {
-    struct kept_page *older;
+struct cached_page {
+    struct cached_page *older;
     struct http *server;
     struct list_cursor cursor; /* The cursor that requests this page. */
     unsigned number;           /* Page number, starting at 1. */
     uint64_t until_ms;
     struct buf json; /* Empty if the page could not be read or has not been read yet. */
     struct buf facts;
-    struct span words[4];
+    struct span args[4];
     struct request request; /* In use by the service while `submitted` is true. */
-    bool asked;
+    bool submitted;
 };
 
 static struct span after_of(const struct list_cursor *c)
@@ -78,41 +78,41 @@ static bool read_cursor(const struct http_exchange *x, struct list_cursor *c)
         return false;
     }
     c->after_len = (q.len - CURSOR_ID_AT) / 2;
-    bool well = read_hex(q.data + CURSOR_AT, 16, &c->began) &&
-                read_hex(q.data + CURSOR_AT + 16, 16, &c->index);
-    for (size_t i = 0; well && i < c->after_len; i++) {
+    bool ok = read_hex(q.data + CURSOR_AT, 16, &c->first_index) &&
+              read_hex(q.data + CURSOR_AT + 16, 16, &c->index);
+    for (size_t i = 0; ok && i < c->after_len; i++) {
         uint64_t byte;
-        well = read_hex(q.data + CURSOR_ID_AT + 2 * i, 2, &byte);
+        ok = read_hex(q.data + CURSOR_ID_AT + 2 * i, 2, &byte);
         c->after[i] = (char)byte;
     }
-    return well && text_is_id(after_of(c));
+    return ok && text_is_id(after_of(c));
 }
 
-bool paging_put_words(struct http_exchange *x, const char *command)
+bool paging_put_args(struct http_exchange *x, const char *command)
 {
     struct list_cursor c;
     char index[24];
     if (strcmp(command, LIST_COMMAND) != 0 || !read_cursor(x, &c)) {
-        answer_fail(x, 400, ERR_BADARG, "take the address of the header Link as it is",
-                    "this is no cursor of this list");
+        respond_error(x, 400, ERR_BADARG, "take the address of the header Link as it is",
+                      "this is no cursor of this list");
         return false;
     }
     (void)snprintf(index, sizeof index, "%" PRIu64, c.index);
-    word_put(&x->words, span_of("--after"));
-    word_put(&x->words, after_of(&c));
-    word_put(&x->words, span_of("--min-index"));
-    word_put(&x->words, span_of(index));
+    arg_list_add(&x->args, span_of("--after"));
+    arg_list_add(&x->args, after_of(&c));
+    arg_list_add(&x->args, span_of("--min-index"));
+    arg_list_add(&x->args, span_of(index));
     return true;
 }
 
 /* Stores in `c` the ID after which the list continues. Returns false if the list is complete or
  * does not support cursors. */
-static bool read_mark(const struct answer *a, struct list_cursor *c)
+static bool read_continuation(const struct answer *a, struct list_cursor *c)
 {
-    static const char words[] = LIST_COMMAND " --after ";
+    static const char args[] = LIST_COMMAND " --after ";
     struct span next = facts_read(a->facts).next;
-    size_t n = sizeof words - 1;
-    if (next.len <= n || next.len - n > sizeof c->after || memcmp(next.data, words, n) != 0) {
+    size_t n = sizeof args - 1;
+    if (next.len <= n || next.len - n > sizeof c->after || memcmp(next.data, args, n) != 0) {
         return false;
     }
     c->after_len = next.len - n;
@@ -122,9 +122,9 @@ static bool read_mark(const struct answer *a, struct list_cursor *c)
 
 /* ---- Prefetched pages ---- */
 
-static struct kept_page *find_page(const struct http *h, const struct list_cursor *c)
+static struct cached_page *find_page(const struct http *h, const struct list_cursor *c)
 {
-    struct kept_page *p = h->kept_pages;
+    struct cached_page *p = h->cached_pages;
     while (p != NULL &&
            (p->cursor.index != c->index || !span_eq(after_of(&p->cursor), after_of(c)))) {
         p = p->older;
@@ -135,13 +135,13 @@ static struct kept_page *find_page(const struct http *h, const struct list_curso
 void paging_drop(struct http *h, uint64_t now_ms)
 {
     size_t bytes = 0;
-    for (struct kept_page **at = &h->kept_pages, *p; (p = *at) != NULL;) {
+    for (struct cached_page **at = &h->cached_pages, *p; (p = *at) != NULL;) {
         bytes += sizeof *p + p->json.cap;
         if (now_ms < p->until_ms && bytes <= HTTP_PAGES_BYTES) {
             at = &p->older;
             continue;
         }
-        if (p->asked) {
+        if (p->submitted) {
             service_cancel(h->o.service, &p->request);
         }
         *at = p->older;
@@ -151,69 +151,69 @@ void paging_drop(struct http *h, uint64_t now_ms)
     }
 }
 
-static void read_ahead(struct http *h, const struct list_cursor *c, unsigned number);
+static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned number);
 
 static void on_page(struct request *r, const struct answer *a)
 {
-    struct kept_page *p = r->arg;
+    struct cached_page *p = r->arg;
     struct list_cursor next = p->cursor;
-    p->asked = false;
+    p->submitted = false;
     if (a->code == 0 && a->index == p->cursor.index) {
         buf_put(&p->json, a->json.data, a->json.len);
         buf_put(&p->facts, a->facts.data, a->facts.len);
-        if (p->number < HTTP_PAGES_MAX && read_mark(a, &next)) {
-            read_ahead(p->server, &next, p->number + 1);
+        if (p->number < HTTP_PAGES_MAX && read_continuation(a, &next)) {
+            prefetch_page(p->server, &next, p->number + 1);
         }
     }
 }
 
-static void read_ahead(struct http *h, const struct list_cursor *c, unsigned number)
+static void prefetch_page(struct http *h, const struct list_cursor *c, unsigned number)
 {
-    struct kept_page *p = h->closing || find_page(h, c) != NULL ? NULL : mem_zalloc(sizeof *p);
+    struct cached_page *p = h->closing || find_page(h, c) != NULL ? NULL : mem_zalloc(sizeof *p);
     if (p == NULL) {
         return;
     }
-    *p = (struct kept_page){
-        .older = h->kept_pages,
+    *p = (struct cached_page){
+        .older = h->cached_pages,
         .server = h,
         .cursor = *c,
         .number = number,
         .until_ms = h->o.env->ops->mono_ms(h->o.env) + HTTP_PAGES_MS,
-        .words = { span_of(LIST_COMMAND), span_of("--local"), span_of("--after"),
-                   span_make(p->cursor.after, c->after_len) },
-        .request = { .argv = p->words,
+        .args = { span_of(LIST_COMMAND), span_of("--local"), span_of("--after"),
+                  span_make(p->cursor.after, c->after_len) },
+        .request = { .argv = p->args,
                      .argc = 4,
                      .cb = on_page,
                      .arg = p,
                      .user = { .name = span_of(""), .access = ACCESS_PUBLIC } },
-        .asked = true,
+        .submitted = true,
     };
-    h->kept_pages = p;
+    h->cached_pages = p;
     service_submit(h->o.service, &p->request);
 }
 
-static void keep_list(struct http *h, const struct list_cursor *c)
+static void prefetch_list(struct http *h, const struct list_cursor *c)
 {
     uint64_t now = h->o.env->ops->mono_ms(h->o.env);
-    for (struct kept_page *p = h->kept_pages; p != NULL; p = p->older) {
+    for (struct cached_page *p = h->cached_pages; p != NULL; p = p->older) {
         if (p->cursor.index == c->index) {
             /* Another client is reading this list, so keep its pages longer. */
             p->until_ms = now + HTTP_PAGES_MS;
         }
     }
     paging_drop(h, now);
-    read_ahead(h, c, 2);
+    prefetch_page(h, c, 2);
 }
 
 /* ---- Responses ---- */
 
-struct answer paging_answer(const struct http_exchange *x, const struct answer *a)
+struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a)
 {
     struct list_cursor c;
     /* NOTFOUND means that the event named in the cursor has been removed since. The cached page is
      * still valid. */
     bool allowed = a->code == 0 || a->code == ERR_NOTFOUND;
-    const struct kept_page *p =
+    const struct cached_page *p =
         allowed && read_cursor(x, &c) ? find_page(x->conn->server, &c) : NULL;
     if (p == NULL || p->json.len == 0 || p->facts.failed) {
         return *a;
@@ -225,7 +225,7 @@ struct answer paging_answer(const struct http_exchange *x, const struct answer *
 
 /* Returns true if the client paginates with `after` instead of cursors. Prefetching for such a
  * client would read the rest of the list again for every page. */
-static bool pages_by_itself(struct span query)
+static bool pages_with_after(struct span query)
 {
     return query.len > 0 && memmem(query.data, query.len, "after=", strlen("after=")) != NULL;
 }
@@ -235,22 +235,22 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
     uint64_t index = a->index;
     struct list_cursor c;
     bool first = !read_cursor(x, &c);
-    c.began = first ? index : c.began;
+    c.first_index = first ? index : c.first_index;
     c.index = index;
-    if (c.began != index) {
-        answer_header(x, "Usher-Changed-Since", "%" PRIu64, c.began);
+    if (c.first_index != index) {
+        response_add_header(x, "Usher-Changed-Since", "%" PRIu64, c.first_index);
     }
-    if (!read_mark(a, &c)) {
+    if (!read_continuation(a, &c)) {
         return;
     }
     char id[2 * ID_BYTES_MAX + 1] = "";
     for (size_t i = 0; i < c.after_len; i++) {
         (void)snprintf(id + 2 * i, 3, "%02x", (unsigned char)c.after[i]);
     }
-    answer_header(x, "Link",
-                  "<%.*s%.*s?" CURSOR_NAME "%016" PRIx64 "%016" PRIx64 "%s>; rel=\"next\"",
-                  SPAN_ARG(proxy_prefix(x)), SPAN_ARG(x->in.path), c.began, c.index, id);
-    if (first && !pages_by_itself(x->in.query)) {
-        keep_list(x->conn->server, &c);
+    response_add_header(
+        x, "Link", "<%.*s%.*s?" CURSOR_NAME "%016" PRIx64 "%016" PRIx64 "%s>; rel=\"next\"",
+        SPAN_ARG(proxy_prefix(x)), SPAN_ARG(x->in.path), c.first_index, c.index, id);
+    if (first && !pages_with_after(x->in.query)) {
+        prefetch_list(x->conn->server, &c);
     }
 }

@@ -8,25 +8,25 @@ struct span without_index(const struct answer *a)
     return bytes < a->json.len ? span_make(a->json.data, a->json.len - bytes) : a->json;
 }
 
-void answer_read(struct http_exchange *x, struct span shown, size_t tagged_len,
-                 const struct answer *a)
+void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
+                  const struct answer *a)
 {
-    char tag[ANSWER_TAG_BYTES];
-    answer_tag(x, hash64(shown.data, tagged_len), tag);
+    char tag[ETAG_BYTES];
+    response_add_etag(x, hash64(shown.data, tagged_len), tag);
     x->cache = CACHE_PRIVATE;
     paging_put_headers(x, a);
-    if (!answer_known(x, tag)) {
-        answer_json(x, shown);
+    if (!respond_if_not_modified(x, tag)) {
+        respond_json(x, shown);
     }
 }
 
-void read_answered(struct http_exchange *x, const struct answer *a)
+void on_read_result(struct http_exchange *x, const struct answer *a)
 {
-    struct answer page = paging_answer(x, a);
+    struct answer page = paging_cached_result(x, a);
     a = &page;
     if (a->code != 0) {
-        answer_problem(x, 0, a->error, a->fields);
+        respond_problem(x, 0, a->error, a->fields);
     } else {
-        answer_read(x, a->json, without_index(a).len, a);
+        respond_read(x, a->json, without_index(a).len, a);
     }
 }

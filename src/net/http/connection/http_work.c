@@ -10,7 +10,7 @@ static void run(struct env_job *job)
     w->run(w);
 }
 
-static void come_back(struct env_job *job)
+static void on_work_done(struct env_job *job)
 {
     struct http_work *w = job->arg;
     struct http *h = w->server;
@@ -21,9 +21,9 @@ static void come_back(struct env_job *job)
     w->done(w, x);
     buf_free(&w->in);
     buf_free(&w->out);
-    buf_free(&w->packed);
+    buf_free(&w->compressed);
     mem_free(w);
-    h->works--;
+    h->jobs_running--;
     h->o.env->ops->defer(h->o.env, &h->end);
 }
 
@@ -31,10 +31,10 @@ struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http
 {
     struct http_work *w = mem_zalloc(sizeof *w);
     if (w == NULL) {
-        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return NULL;
     }
-    w->job = (struct env_job){ .run = run, .done = come_back, .arg = w };
+    w->job = (struct env_job){ .run = run, .done = on_work_done, .arg = w };
     w->server = x->conn->server;
     w->exchange = x;
     w->run = work;
@@ -45,11 +45,11 @@ struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http
 
 void http_work_start(struct http_work *w)
 {
-    w->server->works++;
+    w->server->jobs_running++;
     w->server->o.env->ops->job(w->server->o.env, &w->job);
 }
 
-void http_work_forget(struct http_exchange *x)
+void http_work_detach(struct http_exchange *x)
 {
     if (x->work != NULL) {
         x->work->exchange = NULL;

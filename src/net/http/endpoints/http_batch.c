@@ -19,16 +19,16 @@
 struct batch_part {
     struct batch_job *job;
     struct request request; /* In use by the service while `submitted` is true. */
-    struct word_list words;
-    struct buf answer;
-    struct error wrong; /* The error in the part's arguments. Its code is 0 if they are valid. */
-    bool asked, has_key;
+    struct arg_list args;
+    struct buf response;
+    struct error error; /* The error in the part's arguments. Its code is 0 if they are valid. */
+    bool submitted, has_key;
 };
 
 struct batch_job {
     struct http_exchange *exchange;
     struct buf parts; /* An array of struct batch_part. */
-    size_t count, left;
+    size_t count, remaining;
 };
 
 static struct batch_part *part_at(const struct batch_job *j, size_t i)
@@ -42,11 +42,11 @@ void http_batch_free(struct http_exchange *x)
     x->batch = NULL;
     for (size_t i = 0; j != NULL && i < j->count; i++) {
         struct batch_part *p = part_at(j, i);
-        if (p->asked) {
+        if (p->submitted) {
             service_cancel(x->conn->server->o.service, &p->request);
         }
-        word_list_free(&p->words);
-        buf_free(&p->answer);
+        arg_list_free(&p->args);
+        buf_free(&p->response);
     }
     if (j != NULL) {
         buf_free(&j->parts);
@@ -60,69 +60,70 @@ static void part_done(struct batch_job *j)
 {
     struct http_exchange *x = j->exchange;
     struct buf all = BUF_INIT;
-    if (--j->left > 0) {
+    if (--j->remaining > 0) {
         return;
     }
     buf_put_u8(&all, '[');
     for (size_t i = 0; i < j->count; i++) {
-        struct buf *answer = &part_at(j, i)->answer;
+        struct buf *response = &part_at(j, i)->response;
         json_put_comma(&all);
-        buf_put(&all, answer->data, answer->len);
-        all.failed = all.failed || answer->failed;
-        buf_free(answer);
+        buf_put(&all, response->data, response->len);
+        all.failed = all.failed || response->failed;
+        buf_free(response);
     }
     buf_put_u8(&all, ']');
     if (all.failed) {
         x->conn->out.failed = true;
     }
-    answer_json(x, buf_span(&all)); /* This may free x and the job. */
+    respond_json(x, buf_span(&all)); /* This may free x and the job. */
     buf_free(&all);
 }
 
-static void put_answer(struct batch_part *p, const struct answer *a)
+static void put_part_response(struct batch_part *p, const struct answer *a)
 {
     int status = a->code == 0 ? 200 : problem_status(a->error, p->has_key);
-    buf_printf(&p->answer, "{\"status\":%d,", status);
-    buf_put_str(&p->answer, a->code == 0 ? "\"answer\":" : "\"problem\":");
+    buf_printf(&p->response, "{\"status\":%d,", status);
+    buf_put_str(&p->response, a->code == 0 ? "\"answer\":" : "\"problem\":");
     if (a->code == 0) {
-        buf_put(&p->answer, a->json.data, a->json.len);
+        buf_put(&p->response, a->json.data, a->json.len);
     } else {
-        put_problem(&p->answer, status, a->error, a->fields);
+        put_problem(&p->response, status, a->error, a->fields);
     }
-    buf_put_u8(&p->answer, '}');
+    buf_put_u8(&p->response, '}');
 }
 
-static void on_answer(struct request *r, const struct answer *a)
+static void on_service_result(struct request *r, const struct answer *a)
 {
     struct batch_part *p = r->arg;
-    p->asked = false;
-    put_answer(p, a);
+    p->submitted = false;
+    put_part_response(p, a);
     part_done(p->job);
 }
 
-static void ask_all(struct batch_job *j)
+static void submit_all(struct batch_job *j)
 {
     struct http_conn *c = j->exchange->conn;
-    j->left = j->count + 1; /* The extra count keeps the batch from completing inside this loop. */
+    j->remaining =
+        j->count + 1; /* The extra count keeps the batch from completing inside this loop. */
     for (size_t i = 0; i < j->count; i++) {
         struct batch_part *p = part_at(j, i);
-        const struct span *argv = word_list_spans(&p->words);
+        const struct span *argv = arg_list_spans(&p->args);
         p->job = j;
         if (argv == NULL) {
-            (void)error_set(&p->wrong, ERR_NOMEM, "out of memory");
+            (void)error_set(&p->error, ERR_NOMEM, "out of memory");
         }
-        if (p->wrong.code != 0) {
-            const struct answer refused = { .code = p->wrong.code, .error = &p->wrong };
-            put_answer(p, &refused);
-            j->left--;
+        if (p->error.code != 0) {
+            const struct answer rejected = { .code = p->error.code, .error = &p->error };
+            put_part_response(p, &rejected);
+            j->remaining--;
             continue;
         }
-        p->asked = true;
+        p->submitted = true;
         p->request = (struct request){
             .argv = argv,
-            .argc = p->words.count,
+            .argc = p->args.count,
             .user = j->exchange->user,
-            .cb = on_answer,
+            .cb = on_service_result,
             .arg = p,
             .client = c->id,
             .seen_index = &c->seen_index,
@@ -173,7 +174,7 @@ static int read_members(struct json_scan *s, struct part_text *t, struct error *
 
 /* Adds one request to the batch. An error in its arguments becomes that request's own response and
  * does not fail the batch. */
-static void take_part(struct batch_job *j, struct part_text *t, struct span batch_key)
+static void add_part(struct batch_job *j, struct part_text *t, struct span batch_key)
 {
     struct registry *registry = service_registry(j->exchange->conn->server->o.service);
     const struct command_def *def = registry_find(registry, buf_span(&t->command));
@@ -181,13 +182,13 @@ static void take_part(struct batch_job *j, struct part_text *t, struct span batc
     if (t->key.len == 0 && batch_key.len > 0) {
         buf_printf(&t->key, "%.*s.%zu", SPAN_ARG(batch_key), j->count + 1);
     }
-    word_put(&p.words, buf_span(&t->command));
+    arg_list_add(&p.args, buf_span(&t->command));
     if (def != NULL) {
-        (void)named_arguments_json(def, t->arguments, buf_span(&t->key), &p.words, &p.wrong);
+        (void)named_arguments_json(def, t->arguments, buf_span(&t->key), &p.args, &p.error);
     }
     buf_put(&j->parts, &p, sizeof p);
     if (j->parts.failed) {
-        word_list_free(&p.words);
+        arg_list_free(&p.args);
     } else {
         j->count++;
     }
@@ -211,7 +212,7 @@ static int read_list(struct batch_job *j, struct span json, struct span key, str
         if (rc == 0 && j->count == HTTP_BATCH_MAX) {
             rc = error_set(e, ERR_TOOBIG, "at most %d requests go into one batch", HTTP_BATCH_MAX);
         } else if (rc == 0) {
-            take_part(j, &t, key);
+            add_part(j, &t, key);
         }
     }
     if (rc == 0 && (token != JSON_LIST_END || json_next(&s) != JSON_DONE)) {
@@ -231,19 +232,19 @@ void http_batch_run(struct http_exchange *x)
     size_t key_len;
     struct error e;
     struct span body;
-    if (!request_key(x, key, &key_len) || !json_body(x, &body)) {
+    if (!read_idempotency_key(x, key, &key_len) || !read_json_body(x, &body)) {
         return;
     }
     error_clear(&e);
     x->batch = mem_zalloc(sizeof *x->batch);
     if (x->batch == NULL) {
-        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return;
     }
     x->batch->exchange = x;
     if (read_list(x->batch, body, span_make(key, key_len), &e) != 0) {
-        answer_problem(x, 0, &e, SPAN_EMPTY);
+        respond_problem(x, 0, &e, SPAN_EMPTY);
     } else {
-        ask_all(x->batch);
+        submit_all(x->batch);
     }
 }

@@ -19,7 +19,7 @@
 
 void monitoring_live(struct http_exchange *x)
 {
-    answer_body(x, 200, "text/plain; charset=utf-8", span_of("ok\n"));
+    respond(x, 200, "text/plain; charset=utf-8", span_of("ok\n"));
 }
 
 static void put_reason(struct buf *b, const char *text)
@@ -62,7 +62,7 @@ void monitoring_ready(struct http_exchange *x)
     buf_printf(&body, "{\"ready\":%s,\"reasons\":", ready ? "true" : "false");
     buf_put(&body, reasons.data, reasons.len);
     buf_put_u8(&body, '}');
-    answer_body(x, ready ? 200 : 503, "application/json", buf_span(&body));
+    respond(x, ready ? 200 : 503, "application/json", buf_span(&body));
     buf_free(&reasons);
     buf_free(&body);
 }
@@ -214,8 +214,8 @@ void monitoring_metrics(struct http_exchange *x)
     struct service_counters counters;
     struct buf b = BUF_INIT;
     if (x->user.access < ACCESS_OPERATOR) {
-        answer_fail(x, 0, x->user.name.len > 0 ? ERR_NOPERM : ERR_NOAUTH, "",
-                    "/metrics needs access `operator`");
+        respond_error(x, 0, x->user.name.len > 0 ? ERR_NOPERM : ERR_NOAUTH, "",
+                      "/metrics needs access `operator`");
         return;
     }
     put_head(&b, "usher_build_info", "gauge", "Always 1. The label has the version.");
@@ -235,6 +235,6 @@ void monitoring_metrics(struct http_exchange *x)
     put_clients(&b, h);
     put_process(&b);
     x->conn->out.failed = x->conn->out.failed || b.failed;
-    answer_body(x, 200, "text/plain; version=0.0.4; charset=utf-8", buf_span(&b));
+    respond(x, 200, "text/plain; version=0.0.4; charset=utf-8", buf_span(&b));
     buf_free(&b);
 }

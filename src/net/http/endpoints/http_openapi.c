@@ -30,12 +30,12 @@ static void document_built(struct http_work *w, struct http_exchange *x)
 {
     if (w->error.code != 0) {
         if (x != NULL) {
-            answer_problem(x, 0, &w->error, SPAN_EMPTY);
+            respond_problem(x, 0, &w->error, SPAN_EMPTY);
         }
         return;
     }
     if (x != NULL) {
-        answer_json(x, buf_span(&w->out));
+        respond_json(x, buf_span(&w->out));
     }
     struct document_key key;
     memcpy(&key, w->in.data, sizeof key);
@@ -47,14 +47,14 @@ static void document_built(struct http_work *w, struct http_exchange *x)
     }
 }
 
-void openapi_answer(struct http_exchange *x)
+void openapi_serve(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
     const struct registry *r = service_registry(h->o.service);
     const struct document_key key = { registry_changes(r), span_is(x->in.query, "version=3.2") };
     if (!key.streams && x->in.query.len > 0 && !span_is(x->in.query, "version=3.1")) {
-        answer_fail(x, 0, ERR_BADARG, "use ?version=3.1 or ?version=3.2",
-                    "this version of OpenAPI is not supported");
+        respond_error(x, 0, ERR_BADARG, "use ?version=3.1 or ?version=3.2",
+                      "this version of OpenAPI is not supported");
         return;
     }
     if (h->openapi_of != key.registry_changes) {
@@ -63,7 +63,7 @@ void openapi_answer(struct http_exchange *x)
         h->openapi_of = key.registry_changes;
     }
     if (h->openapi[key.streams].len > 0) {
-        answer_json(x, buf_span(&h->openapi[key.streams]));
+        respond_json(x, buf_span(&h->openapi[key.streams]));
         return;
     }
     struct http_work *w = http_work_new(x, build_document, document_built);
@@ -90,7 +90,7 @@ static const char llms_introduction[] =
     "An error is a JSON object with `code` and `detail`. It may suggest other seats in "
     "`free_nearby` or `possible`.\n\n## Commands\n\n";
 
-void llms_answer(struct http_exchange *x)
+void llms_serve(struct http_exchange *x)
 {
     const struct registry *r = service_registry(x->conn->server->o.service);
     struct buf b = BUF_INIT;
@@ -109,6 +109,6 @@ void llms_answer(struct http_exchange *x)
         buf_printf(&b, ": %s\n", def->summary != NULL ? def->summary : "");
     }
     x->conn->out.failed = x->conn->out.failed || b.failed;
-    answer_body(x, 200, "text/plain; charset=utf-8", buf_span(&b));
+    respond(x, 200, "text/plain; charset=utf-8", buf_span(&b));
     buf_free(&b);
 }

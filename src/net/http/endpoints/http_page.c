@@ -14,13 +14,13 @@
 #include "net/page/page_files.h"
 
 /* The cached hash and compressed form of a built-in file. */
-struct ready_file {
+struct cached_file {
     uint64_t hash;
-    struct buf packed; /* Empty if not computed yet or if compression saves nothing. */
-    bool made;
+    struct buf compressed; /* Empty if not computed yet or if compression saves nothing. */
+    bool computed;
 };
 
-static void put_policy(struct http_exchange *x, struct span name)
+static void put_content_security_policy(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;
     struct buf frames = BUF_INIT;
@@ -32,11 +32,12 @@ static void put_policy(struct http_exchange *x, struct span name)
     } else {
         buf_put_str(&frames, "'none'");
     }
-    answer_header(x, "Content-Security-Policy",
-                  "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
-                  "font-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'none'; "
-                  "frame-ancestors %.*s",
-                  SPAN_ARG(buf_span(&frames)));
+    response_add_header(
+        x, "Content-Security-Policy",
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
+        "font-src 'self' data:; connect-src 'self'; form-action 'self'; base-uri 'none'; "
+        "frame-ancestors %.*s",
+        SPAN_ARG(buf_span(&frames)));
     buf_free(&frames);
 }
 
@@ -50,12 +51,12 @@ static bool is_html(struct span name)
 static void put_headers(struct http_exchange *x, struct span name)
 {
     bool order = x->in.path.len > 8 && memcmp(x->in.path.data, "/orders/", 8) == 0;
-    put_policy(x, name);
-    answer_header(x, "Referrer-Policy", order ? "no-referrer" : "same-origin");
+    put_content_security_policy(x, name);
+    response_add_header(x, "Referrer-Policy", order ? "no-referrer" : "same-origin");
     if (!order) {
         x->cache = is_html(name) ? CACHE_PRIVATE : CACHE_SHARED;
     }
-    answer_header(x, "Vary", "Accept-Encoding");
+    response_add_header(x, "Vary", "Accept-Encoding");
 }
 
 /* Appends the URL of the node's root, without the final slash. If the prefix is unknown, the URL is
@@ -80,9 +81,9 @@ void page_redirect(struct http_exchange *x)
 {
     struct buf root = BUF_INIT;
     put_root(x, &root);
-    answer_header(x, "Location", "%.*s%.*s", SPAN_ARG(buf_span(&root)), SPAN_ARG(x->in.path));
+    response_add_header(x, "Location", "%.*s%.*s", SPAN_ARG(buf_span(&root)), SPAN_ARG(x->in.path));
     buf_free(&root);
-    answer_body(x, 303, NULL, SPAN_EMPTY);
+    respond(x, 303, NULL, SPAN_EMPTY);
 }
 
 /* Copies HTML and prefixes each attribute value that starts with /page/ with the URL of the node's
@@ -101,37 +102,37 @@ static void put_html(const struct http_exchange *x, struct span html, struct buf
 }
 
 static void send_text(struct http_exchange *x, struct span name, struct span text, uint64_t hash,
-                      struct span packed)
+                      struct span compressed)
 {
-    char tag[ANSWER_TAG_BYTES];
+    char tag[ETAG_BYTES];
     put_headers(x, name);
     if (span_is(name, "shop.html")) {
-        shop_welcome(x);
+        shop_set_page_cookie(x);
     }
-    answer_tag(x, hash, tag);
-    if (answer_known(x, tag)) {
+    response_add_etag(x, hash, tag);
+    if (respond_if_not_modified(x, tag)) {
         return;
     }
-    if (packed.len > 0 && accepts_gzip(x)) {
-        answer_header(x, "Content-Encoding", "gzip");
-        text = packed;
+    if (compressed.len > 0 && accepts_gzip(x)) {
+        response_add_header(x, "Content-Encoding", "gzip");
+        text = compressed;
     }
-    answer_body(x, 200, page_file_type(name), text);
+    respond(x, 200, page_file_type(name), text);
 }
 
 /* Sends a file. HTML is rewritten for each request, so its precomputed hash and compressed form are
  * not used. */
 static void send_file(struct http_exchange *x, struct span name, struct span text, uint64_t hash,
-                      struct span packed)
+                      struct span compressed)
 {
     if (!is_html(name)) {
-        send_text(x, name, text, hash, packed);
+        send_text(x, name, text, hash, compressed);
         return;
     }
     struct buf html = BUF_INIT;
     put_html(x, text, &html);
     if (html.failed) {
-        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
     } else {
         text = buf_span(&html);
         send_text(x, name, text, hash64(text.data, text.len), SPAN_EMPTY);
@@ -141,7 +142,7 @@ static void send_file(struct http_exchange *x, struct span name, struct span tex
 
 /* ---- Built-in files ---- */
 
-static struct ready_file *ready_file(struct http *h, int at)
+static struct cached_file *get_cached_file(struct http *h, int at)
 {
     if (h->page == NULL) {
         size_t count = 0;
@@ -150,14 +151,14 @@ static struct ready_file *ready_file(struct http *h, int at)
         }
         h->page = mem_zalloc((count + 1) * sizeof *h->page);
     }
-    struct ready_file *f = h->page != NULL ? &h->page[at] : NULL;
-    if (f != NULL && !f->made) {
+    struct cached_file *f = h->page != NULL ? &h->page[at] : NULL;
+    if (f != NULL && !f->computed) {
         struct span text = span_make((const char *)page_files[at].bytes, page_files[at].len);
-        f->made = true;
+        f->computed = true;
         f->hash = hash64(text.data, text.len);
-        gzip_put(&f->packed, text);
-        if (f->packed.failed || f->packed.len >= text.len) {
-            buf_free(&f->packed);
+        gzip_put(&f->compressed, text);
+        if (f->compressed.failed || f->compressed.len >= text.len) {
+            buf_free(&f->compressed);
         }
     }
     return f;
@@ -166,23 +167,23 @@ static struct ready_file *ready_file(struct http *h, int at)
 void http_page_free(struct http *h)
 {
     for (int i = 0; h->page != NULL && page_files[i].name != NULL; i++) {
-        buf_free(&h->page[i].packed);
+        buf_free(&h->page[i].compressed);
     }
     mem_free(h->page);
 }
 
-static void send_own(struct http_exchange *x, struct span name)
+static void send_built_in(struct http_exchange *x, struct span name)
 {
     int at = page_file_find(name);
-    const struct ready_file *f = at >= 0 ? ready_file(x->conn->server, at) : NULL;
+    const struct cached_file *f = at >= 0 ? get_cached_file(x->conn->server, at) : NULL;
     if (at < 0) {
-        answer_fail(x, 404, ERR_NOTFOUND, "", "the page has no file '%.*s'",
-                    (int)(name.len < 100 ? name.len : 100), name.data);
+        respond_error(x, 404, ERR_NOTFOUND, "", "the page has no file '%.*s'",
+                      (int)(name.len < 100 ? name.len : 100), name.data);
     } else if (f == NULL) {
-        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
     } else {
         send_file(x, name, span_make((const char *)page_files[at].bytes, page_files[at].len),
-                  f->hash, buf_span(&f->packed));
+                  f->hash, buf_span(&f->compressed));
     }
 }
 
@@ -193,33 +194,33 @@ static void read_file(struct http_work *w)
     struct http *h = w->server;
     if (page_file_read(h->o.env, span_of(h->o.web->files), buf_span(&w->in), &w->out, &w->error) ==
         0) {
-        gzip_put(&w->packed, buf_span(&w->out));
+        gzip_put(&w->compressed, buf_span(&w->out));
     }
 }
 
-static void file_was_read(struct http_work *w, struct http_exchange *x)
+static void on_file_read(struct http_work *w, struct http_exchange *x)
 {
     struct span name = buf_span(&w->in), text = buf_span(&w->out);
     if (x == NULL) {
         return;
     }
     if (w->error.code == ERR_NOTFOUND) {
-        send_own(x, name);
+        send_built_in(x, name);
     } else if (w->error.code != 0) {
-        answer_problem(x, 0, &w->error, SPAN_EMPTY);
+        respond_problem(x, 0, &w->error, SPAN_EMPTY);
     } else {
-        send_file(x, name, text, hash64(text.data, text.len), buf_span(&w->packed));
+        send_file(x, name, text, hash64(text.data, text.len), buf_span(&w->compressed));
     }
 }
 
-void page_answer(struct http_exchange *x, struct span name)
+void page_serve(struct http_exchange *x, struct span name)
 {
     const struct config_web *web = x->conn->server->o.web;
     if (web == NULL || web->files == NULL || page_file_type(name) == NULL) {
-        send_own(x, name);
+        send_built_in(x, name);
         return;
     }
-    struct http_work *w = http_work_new(x, read_file, file_was_read);
+    struct http_work *w = http_work_new(x, read_file, on_file_read);
     if (w != NULL) {
         buf_put(&w->in, name.data, name.len);
         http_work_start(w);

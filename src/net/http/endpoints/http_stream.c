@@ -39,17 +39,17 @@ struct http_stream {
     struct http_stream *next, *prev; /* Links in the ready list. */
     struct http_exchange *exchange;
     struct event_reader *reader;
-    uint64_t said_ms; /* Time of the last write. */
+    uint64_t last_write_ms; /* Time of the last write. */
     bool heartbeat; /* True to send heartbeats as events, because JavaScript cannot see comments. */
     bool full;      /* True if serving stopped because the output buffer was full. */
-    bool ready, begun /* headers were written */;
+    bool ready, headers_sent /* headers were written */;
 };
 
 struct http_streams {
     struct http *server;
     struct http_stream *first, *last; /* The ready list: streams that may have something to send. */
-    struct env_timer *turn;
-    size_t turn_bytes; /* Bytes written in the current round. */
+    struct env_timer *timer;
+    size_t round_bytes; /* Bytes written in the current round. */
     bool scheduled;
 };
 
@@ -57,34 +57,34 @@ static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->
 
 /* ---- Ready streams -------------------------------------------------------------------------- */
 
-static void schedule(struct http_streams *all, uint64_t after_ms)
+static void schedule(struct http_streams *streams, uint64_t after_ms)
 {
-    if (!all->scheduled && all->first != NULL) {
-        all->scheduled = true;
-        all->server->o.env->ops->timer_start(all->turn, after_ms);
+    if (!streams->scheduled && streams->first != NULL) {
+        streams->scheduled = true;
+        streams->server->o.env->ops->timer_start(streams->timer, after_ms);
     }
 }
 
 static void make_ready(struct http_stream *s)
 {
-    struct http_streams *all = s->exchange->conn->server->streams;
+    struct http_streams *streams = s->exchange->conn->server->streams;
     if (!s->ready) {
         s->ready = true;
         s->next = NULL;
-        s->prev = all->last;
-        *(all->last != NULL ? &all->last->next : &all->first) = s;
-        all->last = s;
-        schedule(all, 0);
+        s->prev = streams->last;
+        *(streams->last != NULL ? &streams->last->next : &streams->first) = s;
+        streams->last = s;
+        schedule(streams, 0);
     }
 }
 
 static void make_unready(struct http_stream *s)
 {
-    struct http_streams *all = s->exchange->conn->server->streams;
+    struct http_streams *streams = s->exchange->conn->server->streams;
     if (s->ready) {
         s->ready = false;
-        *(s->prev != NULL ? &s->prev->next : &all->first) = s->next;
-        *(s->next != NULL ? &s->next->prev : &all->last) = s->prev;
+        *(s->prev != NULL ? &s->prev->next : &streams->first) = s->next;
+        *(s->next != NULL ? &s->next->prev : &streams->last) = s->prev;
     }
 }
 
@@ -92,10 +92,10 @@ static void on_news(void *arg) { make_ready(arg); }
 
 /* ---- Writing -------------------------------------------------------------------------------- */
 
-static void wrote(struct http_stream *s)
+static void note_write(struct http_stream *s)
 {
-    s->said_ms = now_ms(s->exchange->conn->server);
-    http_conn_touch(s->exchange->conn);
+    s->last_write_ms = now_ms(s->exchange->conn->server);
+    http_conn_schedule_flush(s->exchange->conn);
 }
 
 static bool is_head(const struct http_exchange *x) { return span_is(x->in.method, "HEAD"); }
@@ -115,17 +115,17 @@ static bool tolerates_503(const struct http_exchange *x)
 static void begin_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
-    if (!s->begun) {
-        s->begun = true;
-        answer_header(x, "Cache-Control", "no-store");
+    if (!s->headers_sent) {
+        s->headers_sent = true;
+        response_add_header(x, "Cache-Control", "no-store");
         /* Without this, nginx would buffer the events. */
-        answer_header(x, "X-Accel-Buffering", "no");
-        answer_stream(x, "text/event-stream");
+        response_add_header(x, "X-Accel-Buffering", "no");
+        respond_stream(x, "text/event-stream");
         if (!is_head(x)) {
             buf_printf(exchange_out(x), "retry: %u\n\n",
                        1000 + (unsigned)(x->conn->id * 977 % 2000));
         }
-        wrote(s);
+        note_write(s);
     }
 }
 
@@ -144,7 +144,7 @@ static void put_data(struct buf *b, struct span text)
     }
 }
 
-static void put_news(struct http_stream *s, const struct event_news_item *item)
+static void put_event(struct http_stream *s, const struct event_news_item *item)
 {
     begin_stream(s);
     struct buf *b = exchange_out(s->exchange);
@@ -152,9 +152,9 @@ static void put_news(struct http_stream *s, const struct event_news_item *item)
     json_put_int(b, (int64_t)item->index);
     buf_put_u8(b, '\n');
     put_data(b, item->json);
-    s->exchange->conn->server->streams->turn_bytes += item->json.len;
+    s->exchange->conn->server->streams->round_bytes += item->json.len;
     buf_put_u8(b, '\n');
-    wrote(s);
+    note_write(s);
 }
 
 static void end_stream(struct http_exchange *x)
@@ -166,16 +166,16 @@ static void end_stream(struct http_exchange *x)
 
 /* Ends the stream, with an error response if no headers have been sent yet. `e` may belong to the
  * event reader, so it is copied before the reader is closed. */
-static void fail(struct http_stream *s, const struct error *e)
+static void fail_stream(struct http_stream *s, const struct error *e)
 {
     struct http_exchange *x = s->exchange;
     struct error why = *e;
-    if (s->begun) {
+    if (s->headers_sent) {
         end_stream(x);
         return;
     }
     http_stream_free(x);
-    answer_problem(x, 0, &why, span_make("", 0));
+    respond_problem(x, 0, &why, span_make("", 0));
 }
 
 void http_stream_end(struct http_exchange *x)
@@ -184,47 +184,47 @@ void http_stream_end(struct http_exchange *x)
                                            .message = "this node is stopping",
                                            .hint = "use another node" };
     if (tolerates_503(x)) {
-        fail(x->stream, &stopping);
+        fail_stream(x->stream, &stopping);
     } else {
         end_stream(x);
     }
 }
 
-static bool has_room(const struct http_exchange *x)
+static bool has_buffer_space(const struct http_exchange *x)
 {
     const struct http_conn *c = x->conn;
-    return !c->closing && c->queued + c->out.len + x->answer.len < HTTP_STREAM_BYTES;
+    return !c->closing && c->queued + c->out.len + x->response.len < HTTP_STREAM_BYTES;
 }
 
 /* Writes the available changes to one stream. Returns true if it did any work. May free `s`. */
-static bool serve(struct http_stream *s)
+static bool serve_stream(struct http_stream *s)
 {
     struct http_exchange *x = s->exchange;
     struct event_news_item item;
     enum event_news news = NEWS_LATER;
     struct error e;
-    bool wrote_any = !s->begun;
+    bool wrote_any = !s->headers_sent;
     if (service_check_current(x->conn->server->o.service, &e) != 0) {
-        if (s->begun || tolerates_503(x)) {
-            fail(s, &e);
+        if (s->headers_sent || tolerates_503(x)) {
+            fail_stream(s, &e);
         } /* Otherwise the node has BEGIN_MS to catch up. */
         return true;
     }
-    while (has_room(x) && (news = event_reader_take(s->reader, &item)) > NEWS_LATER) {
+    while (has_buffer_space(x) && (news = event_reader_take(s->reader, &item)) > NEWS_LATER) {
         wrote_any = true;
         if (news == NEWS_FAILED) {
-            fail(s, item.error);
+            fail_stream(s, item.error);
             return true;
         }
         if (!is_head(x)) {
-            put_news(s, &item);
+            put_event(s, &item);
         }
         if (news == NEWS_REMOVED || is_head(x)) {
             end_stream(x);
             return true;
         }
     }
-    s->full = !has_room(x);
+    s->full = !has_buffer_space(x);
     if (news == NEWS_NONE && is_head(x)) {
         end_stream(x);
     } else if (news == NEWS_NONE) {
@@ -233,20 +233,20 @@ static bool serve(struct http_stream *s)
     return wrote_any;
 }
 
-static void on_turn(void *arg)
+static void serve_ready_streams(void *arg)
 {
-    struct http_streams *all = arg;
+    struct http_streams *streams = arg;
     unsigned written = 0, seen = 0;
-    all->scheduled = false;
-    all->turn_bytes = 0;
-    while (all->first != NULL && all->turn_bytes < HTTP_STREAMS_BYTES &&
+    streams->scheduled = false;
+    streams->round_bytes = 0;
+    while (streams->first != NULL && streams->round_bytes < HTTP_STREAMS_BYTES &&
            written < HTTP_STREAMS_TURN && seen < 8 * HTTP_STREAMS_TURN) {
-        struct http_stream *s = all->first;
+        struct http_stream *s = streams->first;
         make_unready(s);
-        written += serve(s);
+        written += serve_stream(s);
         seen++;
     }
-    schedule(all, HTTP_STREAMS_MS);
+    schedule(streams, HTTP_STREAMS_MS);
 }
 
 void http_stream_drained(struct http_exchange *x)
@@ -259,13 +259,14 @@ void http_stream_drained(struct http_exchange *x)
 void http_stream_tick(struct http_exchange *x, uint64_t now)
 {
     struct http_stream *s = x->stream;
-    if (now >= s->said_ms + BEGIN_MS && !tolerates_503(x)) {
+    if (now >= s->last_write_ms + BEGIN_MS && !tolerates_503(x)) {
         begin_stream(s);
     }
-    if (s->begun && now >= s->said_ms + (s->heartbeat ? HEARTBEAT_MS : HTTP_COMMENT_MS) &&
-        has_room(x)) {
+    if (s->headers_sent &&
+        now >= s->last_write_ms + (s->heartbeat ? HEARTBEAT_MS : HTTP_COMMENT_MS) &&
+        has_buffer_space(x)) {
         buf_put_str(exchange_out(x), s->heartbeat ? "event: heartbeat\ndata: {}\n\n" : ":\n\n");
-        wrote(s);
+        note_write(s);
     }
     make_ready(s);
 }
@@ -275,17 +276,17 @@ void http_stream_tick(struct http_exchange *x, uint64_t now)
 static struct http_streams *streams_of(struct http *h)
 {
     if (h->streams == NULL) {
-        struct http_streams *all = mem_zalloc(sizeof *all);
-        if (all == NULL) {
+        struct http_streams *streams = mem_zalloc(sizeof *streams);
+        if (streams == NULL) {
             return NULL;
         }
-        all->server = h;
-        all->turn = h->o.env->ops->timer_new(h->o.env, on_turn, all);
-        if (all->turn == NULL) {
-            mem_free(all);
+        streams->server = h;
+        streams->timer = h->o.env->ops->timer_new(h->o.env, serve_ready_streams, streams);
+        if (streams->timer == NULL) {
+            mem_free(streams);
             return NULL;
         }
-        h->streams = all;
+        h->streams = streams;
     }
     return h->streams;
 }
@@ -293,7 +294,7 @@ static struct http_streams *streams_of(struct http *h)
 void http_streams_free(struct http *h)
 {
     if (h->streams != NULL) {
-        h->o.env->ops->timer_free(h->streams->turn);
+        h->o.env->ops->timer_free(h->streams->timer);
         mem_free(h->streams);
         h->streams = NULL;
     }
@@ -303,22 +304,22 @@ void http_streams_free(struct http *h)
  * false after responding with an error. */
 static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *heartbeat)
 {
-    struct span word = http_request_field(&x->in, "last-event-id", 0), query = x->in.query;
-    bool resumes = word.len > 0, has_index = resumes;
+    struct span index_text = http_request_field(&x->in, "last-event-id", 0), query = x->in.query;
+    bool resumes = index_text.len > 0, has_index = resumes;
     int64_t index;
     while (query.len > 0) {
         const char *end = memchr(query.data, '&', query.len);
         struct span pair =
             span_make(query.data, end != NULL ? (size_t)(end - query.data) : query.len);
         if (pair.len >= 6 && memcmp(pair.data, "after=", 6) == 0) {
-            word = resumes ? word : span_make(pair.data + 6, pair.len - 6);
+            index_text = resumes ? index_text : span_make(pair.data + 6, pair.len - 6);
             has_index = true;
         } else if (span_is(pair, "heartbeat=true") || span_is(pair, "heartbeat=false")) {
             *heartbeat = span_is(pair, "heartbeat=true");
         } else if (!resumes) { /* A reconnecting browser would give up after an error. */
-            answer_fail(x, 0, ERR_BADARG, "use after=INDEX and heartbeat=true",
-                        "a stream does not support the parameter '%.*s'",
-                        SPAN_ARG(text_beginning(pair, 60)));
+            respond_error(x, 0, ERR_BADARG, "use after=INDEX and heartbeat=true",
+                          "a stream does not support the parameter '%.*s'",
+                          SPAN_ARG(text_beginning(pair, 60)));
             return false;
         }
         size_t used = pair.len + (end != NULL);
@@ -328,10 +329,10 @@ static bool read_parameters(struct http_exchange *x, uint64_t *after, bool *hear
     if (!has_index) {
         return true;
     }
-    if (!text_int64(word, &index) || index < 0) {
-        answer_fail(x, 0, ERR_BADARG,
-                    "it is the id of an event of the stream, or the `index` of an answer",
-                    "Last-Event-ID, or ?after=, is not a log index");
+    if (!text_int64(index_text, &index) || index < 0) {
+        respond_error(x, 0, ERR_BADARG,
+                      "it is the id of an event of the stream, or the `index` of an answer",
+                      "Last-Event-ID, or ?after=, is not a log index");
         return false;
     }
     *after = (uint64_t)index;
@@ -344,7 +345,7 @@ void http_stream_open(struct http_exchange *x, struct span event)
     uint64_t after;
     bool heartbeat = false;
     if (!text_is_id(event)) {
-        answer_fail(x, 0, ERR_BADARG, "", "this is no event's id");
+        respond_error(x, 0, ERR_BADARG, "", "this is no event's id");
         return;
     }
     if (!read_parameters(x, &after, &heartbeat)) {
@@ -356,12 +357,12 @@ void http_stream_open(struct http_exchange *x, struct span event)
     }
     if (s == NULL || s->reader == NULL) {
         mem_free(s);
-        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return;
     }
     s->exchange = x;
     s->heartbeat = heartbeat;
-    s->said_ms = now_ms(h);
+    s->last_write_ms = now_ms(h);
     x->stream = s;
     x->conn->ending = true; /* The stream is the last response on this connection. */
     make_ready(s);

@@ -80,7 +80,7 @@ static void observe(struct histogram_ns *h, uint64_t took_ns)
     h->count++;
 }
 
-static void on_answered(void *arg, const char *command, int code, uint64_t took_ns)
+static void on_request_completed(void *arg, const char *command, int code, uint64_t took_ns)
 {
     struct metrics *m = arg;
     struct command_metric *c = m->last;
@@ -106,7 +106,7 @@ static void on_role(void *arg, int role, const char *leader, uint64_t term)
 }
 
 static const struct service_events events = { .role = on_role,
-                                              .answered = on_answered,
+                                              .answered = on_request_completed,
                                               .entry_committed = on_entry_committed };
 
 void metrics_listen(struct metrics *m, struct service *s) { service_listen(s, &events, m); }

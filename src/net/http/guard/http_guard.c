@@ -14,14 +14,14 @@
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
 
-static struct span field(const struct http_exchange *x, const char *name)
+static struct span get_header(const struct http_exchange *x, const char *name)
 {
     return http_request_field(&x->in, name, 0);
 }
 
-static bool has(const struct http_exchange *x, const char *name)
+static bool has_header(const struct http_exchange *x, const char *name)
 {
-    return field(x, name).data != NULL;
+    return get_header(x, name).data != NULL;
 }
 
 /* ---- The host ----------------------------------------------------------------------------- */
@@ -38,7 +38,7 @@ static struct span without_port(struct span host)
 
 /* Returns true if `host` looks like an IP address: digits and dots, or text in brackets. DNS
  * rebinding cannot affect such a host. */
-static bool is_address(struct span host)
+static bool is_ip_address(struct span host)
 {
     bool digits = host.len > 0;
     for (size_t i = 0; i < host.len; i++) {
@@ -47,10 +47,10 @@ static bool is_address(struct span host)
     return digits || host.data[0] == '[';
 }
 
-static bool knows_host(const struct http_exchange *x)
+static bool is_known_host(const struct http_exchange *x)
 {
     struct span host = without_port(x->in.host);
-    if (host.len == 0 || is_address(host) || text_ieq(host, span_of("localhost"))) {
+    if (host.len == 0 || is_ip_address(host) || text_ieq(host, span_of("localhost"))) {
         return true;
     }
     /* A proxy may send the name of its upstream group as the host. A name without a dot is safe,
@@ -72,7 +72,7 @@ static bool knows_host(const struct http_exchange *x)
 
 /* ---- The origin ---- */
 
-static bool origin_named(const struct http_exchange *x, struct span origin)
+static bool is_allowed_origin(const struct http_exchange *x, struct span origin)
 {
     const char *const *one = x->conn->server->o.origins;
     for (; one != NULL && *one != NULL; one++) {
@@ -97,9 +97,9 @@ static bool origin_is_own(const struct http_exchange *x, struct span origin)
 
 /* Returns true if a page of another origin made the request. A typed URL or a bookmark does not
  * count. */
-static bool is_foreign(const struct http_exchange *x)
+static bool is_cross_origin(const struct http_exchange *x)
 {
-    struct span site = field(x, "sec-fetch-site"), origin = field(x, "origin");
+    struct span site = get_header(x, "sec-fetch-site"), origin = get_header(x, "origin");
     if (site.data != NULL) {
         return !text_ieq(site, span_of("same-origin")) && !text_ieq(site, span_of("none"));
     }
@@ -108,20 +108,21 @@ static bool is_foreign(const struct http_exchange *x)
 
 static void put_cors(struct http_exchange *x, struct span origin)
 {
-    answer_header(x, "Access-Control-Allow-Origin", "%.*s", (int)origin.len, origin.data);
-    answer_header(x, "Access-Control-Expose-Headers",
-                  "ETag, Link, Location, RateLimit, RateLimit-Policy, Retry-After, "
-                  "Usher-Changed-Since");
+    response_add_header(x, "Access-Control-Allow-Origin", "%.*s", (int)origin.len, origin.data);
+    response_add_header(x, "Access-Control-Expose-Headers",
+                        "ETag, Link, Location, RateLimit, RateLimit-Policy, Retry-After, "
+                        "Usher-Changed-Since");
 }
 
 /* Responds to a CORS preflight request, which never carries credentials. */
-static void answer_preflight(struct http_exchange *x)
+static void respond_preflight(struct http_exchange *x)
 {
-    answer_header(x, "Access-Control-Allow-Methods", "GET, HEAD, POST");
-    answer_header(x, "Access-Control-Allow-Headers",
-                  "Authorization, Content-Type, Idempotency-Key, If-None-Match, Last-Event-ID");
-    answer_header(x, "Access-Control-Max-Age", "600");
-    answer_body(x, 204, NULL, span_make("", 0));
+    response_add_header(x, "Access-Control-Allow-Methods", "GET, HEAD, POST");
+    response_add_header(
+        x, "Access-Control-Allow-Headers",
+        "Authorization, Content-Type, Idempotency-Key, If-None-Match, Last-Event-ID");
+    response_add_header(x, "Access-Control-Max-Age", "600");
+    respond(x, 204, NULL, span_make("", 0));
 }
 
 static bool is_json(struct span type)
@@ -137,17 +138,17 @@ static bool is_json(struct span type)
     return text_ieq(span_make(type.data, n), span_of("application/json"));
 }
 
-static bool is_at(const struct http_exchange *x, const char *form)
+static bool has_path(const struct http_exchange *x, const char *pattern)
 {
-    struct span parts[PATH_STARS_MAX];
-    return path_fits(form, x->in.path, parts);
+    struct span parts[PATH_WILDCARDS_MAX];
+    return path_matches(pattern, x->in.path, parts);
 }
 
 /* Returns true if the request can change state. A POST to a shop page cannot, because it only
  * redirects (see page_redirect()). */
-static bool changes_things(const struct http_exchange *x)
+static bool is_write_request(const struct http_exchange *x)
 {
-    if (is_at(x, "/") || is_at(x, "/events/*") || is_at(x, "/orders/*")) {
+    if (has_path(x, "/") || has_path(x, "/events/*") || has_path(x, "/orders/*")) {
         return false;
     }
     return !span_is(x->in.method, "GET") && !span_is(x->in.method, "HEAD") &&
@@ -167,7 +168,7 @@ bool guard_trusts_local(const struct http *h)
  * Host on a same-origin request, a proxy has rewritten Host. */
 static bool is_local_admin(const struct http_exchange *x)
 {
-    struct span origin = field(x, "origin");
+    struct span origin = get_header(x, "origin");
     return guard_trusts_local(x->conn->server) && x->conn->peer.local && !proxy_detected(x) &&
            (origin.data == NULL || origin_is_own(x, origin));
 }
@@ -176,36 +177,37 @@ static bool is_local_admin(const struct http_exchange *x)
  * Authorization, which may be meant for a proxy. */
 static bool needs_login(const struct http_exchange *x)
 {
-    return is_at(x, "/v1/**") || is_at(x, "/metrics");
+    return has_path(x, "/v1/**") || has_path(x, "/metrics");
 }
 
-bool guard_admits(struct http_exchange *x)
+bool guard_accepts(struct http_exchange *x)
 {
-    struct span origin = field(x, "origin");
+    struct span origin = get_header(x, "origin");
     const struct http_options *o = &x->conn->server->o;
-    bool named = origin.data != NULL && origin_named(x, origin), foreign = is_foreign(x);
+    bool named = origin.data != NULL && is_allowed_origin(x, origin),
+         cross_origin = is_cross_origin(x);
     proxy_strip_prefix(x);
     x->user = access_anonymous(o->access);
-    if (foreign || !needs_login(x) || !is_local_admin(x)) {
+    if (cross_origin || !needs_login(x) || !is_local_admin(x)) {
         x->user.access = ACCESS_PUBLIC;
     }
     if (o->origins != NULL && o->origins[0] != NULL) {
-        answer_header(x, "Vary", "Origin");
+        response_add_header(x, "Vary", "Origin");
     }
     if (named) {
         put_cors(x, origin);
     }
-    if (!knows_host(x)) {
-        answer_fail(x, 421, ERR_NOPERM, "put it into `web.names` of the profile",
-                    "'%.*s' is no name of this node", (int)x->in.host.len, x->in.host.data);
-    } else if (named && has(x, "access-control-request-method")) {
-        answer_preflight(x);
-    } else if (changes_things(x) && foreign && !named) {
-        answer_fail(x, 403, ERR_NOPERM, "put its origin into `web.origins` of the profile",
-                    "a page of another site may not ask for this");
-    } else if (changes_things(x) && !is_json(field(x, "content-type"))) {
-        answer_fail(x, 415, ERR_BADARG, "curl: --json '{...}'",
-                    "a request that changes something has Content-Type: application/json");
+    if (!is_known_host(x)) {
+        respond_error(x, 421, ERR_NOPERM, "put it into `web.names` of the profile",
+                      "'%.*s' is no name of this node", (int)x->in.host.len, x->in.host.data);
+    } else if (named && has_header(x, "access-control-request-method")) {
+        respond_preflight(x);
+    } else if (is_write_request(x) && cross_origin && !named) {
+        respond_error(x, 403, ERR_NOPERM, "put its origin into `web.origins` of the profile",
+                      "a page of another site may not ask for this");
+    } else if (is_write_request(x) && !is_json(get_header(x, "content-type"))) {
+        respond_error(x, 415, ERR_BADARG, "curl: --json '{...}'",
+                      "a request that changes something has Content-Type: application/json");
     } else {
         return !needs_login(x) || login_check(x);
     }

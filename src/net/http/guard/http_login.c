@@ -33,7 +33,7 @@ struct login_job {
     struct env_job work;
     struct http *server;
     struct http_conn *conn; /* NULL if the connection has closed. */
-    bool right;
+    bool ok;
     struct buf name, password; /* For an API key, `name` is its key in the store. */
 };
 
@@ -42,7 +42,7 @@ static struct span view(const struct buf *b)
     return span_make(b->data != NULL ? (const char *)b->data : "", b->len);
 }
 
-static void buf_forget(struct buf *b)
+static void buf_wipe(struct buf *b)
 {
     if (b->data != NULL) {
         OPENSSL_cleanse(b->data, b->cap);
@@ -52,8 +52,8 @@ static void buf_forget(struct buf *b)
 
 static void job_free(struct login_job *j)
 {
-    buf_forget(&j->name);
-    buf_forget(&j->password);
+    buf_wipe(&j->name);
+    buf_wipe(&j->password);
     mem_free(j);
 }
 
@@ -84,24 +84,24 @@ static void log_failure(const struct http_conn *c)
 }
 
 /* Rejects credentials that are wrong, or that were not checked because the client is throttled. */
-static void wrong(struct http_exchange *x)
+static void reject_login(struct http_exchange *x)
 {
     struct http_conn *c = x->conn;
     unsigned wait = seconds_blocked(c);
     c->ending = c->ending || ++c->failures >= AUTH_FAILURES_MAX;
     if (wait > 0) {
-        answer_header(x, "Retry-After", "%u", wait);
-        answer_fail(x, 0, ERR_BUSY, "wait, then log in again",
-                    "too many failed logins from this address; try again in %u s", wait);
+        response_add_header(x, "Retry-After", "%u", wait);
+        respond_error(x, 0, ERR_BUSY, "wait, then log in again",
+                      "too many failed logins from this address; try again in %u s", wait);
         return;
     }
     if (throttle_failure(c->server->throttle, &c->attempt, now_ms(c->server))) {
         log_failure(c);
     }
-    answer_fail(x, 401, ERR_NOAUTH, "", "wrong user name or password, or no such key");
+    respond_error(x, 401, ERR_NOAUTH, "", "wrong user name or password, or no such key");
 }
 
-static void logged_in(struct http_exchange *x, const struct policy_user *user)
+static void accept_login(struct http_exchange *x, const struct policy_user *user)
 {
     struct http_conn *c = x->conn;
     x->user = *user;
@@ -119,20 +119,20 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
     static const struct error stopping = { .code = ERR_NOTREADY,
                                            .message = "this node is stopping; nothing was done" };
     struct http_exchange *x = c->reading;
-    bool more_comes = x->in.has_body || x->in.last;
+    bool must_close = x->in.has_body || x->in.last;
     c->login = NULL;
     e = c->server->draining ? &stopping : e;
     if (e != NULL) {
-        answer_problem(x, 0, e, SPAN_EMPTY);
-        exchange_refused(c, more_comes);
+        respond_problem(x, 0, e, SPAN_EMPTY);
+        exchange_rejected(c, must_close);
     } else if (user == NULL) {
-        wrong(x);
-        exchange_refused(c, more_comes);
+        reject_login(x);
+        exchange_rejected(c, must_close);
     } else {
-        logged_in(x, user);
-        c->head_ms = 0;
+        accept_login(x, user);
+        c->head_start_ms = 0;
     }
-    http_conn_touch(c);
+    http_conn_schedule_flush(c);
 }
 
 /* ---- Hashed passwords ---- */
@@ -140,7 +140,7 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
 static void job_run(struct env_job *work)
 {
     struct login_job *j = work->arg;
-    j->right = access_check_slow(j->server->o.access, view(&j->name), view(&j->password));
+    j->ok = access_check_slow(j->server->o.access, view(&j->name), view(&j->password));
 }
 
 static void job_finish(struct login_job *j, const struct policy_user *user)
@@ -157,37 +157,37 @@ static void job_finish(struct login_job *j, const struct policy_user *user)
     }
 }
 
-static void job_next(struct http *h);
+static void start_next_job(struct http *h);
 
 static void job_done(struct env_job *work)
 {
     struct login_job *j = work->arg;
     struct http *h = j->server;
     struct policy_user user;
-    if (j->right) {
-        access_learn(h->o.access, view(&j->name), view(&j->password), &user);
+    if (j->ok) {
+        access_cache_password(h->o.access, view(&j->name), view(&j->password), &user);
     }
-    job_finish(j, j->right ? &user : NULL);
-    job_next(h);
+    job_finish(j, j->ok ? &user : NULL);
+    start_next_job(h);
     h->o.env->ops->defer(h->o.env, &h->end);
 }
 
 /* Starts the next queued password check. A job whose password has been cached in the meantime
  * completes immediately. */
-static void job_next(struct http *h)
+static void start_next_job(struct http *h)
 {
     while (h->login_first != NULL) {
         struct login_job *j = h->login_first;
         struct policy_user user;
-        enum access_verdict v =
+        enum access_result v =
             j->conn == NULL || seconds_blocked(j->conn) > 0
-                ? ACCESS_WRONG
+                ? ACCESS_DENIED
                 : access_check(h->o.access, view(&j->name), view(&j->password), &user);
         if (v == ACCESS_SLOW) {
             h->o.env->ops->job(h->o.env, &j->work);
             return;
         }
-        job_finish(j, v == ACCESS_RIGHT ? &user : NULL);
+        job_finish(j, v == ACCESS_GRANTED ? &user : NULL);
     }
 }
 
@@ -203,8 +203,8 @@ static void job_start(struct http_exchange *x, struct buf *name, struct buf *pas
         j = mem_zalloc(sizeof *j);
     }
     if (j == NULL) {
-        answer_fail(x, 0, ERR_BUSY, "try again in a few seconds", "%zu logins wait on this node",
-                    waiting);
+        respond_error(x, 0, ERR_BUSY, "try again in a few seconds", "%zu logins wait on this node",
+                      waiting);
         return;
     }
     j->work.run = job_run;
@@ -220,11 +220,11 @@ static void job_start(struct http_exchange *x, struct buf *name, struct buf *pas
     *(h->login_last != NULL ? &h->login_last->next : &h->login_first) = j;
     h->login_last = j;
     if (h->login_first == j) {
-        job_next(h);
+        start_next_job(h);
     }
 }
 
-void login_forget(struct http_conn *c)
+void login_detach(struct http_conn *c)
 {
     if (c->login != NULL) {
         c->login->conn = NULL;
@@ -239,7 +239,7 @@ void login_forget(struct http_conn *c)
 static bool read_basic(struct span text, struct buf *name, struct buf *password)
 {
     struct buf plain = BUF_INIT;
-    bool right = false;
+    bool ok = false;
     if (text.len > 0 && text.len <= 4 * PASSWORD_BYTES_MAX && text.len % 4 == 0 &&
         buf_reserve(&plain, text.len)) {
         int n = EVP_DecodeBlock(plain.data, (const unsigned char *)text.data, (int)text.len);
@@ -251,11 +251,11 @@ static bool read_basic(struct span text, struct buf *name, struct buf *password)
             size_t at = (size_t)(colon - plain.data);
             buf_put(name, plain.data, at);
             buf_put(password, colon + 1, plain.len - at - 1);
-            right = !name->failed && !password->failed;
+            ok = !name->failed && !password->failed;
         }
     }
-    buf_forget(&plain);
-    return right;
+    buf_wipe(&plain);
+    return ok;
 }
 
 static bool check_basic(struct http_exchange *x, struct span text)
@@ -263,28 +263,28 @@ static bool check_basic(struct http_exchange *x, struct span text)
     struct http *h = x->conn->server;
     struct buf name = BUF_INIT, password = BUF_INIT;
     struct policy_user user;
-    enum access_verdict verdict = ACCESS_WRONG;
+    enum access_result result = ACCESS_DENIED;
     if (access_count(h->o.access) == 0) {
-        answer_fail(x, 400, ERR_BADARG, "send no password, or add `users` to the profile",
-                    "this node has no users");
+        respond_error(x, 400, ERR_BADARG, "send no password, or add `users` to the profile",
+                      "this node has no users");
         return false;
     }
     if (read_basic(text, &name, &password)) {
         x->conn->attempt.user = hash64(view(&name).data, name.len) | 1;
         if (seconds_blocked(x->conn) == 0) {
-            verdict = access_check(h->o.access, view(&name), view(&password), &user);
+            result = access_check(h->o.access, view(&name), view(&password), &user);
         }
     }
-    if (verdict == ACCESS_RIGHT) {
-        logged_in(x, &user);
-    } else if (verdict == ACCESS_SLOW) {
+    if (result == ACCESS_GRANTED) {
+        accept_login(x, &user);
+    } else if (result == ACCESS_SLOW) {
         job_start(x, &name, &password);
     } else {
-        wrong(x);
+        reject_login(x);
     }
-    buf_forget(&name);
-    buf_forget(&password);
-    return verdict == ACCESS_RIGHT;
+    buf_wipe(&name);
+    buf_wipe(&password);
+    return result == ACCESS_GRANTED;
 }
 
 /* Sets the request's user from an API key's record, {"name": ..., "access": ...}, as key.lua stores
@@ -317,11 +317,11 @@ static bool read_key_value(struct http_exchange *x, struct span value)
 
 /* Looks up an API key in the local store and makes its owner the request's user. Returns false if
  * the key is not found. */
-static bool find_key(struct http_exchange *x, struct span place)
+static bool find_key(struct http_exchange *x, struct span store_key)
 {
     const struct http_options *o = &x->conn->server->o;
     struct span value;
-    if (store_kv(cluster_store(service_cluster(o->service)), place, &value) &&
+    if (store_kv(cluster_store(service_cluster(o->service)), store_key, &value) &&
         read_key_value(x, value)) {
         return true;
     }
@@ -349,24 +349,24 @@ static bool check_bearer(struct http_exchange *x, struct span key)
 {
     struct service *s = x->conn->server->o.service;
     struct cluster *c = service_cluster(s);
-    char place[sizeof KEY_PREFIX + SHA256_HEX_BYTES] = KEY_PREFIX;
+    char store_key[sizeof KEY_PREFIX + SHA256_HEX_BYTES] = KEY_PREFIX;
     struct error e;
-    hash_sha256_hex(key.data, key.len, place + sizeof KEY_PREFIX - 1);
+    hash_sha256_hex(key.data, key.len, store_key + sizeof KEY_PREFIX - 1);
     x->conn->attempt.key = hash64(key.data, key.len) | 1;
     bool current = service_check_current(s, &e) == 0;
     bool readable = current || (c != NULL && cluster_local_ready(c, &e) == 0);
     if (readable && store_index(cluster_store(c)) >= service_admin_index(s) &&
-        find_key(x, span_of(place))) {
+        find_key(x, span_of(store_key))) {
         x->conn->failures = 0;
         return true;
     }
     if (!current) {
-        answer_problem(x, 0, &e, SPAN_EMPTY);
+        respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
     struct login_job *j = mem_must_alloc(sizeof *j);
     *j = (struct login_job){ .conn = x->conn };
-    buf_put_str(&j->name, place);
+    buf_put_str(&j->name, store_key);
     x->conn->login = j;
     cluster_read_index(c, on_caught_up, j);
     return false;
@@ -409,7 +409,7 @@ bool login_check(struct http_exchange *x)
         return true;
     }
     if (!begin_attempt(x)) {
-        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return false;
     }
     struct span basic = credentials(value, "Basic");
@@ -420,6 +420,6 @@ bool login_check(struct http_exchange *x)
     if (bearer.data != NULL) {
         return check_bearer(x, bearer);
     }
-    wrong(x);
+    reject_login(x);
     return false;
 }

@@ -4,47 +4,49 @@
 
 #include "net/http/connection/http_conn.h"
 
-bool path_fits(const char *form, struct span path, struct span parts[PATH_STARS_MAX])
+bool path_matches(const char *pattern, struct span path, struct span parts[PATH_WILDCARDS_MAX])
 {
-    size_t i = 0, stars = 0;
-    for (; *form != 0; form++) {
-        if (*form == '*') {
-            bool rest = form[1] == '*';
+    size_t i = 0, wildcards = 0;
+    for (; *pattern != 0; pattern++) {
+        if (*pattern == '*') {
+            bool rest = pattern[1] == '*';
             const char *slash =
                 i < path.len && !rest ? memchr(path.data + i, '/', path.len - i) : NULL;
             size_t n = (slash != NULL ? (size_t)(slash - path.data) : path.len) - i;
             if (n == 0) {
                 return false;
             }
-            parts[stars++] = span_make(path.data + i, n);
+            parts[wildcards++] = span_make(path.data + i, n);
             i += n;
-            form += rest;
-        } else if (i == path.len || path.data[i++] != *form) {
+            pattern += rest;
+        } else if (i == path.len || path.data[i++] != *pattern) {
             return false;
         }
     }
     return i == path.len;
 }
 
-bool path_method(const struct http_exchange *x, const char *method)
+bool method_matches(const struct http_exchange *x, const char *method)
 {
     return span_is(x->in.method, method) ||
            (span_is(x->in.method, "HEAD") && strcmp(method, "GET") == 0);
 }
 
-void answer_no_route(struct http_exchange *x, bool reads, bool writes)
+void respond_no_route(struct http_exchange *x, bool reads, bool writes)
 {
     if (!reads && !writes && !span_is(x->in.path, "*")) {
-        answer_fail(x, 404, ERR_NOTFOUND, "commands are at /v1/COMMAND", "there is nothing at %.*s",
-                    (int)(x->in.path.len < 100 ? x->in.path.len : 100), x->in.path.data);
+        respond_error(x, 404, ERR_NOTFOUND, "commands are at /v1/COMMAND",
+                      "there is nothing at %.*s",
+                      (int)(x->in.path.len < 100 ? x->in.path.len : 100), x->in.path.data);
         return;
     }
-    answer_header(x, "Allow", "%s%sOPTIONS", reads ? "GET, HEAD, " : "", writes ? "POST, " : "");
+    response_add_header(x, "Allow", "%s%sOPTIONS", reads ? "GET, HEAD, " : "",
+                        writes ? "POST, " : "");
     if (span_is(x->in.method, "OPTIONS")) {
-        answer_body(x, 204, NULL, span_make("", 0));
+        respond(x, 204, NULL, span_make("", 0));
     } else {
-        answer_fail(x, 405, ERR_BADARG, reads ? "use GET" : "use POST with a JSON object",
-                    "%.*s is not possible here",
-                    (int)(x->in.method.len < 20 ? x->in.method.len : 20), x->in.method.data);
+        respond_error(x, 405, ERR_BADARG, reads ? "use GET" : "use POST with a JSON object",
+                      "%.*s is not possible here",
+                      (int)(x->in.method.len < 20 ? x->in.method.len : 20), x->in.method.data);
     }
 }

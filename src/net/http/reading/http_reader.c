@@ -62,7 +62,7 @@ static const uint8_t classes[256] = {
 };
 
 enum reader_state {
-    S_BROKEN, /* Must be 0, so that every missing table entry is an error. */
+    S_FAILED, /* Must be 0, so that every missing table entry is an error. */
     S_START,
     S_START_LF, /* One empty line before a request is skipped. */
     S_FIRST,
@@ -102,7 +102,7 @@ enum reader_state {
 #define VISIBLE(next) PLAIN(next), [C_QUOTE] = next, [C_ESCAPE] = next
 #define BLANKS(next)  [C_SP] = next, [C_TAB] = next
 
-static const uint8_t ways[S_TABLE_END][C_COUNT] = {
+static const uint8_t transitions[S_TABLE_END][C_COUNT] = {
     [S_START] = { [C_CR] = S_START_LF, TOKEN(S_METHOD) },
     [S_START_LF] = { [C_LF] = S_FIRST },
     [S_FIRST] = { TOKEN(S_METHOD) },
@@ -164,17 +164,17 @@ static const char *const reasons[S_TABLE_END] = {
     [S_DATA_LF] = "a CR without LF",
 };
 
-static enum http_step broken(struct http_reader *r, int status, const char *reason)
+static enum http_step fail(struct http_reader *r, int status, const char *reason)
 {
-    r->state = S_BROKEN;
+    r->state = S_FAILED;
     r->status = status;
     r->reason = reason;
-    return HTTP_BROKEN;
+    return HTTP_INVALID;
 }
 
 /* ---- Validating the complete head ---- */
 
-static struct span part(const struct http_request *q, uint16_t at, uint16_t len)
+static struct span head_span(const struct http_request *q, uint16_t at, uint16_t len)
 {
     return span_make((const char *)q->head.data + at, len);
 }
@@ -184,9 +184,9 @@ struct span http_request_field(const struct http_request *q, const char *name, s
     struct span wanted = span_of(name);
     for (uint16_t k = 0; k < q->fields_count; k++) {
         const struct http_field *f = &q->fields[k];
-        if (f->name_len == wanted.len && text_ieq(part(q, f->name, f->name_len), wanted) &&
+        if (f->name_len == wanted.len && text_ieq(head_span(q, f->name, f->name_len), wanted) &&
             i-- == 0) {
-            return part(q, f->value, f->value_len);
+            return head_span(q, f->value, f->value_len);
         }
     }
     return span_make(NULL, 0);
@@ -204,7 +204,7 @@ static void trim_values(struct http_request *q)
     }
 }
 
-static bool version_known(struct http_reader *r, struct span version)
+static bool check_version(struct http_reader *r, struct span version)
 {
     struct http_request *q = r->request;
     q->version_1_0 = span_is(version, "HTTP/1.0");
@@ -212,15 +212,15 @@ static bool version_known(struct http_reader *r, struct span version)
         return true;
     }
     bool other = version.len == 8 && memcmp(version.data, "HTTP/", 5) == 0;
-    (void)broken(r, other ? 505 : 400,
-                 other ? "HTTP/1.1 is spoken here"
-                       : "the first line does not end with the version and CR LF");
+    (void)fail(r, other ? 505 : 400,
+               other ? "HTTP/1.1 is spoken here"
+                     : "the first line does not end with the version and CR LF");
     return false;
 }
 
 /* Returns true if `host` is not empty and contains only characters that are valid in a host name or
  * IP address with an optional port. */
-static bool host_makes_sense(struct span host)
+static bool is_valid_host(struct span host)
 {
     for (size_t i = 0; i < host.len; i++) {
         char c = host.data[i];
@@ -255,13 +255,13 @@ static bool split_target(struct http_reader *r, struct span target)
             n++;
         }
         q->host = span_make(target.data, n);
-        if (!host_makes_sense(q->host)) {
-            (void)broken(r, 400, "the host in the request target is not valid");
+        if (!is_valid_host(q->host)) {
+            (void)fail(r, 400, "the host in the request target is not valid");
             return false;
         }
         target = span_make(target.data + n, target.len - n);
     } else if (target.data[0] != '/' && !(span_is(target, "*") && span_is(q->method, "OPTIONS"))) {
-        (void)broken(r, 400, "the target does not begin with a slash");
+        (void)fail(r, 400, "the target does not begin with a slash");
         return false;
     }
     const char *mark = memchr(target.data, '?', target.len);
@@ -271,13 +271,13 @@ static bool split_target(struct http_reader *r, struct span target)
     /* Browsers and some proxies convert a backslash to a slash, so they would see a different path
      * than this node. */
     if (memchr(q->path.data, '\\', q->path.len) != NULL) {
-        (void)broken(r, 400, "a backslash in the path must be percent-encoded");
+        (void)fail(r, 400, "a backslash in the path must be percent-encoded");
         return false;
     }
     return true;
 }
 
-static bool take_host(struct http_reader *r)
+static bool parse_host(struct http_reader *r)
 {
     struct http_request *q = r->request;
     q->host = http_request_field(q, "host", 0);
@@ -286,16 +286,15 @@ static bool take_host(struct http_reader *r)
         q->host = span_make("", 0);
         return true;
     }
-    if (q->host.data == NULL || twice || !host_makes_sense(q->host)) {
-        (void)broken(r, 400,
-                     twice ? "there are two Host headers" : "a request names its host, once");
+    if (q->host.data == NULL || twice || !is_valid_host(q->host)) {
+        (void)fail(r, 400, twice ? "there are two Host headers" : "a request names its host, once");
         return false;
     }
     return true;
 }
 
 /* Returns true if a header called `name` contains `word` in its comma-separated list. */
-static bool list_has(const struct http_request *q, const char *name, const char *word)
+static bool list_has(const struct http_request *q, const char *name, const char *token)
 {
     struct span list;
     for (size_t i = 0; (list = http_request_field(q, name, i)).data != NULL; i++) {
@@ -310,7 +309,7 @@ static bool list_has(const struct http_request *q, const char *name, const char 
             while (last > p && (last[-1] == ' ' || last[-1] == '\t')) {
                 last--;
             }
-            if (text_ieq(span_make(p, (size_t)(last - p)), span_of(word))) {
+            if (text_ieq(span_make(p, (size_t)(last - p)), span_of(token))) {
                 return true;
             }
             p = stop + 1;
@@ -339,7 +338,7 @@ static bool read_length(struct span text, uint64_t *out)
 
 /* Returns true if a tab follows the header value. That is valid HTTP, but some parsers treat the
  * tab as part of the value. */
-static bool tab_behind(struct span value)
+static bool is_followed_by_tab(struct span value)
 {
     const char *p = value.data + value.len;
     while (*p == ' ') {
@@ -348,25 +347,27 @@ static bool tab_behind(struct span value)
     return *p == '\t';
 }
 
-static bool take_framing(struct http_reader *r)
+static bool parse_framing(struct http_reader *r)
 {
     struct http_request *q = r->request;
     struct span length = http_request_field(q, "content-length", 0);
     struct span coding = http_request_field(q, "transfer-encoding", 0);
-    const char *wrong = NULL;
+    const char *problem = NULL;
     if (length.data != NULL && coding.data != NULL) {
-        wrong = "Content-Length stands beside Transfer-Encoding";
+        problem = "Content-Length stands beside Transfer-Encoding";
     } else if (http_request_field(q, "content-length", 1).data != NULL) {
-        wrong = "there are two Content-Length headers";
-    } else if (length.data != NULL && (!read_length(length, &r->body_left) || tab_behind(length))) {
-        wrong = "Content-Length is no number of bytes";
+        problem = "there are two Content-Length headers";
+    } else if (length.data != NULL &&
+               (!read_length(length, &r->body_left) || is_followed_by_tab(length))) {
+        problem = "Content-Length is no number of bytes";
     } else if (coding.data != NULL &&
-               (q->version_1_0 || !text_ieq(coding, span_of("chunked")) || tab_behind(coding) ||
+               (q->version_1_0 || !text_ieq(coding, span_of("chunked")) ||
+                is_followed_by_tab(coding) ||
                 http_request_field(q, "transfer-encoding", 1).data != NULL)) {
-        wrong = "the only Transfer-Encoding is `chunked`, once, in HTTP/1.1";
+        problem = "the only Transfer-Encoding is `chunked`, once, in HTTP/1.1";
     }
-    if (wrong != NULL) {
-        (void)broken(r, 400, wrong);
+    if (problem != NULL) {
+        (void)fail(r, 400, problem);
         return false;
     }
     r->chunked = coding.data != NULL;
@@ -374,15 +375,15 @@ static bool take_framing(struct http_reader *r)
     return true;
 }
 
-static bool take_expectation(struct http_reader *r)
+static bool parse_expect(struct http_reader *r)
 {
     struct http_request *q = r->request;
     struct span expect = http_request_field(q, "expect", 0);
     if (expect.data != NULL && !text_ieq(expect, span_of("100-continue"))) {
-        (void)broken(r, 417, "the only expectation that can be met is 100-continue");
+        (void)fail(r, 417, "the only expectation that can be met is 100-continue");
         return false;
     }
-    q->expects = expect.data != NULL && q->has_body && !q->version_1_0;
+    q->expects_continue = expect.data != NULL && q->has_body && !q->version_1_0;
     return true;
 }
 
@@ -390,14 +391,14 @@ static enum http_step head_complete(struct http_reader *r)
 {
     struct http_request *q = r->request;
     if (q->head.failed) {
-        return broken(r, 503, "out of memory");
+        return fail(r, 503, "out of memory");
     }
     trim_values(q);
-    q->method = part(q, r->method, r->method_len);
-    if (!version_known(r, part(q, r->version, r->version_len)) || !take_host(r) ||
-        !split_target(r, part(q, r->target, r->target_len)) || !take_framing(r) ||
-        !take_expectation(r)) {
-        return HTTP_BROKEN;
+    q->method = head_span(q, r->method, r->method_len);
+    if (!check_version(r, head_span(q, r->version, r->version_len)) || !parse_host(r) ||
+        !split_target(r, head_span(q, r->target, r->target_len)) || !parse_framing(r) ||
+        !parse_expect(r)) {
+        return HTTP_INVALID;
     }
     q->last = list_has(q, "connection", "close") ||
               (q->version_1_0 && !list_has(q, "connection", "keep-alive"));
@@ -414,7 +415,7 @@ static bool field_begin(struct http_reader *r, uint16_t at)
         return true;
     }
     if (q->fields_count == HTTP_FIELDS_MAX) {
-        (void)broken(r, 431, "there are too many headers");
+        (void)fail(r, 431, "there are too many headers");
         return false;
     }
     q->fields[q->fields_count++] = (struct http_field){ .name = at };
@@ -423,7 +424,7 @@ static bool field_begin(struct http_reader *r, uint16_t at)
 
 /* Records the positions of the head's parts when the byte at offset `at` moves the parser from
  * r->state to `next`. Returns false on error. */
-static bool change(struct http_reader *r, uint8_t next, uint16_t at)
+static bool on_transition(struct http_reader *r, uint8_t next, uint16_t at)
 {
     struct http_request *q = r->request;
     struct http_field *f = &q->fields[q->fields_count > 0 ? q->fields_count - 1 : 0];
@@ -458,27 +459,27 @@ static bool change(struct http_reader *r, uint8_t next, uint16_t at)
     return true;
 }
 
-static bool in_line(uint8_t state) { return state <= S_VERSION; }
+static bool in_request_line(uint8_t state) { return state <= S_VERSION; }
 
 /* Parses bytes of the request head and stores them, so that spans can point into them. */
 static enum http_step read_head(struct http_reader *r, const uint8_t *p, size_t len, size_t *used)
 {
     struct http_request *q = r->request;
-    size_t room = HTTP_HEAD_BYTES_MAX - q->head.len, i = 0;
+    size_t space_left = HTTP_HEAD_BYTES_MAX - q->head.len, i = 0;
     uint8_t state = r->state;
     while (i < len && state != S_DONE) {
-        uint8_t next = ways[state][classes[p[i]]];
-        if (i == room || (in_line(state) && q->head.len + i >= HTTP_LINE_BYTES_MAX)) {
-            return in_line(state) ? broken(r, 414, "the address is too long")
-                                  : broken(r, 431, "the headers are too long");
+        uint8_t next = transitions[state][classes[p[i]]];
+        if (i == space_left || (in_request_line(state) && q->head.len + i >= HTTP_LINE_BYTES_MAX)) {
+            return in_request_line(state) ? fail(r, 414, "the address is too long")
+                                          : fail(r, 431, "the headers are too long");
         }
         if (next != state) {
             r->state = state;
-            if (next == S_BROKEN) {
-                return broken(r, 400, reasons[state]);
+            if (next == S_FAILED) {
+                return fail(r, 400, reasons[state]);
             }
-            if (!change(r, next, (uint16_t)(q->head.len + i))) {
-                return HTTP_BROKEN;
+            if (!on_transition(r, next, (uint16_t)(q->head.len + i))) {
+                return HTTP_INVALID;
             }
             state = next;
         }
@@ -496,7 +497,7 @@ _Static_assert(HTTP_HEAD_BYTES_MAX < UINT16_MAX, "places in a head are 16 bits w
 
 static enum http_step too_large(struct http_reader *r)
 {
-    return broken(r, 413, "the body is larger than what is taken here");
+    return fail(r, 413, "the body is larger than what is taken here");
 }
 
 /* Appends up to body_left bytes to the body and returns how many it consumed. */
@@ -516,18 +517,18 @@ static int hex_digit(uint8_t c) { return c <= '9' ? c - '0' : (c | 0x20) - 'a' +
  * bytes are not stored. */
 static enum http_step read_frame(struct http_reader *r, uint8_t c)
 {
-    uint8_t next = ways[r->state][classes[c]];
-    if (next == S_BROKEN) {
-        return broken(r, 400, reasons[r->state]);
+    uint8_t next = transitions[r->state][classes[c]];
+    if (next == S_FAILED) {
+        return fail(r, 400, reasons[r->state]);
     }
     if (next == S_DIGITS) {
         r->digits = r->state == S_DIGITS ? r->digits + 1 : 1;
         r->body_left = (r->state == S_DIGITS ? r->body_left * 16 : 0) + (uint64_t)hex_digit(c);
         if (r->digits > 15) {
-            return broken(r, 400, "the size of a chunk has too many digits");
+            return fail(r, 400, "the size of a chunk has too many digits");
         }
     } else if ((in_extension(r->state) || r->trailers) && ++r->extra > HTTP_EXTRA_BYTES_MAX) {
-        return broken(r, 431, "extensions of chunks and trailers are too long");
+        return fail(r, 431, "extensions of chunks and trailers are too long");
     }
     if (next == S_CHUNK && r->body_left == 0) {
         r->trailers = true;
@@ -561,7 +562,7 @@ static enum http_step read_body(struct http_reader *r, const uint8_t *p, size_t 
     }
     *used = i;
     if (q->body.failed) {
-        return broken(r, 503, "out of memory");
+        return fail(r, 503, "out of memory");
     }
     return step == HTTP_MORE && r->state == S_DONE ? HTTP_REQUEST : step;
 }
@@ -572,8 +573,8 @@ enum http_step http_reader_feed(struct http_reader *r, const void *bytes, size_t
 {
     ASSERT(r->state != S_DONE);
     *used = 0;
-    if (r->state == S_BROKEN) {
-        return HTTP_BROKEN;
+    if (r->state == S_FAILED) {
+        return HTTP_INVALID;
     }
     bool head = r->state <= S_HEAD_LF && !r->trailers;
     return head ? read_head(r, bytes, len, used) : read_body(r, bytes, len, used);

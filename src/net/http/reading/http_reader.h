@@ -32,14 +32,15 @@ struct http_request {
     bool last;  /* True if the client wants to close the connection after this request. */
     /* True if the request has Content-Length or is chunked, even with an empty body. */
     bool has_body;
-    bool expects; /* True if the client waits for "100 Continue" before it sends the body. */
+    bool expects_continue; /* True if the client waits for "100 Continue" before it sends the body.
+                            */
 };
 
 enum http_step {
     HTTP_MORE,    /* All input was consumed, and more is needed. */
     HTTP_HEAD,    /* The head is complete. Returned once per request. */
     HTTP_REQUEST, /* The request is complete. Call http_reader_begin() next. */
-    HTTP_BROKEN,  /* The request is invalid (see `status` and `reason`). Close the connection. */
+    HTTP_INVALID, /* The request is invalid (see `status` and `reason`). Close the connection. */
 };
 
 struct http_reader {

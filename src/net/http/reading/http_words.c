@@ -8,7 +8,7 @@
 
 /* Parses an Idempotency-Key value, which is either a quoted string (RFC 8941) or bare text. Returns
  * false if it is not a valid ID. */
-static bool read_key(struct span value, char out[ID_BYTES_MAX + 1], size_t *len)
+static bool parse_idempotency_key(struct span value, char out[ID_BYTES_MAX + 1], size_t *len)
 {
     bool quoted = value.len >= 2 && value.data[0] == '"' && value.data[value.len - 1] == '"';
     size_t end = quoted ? value.len - 1 : value.len;
@@ -25,7 +25,7 @@ static bool read_key(struct span value, char out[ID_BYTES_MAX + 1], size_t *len)
     return text_is_id(span_make(out, *len));
 }
 
-bool request_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *len)
+bool read_idempotency_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *len)
 {
     struct span value = http_request_field(&x->in, "idempotency-key", 0);
     *len = 0;
@@ -33,16 +33,16 @@ bool request_key(struct http_exchange *x, char out[ID_BYTES_MAX + 1], size_t *le
         return true;
     }
     if (http_request_field(&x->in, "idempotency-key", 1).data == NULL &&
-        read_key(value, out, len)) {
+        parse_idempotency_key(value, out, len)) {
         return true;
     }
-    answer_fail(x, 400, ERR_BADARG, "a UUID is fine",
-                "Idempotency-Key is one id of up to %d bytes without blanks and : * = / ,",
-                ID_BYTES_MAX);
+    respond_error(x, 400, ERR_BADARG, "a UUID is fine",
+                  "Idempotency-Key is one id of up to %d bytes without blanks and : * = / ,",
+                  ID_BYTES_MAX);
     return false;
 }
 
-bool json_body(struct http_exchange *x, struct span *json)
+bool read_json_body(struct http_exchange *x, struct span *json)
 {
     *json = buf_span(&x->in.body);
     const char *p = json->data;
@@ -53,44 +53,44 @@ bool json_body(struct http_exchange *x, struct span *json)
     bool utf16 = json->len >= 2 && (memcmp(p, "\xff\xfe", 2) == 0 ||
                                     memcmp(p, "\xfe\xff", 2) == 0 || p[0] == 0 || p[1] == 0);
     if (utf16) {
-        answer_fail(x, 400, ERR_BADARG, "save the file as UTF-8",
-                    "the body is UTF-16; JSON is sent as UTF-8");
+        respond_error(x, 400, ERR_BADARG, "save the file as UTF-8",
+                      "the body is UTF-16; JSON is sent as UTF-8");
     }
     return !utf16;
 }
 
 /* Starts the argument list with the command name and returns the command's definition. For an
  * unknown command it returns NULL, and the service reports the error later. */
-static const struct command_def *begin_words(struct http_exchange *x, struct span command)
+static const struct command_def *begin_args(struct http_exchange *x, struct span command)
 {
-    word_list_clear(&x->words);
-    word_put(&x->words, command);
+    arg_list_clear(&x->args);
+    arg_list_add(&x->args, command);
     return registry_find(service_registry(x->conn->server->o.service), command);
 }
 
-bool words_of_json(struct http_exchange *x, struct span command, struct span json, struct span key)
+bool args_from_json(struct http_exchange *x, struct span command, struct span json, struct span key)
 {
-    const struct command_def *def = begin_words(x, command);
+    const struct command_def *def = begin_args(x, command);
     struct error e;
     error_clear(&e);
-    if (def != NULL && named_arguments_json(def, json, key, &x->words, &e) != 0) {
-        answer_problem(x, 0, &e, SPAN_EMPTY);
+    if (def != NULL && named_arguments_json(def, json, key, &x->args, &e) != 0) {
+        respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
     return true;
 }
 
-bool words_of_query(struct http_exchange *x, const char *command, const struct span *parts,
-                    size_t count)
+bool args_from_query(struct http_exchange *x, const char *command, const struct span *parts,
+                     size_t count)
 {
-    const struct command_def *def = begin_words(x, span_of(command));
+    const struct command_def *def = begin_args(x, span_of(command));
     struct error e;
     error_clear(&e);
     if (paging_has_cursor(x)) {
-        return paging_put_words(x, command);
+        return paging_put_args(x, command);
     }
-    if (def != NULL && named_arguments_query(def, parts, count, x->in.query, &x->words, &e) != 0) {
-        answer_problem(x, 0, &e, SPAN_EMPTY);
+    if (def != NULL && named_arguments_query(def, parts, count, x->in.query, &x->args, &e) != 0) {
+        respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
     return true;

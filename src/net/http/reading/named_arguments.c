@@ -10,24 +10,24 @@
 #include "base/limits.h"
 #include "base/text.h"
 
-#define SHOWN(s) (int)((s).len < 60 ? (s).len : 60), (s).data != NULL ? (s).data : ""
+#define TRUNCATED(s) (int)((s).len < 60 ? (s).len : 60), (s).data != NULL ? (s).data : ""
 
 /* The options that every command accepts. */
-static const struct arg_def common[] = {
+static const struct arg_def common_options[] = {
     { .name = "request", .type = ARG_STRING, .option = true },
     { .name = "dry-run", .type = ARG_BOOL, .option = true },
     { .name = "min-index", .type = ARG_INT, .option = true },
     { .name = "local", .type = ARG_BOOL, .option = true },
     { .name = "linearizable", .type = ARG_BOOL, .option = true },
 };
-#define COMMON_COUNT (sizeof common / sizeof common[0])
+#define COMMON_COUNT (sizeof common_options / sizeof common_options[0])
 
-struct given {
+struct collected_value {
     const struct arg_def *def;
     size_t at, len; /* Position of the value in the collector's `text`. */
 };
 
-struct gathering {
+struct collector {
     const struct command_def *command;
     struct buf text, given;
     size_t count;
@@ -46,7 +46,7 @@ static bool same_name(struct span given, const char *name)
     return i == given.len && name[i] == 0;
 }
 
-static const struct arg_def *find(const struct command_def *command, struct span name)
+static const struct arg_def *find_argument(const struct command_def *command, struct span name)
 {
     for (size_t i = 0; i < command->args_count; i++) {
         if (same_name(name, command->args[i].name)) {
@@ -54,18 +54,19 @@ static const struct arg_def *find(const struct command_def *command, struct span
         }
     }
     for (size_t i = 0; i < COMMON_COUNT; i++) {
-        if (same_name(name, common[i].name)) {
-            return &common[i];
+        if (same_name(name, common_options[i].name)) {
+            return &common_options[i];
         }
     }
     return NULL;
 }
 
-static int unknown(struct gathering *g, struct span name)
+static int unknown_argument(struct collector *g, struct span name)
 {
     const char *best = NULL;
     unsigned least = 1 + (unsigned)(name.len / 3);
-    (void)error_set(g->e, ERR_BADARG, "%s has no argument '%.*s'", g->command->name, SHOWN(name));
+    (void)error_set(g->e, ERR_BADARG, "%s has no argument '%.*s'", g->command->name,
+                    TRUNCATED(name));
     for (size_t i = 0; i < g->command->args_count; i++) {
         unsigned d = text_distance(name, span_of(g->command->args[i].name), least);
         if (d <= least) {
@@ -79,10 +80,10 @@ static int unknown(struct gathering *g, struct span name)
     return ERR_BADARG;
 }
 
-static int put(struct gathering *g, const struct arg_def *def, struct span text)
+static int collect(struct collector *g, const struct arg_def *def, struct span text)
 {
-    struct given one = { def, g->text.len, text.len };
-    const struct given *all = (const struct given *)(const void *)g->given.data;
+    struct collected_value one = { def, g->text.len, text.len };
+    const struct collected_value *all = (const struct collected_value *)(const void *)g->given.data;
     for (size_t i = 0; !def->many && i < g->count; i++) {
         if (all[i].def == def) {
             return error_set(g->e, ERR_BADARG, "%s: given twice", def->name);
@@ -98,9 +99,9 @@ static int put(struct gathering *g, const struct arg_def *def, struct span text)
     return g->text.failed || g->given.failed ? error_set(g->e, ERR_NOMEM, "out of memory") : 0;
 }
 
-static int put_flag(struct gathering *g, const struct arg_def *def, bool on)
+static int collect_flag(struct collector *g, const struct arg_def *def, bool on)
 {
-    return on ? put(g, def, span_of("true")) : 0;
+    return on ? collect(g, def, span_of("true")) : 0;
 }
 
 /* ---- Writing the argument list ---- */
@@ -110,9 +111,9 @@ static bool begins_with_dashes(struct span s)
     return s.len >= 2 && s.data[0] == '-' && s.data[1] == '-';
 }
 
-static void put_words(const struct gathering *g, const struct arg_def *def, struct word_list *out)
+static void put_values(const struct collector *g, const struct arg_def *def, struct arg_list *out)
 {
-    const struct given *all = (const struct given *)(const void *)g->given.data;
+    const struct collected_value *all = (const struct collected_value *)(const void *)g->given.data;
     for (size_t i = 0; i < g->count; i++) {
         struct span text = span_make((const char *)g->text.data + all[i].at, all[i].len);
         if (all[i].def != def) {
@@ -121,19 +122,20 @@ static void put_words(const struct gathering *g, const struct arg_def *def, stru
         if (def->option) {
             char name[NAME_BYTES_MAX + 3];
             int n = snprintf(name, sizeof name, "--%s", def->name);
-            word_put(out, span_make(name, (size_t)n < sizeof name ? (size_t)n : sizeof name - 1));
+            arg_list_add(out,
+                         span_make(name, (size_t)n < sizeof name ? (size_t)n : sizeof name - 1));
         }
         if (!def->option || def->type != ARG_BOOL) {
-            word_put(out, text);
+            arg_list_add(out, text);
         }
     }
 }
 
 /* Returns true if a positional argument starts with "--". The positional arguments must then follow
  * a "--" separator, so that it is not parsed as an option. */
-static bool needs_dashes(const struct gathering *g)
+static bool needs_dashes(const struct collector *g)
 {
-    const struct given *all = (const struct given *)(const void *)g->given.data;
+    const struct collected_value *all = (const struct collected_value *)(const void *)g->given.data;
     for (size_t i = 0; i < g->count; i++) {
         if (!all[i].def->option &&
             begins_with_dashes(span_make((const char *)g->text.data + all[i].at, all[i].len))) {
@@ -143,23 +145,23 @@ static bool needs_dashes(const struct gathering *g)
     return false;
 }
 
-static int finish_words(struct gathering *g, int rc, struct word_list *out)
+static int write_args(struct collector *g, int rc, struct arg_list *out)
 {
     const struct command_def *c = g->command;
     for (size_t i = 0; rc == 0 && i < c->args_count; i++) {
         if (c->args[i].option) {
-            put_words(g, &c->args[i], out);
+            put_values(g, &c->args[i], out);
         }
     }
     for (size_t i = 0; rc == 0 && i < COMMON_COUNT; i++) {
-        put_words(g, &common[i], out);
+        put_values(g, &common_options[i], out);
     }
     if (rc == 0 && needs_dashes(g)) {
-        word_put(out, span_of("--"));
+        arg_list_add(out, span_of("--"));
     }
     for (size_t i = 0; rc == 0 && i < c->args_count; i++) {
         if (!c->args[i].option) {
-            put_words(g, &c->args[i], out);
+            put_values(g, &c->args[i], out);
         }
     }
     buf_free(&g->text);
@@ -171,17 +173,17 @@ static int finish_words(struct gathering *g, int rc, struct word_list *out)
 
 /* Collects one JSON value, starting at `token`, as a value of the argument `def`. `from` points to
  * the start of its source text, including leading whitespace. */
-static int take_value(struct gathering *g, const struct arg_def *def, struct json_scan *s,
-                      enum json_token token, const char *from)
+static int collect_json_value(struct collector *g, const struct arg_def *def, struct json_scan *s,
+                              enum json_token token, const char *from)
 {
     struct span text = s->text, raw;
     bool nested = token == JSON_LIST || token == JSON_OBJECT;
     if (token == JSON_STRING && def->type != ARG_JSON) {
-        return put(g, def, text);
+        return collect(g, def, text);
     }
     if (def->type == ARG_BOOL && def->option) {
         if (token == JSON_TRUE || token == JSON_FALSE) {
-            return put_flag(g, def, token == JSON_TRUE);
+            return collect_flag(g, def, token == JSON_TRUE);
         }
         return error_set(g->e, ERR_BADARG, "%s: true or false is expected", def->name);
     }
@@ -192,7 +194,7 @@ static int take_value(struct gathering *g, const struct arg_def *def, struct jso
         *g->e = s->error;
         return g->e->code;
     }
-    return put(g, def, raw);
+    return collect(g, def, raw);
 }
 
 /* Returns true if the argument accepts several comma-separated values, which its usage shows as
@@ -204,36 +206,36 @@ static bool takes_commas(const struct arg_def *def)
 
 /* Reads the rest of a JSON array from `s` and collects its elements as one comma-separated
  * value. */
-static int take_comma_list(struct gathering *g, const struct arg_def *def, struct json_scan *s)
+static int collect_comma_list(struct collector *g, const struct arg_def *def, struct json_scan *s)
 {
-    struct buf word = BUF_INIT;
+    struct buf joined = BUF_INIT;
     enum json_token token;
     int rc = 0;
     while ((token = json_next(s)) == JSON_INT || (token == JSON_STRING && s->text.len > 0 &&
                                                   memchr(s->text.data, ',', s->text.len) == NULL)) {
-        buf_put_str(&word, word.len > 0 ? "," : "");
+        buf_put_str(&joined, joined.len > 0 ? "," : "");
         if (token == JSON_INT) {
-            json_put_int(&word, s->integer);
+            json_put_int(&joined, s->integer);
         } else {
-            buf_put(&word, s->text.data, s->text.len);
+            buf_put(&joined, s->text.data, s->text.len);
         }
     }
     if (token == JSON_FAILED) {
         *g->e = s->error;
         rc = g->e->code;
-    } else if (word.failed) {
+    } else if (joined.failed) {
         rc = error_set(g->e, ERR_NOMEM, "out of memory");
-    } else if (token != JSON_LIST_END || word.len == 0) {
+    } else if (token != JSON_LIST_END || joined.len == 0) {
         rc = error_set(g->e, ERR_BADARG, "%s: expected a list of one or more names without commas",
                        def->name);
     } else {
-        rc = put(g, def, buf_span(&word));
+        rc = collect(g, def, buf_span(&joined));
     }
-    buf_free(&word);
+    buf_free(&joined);
     return rc;
 }
 
-static int take_member(struct gathering *g, const struct arg_def *def, struct json_scan *s)
+static int collect_member(struct collector *g, const struct arg_def *def, struct json_scan *s)
 {
     const char *from = s->p;
     enum json_token token = json_next(s);
@@ -241,11 +243,11 @@ static int take_member(struct gathering *g, const struct arg_def *def, struct js
         return 0; /* A null value is treated as absent. */
     }
     if (token == JSON_LIST && !def->many && takes_commas(def)) {
-        return take_comma_list(g, def, s);
+        return collect_comma_list(g, def, s);
     }
     if (token != JSON_LIST || !def->many) {
         return token == JSON_FAILED ? (*g->e = s->error, g->e->code)
-                                    : take_value(g, def, s, token, from);
+                                    : collect_json_value(g, def, s, token, from);
     }
     while (true) {
         from = s->p;
@@ -260,14 +262,14 @@ static int take_member(struct gathering *g, const struct arg_def *def, struct js
         while (*from == ' ' || *from == '\t' || *from == '\n' || *from == '\r' || *from == ',') {
             from++; /* Skip the separator before the element. */
         }
-        int rc = take_value(g, def, s, token, from);
+        int rc = collect_json_value(g, def, s, token, from);
         if (rc != 0) {
             return rc;
         }
     }
 }
 
-static int take_object(struct gathering *g, struct json_scan *s)
+static int collect_object(struct collector *g, struct json_scan *s)
 {
     enum json_token token = json_next(s);
     if (token != JSON_OBJECT && token != JSON_FAILED) {
@@ -282,8 +284,8 @@ static int take_object(struct gathering *g, struct json_scan *s)
             return 0;
         }
         if (token == JSON_KEY) {
-            const struct arg_def *def = find(g->command, s->text);
-            int rc = def == NULL ? unknown(g, s->text) : take_member(g, def, s);
+            const struct arg_def *def = find_argument(g->command, s->text);
+            int rc = def == NULL ? unknown_argument(g, s->text) : collect_member(g, def, s);
             if (rc != 0) {
                 return rc;
             }
@@ -294,25 +296,25 @@ static int take_object(struct gathering *g, struct json_scan *s)
 }
 
 int named_arguments_json(const struct command_def *def, struct span json, struct span request,
-                         struct word_list *out, struct error *e)
+                         struct arg_list *out, struct error *e)
 {
-    struct gathering g = { .command = def, .e = e };
+    struct collector g = { .command = def, .e = e };
     struct json_scan s;
     int rc = 0;
     if (request.len > 0) {
-        rc = put(&g, &common[0], request);
+        rc = collect(&g, &common_options[0], request);
     }
     if (rc == 0 && json.len > 0) {
         json_scan_init(&s, json);
-        rc = take_object(&g, &s);
+        rc = collect_object(&g, &s);
         json_scan_free(&s);
     }
-    return finish_words(&g, rc, out);
+    return write_args(&g, rc, out);
 }
 
 /* ---- URLs ---- */
 
-bool percent_decode(struct span text, bool plus_is_blank, struct buf *out)
+bool percent_decode(struct span text, bool plus_is_space, struct buf *out)
 {
     for (size_t i = 0; i < text.len; i++) {
         char c = text.data[i];
@@ -321,7 +323,7 @@ bool percent_decode(struct span text, bool plus_is_blank, struct buf *out)
         if (low >= 0) {
             c = (char)(high * 16 + low);
             i += 2;
-        } else if (c == '+' && plus_is_blank) {
+        } else if (c == '+' && plus_is_space) {
             c = ' ';
         }
         buf_put_u8(out, (uint8_t)c);
@@ -329,53 +331,53 @@ bool percent_decode(struct span text, bool plus_is_blank, struct buf *out)
     return !out->failed;
 }
 
-static int take_pair(struct gathering *g, struct span pair, struct buf *scratch)
+static int collect_query_pair(struct collector *g, struct span pair, struct buf *scratch)
 {
     const char *equal = memchr(pair.data, '=', pair.len);
     size_t n = equal != NULL ? (size_t)(equal - pair.data) : pair.len;
     buf_clear(scratch);
-    bool well = percent_decode(span_make(pair.data, n), true, scratch);
+    bool ok = percent_decode(span_make(pair.data, n), true, scratch);
     size_t name_len = scratch->len;
-    well = well &&
-           (equal == NULL || percent_decode(span_make(equal + 1, pair.len - n - 1), true, scratch));
-    if (!well) {
+    ok = ok &&
+         (equal == NULL || percent_decode(span_make(equal + 1, pair.len - n - 1), true, scratch));
+    if (!ok) {
         return error_set(g->e, ERR_NOMEM, "out of memory");
     }
     const char *text = scratch->data != NULL ? (const char *)scratch->data : "";
     struct span name = span_make(text, name_len);
     struct span value = span_make(text + name_len, scratch->len - name_len);
-    const struct arg_def *def = find(g->command, name);
+    const struct arg_def *def = find_argument(g->command, name);
     if (def == NULL) {
-        return unknown(g, name);
+        return unknown_argument(g, name);
     }
     if (def->type != ARG_BOOL || !def->option) {
-        return put(g, def, value);
+        return collect(g, def, value);
     }
     bool on = value.len == 0 || span_is(value, "true") || span_is(value, "1");
     if (!on && !span_is(value, "false") && !span_is(value, "0")) {
         return error_set(g->e, ERR_BADARG, "%s: true or false is expected", def->name);
     }
-    return put_flag(g, def, on);
+    return collect_flag(g, def, on);
 }
 
 int named_arguments_query(const struct command_def *def, const struct span *positionals,
-                          size_t count, struct span query, struct word_list *out, struct error *e)
+                          size_t count, struct span query, struct arg_list *out, struct error *e)
 {
-    struct gathering g = { .command = def, .e = e };
+    struct collector g = { .command = def, .e = e };
     struct buf scratch = BUF_INIT;
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < count && i < def->args_count; i++) {
-        rc = put(&g, &def->args[i], positionals[i]);
+        rc = collect(&g, &def->args[i], positionals[i]);
     }
     while (rc == 0 && query.len > 0) {
         const char *end = memchr(query.data, '&', query.len);
         size_t n = end != NULL ? (size_t)(end - query.data) : query.len;
         if (n > 0) {
-            rc = take_pair(&g, span_make(query.data, n), &scratch);
+            rc = collect_query_pair(&g, span_make(query.data, n), &scratch);
         }
         n += end != NULL;
         query = span_make(query.data + n, query.len - n);
     }
     buf_free(&scratch);
-    return finish_words(&g, rc, out);
+    return write_args(&g, rc, out);
 }

@@ -14,13 +14,13 @@
  * In names, - and _ are equivalent. On ERR_BADARG, the message names the invalid member. Missing
  * arguments are reported later, by the command parser. */
 int named_arguments_json(const struct command_def *def, struct span json, struct span request,
-                         struct word_list *out, struct error *e);
+                         struct arg_list *out, struct error *e);
 /* Like named_arguments_json(), but for a query such as "after=7&full". `positionals` holds the
  * command's first `count` arguments. */
 int named_arguments_query(const struct command_def *def, const struct span *positionals,
-                          size_t count, struct span query, struct word_list *out, struct error *e);
+                          size_t count, struct span query, struct arg_list *out, struct error *e);
 /* Appends `text` with escapes such as %41 decoded. A percent sign without two hexadecimal digits is
  * copied unchanged, as in the WHATWG URL standard. Returns false if out of memory. */
-bool percent_decode(struct span text, bool plus_is_blank, struct buf *out);
+bool percent_decode(struct span text, bool plus_is_space, struct buf *out);
 
 #endif

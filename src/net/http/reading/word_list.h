@@ -4,45 +4,45 @@
 
 #include "base/buf.h"
 
-struct word_list {
+struct arg_list {
     struct buf bytes, spans;
     size_t count;
 };
 
-static inline void word_put(struct word_list *w, struct span word)
+static inline void arg_list_add(struct arg_list *list, struct span arg)
 {
     /* The buffer may still move, so the pointer is set later. */
-    struct span place = { NULL, word.len };
-    buf_put(&w->bytes, word.data, word.len);
-    buf_put(&w->spans, &place, sizeof place);
-    w->count++;
+    struct span placeholder = { NULL, arg.len };
+    buf_put(&list->bytes, arg.data, arg.len);
+    buf_put(&list->spans, &placeholder, sizeof placeholder);
+    list->count++;
 }
 
 /* Returns the arguments as an array of spans, or NULL if out of memory. The array is valid until
  * the next arg_list_add(). */
-static inline const struct span *word_list_spans(struct word_list *w)
+static inline const struct span *arg_list_spans(struct arg_list *list)
 {
-    struct span *spans = (struct span *)(void *)w->spans.data;
-    const char *p = w->bytes.data != NULL ? (const char *)w->bytes.data : "";
-    for (size_t i = 0; !w->bytes.failed && !w->spans.failed && i < w->count; i++) {
+    struct span *spans = (struct span *)(void *)list->spans.data;
+    const char *p = list->bytes.data != NULL ? (const char *)list->bytes.data : "";
+    for (size_t i = 0; !list->bytes.failed && !list->spans.failed && i < list->count; i++) {
         spans[i].data = p;
         p += spans[i].len;
     }
-    return w->bytes.failed || w->spans.failed ? NULL : spans;
+    return list->bytes.failed || list->spans.failed ? NULL : spans;
 }
 
-static inline void word_list_clear(struct word_list *w)
+static inline void arg_list_clear(struct arg_list *list)
 {
-    buf_clear(&w->bytes);
-    buf_clear(&w->spans);
-    w->count = 0;
+    buf_clear(&list->bytes);
+    buf_clear(&list->spans);
+    list->count = 0;
 }
 
-static inline void word_list_free(struct word_list *w)
+static inline void arg_list_free(struct arg_list *list)
 {
-    buf_free(&w->bytes);
-    buf_free(&w->spans);
-    w->count = 0;
+    buf_free(&list->bytes);
+    buf_free(&list->spans);
+    list->count = 0;
 }
 
 #endif

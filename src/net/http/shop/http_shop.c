@@ -13,7 +13,7 @@
 
 /* ---- The table ------------------------------------------------------------------------------ */
 
-static const struct shop_row rows[] = {
+static const struct shop_route routes[] = {
     { "GET", "/shop/settings", shop_settings, NULL, "", ACCESS_PUBLIC, 0 },
     { "GET", "/shop/events", shop_events, "events", " after min_index ", ACCESS_PUBLIC, 0 },
     { "GET", "/shop/events/*", shop_event, "event", " min_index ", ACCESS_PUBLIC, 0 },
@@ -24,8 +24,8 @@ static const struct shop_row rows[] = {
       SHOP_CUSTOMER },
     { "GET", "/shop/orders/*", shop_order, "order", "", ACCESS_CLIENT, 0 },
     { "GET", "/shop/orders/*/ticket.svg", shop_ticket, "order", "", ACCESS_CLIENT, 0 },
-    { "GET", "/shop/key", shop_tell_key, NULL, "", ACCESS_PUBLIC, 0 },
-    { "POST", "/shop/key", shop_take_key, NULL, " key ", ACCESS_PUBLIC, 0 },
+    { "GET", "/shop/key", shop_get_key, NULL, "", ACCESS_PUBLIC, 0 },
+    { "POST", "/shop/key", shop_set_key, NULL, " key ", ACCESS_PUBLIC, 0 },
     { "POST", "/shop/hold", shop_change, "hold", " event seats code ", ACCESS_CLIENT,
       SHOP_CUSTOMER | SHOP_SEATS },
     { "POST", "/shop/best", shop_change, "best", " events count tickets category split code ",
@@ -44,48 +44,48 @@ static const struct shop_row rows[] = {
       ACCESS_CLIENT, SHOP_CUSTOMER | SHOP_SEATS },
     { "POST", "/shop/leave", shop_change, "unwait", " event ", ACCESS_CLIENT, SHOP_CUSTOMER },
 };
-#define ROWS_COUNT (sizeof rows / sizeof rows[0])
+#define ROUTES_COUNT (sizeof routes / sizeof routes[0])
 
-static const struct shop_row *find_row(struct http_exchange *x)
+static const struct shop_route *find_route(struct http_exchange *x)
 {
     bool reads = false, writes = false;
-    for (size_t i = 0; i < ROWS_COUNT; i++) {
-        struct span parts[PATH_STARS_MAX] = { { "", 0 } };
-        if (!path_fits(rows[i].path, x->in.path, parts)) {
+    for (size_t i = 0; i < ROUTES_COUNT; i++) {
+        struct span parts[PATH_WILDCARDS_MAX] = { { "", 0 } };
+        if (!path_matches(routes[i].path, x->in.path, parts)) {
             continue;
         }
-        if (path_method(x, rows[i].method)) {
-            if (percent_decode(parts[0], false, &x->shop->part)) {
-                return &rows[i];
+        if (method_matches(x, routes[i].method)) {
+            if (percent_decode(parts[0], false, &x->shop->path_id)) {
+                return &routes[i];
             }
-            answer_fail(x, 400, ERR_BADARG, "", "the address is not well formed");
+            respond_error(x, 400, ERR_BADARG, "", "the address is not well formed");
             return NULL;
         }
-        reads = reads || strcmp(rows[i].method, "GET") == 0;
-        writes = writes || strcmp(rows[i].method, "POST") == 0;
+        reads = reads || strcmp(routes[i].method, "GET") == 0;
+        writes = writes || strcmp(routes[i].method, "POST") == 0;
     }
-    answer_no_route(x, reads, writes);
+    respond_no_route(x, reads, writes);
     return NULL;
 }
 
-void shop_answer(struct http_exchange *x)
+void shop_serve(struct http_exchange *x)
 {
     if (!shop_is_open(x->conn->server)) {
-        answer_fail(x, 403, ERR_NOPERM, "`web.shop = true` in the profile opens it",
-                    "this node sells nothing to guests");
+        respond_error(x, 403, ERR_NOPERM, "`web.shop = true` in the profile opens it",
+                      "this node sells nothing to guests");
         return;
     }
-    const struct shop_row *row = shop_begin(x) ? find_row(x) : NULL;
+    const struct shop_route *route = shop_begin(x) ? find_route(x) : NULL;
     struct error e;
     /* The settings stay available on a node that is not current, because they list the other nodes
      * and do not depend on the state. */
-    if (row != NULL && row->run != shop_settings &&
+    if (route != NULL && route->run != shop_settings &&
         service_check_current(x->conn->server->o.service, &e) != 0) {
-        answer_problem(x, 0, &e, SPAN_EMPTY);
+        respond_problem(x, 0, &e, SPAN_EMPTY);
         /* If it is NULL, an error was already sent and x may have been freed. */
-    } else if (row != NULL) {
-        x->shop->row = row;
+    } else if (route != NULL) {
+        x->shop->route = route;
         x->user = (struct policy_user){ .name = span_of("guest"), .access = ACCESS_PUBLIC };
-        x->shop->row->run(x);
+        x->shop->route->run(x);
     }
 }

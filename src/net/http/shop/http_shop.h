@@ -17,7 +17,7 @@ enum {
     SHOP_SEATS = 16
 };
 
-struct shop_row {
+struct shop_route {
     const char *method, *path;
     void (*run)(struct http_exchange *x);
     const char *command;   /* The name of the command to run. */
@@ -27,24 +27,24 @@ struct shop_row {
 };
 
 /* The state of one guest request. It is freed with its exchange. */
-struct shop_visit {
-    const struct shop_row *row;
+struct shop_request {
+    const struct shop_route *route;
     struct guest guest;
     /* Earlier guests of the same browser, most recent first. */
     struct guest earlier[EARLIER_GUESTS_MAX];
     size_t earlier_count;
     size_t unlisted; /* Number of earlier guests whose orders shop_orders() still has to read. */
 
-    bool known;          /* True if the request had a valid guest cookie. */
+    bool had_cookie;     /* True if the request had a valid guest cookie. */
     uint8_t address[16]; /* The guest's own IP address, not that of a proxy. */
-    struct buf part;     /* The decoded ID from the URL path. */
+    struct buf path_id;  /* The decoded ID from the URL path. */
     /* The command's JSON arguments, or a response that is built from several commands. */
     struct buf body;
     uint64_t index; /* Log index of the first command's response. */
     char key[ID_BYTES_MAX + 1];
     size_t key_len;
-    char order[ID_BYTES_MAX + 1]; /* The order ID in the request body. */
-    struct shown_order own;       /* That order, after it has been read. */
+    char order[ID_BYTES_MAX + 1];     /* The order ID in the request body. */
+    struct shown_order current_order; /* That order, after it has been read. */
     /* Name of the provisional hold that counts toward the quotas until the response. */
     char hold[24];
     uint64_t event_hash; /* Hash of the raw `event` value in the request body. */
@@ -56,33 +56,33 @@ struct shop_visit {
 bool shop_is_open(const struct http *h);
 /* Creates x->shop. Returns false after responding with an error. */
 bool shop_begin(struct http_exchange *x);
-bool shop_may_name(const struct shop_row *row, struct span argument);
+bool shop_allows_argument(const struct shop_route *route, struct span argument);
 void shop_put_cookies(struct http_exchange *x); /* Sets or renews the guest cookies. */
 /* Returns the current or earlier guest of this browser that has this customer ID, or NULL. */
-const struct guest *shop_find_guest(const struct shop_visit *v, const char *customer);
+const struct guest *shop_find_guest(const struct shop_request *visit, const char *customer);
 /* Makes `g` the browser's guest, keeps the current one as an earlier guest, and sets the cookies.
  */
 void shop_switch_guest(struct http_exchange *x, struct guest g);
 /* Submits x->args with the route's access level. */
-void shop_ask(struct http_exchange *x, exchange_answer_fn answered);
-void shop_ask_order(struct http_exchange *x, struct span order, exchange_answer_fn answered);
+void shop_submit(struct http_exchange *x, exchange_result_fn on_result);
+void shop_read_order(struct http_exchange *x, struct span order, exchange_result_fn on_result);
 
 /* http_shop_change.c */
 void shop_change(struct http_exchange *x);
 
 /* http_shop_limits.c: quotas per client address. If a quota would be exceeded, these functions
  * respond with an error and return false. */
-bool shop_within(struct http_exchange *x, int quota, unsigned count, const char *what);
+bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const char *what);
 bool shop_count_codes(struct http_exchange *x); /* Counts the codes in x->args. */
-bool shop_may_book(struct http_exchange *x,
-                   unsigned seats); /* Always succeeds for a route that does not book. */
+bool shop_check_booking_quota(struct http_exchange *x,
+                              unsigned seats); /* Always succeeds for a route that does not book. */
 /* Provisionally counts the seats that x->args requests. */
-bool shop_reserve(struct http_exchange *x);
+bool shop_reserve_quota(struct http_exchange *x);
 /* Replaces the provisional count with the command's result. `order` is the resulting order, if any.
  * Otherwise `granted` means that the guest joined or left a waiting list. */
-void shop_settle(struct http_exchange *x, const struct shown_order *order, bool granted);
+void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted);
 /* Adds RateLimit headers for the quotas `from` to `to`. */
-void shop_tell_limits(struct http_exchange *x, int from, int to);
+void shop_add_limit_headers(struct http_exchange *x, int from, int to);
 
 /* http_shop_read.c */
 void shop_settings(struct http_exchange *x);
@@ -94,7 +94,7 @@ void shop_stream(struct http_exchange *x);
 void shop_orders(struct http_exchange *x);
 void shop_order(struct http_exchange *x);
 void shop_ticket(struct http_exchange *x);
-void shop_tell_key(struct http_exchange *x);
-void shop_take_key(struct http_exchange *x);
+void shop_get_key(struct http_exchange *x);
+void shop_set_key(struct http_exchange *x);
 
 #endif

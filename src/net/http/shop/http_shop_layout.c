@@ -9,37 +9,38 @@
 #include "net/page/gzip.h"
 #include "net/page/house_layout.h"
 
-#define LAYOUT_FORM 1 /* Part of the ETag. Increment it when the layout's format changes. */
+#define LAYOUT_FORMAT_VERSION                                                                      \
+    1 /* Part of the ETag. Increment it when the layout's format changes. */
 
-struct ready_layout {
+struct cached_layout {
     uint64_t hash;
     uint64_t used; /* Value of the use counter at the last access, for LRU eviction. */
-    struct buf packed;
+    struct buf compressed;
 };
 
-struct ready_layouts {
-    struct ready_layout all[LAYOUTS_KEPT];
+struct layout_cache {
+    struct cached_layout all[LAYOUTS_KEPT];
     uint64_t uses;
 };
 
-static void make_layout(struct http_work *w)
+static void build_layout(struct http_work *w)
 {
     struct chart *c = NULL;
     if (chart_decode(buf_span(&w->in), &c, &w->error) == 0) {
-        house_layout_put(&w->out, c);
-        gzip_put(&w->packed, buf_span(&w->out));
+        chart_layout_put(&w->out, c);
+        gzip_put(&w->compressed, buf_span(&w->out));
         chart_free(c);
     }
-    if (w->out.failed || w->packed.failed) {
+    if (w->out.failed || w->compressed.failed) {
         (void)error_set(&w->error, ERR_NOMEM, "out of memory");
     }
 }
 
-static struct ready_layout *find_layout(struct http *h, uint64_t hash)
+static struct cached_layout *find_layout(struct http *h, uint64_t hash)
 {
     for (size_t i = 0; h->layouts != NULL && i < LAYOUTS_KEPT; i++) {
-        struct ready_layout *one = &h->layouts->all[i];
-        if (one->packed.len > 0 && one->hash == hash) {
+        struct cached_layout *one = &h->layouts->all[i];
+        if (one->compressed.len > 0 && one->hash == hash) {
             one->used = ++h->layouts->uses;
             return one;
         }
@@ -48,7 +49,7 @@ static struct ready_layout *find_layout(struct http *h, uint64_t hash)
 }
 
 /* Moves a compressed layout into the cache, evicting the least recently used one. */
-static void keep_layout(struct http *h, uint64_t hash, struct buf *packed)
+static void cache_layout(struct http *h, uint64_t hash, struct buf *compressed)
 {
     if (h->layouts == NULL) {
         h->layouts = mem_zalloc(sizeof *h->layouts);
@@ -56,83 +57,85 @@ static void keep_layout(struct http *h, uint64_t hash, struct buf *packed)
     if (h->layouts == NULL || find_layout(h, hash) != NULL) {
         return;
     }
-    struct ready_layout *oldest = &h->layouts->all[0];
+    struct cached_layout *oldest = &h->layouts->all[0];
     for (size_t i = 1; i < LAYOUTS_KEPT; i++) {
         oldest = h->layouts->all[i].used < oldest->used ? &h->layouts->all[i] : oldest;
     }
-    buf_free(&oldest->packed);
-    *oldest = (struct ready_layout){ .hash = hash, .used = ++h->layouts->uses, .packed = *packed };
-    buf_init(packed);
+    buf_free(&oldest->compressed);
+    *oldest = (struct cached_layout){ .hash = hash,
+                                      .used = ++h->layouts->uses,
+                                      .compressed = *compressed };
+    buf_init(compressed);
 }
 
 void shop_layouts_free(struct http *h)
 {
     for (size_t i = 0; h->layouts != NULL && i < LAYOUTS_KEPT; i++) {
-        buf_free(&h->layouts->all[i].packed);
+        buf_free(&h->layouts->all[i].compressed);
     }
     mem_free(h->layouts);
 }
 
 static uint64_t hash_of(struct span encoded)
 {
-    return hash64_seed(encoded.data, encoded.len, LAYOUT_FORM);
+    return hash64_seed(encoded.data, encoded.len, LAYOUT_FORMAT_VERSION);
 }
 
-static void send_layout(struct http_exchange *x, struct span text, bool packed)
+static void send_layout(struct http_exchange *x, struct span text, bool compressed)
 {
-    if (packed) {
-        answer_header(x, "Content-Encoding", "gzip");
+    if (compressed) {
+        response_add_header(x, "Content-Encoding", "gzip");
     }
-    answer_json(x, text);
+    respond_json(x, text);
 }
 
-static void layout_made(struct http_work *w, struct http_exchange *x)
+static void on_layout_built(struct http_work *w, struct http_exchange *x)
 {
     if (x != NULL && w->error.code != 0) {
-        answer_problem(x, 0, &w->error, SPAN_EMPTY);
+        respond_problem(x, 0, &w->error, SPAN_EMPTY);
     } else if (x != NULL) {
-        bool packed = accepts_gzip(x);
-        send_layout(x, buf_span(packed ? &w->packed : &w->out), packed);
+        bool compressed = accepts_gzip(x);
+        send_layout(x, buf_span(compressed ? &w->compressed : &w->out), compressed);
     }
     if (w->error.code == 0) {
-        keep_layout(w->server, hash_of(buf_span(&w->in)), &w->packed);
+        cache_layout(w->server, hash_of(buf_span(&w->in)), &w->compressed);
     }
 }
 
-static void event_found(struct http_exchange *x, const struct answer *a)
+static void on_event_result(struct http_exchange *x, const struct answer *a)
 {
     struct http *h = x->conn->server;
     struct cluster *c = service_cluster(h->o.service);
-    struct span id = buf_span(&x->shop->part);
-    char tag[ANSWER_TAG_BYTES];
+    struct span id = buf_span(&x->shop->path_id);
+    char tag[ETAG_BYTES];
     if (a->code != 0) {
-        answer_problem(x, 0, a->error, a->fields);
+        respond_problem(x, 0, a->error, a->fields);
         return;
     }
     if (c == NULL || store_index(cluster_store(c)) < a->index) {
         /* The leader responded and this node is behind. Reading again waits for that log index. */
-        exchange_ask(x, event_found);
+        exchange_submit(x, on_event_result);
         return;
     }
     const struct event *event = store_event(cluster_store(c), id);
     if (event == NULL) {
-        answer_fail(x, 0, ERR_NOTFOUND, "", "there is no event '%.*s'", SPAN_ARG(id));
+        respond_error(x, 0, ERR_NOTFOUND, "", "there is no event '%.*s'", SPAN_ARG(id));
         return;
     }
     struct span encoded = chart_encoded(event->chart);
     uint64_t hash = hash_of(encoded);
-    answer_tag(x, hash, tag);
+    response_add_etag(x, hash, tag);
     x->cache = CACHE_SHARED;
-    answer_header(x, "Vary", "Accept-Encoding");
-    if (answer_known(x, tag)) {
+    response_add_header(x, "Vary", "Accept-Encoding");
+    if (respond_if_not_modified(x, tag)) {
         return;
     }
-    const struct ready_layout *ready = accepts_gzip(x) ? find_layout(h, hash) : NULL;
-    if (ready != NULL) {
-        send_layout(x, buf_span(&ready->packed), true);
+    const struct cached_layout *cached = accepts_gzip(x) ? find_layout(h, hash) : NULL;
+    if (cached != NULL) {
+        send_layout(x, buf_span(&cached->compressed), true);
         return;
     }
-    struct http_work *w = http_work_new(x, make_layout, layout_made);
+    struct http_work *w = http_work_new(x, build_layout, on_layout_built);
     if (w != NULL) {
         buf_put(&w->in, encoded.data, encoded.len);
         http_work_start(w);
@@ -143,8 +146,8 @@ static void event_found(struct http_exchange *x, const struct answer *a)
  * read. */
 void shop_layout(struct http_exchange *x)
 {
-    word_put(&x->words, span_of("event"));
-    word_put(&x->words, span_of("--"));
-    word_put(&x->words, buf_span(&x->shop->part));
-    exchange_ask(x, event_found);
+    arg_list_add(&x->args, span_of("event"));
+    arg_list_add(&x->args, span_of("--"));
+    arg_list_add(&x->args, buf_span(&x->shop->path_id));
+    exchange_submit(x, on_event_result);
 }

@@ -8,9 +8,9 @@
 #include "base/text.h"
 #include "net/http/shop/http_shop.h"
 
-#define LINE_MS 3600000 /* How long a waiting list entry counts as a hold. */
+#define WAITING_LIST_MS 3600000 /* How long a waiting list entry counts as a hold. */
 /* How long a provisional hold counts if its client disconnects before the response. */
-#define HOLD_MS 600000
+#define HOLD_MS         600000
 
 static uint64_t now_ms(const struct http_exchange *x)
 {
@@ -18,53 +18,56 @@ static uint64_t now_ms(const struct http_exchange *x)
     return env->ops->mono_ms(env);
 }
 
-void shop_tell_limits(struct http_exchange *x, int from, int to)
+void shop_add_limit_headers(struct http_exchange *x, int from, int to)
 {
     struct buf policy = BUF_INIT, left = BUF_INIT;
-    visitors_tell(x->conn->server->visitors, x->shop->address, from, to, now_ms(x), &policy, &left);
-    answer_header(x, "RateLimit-Policy", "%.*s", SPAN_ARG(buf_span(&policy)));
-    answer_header(x, "RateLimit", "%.*s", SPAN_ARG(buf_span(&left)));
+    visitors_put_headers(x->conn->server->visitors, x->shop->address, from, to, now_ms(x), &policy,
+                         &left);
+    response_add_header(x, "RateLimit-Policy", "%.*s", SPAN_ARG(buf_span(&policy)));
+    response_add_header(x, "RateLimit", "%.*s", SPAN_ARG(buf_span(&left)));
     buf_free(&policy);
     buf_free(&left);
 }
 
 /* Returns true if `wait` is 0. Otherwise responds that the quota is exceeded for `wait` seconds and
  * returns false. */
-static bool has_room(struct http_exchange *x, int quota, unsigned wait, const char *what)
+static bool allow_or_reject(struct http_exchange *x, int quota, unsigned wait, const char *what)
 {
     if (wait == 0) {
         return true;
     }
-    answer_header(x, "Retry-After", "%u", wait);
-    shop_tell_limits(x, quota, quota);
-    answer_fail(x, 0, ERR_BUSY, "come again later", "%s from this address", what);
+    response_add_header(x, "Retry-After", "%u", wait);
+    shop_add_limit_headers(x, quota, quota);
+    respond_error(x, 0, ERR_BUSY, "come again later", "%s from this address", what);
     return false;
 }
 
-bool shop_within(struct http_exchange *x, int quota, unsigned count, const char *what)
+bool shop_check_quota(struct http_exchange *x, int quota, unsigned count, const char *what)
 {
-    return has_room(
+    return allow_or_reject(
         x, quota,
-        visitors_wait(x->conn->server->visitors, x->shop->address, quota, count, now_ms(x)), what);
+        visitors_wait_seconds(x->conn->server->visitors, x->shop->address, quota, count, now_ms(x)),
+        what);
 }
 
 /* Counts every argument that follows "--code", even if that is itself the value of another option,
  * so that no code goes uncounted. */
 bool shop_count_codes(struct http_exchange *x)
 {
-    const struct span *words = word_list_spans(&x->words);
+    const struct span *args = arg_list_spans(&x->args);
     unsigned wait = 0;
-    for (size_t i = 1; words != NULL && wait == 0 && i < x->words.count; i++) {
-        if (span_is(words[i - 1], "--code")) {
-            wait = visitors_code(x->conn->server->visitors, x->shop->address, words[i], now_ms(x));
+    for (size_t i = 1; args != NULL && wait == 0 && i < x->args.count; i++) {
+        if (span_is(args[i - 1], "--code")) {
+            wait = visitors_count_code(x->conn->server->visitors, x->shop->address, args[i],
+                                       now_ms(x));
         }
     }
-    return has_room(x, QUOTA_CODES, wait, "too many codes were tried");
+    return allow_or_reject(x, QUOTA_CODES, wait, "too many codes were tried");
 }
 
 /* Clamps an untrusted count, so that sums cannot overflow and a negative count cannot offset
  * another one. */
-static int64_t within_reason(int64_t n)
+static int64_t clamp_count(int64_t n)
 {
     if (n < 0) {
         return 0;
@@ -73,12 +76,11 @@ static int64_t within_reason(int64_t n)
 }
 
 /* Returns the count in a ticket argument such as "2=child", or 0 if it is malformed. */
-static int64_t tickets_of(struct span word)
+static int64_t tickets_of(struct span arg)
 {
-    const char *equal = word.len > 0 ? memchr(word.data, '=', word.len) : NULL;
+    const char *equal = arg.len > 0 ? memchr(arg.data, '=', arg.len) : NULL;
     int64_t n = 0;
-    return equal != NULL && text_int64(span_make(word.data, (size_t)(equal - word.data)), &n) ? n
-                                                                                              : 0;
+    return equal != NULL && text_int64(span_make(arg.data, (size_t)(equal - arg.data)), &n) ? n : 0;
 }
 
 /* Adds the number of seats in one seat argument to *sum. A range is rejected, because it could
@@ -89,7 +91,7 @@ static int count_seats(struct span text, int64_t *sum, struct error *e)
     struct seat_word seat;
     int rc = seat_word_parse(text, &scratch, &seat, e);
     if (rc == 0) {
-        *sum += seat.count > 0 ? within_reason(seat.count) : 1;
+        *sum += seat.count > 0 ? clamp_count(seat.count) : 1;
         rc = seat.to.len > 0 ? error_set(e, ERR_BADARG, "seats: name each, not a range") : 0;
     }
     buf_free(&scratch);
@@ -101,22 +103,22 @@ static int count_seats(struct span text, int64_t *sum, struct error *e)
 static int count_places(struct http_exchange *x, unsigned *places, struct error *e)
 {
     struct call call = { 0 };
-    const struct span *words = word_list_spans(&x->words);
+    const struct span *args = arg_list_spans(&x->args);
     int64_t sum = 0, events = 1;
-    int rc = words != NULL ? call_parse(service_registry(x->conn->server->o.service),
-                                        x->words.count, words, &call, e)
-                           : error_set(e, ERR_NOMEM, "out of memory");
+    int rc = args != NULL ? call_parse(service_registry(x->conn->server->o.service), x->args.count,
+                                       args, &call, e)
+                          : error_set(e, ERR_NOMEM, "out of memory");
     for (size_t i = 0; rc == 0 && i < call.values_count; i++) {
-        const struct call_value *v = &call.values[i];
-        if (v->def->type == ARG_SEAT) {
-            rc = count_seats(v->text, &sum, e);
-        } else if (strcmp(v->def->name, "count") == 0) {
-            sum += within_reason(v->number);
-        } else if (strcmp(v->def->name, "tickets") == 0) {
-            sum += within_reason(tickets_of(v->text));
-        } else if (strcmp(v->def->name, "events") == 0) {
-            for (size_t at = 0; at < v->text.len; at++) {
-                events += v->text.data[at] == ',';
+        const struct call_value *value = &call.values[i];
+        if (value->def->type == ARG_SEAT) {
+            rc = count_seats(value->text, &sum, e);
+        } else if (strcmp(value->def->name, "count") == 0) {
+            sum += clamp_count(value->number);
+        } else if (strcmp(value->def->name, "tickets") == 0) {
+            sum += clamp_count(tickets_of(value->text));
+        } else if (strcmp(value->def->name, "events") == 0) {
+            for (size_t at = 0; at < value->text.len; at++) {
+                events += value->text.data[at] == ',';
             }
         }
     }
@@ -133,59 +135,62 @@ static void count_order(struct http_exchange *x, const struct shown_order *order
     struct http *h = x->conn->server;
     uint64_t now = now_ms(x), wall = h->o.env->ops->wall_ms(h->o.env);
     uint64_t left = order->held && order->expires_at > wall ? order->expires_at - wall : 0;
-    visitors_hold(h->visitors, x->shop->address, span_of(order->order), left > 0 ? order->seats : 0,
-                  now + left, now);
+    visitors_set_hold(h->visitors, x->shop->address, span_of(order->order),
+                      left > 0 ? order->seats : 0, now + left, now);
 }
 
-static void forget_hold(struct http_exchange *x, const char *name)
+static void release_hold(struct http_exchange *x, const char *name)
 {
-    visitors_hold(x->conn->server->visitors, x->shop->address, span_of(name), 0, 0, now_ms(x));
+    visitors_set_hold(x->conn->server->visitors, x->shop->address, span_of(name), 0, 0, now_ms(x));
 }
 
-bool shop_may_book(struct http_exchange *x, unsigned seats)
+bool shop_check_booking_quota(struct http_exchange *x, unsigned seats)
 {
-    return (x->shop->row->flags & SHOP_SELLS) == 0 ||
-           shop_within(x, QUOTA_BOOKED, seats, "too many seats were booked");
+    return (x->shop->route->flags & SHOP_SELLS) == 0 ||
+           shop_check_quota(x, QUOTA_BOOKED, seats, "too many seats were booked");
 }
 
-bool shop_reserve(struct http_exchange *x)
+bool shop_reserve_quota(struct http_exchange *x)
 {
     struct http *h = x->conn->server;
-    struct shop_visit *v = x->shop;
+    struct shop_request *visit = x->shop;
     struct error e;
     error_clear(&e);
-    if (count_places(x, &v->places, &e) != 0) {
-        answer_problem(x, 0, &e, SPAN_EMPTY);
+    if (count_places(x, &visit->places, &e) != 0) {
+        respond_problem(x, 0, &e, SPAN_EMPTY);
         return false;
     }
     /* When the seats of a hold are replaced, only the additional seats count. */
-    unsigned had = v->own.held ? v->own.seats : 0;
-    unsigned more = v->places > had ? v->places - had : 0;
-    if (!shop_within(x, QUOTA_HOLDS, had == 0, "too many holds are under way") ||
-        !shop_within(x, QUOTA_SEATS, more, "too many seats would be held") ||
-        !shop_may_book(x, v->places)) {
+    unsigned had = visit->current_order.held ? visit->current_order.seats : 0;
+    unsigned more = visit->places > had ? visit->places - had : 0;
+    if (!shop_check_quota(x, QUOTA_HOLDS, had == 0, "too many holds are under way") ||
+        !shop_check_quota(x, QUOTA_SEATS, more, "too many seats would be held") ||
+        !shop_check_booking_quota(x, visit->places)) {
         return false;
     }
-    (void)snprintf(v->hold, sizeof v->hold, "%llu", (unsigned long long)++h->shop_holds);
-    visitors_hold(h->visitors, v->address, span_of(v->hold), more, now_ms(x) + HOLD_MS, now_ms(x));
+    (void)snprintf(visit->hold, sizeof visit->hold, "%llu", (unsigned long long)++h->shop_holds);
+    visitors_set_hold(h->visitors, visit->address, span_of(visit->hold), more, now_ms(x) + HOLD_MS,
+                      now_ms(x));
     return true;
 }
 
-void shop_settle(struct http_exchange *x, const struct shown_order *order, bool granted)
+void shop_settle_quota(struct http_exchange *x, const struct shown_order *order, bool granted)
 {
-    struct shop_visit *v = x->shop;
-    forget_hold(x, v->hold);
-    if (order != NULL && order->booked && !v->own.booked && (v->row->flags & SHOP_SELLS) != 0) {
-        visitors_count(x->conn->server->visitors, v->address, QUOTA_BOOKED, order->seats,
+    struct shop_request *visit = x->shop;
+    release_hold(x, visit->hold);
+    if (order != NULL && order->booked && !visit->current_order.booked &&
+        (visit->route->flags & SHOP_SELLS) != 0) {
+        visitors_count(x->conn->server->visitors, visit->address, QUOTA_BOOKED, order->seats,
                        now_ms(x));
     }
     if (order != NULL) {
         count_order(x, order);
     } else if (granted) { /* The guest joined or left a waiting list. */
         char line[24];
-        uint64_t hash = hash64_seed(v->guest.customer, strlen(v->guest.customer), v->event_hash);
+        uint64_t hash =
+            hash64_seed(visit->guest.customer, strlen(visit->guest.customer), visit->event_hash);
         (void)snprintf(line, sizeof line, "line-%llx", (unsigned long long)hash);
-        visitors_hold(x->conn->server->visitors, v->address, span_of(line), v->places,
-                      now_ms(x) + LINE_MS, now_ms(x));
+        visitors_set_hold(x->conn->server->visitors, visit->address, span_of(line), visit->places,
+                          now_ms(x) + WAITING_LIST_MS, now_ms(x));
     }
 }

@@ -13,9 +13,9 @@
 
 /* ---- Settings ------------------------------------------------------------------------------- */
 
-static void put_text(struct buf *b, const char *name, const char *text, const char *otherwise)
+static void put_text(struct buf *b, const char *name, const char *text, const char *fallback)
 {
-    text = text != NULL ? text : otherwise;
+    text = text != NULL ? text : fallback;
     if (text != NULL) {
         json_field_string(b, name, span_of(text));
     } else {
@@ -25,7 +25,7 @@ static void put_text(struct buf *b, const char *name, const char *text, const ch
 }
 
 /* Returns this machine's time zone name, from TZ or /etc/localtime. The default is "UTC". */
-static const char *own_zone(char out[256])
+static const char *local_time_zone(char out[256])
 {
     static const char folder[] = "/zoneinfo/";
     const char *tz = getenv("TZ");
@@ -40,7 +40,7 @@ static const char *own_zone(char out[256])
 
 /* Writes the URLs of the other nodes, to which the shop page fails over. Behind a proxy the list is
  * empty, because the proxy handles failover. */
-static void put_others(struct buf *b, struct http_exchange *x)
+static void put_other_nodes(struct buf *b, struct http_exchange *x)
 {
     const struct http *h = x->conn->server;
     const char *const *one = proxy_expected(h) || proxy_detected(x) ? NULL : h->o.others;
@@ -56,9 +56,9 @@ static void put_others(struct buf *b, struct http_exchange *x)
 void shop_settings(struct http_exchange *x)
 {
     static const char *const languages[] = { "en", "de", "fr", "es", NULL };
-    static const struct config_web nothing;
+    static const struct config_web defaults;
     const struct config_web *web = x->conn->server->o.web;
-    web = web != NULL ? web : &nothing;
+    web = web != NULL ? web : &defaults;
     const struct config_shop *shop = &web->shop;
     const char *const *one = shop->languages != NULL && shop->languages[0] != NULL
                                  ? (const char *const *)shop->languages
@@ -77,15 +77,15 @@ void shop_settings(struct http_exchange *x)
         json_put_string(&b, span_of(*one));
     }
     buf_put_u8(&b, ']');
-    put_text(&b, "time_zone", shop->time_zone, own_zone(zone));
+    put_text(&b, "time_zone", shop->time_zone, local_time_zone(zone));
     json_put_key(&b, "staff");
     buf_printf(&b, "\"%.*s/staff\"", SPAN_ARG(proxy_prefix(x)));
-    put_others(&b, x);
+    put_other_nodes(&b, x);
     buf_put_u8(&b, '}');
-    if (!x->shop->known) {
+    if (!x->shop->had_cookie) {
         shop_put_cookies(x);
     }
-    answer_json(x, buf_span(&b));
+    respond_json(x, buf_span(&b));
     buf_free(&b);
 }
 
@@ -101,9 +101,9 @@ static bool query_allowed(struct http_exchange *x)
         size_t n = end != NULL ? (size_t)(end - query.data) : query.len;
         const char *equal = memchr(query.data, '=', n);
         struct span name = span_make(query.data, equal != NULL ? (size_t)(equal - query.data) : n);
-        if (!shop_may_name(x->shop->row, name)) {
-            answer_fail(x, 400, ERR_BADARG, "", "a guest gives no '%.*s' here",
-                        (int)(name.len < 60 ? name.len : 60), name.data);
+        if (!shop_allows_argument(x->shop->route, name)) {
+            respond_error(x, 400, ERR_BADARG, "", "a guest gives no '%.*s' here",
+                          (int)(name.len < 60 ? name.len : 60), name.data);
             return false;
         }
         n += end != NULL;
@@ -112,52 +112,52 @@ static bool query_allowed(struct http_exchange *x)
     return true;
 }
 
-static void ask_row(struct http_exchange *x, exchange_answer_fn answered)
+static void submit_route_command(struct http_exchange *x, exchange_result_fn on_result)
 {
-    const struct shop_visit *v = x->shop;
-    struct span id = buf_span(&v->part);
-    if (!query_allowed(x) || !words_of_query(x, v->row->command, &id, id.len > 0)) {
+    const struct shop_request *visit = x->shop;
+    struct span id = buf_span(&visit->path_id);
+    if (!query_allowed(x) || !args_from_query(x, visit->route->command, &id, id.len > 0)) {
         return;
     }
-    if ((v->row->flags & SHOP_CUSTOMER) != 0) {
-        word_put(&x->words, span_of("--customer"));
-        word_put(&x->words, span_of(v->guest.customer));
+    if ((visit->route->flags & SHOP_CUSTOMER) != 0) {
+        arg_list_add(&x->args, span_of("--customer"));
+        arg_list_add(&x->args, span_of(visit->guest.customer));
     }
-    shop_ask(x, answered);
+    shop_submit(x, on_result);
 }
 
-void shop_read(struct http_exchange *x) { ask_row(x, read_answered); }
+void shop_read(struct http_exchange *x) { submit_route_command(x, on_read_result); }
 
 /* ---- Lists ---------------------------------------------------------------------------------- */
 
 /* Returns true if a list element's status is one of `states`. If `paged` is true, the marker at the
  * end of a truncated list also counts. */
-static bool is_offered(struct span element, const char *const *states, bool paged)
+static bool is_visible(struct span element, const char *const *states, bool paged)
 {
     struct json_scan s;
     struct span raw;
-    bool offered = false;
+    bool visible = false;
     json_scan_init(&s, element);
     enum json_token token = json_next(&s);
     while (token == JSON_OBJECT && json_next(&s) == JSON_KEY) {
         bool status = span_is(s.text, "status");
-        offered = paged && span_is(s.text, "more");
+        visible = paged && span_is(s.text, "more");
         const char *from = s.p;
         token = json_next(&s);
         for (const char *const *one = states; status && *one != NULL; one++) {
-            offered = offered || (token == JSON_STRING && span_is(s.text, *one));
+            visible = visible || (token == JSON_STRING && span_is(s.text, *one));
         }
-        if (offered || status || !json_skip(&s, token, from, &raw)) {
+        if (visible || status || !json_skip(&s, token, from, &raw)) {
             break;
         }
         token = JSON_OBJECT;
     }
     json_scan_free(&s);
-    return offered;
+    return visible;
 }
 
 /* Appends the elements of `list` that is_visible() accepts to the open JSON array in `out`. */
-static void put_offered(struct buf *out, struct span list, const char *const *states, bool paged)
+static void put_visible(struct buf *out, struct span list, const char *const *states, bool paged)
 {
     struct json_scan s;
     json_scan_init(&s, list);
@@ -169,7 +169,7 @@ static void put_offered(struct buf *out, struct span list, const char *const *st
             if (!json_skip(&s, token, from, &raw)) {
                 break;
             }
-            if (is_offered(raw, states, paged)) {
+            if (is_visible(raw, states, paged)) {
                 json_put_comma(out);
                 buf_put(out, raw.data, raw.len);
             }
@@ -180,32 +180,32 @@ static void put_offered(struct buf *out, struct span list, const char *const *st
 }
 
 /* Completes the array that is open in x->shop->body and sends it. */
-static void answer_list(struct http_exchange *x, const struct answer *a, const char *const *states)
+static void respond_list(struct http_exchange *x, const struct answer *a, const char *const *states)
 {
     struct buf *list = &x->shop->body;
-    struct answer page = paging_answer(x, a);
+    struct answer page = paging_cached_result(x, a);
     a = &page;
     if (a->code != 0) {
-        answer_problem(x, 0, a->error, a->fields);
+        respond_problem(x, 0, a->error, a->fields);
         return;
     }
-    put_offered(list, a->json, states, true);
+    put_visible(list, a->json, states, true);
     buf_put_u8(list, ']');
-    answer_read(x, buf_span(list), list->len, a);
+    respond_read(x, buf_span(list), list->len, a);
 }
 
 /* ---- Events --------------------------------------------------------------------------------- */
 
-static void events_answered(struct http_exchange *x, const struct answer *a)
+static void on_events_result(struct http_exchange *x, const struct answer *a)
 {
     static const char *const open[] = { "open", NULL };
-    answer_list(x, a, open);
+    respond_list(x, a, open);
 }
 
 void shop_events(struct http_exchange *x)
 {
     buf_put_u8(&x->shop->body, '[');
-    ask_row(x, events_answered);
+    submit_route_command(x, on_events_result);
 }
 
 /* Writes the `prices` member: the response of the `prices` command without its index, or null if
@@ -218,64 +218,64 @@ static void put_prices(struct buf *b, const struct answer *a)
     buf_put_str(b, a->code == 0 && text.len < a->json.len ? "}" : "");
 }
 
-static void prices_answered(struct http_exchange *x, const struct answer *a)
+static void on_prices_result(struct http_exchange *x, const struct answer *a)
 {
     struct buf *event = &x->shop->body;
     if (a->code != 0 && a->code != ERR_NOTFOUND) {
-        answer_problem(x, 0, a->error, a->fields);
+        respond_problem(x, 0, a->error, a->fields);
         return;
     }
     put_prices(event, a);
     size_t tagged_len = event->len;
     json_field_int(event, "index", (int64_t)x->shop->index);
     buf_put_u8(event, '}');
-    answer_read(x, buf_span(event), tagged_len, a);
+    respond_read(x, buf_span(event), tagged_len, a);
 }
 
-static void event_answered(struct http_exchange *x, const struct answer *a)
+static void on_event_result(struct http_exchange *x, const struct answer *a)
 {
-    struct shop_visit *v = x->shop;
+    struct shop_request *visit = x->shop;
     if (a->code != 0) {
-        answer_problem(x, 0, a->error, a->fields);
+        respond_problem(x, 0, a->error, a->fields);
         return;
     }
     struct span event = without_index(a);
     /* Leave the object open, because `prices` is added later. */
-    buf_put(&v->body, event.data, event.len - (event.len == a->json.len));
-    v->index = a->index;
-    word_list_clear(&x->words);
-    word_put(&x->words, span_of("prices"));
-    word_put(&x->words, span_of("--"));
-    word_put(&x->words, buf_span(&v->part));
-    exchange_ask(x, prices_answered);
+    buf_put(&visit->body, event.data, event.len - (event.len == a->json.len));
+    visit->index = a->index;
+    arg_list_clear(&x->args);
+    arg_list_add(&x->args, span_of("prices"));
+    arg_list_add(&x->args, span_of("--"));
+    arg_list_add(&x->args, buf_span(&visit->path_id));
+    exchange_submit(x, on_prices_result);
 }
 
-void shop_event(struct http_exchange *x) { ask_row(x, event_answered); }
+void shop_event(struct http_exchange *x) { submit_route_command(x, on_event_result); }
 
 void shop_stream(struct http_exchange *x)
 {
-    struct shop_visit *v = x->shop;
-    if (query_allowed(x) && shop_within(x, QUOTA_STREAMS, 1, "too many streams are open")) {
-        v->streams = true;
-        visitors_stream(x->conn->server->visitors, v->address, true);
-        http_stream_open(x, buf_span(&v->part));
+    struct shop_request *visit = x->shop;
+    if (query_allowed(x) && shop_check_quota(x, QUOTA_STREAMS, 1, "too many streams are open")) {
+        visit->streams = true;
+        visitors_count_stream(x->conn->server->visitors, visit->address, true);
+        http_stream_open(x, buf_span(&visit->path_id));
     }
 }
 
 /* ---- Orders --------------------------------------------------------------------------------- */
 
-static void put_privacy(struct http_exchange *x)
+static void add_no_referrer(struct http_exchange *x)
 {
-    answer_header(x, "Referrer-Policy", "no-referrer");
+    response_add_header(x, "Referrer-Policy", "no-referrer");
 }
 
-static void order_answered(struct http_exchange *x, const struct answer *a)
+static void on_order_result(struct http_exchange *x, const struct answer *a)
 {
     struct shown_order order;
     struct buf json = BUF_INIT;
-    put_privacy(x);
+    add_no_referrer(x);
     if (a->code != 0) {
-        answer_problem(x, 0, a->error, a->fields);
+        respond_problem(x, 0, a->error, a->fields);
         return;
     }
     const struct guest *owner =
@@ -284,42 +284,42 @@ static void order_answered(struct http_exchange *x, const struct answer *a)
         shop_switch_guest(x, *owner); /* /shop/key has to return the key of the order on display. */
     }
     shown_order_put(&json, a->json, owner != NULL);
-    answer_json(x, buf_span(&json));
+    respond_json(x, buf_span(&json));
     buf_free(&json);
 }
 
 /* A guest does not see released or expired orders, but does see those that the venue cancelled. */
 static const char *const listed_states[] = { "held", "booked", "cancelled", NULL };
 
-static void orders_answered(struct http_exchange *x, const struct answer *a)
+static void on_orders_result(struct http_exchange *x, const struct answer *a)
 {
-    answer_list(x, a, listed_states);
+    respond_list(x, a, listed_states);
 }
 
 static void list_next_guest(struct http_exchange *x);
 
-static void earlier_orders_answered(struct http_exchange *x, const struct answer *a)
+static void on_earlier_orders_result(struct http_exchange *x, const struct answer *a)
 {
     if (a->code != 0) {
-        answer_problem(x, 0, a->error, a->fields);
+        respond_problem(x, 0, a->error, a->fields);
         return;
     }
-    put_offered(&x->shop->body, a->json, listed_states, false);
+    put_visible(&x->shop->body, a->json, listed_states, false);
     list_next_guest(x);
 }
 
 static void list_next_guest(struct http_exchange *x)
 {
-    struct shop_visit *v = x->shop;
-    word_list_clear(&x->words);
-    if (v->unlisted == 0) {
-        ask_row(x, orders_answered);
+    struct shop_request *visit = x->shop;
+    arg_list_clear(&x->args);
+    if (visit->unlisted == 0) {
+        submit_route_command(x, on_orders_result);
         return;
     }
-    word_put(&x->words, span_of("orders"));
-    word_put(&x->words, span_of("--customer"));
-    word_put(&x->words, span_of(v->earlier[--v->unlisted].customer));
-    shop_ask(x, earlier_orders_answered);
+    arg_list_add(&x->args, span_of("orders"));
+    arg_list_add(&x->args, span_of("--customer"));
+    arg_list_add(&x->args, span_of(visit->earlier[--visit->unlisted].customer));
+    shop_submit(x, on_earlier_orders_result);
 }
 
 /* Lists the guest's orders. A request without a query is for the first page, which starts with the
@@ -331,17 +331,17 @@ void shop_orders(struct http_exchange *x)
     list_next_guest(x);
 }
 
-void shop_order(struct http_exchange *x) { ask_row(x, order_answered); }
+void shop_order(struct http_exchange *x) { submit_route_command(x, on_order_result); }
 
 /* The QR code contains the URL of the order's page but not the guest's key, so a photo of a ticket
  * cannot be used to change the order. */
-void ticket_answered(struct http_exchange *x, const struct answer *a)
+void on_ticket_result(struct http_exchange *x, const struct answer *a)
 {
     struct shown_order order;
     struct buf address = BUF_INIT, svg = BUF_INIT;
-    put_privacy(x);
+    add_no_referrer(x);
     if (a->code != 0) {
-        answer_problem(x, 0, a->error, a->fields);
+        respond_problem(x, 0, a->error, a->fields);
         return;
     }
     (void)shown_order_read(a, &order);
@@ -349,52 +349,55 @@ void ticket_answered(struct http_exchange *x, const struct answer *a)
     buf_printf(&address, "/orders/%s", order.order);
     buf_put_u8(&address, 0);
     if (!address.failed && ticket_code_put(&svg, (const char *)address.data)) {
-        answer_body(x, 200, "image/svg+xml", buf_span(&svg));
+        respond(x, 200, "image/svg+xml", buf_span(&svg));
     } else {
-        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
     }
     buf_free(&address);
     buf_free(&svg);
 }
 
-void shop_ticket(struct http_exchange *x) { ask_row(x, ticket_answered); }
+void shop_ticket(struct http_exchange *x) { submit_route_command(x, on_ticket_result); }
 
 /* ---- The guest's key ------------------------------------------------------------------------ */
 
-void shop_tell_key(struct http_exchange *x)
+void shop_get_key(struct http_exchange *x)
 {
     struct buf json = BUF_INIT;
-    put_privacy(x);
-    if (!x->shop->known) {
+    add_no_referrer(x);
+    if (!x->shop->had_cookie) {
         shop_put_cookies(x);
     }
     buf_printf(&json, "{\"key\":\"%s\"}", x->shop->guest.token);
-    answer_json(x, buf_span(&json));
+    respond_json(x, buf_span(&json));
     buf_free(&json);
 }
 
-static bool comes(struct json_scan *s, enum json_token token) { return json_next(s) == token; }
+static bool next_token_is(struct json_scan *s, enum json_token token)
+{
+    return json_next(s) == token;
+}
 
 /* Makes this browser the guest whose key is in the request body. This lets a buyer use a second
  * device. */
-void shop_take_key(struct http_exchange *x)
+void shop_set_key(struct http_exchange *x)
 {
     struct span body;
     struct json_scan s;
     struct guest g;
-    if (!json_body(x, &body)) {
+    if (!read_json_body(x, &body)) {
         return;
     }
     json_scan_init(&s, body);
-    bool well = comes(&s, JSON_OBJECT) && comes(&s, JSON_KEY) && span_is(s.text, "key") &&
-                comes(&s, JSON_STRING) && guest_read(s.text, &g);
+    bool ok = next_token_is(&s, JSON_OBJECT) && next_token_is(&s, JSON_KEY) &&
+              span_is(s.text, "key") && next_token_is(&s, JSON_STRING) && guest_read(s.text, &g);
     json_scan_free(&s);
-    put_privacy(x);
-    if (well) {
+    add_no_referrer(x);
+    if (ok) {
         shop_switch_guest(x, g);
-        answer_json(x, span_of("{\"key\":true}"));
+        respond_json(x, span_of("{\"key\":true}"));
     } else {
-        answer_fail(x, 400, ERR_BADARG, "it stands behind # in the buyer's link",
-                    "{\"key\": text} is expected");
+        respond_error(x, 400, ERR_BADARG, "it stands behind # in the buyer's link",
+                      "{\"key\": text} is expected");
     }
 }

@@ -23,10 +23,10 @@ bool shop_is_open(const struct http *h)
 static void put_cookie(struct http_exchange *x, const char *name, const char *value, bool framed)
 {
     struct span prefix = proxy_prefix(x);
-    answer_header(x, "Set-Cookie", "%s=%s; Path=%.*s; Max-Age=%d; HttpOnly%s; SameSite=%s", name,
-                  value, SPAN_ARG(prefix.len > 0 ? prefix : span_of("/")), COOKIE_S,
-                  framed || proxy_secure(x) ? "; Secure" : "",
-                  framed ? "None; Partitioned" : "Lax");
+    response_add_header(x, "Set-Cookie", "%s=%s; Path=%.*s; Max-Age=%d; HttpOnly%s; SameSite=%s",
+                        name, value, SPAN_ARG(prefix.len > 0 ? prefix : span_of("/")), COOKIE_S,
+                        framed || proxy_secure(x) ? "; Secure" : "",
+                        framed ? "None; Partitioned" : "Lax");
     if (x->cache == CACHE_SHARED) {
         x->cache = CACHE_PRIVATE;
     }
@@ -34,42 +34,43 @@ static void put_cookie(struct http_exchange *x, const char *name, const char *va
 
 void shop_put_cookies(struct http_exchange *x)
 {
-    const struct shop_visit *v = x->shop;
+    const struct shop_request *visit = x->shop;
     char tokens[EARLIER_GUESTS_MAX * (GUEST_TOKEN_DIGITS + 1)];
-    for (size_t i = 0; i < v->earlier_count; i++) {
+    for (size_t i = 0; i < visit->earlier_count; i++) {
         char *token = tokens + i * (GUEST_TOKEN_DIGITS + 1);
-        memcpy(token, v->earlier[i].token, GUEST_TOKEN_DIGITS);
-        token[GUEST_TOKEN_DIGITS] = i + 1 < v->earlier_count ? '.' : 0;
+        memcpy(token, visit->earlier[i].token, GUEST_TOKEN_DIGITS);
+        token[GUEST_TOKEN_DIGITS] = i + 1 < visit->earlier_count ? '.' : 0;
     }
-    if (v->earlier_count > 0) {
+    if (visit->earlier_count > 0) {
         put_cookie(x, EARLIER_GUESTS_COOKIE, tokens, false);
     }
-    put_cookie(x, GUEST_COOKIE, v->guest.token, false);
+    put_cookie(x, GUEST_COOKIE, visit->guest.token, false);
 }
 
-const struct guest *shop_find_guest(const struct shop_visit *v, const char *customer)
+const struct guest *shop_find_guest(const struct shop_request *visit, const char *customer)
 {
-    const struct guest *g = &v->guest;
+    const struct guest *g = &visit->guest;
     for (size_t i = 0; strcmp(g->customer, customer) != 0; i++) {
-        if (i == v->earlier_count) {
+        if (i == visit->earlier_count) {
             return NULL;
         }
-        g = &v->earlier[i];
+        g = &visit->earlier[i];
     }
     return g;
 }
 
 void shop_switch_guest(struct http_exchange *x, struct guest g)
 {
-    struct shop_visit *v = x->shop;
-    const struct guest *found = shop_find_guest(v, g.customer);
-    if (v->known && found != &v->guest) {
-        v->earlier_count += found == NULL && v->earlier_count < EARLIER_GUESTS_MAX;
-        size_t replaced = found != NULL ? (size_t)(found - v->earlier) : v->earlier_count - 1;
-        memmove(v->earlier + 1, v->earlier, replaced * sizeof g);
-        v->earlier[0] = v->guest;
+    struct shop_request *visit = x->shop;
+    const struct guest *found = shop_find_guest(visit, g.customer);
+    if (visit->had_cookie && found != &visit->guest) {
+        visit->earlier_count += found == NULL && visit->earlier_count < EARLIER_GUESTS_MAX;
+        size_t replaced =
+            found != NULL ? (size_t)(found - visit->earlier) : visit->earlier_count - 1;
+        memmove(visit->earlier + 1, visit->earlier, replaced * sizeof g);
+        visit->earlier[0] = visit->guest;
     }
-    v->guest = g;
+    visit->guest = g;
     shop_put_cookies(x);
 }
 
@@ -87,7 +88,7 @@ static bool has_cookie(const struct http_exchange *x, struct guest *out)
 /* The cookie is set with the page, so that two concurrent API requests do not create two guests.
  * Only the page request reveals that it is in another site's frame, so the partitioned cookie is
  * renewed here. */
-void shop_welcome(struct http_exchange *x)
+void shop_set_page_cookie(struct http_exchange *x)
 {
     struct guest g;
     bool framed = span_is(http_request_field(&x->in, "sec-fetch-site", 0), "cross-site") &&
@@ -95,11 +96,11 @@ void shop_welcome(struct http_exchange *x)
     if (!shop_is_open(x->conn->server)) {
         return;
     }
-    bool known = has_cookie(x, &g);
-    if (!known) {
+    bool had_cookie = has_cookie(x, &g);
+    if (!had_cookie) {
         guest_new(x->conn->server->o.env, &g);
     }
-    if (!known || framed) {
+    if (!had_cookie || framed) {
         put_cookie(x, GUEST_COOKIE, g.token, framed);
     }
 }
@@ -114,15 +115,15 @@ bool shop_begin(struct http_exchange *x)
     }
     x->shop = h->visitors != NULL ? mem_zalloc(sizeof *x->shop) : NULL;
     if (x->shop == NULL) {
-        answer_fail(x, 0, ERR_NOMEM, "try again", "out of memory");
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
         return false;
     }
-    x->shop->known = has_cookie(x, &x->shop->guest);
-    if (!x->shop->known) {
+    x->shop->had_cookie = has_cookie(x, &x->shop->guest);
+    if (!x->shop->had_cookie) {
         guest_new(h->o.env, &x->shop->guest);
     }
     struct span cookies;
-    for (size_t i = 0; x->shop->known && x->shop->earlier_count == 0 &&
+    for (size_t i = 0; x->shop->had_cookie && x->shop->earlier_count == 0 &&
                        (cookies = http_request_field(&x->in, "cookie", i)).data != NULL;
          i++) {
         x->shop->earlier_count = guest_earlier_of_cookies(cookies, x->shop->earlier);
@@ -133,41 +134,41 @@ bool shop_begin(struct http_exchange *x)
 
 void shop_free(struct http_exchange *x)
 {
-    struct shop_visit *v = x->shop;
+    struct shop_request *visit = x->shop;
     struct http *h = x->conn->server;
-    if (v == NULL) {
+    if (visit == NULL) {
         return;
     }
-    if (v->streams) {
-        visitors_stream(h->visitors, v->address, false);
+    if (visit->streams) {
+        visitors_count_stream(h->visitors, visit->address, false);
     }
-    buf_free(&v->part);
-    buf_free(&v->body);
-    mem_free(v);
+    buf_free(&visit->path_id);
+    buf_free(&visit->body);
+    mem_free(visit);
     x->shop = NULL;
 }
 
 /* ---- Running commands ---- */
 
-void shop_ask(struct http_exchange *x, exchange_answer_fn answered)
+void shop_submit(struct http_exchange *x, exchange_result_fn on_result)
 {
-    x->user.access = x->shop->row->access;
-    exchange_ask(x, answered);
+    x->user.access = x->shop->route->access;
+    exchange_submit(x, on_result);
 }
 
-void shop_ask_order(struct http_exchange *x, struct span order, exchange_answer_fn answered)
+void shop_read_order(struct http_exchange *x, struct span order, exchange_result_fn on_result)
 {
-    word_list_clear(&x->words);
-    word_put(&x->words, span_of("order"));
-    word_put(&x->words, span_of("--"));
-    word_put(&x->words, order);
+    arg_list_clear(&x->args);
+    arg_list_add(&x->args, span_of("order"));
+    arg_list_add(&x->args, span_of("--"));
+    arg_list_add(&x->args, order);
     x->user.access = ACCESS_CLIENT;
-    exchange_ask(x, answered);
+    exchange_submit(x, on_result);
 }
 
-bool shop_may_name(const struct shop_row *row, struct span argument)
+bool shop_allows_argument(const struct shop_route *route, struct span argument)
 {
-    const char *at = row->arguments;
+    const char *at = route->arguments;
     while (argument.len > 0 && (at = strchr(at, ' ')) != NULL) {
         at++;
         if (strncmp(at, argument.data, argument.len) == 0 && at[argument.len] == ' ') {

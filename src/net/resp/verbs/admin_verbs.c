@@ -4,32 +4,32 @@
 #include "base/text.h"
 #include "net/resp/verbs.h"
 
-void admin_client(struct resp_conn *c, struct resp_request *x)
+void admin_client(struct resp_conn *c, struct resp_request *req)
 {
-    struct span sub = x->argc > 1 ? x->argv[1] : span_of("");
-    if (text_ieq(sub, span_of("SETNAME")) && x->argc == 3) {
-        if (x->argv[2].len > ID_BYTES_MAX) {
-            verb_fail(x, ERR_TOOBIG, "use a shorter name", "a name has at most %d bytes",
+    struct span sub = req->argc > 1 ? req->argv[1] : span_of("");
+    if (text_ieq(sub, span_of("SETNAME")) && req->argc == 3) {
+        if (req->argv[2].len > ID_BYTES_MAX) {
+            verb_fail(req, ERR_TOOBIG, "use a shorter name", "a name has at most %d bytes",
                       ID_BYTES_MAX);
             return;
         }
         buf_clear(&c->name);
-        buf_put(&c->name, x->argv[2].data, x->argv[2].len);
-        verb_ok(x);
-    } else if (text_ieq(sub, span_of("GETNAME")) && x->argc == 2) {
+        buf_put(&c->name, req->argv[2].data, req->argv[2].len);
+        verb_ok(req);
+    } else if (text_ieq(sub, span_of("GETNAME")) && req->argc == 2) {
         if (c->name.len > 0) {
-            put_bulk(answer_out(x), span_make((const char *)c->name.data, c->name.len));
+            put_bulk(resp_output(req), span_make((const char *)c->name.data, c->name.len));
         } else {
-            put_null(answer_out(x), c->resp3);
+            put_null(resp_output(req), c->resp3);
         }
-        answer_done(x);
-    } else if (text_ieq(sub, span_of("ID")) && x->argc == 2) {
-        put_int(answer_out(x), (int64_t)c->id);
-        answer_done(x);
-    } else if (text_ieq(sub, span_of("SETINFO")) && x->argc == 4) {
-        verb_ok(x); /* The library's name and version are accepted and ignored. */
+        resp_complete(req);
+    } else if (text_ieq(sub, span_of("ID")) && req->argc == 2) {
+        put_int(resp_output(req), (int64_t)c->id);
+        resp_complete(req);
+    } else if (text_ieq(sub, span_of("SETINFO")) && req->argc == 4) {
+        verb_ok(req); /* The library's name and version are accepted and ignored. */
     } else {
-        verb_fail(x, ERR_BADARG, "CLIENT SETNAME NAME | GETNAME | SETINFO KEY VALUE | ID",
+        verb_fail(req, ERR_BADARG, "CLIENT SETNAME NAME | GETNAME | SETINFO KEY VALUE | ID",
                   "this CLIENT subcommand is not known");
     }
 }
@@ -38,13 +38,13 @@ void admin_client(struct resp_conn *c, struct resp_request *x)
 
 /* Returns true if COMMAND lists this verb. It lists Redis verbs and registry commands, but not the
  * USHER.* verbs. */
-static bool is_told(const struct resp_verb *v) { return strchr(v->name, '.') == NULL; }
+static bool is_listed(const struct resp_verb *v) { return strchr(v->name, '.') == NULL; }
 
 static size_t command_count(const struct registry *r)
 {
     size_t n = registry_count(r);
     for (size_t i = 0; verb_at(i) != NULL; i++) {
-        n += is_told(verb_at(i)) && registry_find(r, span_of(verb_at(i)->name)) == NULL;
+        n += is_listed(verb_at(i)) && registry_find(r, span_of(verb_at(i)->name)) == NULL;
     }
     return n;
 }
@@ -53,18 +53,18 @@ static size_t command_count(const struct registry *r)
  * arguments, and a negative value is the minimum. Both include the command name. */
 static int64_t arity(const struct command_def *def)
 {
-    int64_t need = 1;
-    bool open = def->args_count == 0;
+    int64_t required = 1;
+    bool variadic = def->args_count == 0;
     for (size_t i = 0; i < def->args_count; i++) {
         const struct arg_def *a = &def->args[i];
         if (a->option || a->optional || a->many || a->dflt != NULL) {
-            open = true;
+            variadic = true;
         }
         if (!a->option && !a->optional && a->dflt == NULL) {
-            need++;
+            required++;
         }
     }
-    return open ? -need : need;
+    return variadic ? -required : required;
 }
 
 /* Writes one COMMAND entry with the ten fields of Redis 7. */
@@ -93,8 +93,8 @@ static void put_entry(struct resp_conn *c, struct buf *b, const char *name, int6
 
 static void put_verb(struct resp_conn *c, struct buf *b, const struct resp_verb *v)
 {
-    int64_t n = (int64_t)v->words_min;
-    put_entry(c, b, v->name, v->words_min == v->words_max ? n : -n, true);
+    int64_t n = (int64_t)v->argc_min;
+    put_entry(c, b, v->name, v->argc_min == v->argc_max ? n : -n, true);
 }
 
 static void put_command(struct resp_conn *c, struct buf *b, const struct command_def *def)
@@ -102,14 +102,14 @@ static void put_command(struct resp_conn *c, struct buf *b, const struct command
     put_entry(c, b, def->name, arity(def), def->read != READ_NONE);
 }
 
-static void command_list(struct resp_conn *c, struct resp_request *x, bool names)
+static void command_list(struct resp_conn *c, struct resp_request *req, bool names)
 {
     const struct registry *r = service_registry(c->server->o.service);
-    struct buf *b = answer_out(x);
+    struct buf *b = resp_output(req);
     put_array(b, command_count(r));
     for (size_t i = 0; verb_at(i) != NULL; i++) {
         const struct resp_verb *v = verb_at(i);
-        if (!is_told(v) || registry_find(r, span_of(v->name)) != NULL) {
+        if (!is_listed(v) || registry_find(r, span_of(v->name)) != NULL) {
             continue;
         }
         if (names) {
@@ -125,17 +125,17 @@ static void command_list(struct resp_conn *c, struct resp_request *x, bool names
             put_command(c, b, registry_at(r, i));
         }
     }
-    answer_done(x);
+    resp_complete(req);
 }
 
-static void command_info(struct resp_conn *c, struct resp_request *x)
+static void command_info(struct resp_conn *c, struct resp_request *req)
 {
     const struct registry *r = service_registry(c->server->o.service);
-    struct buf *b = answer_out(x);
-    put_array(b, x->argc - 2);
-    for (size_t i = 2; i < x->argc; i++) {
-        const struct command_def *def = registry_find(r, x->argv[i]);
-        const struct resp_verb *v = verb_named(x->argv[i]);
+    struct buf *b = resp_output(req);
+    put_array(b, req->argc - 2);
+    for (size_t i = 2; i < req->argc; i++) {
+        const struct command_def *def = registry_find(r, req->argv[i]);
+        const struct resp_verb *v = verb_named(req->argv[i]);
         if (def != NULL) {
             put_command(c, b, def);
         } else if (v != NULL) {
@@ -144,7 +144,7 @@ static void command_info(struct resp_conn *c, struct resp_request *x)
             buf_put_str(b, c->resp3 ? "_\r\n" : "*-1\r\n");
         }
     }
-    answer_done(x);
+    resp_complete(req);
 }
 
 static void put_doc(struct resp_conn *c, struct buf *b, const struct command_def *def)
@@ -164,48 +164,48 @@ static void put_doc(struct resp_conn *c, struct buf *b, const struct command_def
     buf_free(&usage);
 }
 
-static void command_docs(struct resp_conn *c, struct resp_request *x)
+static void command_docs(struct resp_conn *c, struct resp_request *req)
 {
     const struct registry *r = service_registry(c->server->o.service);
-    struct buf *b = answer_out(x);
+    struct buf *b = resp_output(req);
     size_t known = 0;
-    if (x->argc == 2) {
+    if (req->argc == 2) {
         put_map(b, c->resp3, registry_count(r));
         for (size_t i = 0; i < registry_count(r); i++) {
             put_doc(c, b, registry_at(r, i));
         }
-        answer_done(x);
+        resp_complete(req);
         return;
     }
-    for (size_t i = 2; i < x->argc; i++) {
-        known += registry_find(r, x->argv[i]) != NULL;
+    for (size_t i = 2; i < req->argc; i++) {
+        known += registry_find(r, req->argv[i]) != NULL;
     }
     put_map(b, c->resp3, known);
-    for (size_t i = 2; i < x->argc; i++) {
-        const struct command_def *def = registry_find(r, x->argv[i]);
+    for (size_t i = 2; i < req->argc; i++) {
+        const struct command_def *def = registry_find(r, req->argv[i]);
         if (def != NULL) {
             put_doc(c, b, def);
         }
     }
-    answer_done(x);
+    resp_complete(req);
 }
 
-void admin_command(struct resp_conn *c, struct resp_request *x)
+void admin_command(struct resp_conn *c, struct resp_request *req)
 {
-    struct span sub = x->argc > 1 ? x->argv[1] : span_of("");
-    if (x->argc == 1 || (x->argc == 2 && text_ieq(sub, span_of("INFO")))) {
-        command_list(c, x, false);
-    } else if (x->argc == 2 && text_ieq(sub, span_of("LIST"))) {
-        command_list(c, x, true);
+    struct span sub = req->argc > 1 ? req->argv[1] : span_of("");
+    if (req->argc == 1 || (req->argc == 2 && text_ieq(sub, span_of("INFO")))) {
+        command_list(c, req, false);
+    } else if (req->argc == 2 && text_ieq(sub, span_of("LIST"))) {
+        command_list(c, req, true);
     } else if (text_ieq(sub, span_of("INFO"))) {
-        command_info(c, x);
-    } else if (text_ieq(sub, span_of("COUNT")) && x->argc == 2) {
-        put_int(answer_out(x), (int64_t)command_count(service_registry(c->server->o.service)));
-        answer_done(x);
+        command_info(c, req);
+    } else if (text_ieq(sub, span_of("COUNT")) && req->argc == 2) {
+        put_int(resp_output(req), (int64_t)command_count(service_registry(c->server->o.service)));
+        resp_complete(req);
     } else if (text_ieq(sub, span_of("DOCS"))) {
-        command_docs(c, x);
+        command_docs(c, req);
     } else {
-        verb_fail(x, ERR_BADARG, "COMMAND [COUNT | LIST | INFO [NAME...] | DOCS [NAME...]]",
+        verb_fail(req, ERR_BADARG, "COMMAND [COUNT | LIST | INFO [NAME...] | DOCS [NAME...]]",
                   "this COMMAND subcommand is not known");
     }
 }

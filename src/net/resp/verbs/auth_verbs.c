@@ -25,7 +25,7 @@ struct auth_job {
     struct resp *server;
     struct resp_conn *conn; /* NULL if the connection has closed. */
     struct login login;
-    bool right;
+    bool password_ok;
     struct buf name, password;
 };
 
@@ -44,9 +44,9 @@ static struct span view(const struct buf *b)
     return span_make(b->data != NULL ? (const char *)b->data : "", b->len);
 }
 
-static void put_hello(struct resp_conn *c, struct resp_request *x)
+static void put_hello(struct resp_conn *c, struct resp_request *req)
 {
-    struct buf *b = answer_out(x);
+    struct buf *b = resp_output(req);
     put_map(b, c->resp3, 7);
     put_text(b, "server");
     put_text(b, "usher");
@@ -62,10 +62,10 @@ static void put_hello(struct resp_conn *c, struct resp_request *x)
     put_text(b, "master");
     put_text(b, "modules");
     put_array(b, 0);
-    answer_done(x);
+    resp_complete(req);
 }
 
-static void greet(struct resp_conn *c, const struct login *l)
+static void apply_hello(struct resp_conn *c, const struct login *l)
 {
     c->resp3 = l->resp3;
     if (l->label.data != NULL) {
@@ -75,22 +75,22 @@ static void greet(struct resp_conn *c, const struct login *l)
     put_hello(c, l->request);
 }
 
-static void right(struct resp_conn *c, const struct login *l, const struct policy_user *user)
+static void accept_login(struct resp_conn *c, const struct login *l, const struct policy_user *user)
 {
     c->user = *user;
     c->authenticated = true;
-    c->repeats.window_ms = access_resends_ms(c->server->o.access, user->name);
+    c->resends.window_ms = access_resends_ms(c->server->o.access, user->name);
     c->failures = 0;
     if (l->hello) {
-        greet(c, l);
+        apply_hello(c, l);
     } else {
         verb_ok(l->request);
     }
 }
 
-static void wrong(struct resp_conn *c, struct resp_request *x)
+static void reject_login(struct resp_conn *c, struct resp_request *req)
 {
-    verb_fail(x, ERR_NOAUTH, "see `users` of the profile in config.lua",
+    verb_fail(req, ERR_NOAUTH, "see `users` of the profile in config.lua",
               "wrong user name or password");
     if (++c->failures >= AUTH_FAILURES_MAX) {
         resp_conn_end(c);
@@ -102,10 +102,10 @@ static void wrong(struct resp_conn *c, struct resp_request *x)
 static void job_run(uv_work_t *w)
 {
     struct auth_job *j = w->data;
-    j->right = access_check_slow(j->server->o.access, view(&j->name), view(&j->password));
+    j->password_ok = access_check_slow(j->server->o.access, view(&j->name), view(&j->password));
 }
 
-static void job_next(struct resp *r);
+static void start_next_job(struct resp *r);
 
 static void job_finish(struct auth_job *j, struct policy_user *user)
 {
@@ -117,12 +117,12 @@ static void job_finish(struct auth_job *j, struct policy_user *user)
     }
     if (c != NULL) {
         c->auth = NULL;
-        if (j->right) {
-            right(c, &j->login, user);
+        if (j->password_ok) {
+            accept_login(c, &j->login, user);
         } else {
-            wrong(c, j->login.request);
+            reject_login(c, j->login.request);
         }
-        resp_conn_touch(c); /* Parsing resumes at the next flush. */
+        resp_conn_schedule_flush(c); /* Parsing resumes at the next flush. */
     }
     job_free(j);
 }
@@ -133,28 +133,28 @@ static void job_done(uv_work_t *w, int status)
     struct resp *r = j->server;
     struct policy_user user = { { "", 0 }, 0, NULL };
     (void)status;
-    if (j->right) {
-        access_learn(r->o.access, view(&j->name), view(&j->password), &user);
+    if (j->password_ok) {
+        access_cache_password(r->o.access, view(&j->name), view(&j->password), &user);
     }
     job_finish(j, &user);
-    job_next(r);
-    resp_finish(r);
+    start_next_job(r);
+    resp_free_when_closed(r);
 }
 
 /* Starts the next queued password check. A job whose password has been cached in the meantime
  * completes immediately. */
-static void job_next(struct resp *r)
+static void start_next_job(struct resp *r)
 {
     while (r->auth_first != NULL) {
         struct auth_job *j = r->auth_first;
         struct policy_user user = { { "", 0 }, 0, NULL };
-        enum access_verdict v =
-            j->conn == NULL ? ACCESS_WRONG
+        enum access_result v =
+            j->conn == NULL ? ACCESS_DENIED
                             : access_check(r->o.access, view(&j->name), view(&j->password), &user);
         if (v == ACCESS_SLOW && uv_queue_work(r->o.loop, &j->work, job_run, job_done) == 0) {
             return;
         }
-        j->right = v == ACCESS_RIGHT;
+        j->password_ok = v == ACCESS_GRANTED;
         job_finish(j, &user);
     }
 }
@@ -192,11 +192,11 @@ static void job_start(struct resp_conn *c, const struct login *l)
     }
     r->auth_last = j;
     if (idle) {
-        job_next(r);
+        start_next_job(r);
     }
 }
 
-void auth_forget(struct resp_conn *c)
+void auth_detach(struct resp_conn *c)
 {
     if (c->auth != NULL) {
         c->auth->conn = NULL;
@@ -206,59 +206,61 @@ void auth_forget(struct resp_conn *c)
 
 /* ---- Verbs --------------------------------------------------------------------- */
 
-static void check(struct resp_conn *c, const struct login *l)
+static void check_password(struct resp_conn *c, const struct login *l)
 {
     struct policy_user user;
     switch (access_check(c->server->o.access, l->name, l->password, &user)) {
-    case ACCESS_RIGHT: right(c, l, &user); break;
-    case ACCESS_WRONG: wrong(c, l->request); break;
+    case ACCESS_GRANTED: accept_login(c, l, &user); break;
+    case ACCESS_DENIED: reject_login(c, l->request); break;
     case ACCESS_SLOW: job_start(c, l); break;
     }
 }
 
-void auth_verb(struct resp_conn *c, struct resp_request *x)
+void auth_verb(struct resp_conn *c, struct resp_request *req)
 {
-    struct login l = { .request = x, .name = span_of("default"), .password = x->argv[x->argc - 1] };
-    if (x->argc == 3) {
-        l.name = x->argv[1];
+    struct login l = { .request = req,
+                       .name = span_of("default"),
+                       .password = req->argv[req->argc - 1] };
+    if (req->argc == 3) {
+        l.name = req->argv[1];
     }
     if (access_count(c->server->o.access) > 0) {
-        check(c, &l);
-    } else if (x->argc == 3 && span_is(l.name, "default")) {
-        verb_ok(x); /* Redis also accepts any password for `default` when none is configured. */
-    } else {        /* Client libraries match Redis's text and continue without authentication. */
-        verb_fail(x, ERR_BADARG, "this node has no users: everybody on this machine is admin",
+        check_password(c, &l);
+    } else if (req->argc == 3 && span_is(l.name, "default")) {
+        verb_ok(req); /* Redis also accepts any password for `default` when none is configured. */
+    } else {          /* Client libraries match Redis's text and continue without authentication. */
+        verb_fail(req, ERR_BADARG, "this node has no users: everybody on this machine is admin",
                   "AUTH <password> called without any password configured for the default user");
     }
 }
 
 /* Parses the options of HELLO into `l`. If they are invalid, responds with an error and returns
  * false. */
-static bool read_hello(struct resp_request *x, struct login *l)
+static bool read_hello(struct resp_request *req, struct login *l)
 {
     size_t i = 1;
-    if (x->argc > 1) {
-        if (!span_is(x->argv[1], "2") && !span_is(x->argv[1], "3")) {
+    if (req->argc > 1) {
+        if (!span_is(req->argv[1], "2") && !span_is(req->argv[1], "3")) {
             /* Clients match the code NOPROTO and fall back to RESP2. */
-            buf_put_str(answer_out(x),
+            buf_put_str(resp_output(req),
                         "-NOPROTO BADARG protocol versions 2 and 3 are spoken here\r\n");
-            answer_done(x);
+            resp_complete(req);
             return false;
         }
-        l->resp3 = span_is(x->argv[1], "3");
+        l->resp3 = span_is(req->argv[1], "3");
         i = 2;
     }
-    while (i < x->argc) {
-        if (text_ieq(x->argv[i], span_of("AUTH")) && i + 2 < x->argc) {
-            l->name = x->argv[i + 1];
-            l->password = x->argv[i + 2];
+    while (i < req->argc) {
+        if (text_ieq(req->argv[i], span_of("AUTH")) && i + 2 < req->argc) {
+            l->name = req->argv[i + 1];
+            l->password = req->argv[i + 2];
             i += 3;
-        } else if (text_ieq(x->argv[i], span_of("SETNAME")) && i + 1 < x->argc &&
-                   x->argv[i + 1].len <= ID_BYTES_MAX) {
-            l->label = x->argv[i + 1];
+        } else if (text_ieq(req->argv[i], span_of("SETNAME")) && i + 1 < req->argc &&
+                   req->argv[i + 1].len <= ID_BYTES_MAX) {
+            l->label = req->argv[i + 1];
             i += 2;
         } else {
-            verb_fail(x, ERR_BADARG, "usage: HELLO [2|3] [AUTH USER PASSWORD] [SETNAME NAME]",
+            verb_fail(req, ERR_BADARG, "usage: HELLO [2|3] [AUTH USER PASSWORD] [SETNAME NAME]",
                       "HELLO does not know this option");
             return false;
         }
@@ -266,16 +268,16 @@ static bool read_hello(struct resp_request *x, struct login *l)
     return true;
 }
 
-void auth_hello(struct resp_conn *c, struct resp_request *x)
+void auth_hello(struct resp_conn *c, struct resp_request *req)
 {
-    struct login l = { .request = x, .hello = true, .resp3 = c->resp3 };
-    if (!read_hello(x, &l)) {
+    struct login l = { .request = req, .hello = true, .resp3 = c->resp3 };
+    if (!read_hello(req, &l)) {
         return;
     }
     if (l.name.data != NULL && access_count(c->server->o.access) > 0) {
-        check(c, &l);
+        check_password(c, &l);
     } else {
-        greet(c, &l);
+        apply_hello(c, &l);
     }
 }
 
@@ -285,5 +287,5 @@ void auth_reset(struct resp_conn *c)
 {
     c->user = access_anonymous(c->server->o.access);
     c->authenticated = false;
-    c->repeats.window_ms = 0;
+    c->resends.window_ms = 0;
 }

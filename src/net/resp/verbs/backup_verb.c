@@ -22,7 +22,7 @@ struct conn_backup {
     struct resp_conn *conn;
     struct resp_request *request;
     struct cluster_backup *backup;
-    bool asked; /* True while a chunk is being produced. */
+    bool chunk_pending; /* True while a chunk is being produced. */
 };
 
 void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes)
@@ -44,7 +44,7 @@ static void end_backup(struct conn_backup *x, const struct error *e)
 {
     char line[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 64] = "";
     struct buf facts = BUF_INIT;
-    struct buf *b = answer_out(x->request);
+    struct buf *b = resp_output(x->request);
     if (e != NULL) {
         (void)error_format(e, line, sizeof line);
     } else {
@@ -61,15 +61,15 @@ static void end_backup(struct conn_backup *x, const struct error *e)
     c->backup = NULL;
     cluster_backup_free(x->backup);
     mem_free(x);
-    answer_done(request);
+    resp_complete(request);
 }
 
-static void on_piece(void *arg, int status, const struct error *e, struct buf *bytes, bool last)
+static void on_chunk(void *arg, int status, const struct error *e, struct buf *bytes, bool last)
 {
     struct conn_backup *x = arg;
-    x->asked = false;
+    x->chunk_pending = false;
     if (status == 0) {
-        struct buf *b = answer_out(x->request);
+        struct buf *b = resp_output(x->request);
         put_array(b, 2);
         put_text(b, "data");
         put_bulk(b, span_make((const char *)bytes->data, bytes->len));
@@ -77,23 +77,23 @@ static void on_piece(void *arg, int status, const struct error *e, struct buf *b
     if (status != 0 || last) {
         end_backup(x, status != 0 ? e : NULL);
     } else {
-        resp_conn_touch(x->conn); /* The flush calls backup_pump() for the next chunk. */
+        resp_conn_schedule_flush(x->conn); /* The flush calls backup_pump() for the next chunk. */
     }
 }
 
 void backup_pump(struct resp_conn *c)
 {
     struct conn_backup *x = c->backup;
-    if (x == NULL || x->asked || c->closing) {
+    if (x == NULL || x->chunk_pending || c->closing) {
         return;
     }
     if (c->eof) {
         resp_conn_kill(c);
         return;
     }
-    if (resp_conn_unsent(c) + x->request->answer.len <= STREAM_BYTES_SOFT / 2) {
-        x->asked = true;
-        cluster_backup_next(x->backup, on_piece, x);
+    if (resp_conn_unsent(c) + x->request->response.len <= STREAM_BYTES_SOFT / 2) {
+        x->chunk_pending = true;
+        cluster_backup_next(x->backup, on_chunk, x);
     }
 }
 
@@ -128,7 +128,7 @@ void backup_verb(struct resp_conn *c, struct resp_request *x)
             n->request = x;
             x->state = REQUEST_RUNNING;
             c->backup = n;
-            resp_conn_touch(c);
+            resp_conn_schedule_flush(c);
         } else {
             mem_free(n);
             verb_fail(x, ERR_NOMEM, "try again", "out of memory");

@@ -15,95 +15,95 @@
 #include "base/json_read.h"
 #include "net/resp/verbs.h"
 
-void parts_begin(struct resp_conn *c, struct resp_request *x, struct resp_request *list,
+void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_request *list,
                  size_t count)
 {
-    bool alone = c->head == x && c->out.len == 0 && count > 0;
-    put_array(answer_out(x), count);
-    c->lone_head = alone ? c->out.len : c->lone_head;
-    answer_done(x);
+    bool alone = c->head == req && c->out.len == 0 && count > 0;
+    put_array(resp_output(req), count);
+    c->lone_header_len = alone ? c->out.len : c->lone_header_len;
+    resp_complete(req);
     while (list != NULL) {
         struct resp_request *part = list;
         list = part->next;
         part->part = true;
         /* A part without arguments failed to parse and already has its error response. */
-        part->state = part->argc > 0 ? REQUEST_HELD : REQUEST_DONE;
+        part->state = part->argc > 0 ? REQUEST_DEFERRED : REQUEST_DONE;
         request_append(c, part);
-        if (c->held == NULL && part->state == REQUEST_HELD) {
-            c->held = part;
+        if (c->next_part == NULL && part->state == REQUEST_DEFERRED) {
+            c->next_part = part;
         }
     }
     parts_run(c);
-    resp_conn_touch(c);
+    resp_conn_schedule_flush(c);
 }
 
 /* Returns true if the request may be part of an EXEC or BATCH, and otherwise responds with an
  * error. A verb qualifies only if it returns one immediate response. */
-static bool may_be_part(struct resp_request *x, const struct resp_verb *v)
+static bool may_be_part(struct resp_request *req, const struct resp_verb *v)
 {
     if (v == NULL || (v->flags & VERB_QUEUED) != 0) {
         return true;
     }
-    verb_fail(x, ERR_BADARG, "send it by itself", "%s cannot stand among others", v->name);
+    verb_fail(req, ERR_BADARG, "send it by itself", "%s cannot stand among others", v->name);
     return false;
 }
 
-static bool is_write(const struct resp_conn *c, const struct resp_request *x,
+static bool is_write(const struct resp_conn *c, const struct resp_request *req,
                      const struct resp_verb *v)
 {
     const struct command_def *def =
-        v == NULL ? registry_find(service_registry(c->server->o.service), x->argv[0]) : NULL;
+        v == NULL ? registry_find(service_registry(c->server->o.service), req->argv[0]) : NULL;
     return def != NULL && def->kind == COMMAND_TRANSACTION && def->read == READ_NONE;
 }
 
 void parts_run(struct resp_conn *c)
 {
-    while (c->held != NULL && !c->closing) {
-        struct resp_request *x = c->held;
-        const struct resp_verb *v = verb_find(c, x);
-        bool write = is_write(c, x, v);
-        if (c->parts_open > 0 && !(write && c->parts_write)) {
+    while (c->next_part != NULL && !c->closing) {
+        struct resp_request *req = c->next_part;
+        const struct resp_verb *v = verb_find(c, req);
+        bool write = is_write(c, req, v);
+        if (c->parts_running > 0 && !(write && c->parts_write)) {
             return; /* This function runs again when the earlier parts complete. */
         }
         do {
-            c->held = c->held->next;
-        } while (c->held != NULL && c->held->state != REQUEST_HELD);
-        c->parts_open++;
+            c->next_part = c->next_part->next;
+        } while (c->next_part != NULL && c->next_part->state != REQUEST_DEFERRED);
+        c->parts_running++;
         c->parts_write = write;
-        if (may_be_part(x, v)) {
-            verb_run(c, x, v); /* This may free x. */
+        if (may_be_part(req, v)) {
+            verb_run(c, req, v); /* This may free x. */
         }
     }
 }
 
 /* ---- BATCH --------------------------------------------------------------------------- */
 
-static int add_value(struct resp_request *x, struct json_scan *s, enum json_token t,
+static int add_value(struct resp_request *req, struct json_scan *s, enum json_token t,
                      struct error *e)
 {
     char number[24];
-    struct span word = s->text;
+    struct span arg = s->text;
     if (t == JSON_INT) {
         int n = snprintf(number, sizeof number, "%" PRId64, s->integer);
-        word = span_make(number, (size_t)n);
+        arg = span_make(number, (size_t)n);
     } else if (t != JSON_STRING) {
         return error_set(e, ERR_BADARG, "a request is a list of texts and whole numbers");
     }
-    return request_add_word(x, word)
+    return request_add_arg(req, arg)
                ? 0
                : error_set(e, ERR_TOOBIG, "a request has at most %d words", REQUEST_ARGS_MAX);
 }
 
 /* Parses a request given as a JSON array, such as `["hold","1","ann","A1"]`. This form needs no
  * inline quoting. */
-static int parse_list(struct resp_request *x, struct span text, struct error *e)
+static int parse_list(struct resp_request *req, struct span text, struct error *e)
 {
     struct json_scan s;
     int rc = 0;
     json_scan_init(&s, text);
     (void)json_next(&s); /* Skip the opening bracket, which the caller has already checked. */
     for (enum json_token t = json_next(&s); rc == 0 && t != JSON_LIST_END; t = json_next(&s)) {
-        rc = t == JSON_FAILED ? s.error.code : add_value(x, &s, t, e);
+        rc = t == JSON_FAILED ? s.error.code : add_value(req, &s, t, e);
         if (t == JSON_FAILED) {
             *e = s.error;
         }
@@ -116,45 +116,45 @@ static int parse_list(struct resp_request *x, struct span text, struct error *e)
     return rc;
 }
 
-static int parse_request(struct resp_request *x, struct span text, struct error *e)
+static int parse_request(struct resp_request *req, struct span text, struct error *e)
 {
     int rc = 0;
     if (text.len > 0 && text.data[0] == '[') {
-        rc = parse_list(x, text, e);
-    } else if (!parse_line(x, text.data, text.data + text.len)) {
+        rc = parse_list(req, text, e);
+    } else if (!parse_line(req, text.data, text.data + text.len)) {
         rc = error_set(e, ERR_BADARG, "unbalanced quotes, or too many words");
     }
-    if (rc == 0 && x->argc == 0) {
+    if (rc == 0 && req->argc == 0) {
         rc = error_set(e, ERR_BADARG, "the request is empty");
     }
     return rc;
 }
 
-void batch_verb(struct resp_conn *c, struct resp_request *x)
+void batch_verb(struct resp_conn *c, struct resp_request *req)
 {
-    size_t count = x->argc - 1;
+    size_t count = req->argc - 1;
     struct resp_request *list = NULL, **end = &list;
     for (size_t i = 0; i < count; i++, end = &(*end)->next) {
         *end = request_new(c->server);
         if (*end == NULL) {
             requests_free(c->server, list);
-            verb_fail(x, ERR_NOMEM, "try again", "out of memory; nothing was done");
+            verb_fail(req, ERR_NOMEM, "try again", "out of memory; nothing was done");
             return;
         }
     }
     /* Parse all parts now. Their text belongs to x, which parts_begin() may free. */
     struct error e;
-    const struct span *text = x->argv + 1;
+    const struct span *text = req->argv + 1;
     for (struct resp_request *part = list; part != NULL; part = part->next, text++) {
         error_clear(&e);
         if (parse_request(part, *text, &e) != 0) {
             error_hint(&e, "a line, or a JSON list of words: BATCH 'hold 1 ann A1' "
                            "'[\"hold\",\"1\",\"bob\",\"A2\"]'");
             part->argc = 0;
-            buf_clear(&part->words);
-            put_error(&part->answer, &e);
+            buf_clear(&part->arg_bytes);
+            put_error(&part->response, &e);
         }
-        request_words(part);
+        request_resolve_args(part);
     }
-    parts_begin(c, x, list, count);
+    parts_begin(c, req, list, count);
 }

@@ -25,14 +25,14 @@
 
 static size_t stream_bytes(const struct resp_conn *c)
 {
-    return resp_conn_unsent(c) + (c->running != NULL ? c->running->answer.len : 0);
+    return resp_conn_unsent(c) + (c->running != NULL ? c->running->response.len : 0);
 }
 
 static void on_output(void *arg, const char *kind, struct span text, struct span columns)
 {
     struct resp_conn *c = arg;
     ASSERT(c->running != NULL);
-    struct buf *b = answer_out(c->running);
+    struct buf *b = resp_output(c->running);
     bool value = strcmp(kind, "value") == 0;
     put_array(b, value ? 3 : 2);
     put_text(b, kind);
@@ -46,12 +46,12 @@ static void on_output(void *arg, const char *kind, struct span text, struct span
             scripts_pause(c->task, true);
         }
     }
-    resp_conn_touch(c);
+    resp_conn_schedule_flush(c);
 }
 
 /* Sets the last seen log index of the connection and of its session to the newer of the two, so
  * that each reads the other's writes. */
-static void share_seen(struct resp_conn *c)
+static void sync_seen_index(struct resp_conn *c)
 {
     uint64_t *seen = scripts_session_seen(c->session);
     uint64_t newest = *seen > c->seen_index ? *seen : c->seen_index;
@@ -61,10 +61,10 @@ static void share_seen(struct resp_conn *c)
 static void on_done(void *arg, int status, const struct error *e, struct span traceback)
 {
     struct resp_conn *c = arg;
-    struct resp_request *x = c->running;
+    struct resp_request *req = c->running;
     char line[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 64] = "";
-    ASSERT(x != NULL);
-    struct buf *b = answer_out(x);
+    ASSERT(req != NULL);
+    struct buf *b = resp_output(req);
     if (e != NULL && e->code != 0) {
         (void)error_format(e, line, sizeof line);
     }
@@ -76,8 +76,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     c->running = NULL;
     c->task = NULL;
     c->task_paused = false;
-    share_seen(c);
-    answer_done(x);
+    sync_seen_index(c);
+    resp_complete(req);
     if (!c->starting) {
         console_pump(c);
     }
@@ -85,20 +85,21 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
 
 static const struct task_events events = { .output = on_output, .done = on_done };
 
-static void start(struct resp_conn *c, struct resp_request *x)
+static void start_statement(struct resp_conn *c, struct resp_request *req)
 {
     struct task *t;
-    c->running = x;
+    c->running = req;
     c->starting = true;
-    x->state = REQUEST_RUNNING;
-    share_seen(c);
-    if (text_ieq(x->argv[0], span_of("USHER.LINE"))) {
-        t = scripts_statement(c->session, x->argv[1], x->argc > 2 ? x->argv[2] : span_of(""),
-                              x->argc > 3, &events, c);
-    } else if (text_ieq(x->argv[0], span_of("USHER.COMPLETE"))) {
-        t = scripts_complete(c->session, x->argv[1], &events, c);
+    req->state = REQUEST_RUNNING;
+    sync_seen_index(c);
+    if (text_ieq(req->argv[0], span_of("USHER.LINE"))) {
+        t = scripts_statement(c->session, req->argv[1], req->argc > 2 ? req->argv[2] : span_of(""),
+                              req->argc > 3, &events, c);
+    } else if (text_ieq(req->argv[0], span_of("USHER.COMPLETE"))) {
+        t = scripts_complete(c->session, req->argv[1], &events, c);
     } else {
-        t = scripts_run(c->session, x->argv[1], x->argv[2], x->argv + 3, x->argc - 3, &events, c);
+        t = scripts_run(c->session, req->argv[1], req->argv[2], req->argv + 3, req->argc - 3,
+                        &events, c);
     }
     if (t == NULL) {
         struct error e;
@@ -107,7 +108,7 @@ static void start(struct resp_conn *c, struct resp_request *x)
         on_done(c, 1, &e, span_of(""));
     }
     c->starting = false;
-    if (c->running == x) { /* The statement may have finished already. */
+    if (c->running == req) { /* The statement may have finished already. */
         c->task = t;
         if (c->task_paused) {
             scripts_pause(t, true);
@@ -122,118 +123,118 @@ void console_pump(struct resp_conn *c)
         scripts_pause(c->task, false);
     }
     /* Without a session, no statement can be waiting. */
-    struct resp_request *x = c->session != NULL ? c->head : NULL;
-    while (c->running == NULL && !c->starting && !c->closing && x != NULL) {
-        if (x->state == REQUEST_WAITING) {
-            start(c, x);
+    struct resp_request *req = c->session != NULL ? c->head : NULL;
+    while (c->running == NULL && !c->starting && !c->closing && req != NULL) {
+        if (req->state == REQUEST_WAITING) {
+            start_statement(c, req);
             /* The statement may have finished and been freed, so start again from the head. */
-            x = c->head;
+            req = c->head;
         } else {
-            x = x->next;
+            req = req->next;
         }
     }
 }
 
-static bool has_scripts(struct resp_conn *c, struct resp_request *x)
+static bool has_scripts(struct resp_conn *c, struct resp_request *req)
 {
     if (c->server->o.scripts == NULL) {
-        verb_fail(x, ERR_NOTREADY, "ask another node", "this node runs no scripts");
+        verb_fail(req, ERR_NOTREADY, "ask another node", "this node runs no scripts");
     }
     return c->server->o.scripts != NULL;
 }
 
-void console_session(struct resp_conn *c, struct resp_request *x)
+void console_session(struct resp_conn *c, struct resp_request *req)
 {
     struct error e;
-    if (!has_scripts(c, x)) {
+    if (!has_scripts(c, req)) {
         return;
     }
     if (c->session == NULL) {
         c->session = scripts_session_new(c->server->o.scripts, &c->user, &e);
     }
     if (c->session != NULL) {
-        verb_ok(x);
+        verb_ok(req);
     } else {
-        verb_error(x, &e);
+        verb_error(req, &e);
     }
 }
 
-void console_statement(struct resp_conn *c, struct resp_request *x)
+void console_statement(struct resp_conn *c, struct resp_request *req)
 {
     if (c->session == NULL) {
-        verb_fail(x, ERR_BADARG, "send USHER.SESSION first", "no console session");
+        verb_fail(req, ERR_BADARG, "send USHER.SESSION first", "no console session");
         return;
     }
-    x->state = REQUEST_WAITING;
+    req->state = REQUEST_WAITING;
     console_pump(c);
 }
 
-void console_kill(struct resp_conn *c, struct resp_request *x)
+void console_kill(struct resp_conn *c, struct resp_request *req)
 {
     if (c->task != NULL) {
         scripts_kill(c->task, "interrupted");
     }
     /* KILL sends no response, because it could only arrive after the statement's own. */
-    answer_done(x);
+    resp_complete(req);
 }
 
-void console_prompt(struct resp_conn *c, struct resp_request *x)
+void console_prompt(struct resp_conn *c, struct resp_request *req)
 {
     struct buf json = BUF_INIT;
-    if (!has_scripts(c, x)) {
+    if (!has_scripts(c, req)) {
         return;
     }
     scripts_prompt(c->server->o.scripts, &json);
-    put_bulk(answer_out(x), span_make((const char *)json.data, json.len));
+    put_bulk(resp_output(req), span_make((const char *)json.data, json.len));
     buf_free(&json);
-    answer_done(x);
+    resp_complete(req);
 }
 
 /* ---- Commands with progress output ---- */
 
 static void on_frame(struct request *r, const char *kind, struct span text)
 {
-    struct resp_request *x = r->arg;
-    struct buf *b = answer_out(x);
+    struct resp_request *req = r->arg;
+    struct buf *b = resp_output(req);
     put_array(b, 2);
     put_text(b, kind);
     put_bulk(b, text);
-    resp_conn_touch(x->conn);
+    resp_conn_schedule_flush(req->conn);
 }
 
-static bool has_room(struct request *r)
+static bool can_write_output(struct request *r)
 {
-    const struct resp_request *x = r->arg;
-    return stream_bytes(x->conn) + x->answer.len <= STREAM_BYTES_SOFT;
+    const struct resp_request *req = r->arg;
+    return stream_bytes(req->conn) + req->response.len <= STREAM_BYTES_SOFT;
 }
 
 /* Runs a command. A node command streams its output as arrays before its response, except inside
  * EXEC or BATCH, where each part must have exactly one response. */
-void console_call(struct resp_conn *c, struct resp_request *x)
+void console_call(struct resp_conn *c, struct resp_request *req)
 {
     const struct command_def *def =
-        registry_find(service_registry(c->server->o.service), x->argv[1]);
+        registry_find(service_registry(c->server->o.service), req->argv[1]);
     bool node = def != NULL && def->kind == COMMAND_NODE;
-    if (node && text_ieq(x->argv[0], span_of("USHER.AGAIN"))) {
-        verb_fail(x, ERR_UNKNOWN, "look before you run it again",
+    if (node && text_ieq(req->argv[0], span_of("USHER.AGAIN"))) {
+        verb_fail(req, ERR_UNKNOWN, "look before you run it again",
                   "the connection broke while `%s` ran: it may have happened", def->name);
         return;
     }
-    verb_prepare(c, x, 1);
-    if (node && !x->part) {
+    verb_prepare(c, req, 1);
+    if (node && !req->part) {
         /* This frame tells the client that it is a node command, whose response is final. */
-        on_frame(&x->request, "node", span_of(""));
-        x->request.output = on_frame;
-        x->request.room = has_room;
+        on_frame(&req->request, "node", span_of(""));
+        req->request.output = on_frame;
+        req->request.room = can_write_output;
     }
-    service_submit(c->server->o.service, &x->request);
+    service_submit(c->server->o.service, &req->request);
 }
 
-bool console_streams(const struct resp_conn *c)
+bool console_is_streaming(const struct resp_conn *c)
 {
-    for (const struct resp_request *x = c->head; x != NULL; x = x->next) {
-        if (x->state == REQUEST_RUNNING || x->state == REQUEST_WAITING ||
-            (x->state == REQUEST_SERVICE && x->request.output != NULL)) {
+    for (const struct resp_request *req = c->head; req != NULL; req = req->next) {
+        if (req->state == REQUEST_RUNNING || req->state == REQUEST_WAITING ||
+            (req->state == REQUEST_SERVICE && req->request.output != NULL)) {
             return true;
         }
     }
@@ -252,18 +253,18 @@ void console_free(struct resp_conn *c)
     c->task = NULL;
     c->task_paused = false;
     if (c->running != NULL && !c->closing) {
-        struct resp_request *x = c->running;
+        struct resp_request *req = c->running;
         c->running = NULL;
-        verb_fail(x, ERR_CANCELED, "", "the session has ended");
+        verb_fail(req, ERR_CANCELED, "", "the session has ended");
     }
     c->running = NULL;
-    for (struct resp_request *x = c->head; x != NULL && !c->closing;) {
-        if (x->state == REQUEST_WAITING) {
-            verb_fail(x, ERR_CANCELED, "", "the session has ended");
-            /* This request and later ones may have been freed, so start again from the head. */
-            x = c->head;
+    for (struct resp_request *req = c->head; req != NULL && !c->closing;) {
+        if (req->state == REQUEST_WAITING) {
+            verb_fail(req, ERR_CANCELED, "", "the session has ended");
+            /* This request and later ones may have been freed, so restart the scan. */
+            req = c->head;
         } else {
-            x = x->next;
+            req = req->next;
         }
     }
 }

@@ -48,8 +48,8 @@ static void put_server(struct resp_conn *c, struct buf *b)
 static void put_clients(struct resp_conn *c, struct buf *b)
 {
     size_t waiting = 0;
-    for (const struct resp_conn *x = c->server->conns; x != NULL; x = x->next) {
-        waiting += x != c && x->owed > 0;
+    for (const struct resp_conn *other = c->server->conns; other != NULL; other = other->next) {
+        waiting += other != c && other->pending > 0;
     }
     put_field(b, "connected_clients", resp_connections(c->server));
     put_field(b, "blocked_clients", waiting);
@@ -191,29 +191,29 @@ static const struct {
 
 /* Returns true if an operator requested the `stages` section by name. It is never included by
  * default, because it turns on measurements that cost CPU time. */
-static bool wants_stages(const struct resp_conn *c, const struct resp_request *x)
+static bool wants_stages(const struct resp_conn *c, const struct resp_request *req)
 {
-    return c->user.access >= ACCESS_OPERATOR && x->argc == 2 &&
-           text_ieq(x->argv[1], span_of("stages"));
+    return c->user.access >= ACCESS_OPERATOR && req->argc == 2 &&
+           text_ieq(req->argv[1], span_of("stages"));
 }
 
-static bool wanted(const struct resp_request *x, const char *name)
+static bool is_requested(const struct resp_request *req, const char *name)
 {
     static const char *const all[] = { "default", "all", "everything" };
-    for (size_t i = 1; i < x->argc; i++) {
-        if (text_ieq(x->argv[i], span_of(name))) {
+    for (size_t i = 1; i < req->argc; i++) {
+        if (text_ieq(req->argv[i], span_of(name))) {
             return true;
         }
         for (size_t k = 0; k < sizeof all / sizeof all[0]; k++) {
-            if (text_ieq(x->argv[i], span_of(all[k]))) {
+            if (text_ieq(req->argv[i], span_of(all[k]))) {
                 return true;
             }
         }
     }
-    return x->argc == 1;
+    return req->argc == 1;
 }
 
-void info_verb(struct resp_conn *c, struct resp_request *x)
+void info_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct buf text = BUF_INIT;
     bool cluster = service_cluster(c->server->o.service) != NULL;
@@ -222,16 +222,16 @@ void info_verb(struct resp_conn *c, struct resp_request *x)
         if (c->user.access < sections[i].access || (sections[i].cluster && !cluster)) {
             put = put == put_replication ? put_role : NULL;
         }
-        if (put != NULL && wanted(x, sections[i].name)) {
+        if (put != NULL && is_requested(req, sections[i].name)) {
             buf_printf(&text, "%s# %s\r\n", text.len > 0 ? "\r\n" : "", sections[i].title);
             put(c, &text);
         }
     }
-    if (wants_stages(c, x)) {
+    if (wants_stages(c, req)) {
         buf_put_str(&text, "# Stages\r\n");
         put_stages(c, &text);
     }
-    put_bulk(answer_out(x), span_make(text.len > 0 ? (const char *)text.data : "", text.len));
+    put_bulk(resp_output(req), span_make(text.len > 0 ? (const char *)text.data : "", text.len));
     buf_free(&text);
-    answer_done(x);
+    resp_complete(req);
 }

@@ -18,7 +18,7 @@
 #include "net/resp/verbs.h"
 #include "service/watching/request_feed.h"
 
-static void exec_watched(struct resp_conn *c, struct resp_request *x);
+static void exec_watched(struct resp_conn *c, struct resp_request *req);
 
 static void unwatch(struct resp_conn *c)
 {
@@ -41,51 +41,52 @@ static struct resp_request *take_queue(struct resp_conn *c)
 
 void multi_free(struct resp_conn *c) { requests_free(c->server, take_queue(c)); }
 
-void multi_begin(struct resp_conn *c, struct resp_request *x)
+void multi_begin(struct resp_conn *c, struct resp_request *req)
 {
     if (c->multi.open) {
-        verb_fail(x, ERR_BADARG, "EXEC or DISCARD first", "MULTI calls can not be nested");
+        verb_fail(req, ERR_BADARG, "EXEC or DISCARD first", "MULTI calls can not be nested");
         return;
     }
     c->multi.open = true;
-    verb_ok(x);
+    verb_ok(req);
 }
 
-void multi_discard(struct resp_conn *c, struct resp_request *x)
+void multi_discard(struct resp_conn *c, struct resp_request *req)
 {
     if (!c->multi.open) {
-        verb_fail(x, ERR_BADARG, "MULTI begins one", "DISCARD without MULTI");
+        verb_fail(req, ERR_BADARG, "MULTI begins one", "DISCARD without MULTI");
         return;
     }
     multi_free(c);
-    verb_ok(x);
+    verb_ok(req);
 }
 
-void multi_exec(struct resp_conn *c, struct resp_request *x)
+void multi_exec(struct resp_conn *c, struct resp_request *req)
 {
     if (!c->multi.open) {
-        verb_fail(x, ERR_BADARG, "MULTI begins one", "EXEC without MULTI");
+        verb_fail(req, ERR_BADARG, "MULTI begins one", "EXEC without MULTI");
     } else if (c->multi.failed) {
         multi_free(c);
-        buf_put_str(answer_out(x), "-EXECABORT Transaction discarded because of previous errors; "
-                                   "nothing was done\r\n");
-        answer_done(x);
+        buf_put_str(resp_output(req),
+                    "-EXECABORT Transaction discarded because of previous errors; "
+                    "nothing was done\r\n");
+        resp_complete(req);
     } else if (c->multi.guards != NULL) {
-        exec_watched(c, x);
+        exec_watched(c, req);
     } else {
         size_t count = c->multi.count;
-        parts_begin(c, x, take_queue(c), count);
+        parts_begin(c, req, take_queue(c), count);
     }
 }
 
 /* ---- Queueing ----------------------------------------------------------------------- */
 
-static int check_command(struct resp_conn *c, const struct resp_request *x, struct error *e)
+static int check_command(struct resp_conn *c, const struct resp_request *req, struct error *e)
 {
     const struct registry *r = service_registry(c->server->o.service);
     struct call call;
     memset(&call, 0, sizeof call);
-    int rc = call_parse(r, x->argc, x->argv, &call, e);
+    int rc = call_parse(r, req->argc, req->argv, &call, e);
     if (rc == 0) {
         rc = verb_check_access(c, call.def->name, call.def->access, e);
     }
@@ -93,52 +94,52 @@ static int check_command(struct resp_conn *c, const struct resp_request *x, stru
     return rc;
 }
 
-static int check(struct resp_conn *c, const struct resp_request *x, const struct resp_verb *v,
-                 struct error *e)
+static int check_queueable(struct resp_conn *c, const struct resp_request *req,
+                           const struct resp_verb *v, struct error *e)
 {
     const struct multi *m = &c->multi;
     error_clear(e);
-    if (m->count >= MULTI_REQUESTS_MAX || m->bytes + x->words.len > REQUEST_BYTES_MAX) {
+    if (m->count >= MULTI_REQUESTS_MAX || m->bytes + req->arg_bytes.len > REQUEST_BYTES_MAX) {
         (void)error_set(e, ERR_TOOBIG, "more than fits between MULTI and EXEC: %d requests, 16 MiB",
                         MULTI_REQUESTS_MAX);
         error_hint(e, "send less at once, or without MULTI");
         return e->code;
     }
     if (v == NULL) {
-        return check_command(c, x, e);
+        return check_command(c, req, e);
     }
     if ((v->flags & VERB_QUEUED) == 0) {
         (void)error_set(e, ERR_BADARG, "%s is not allowed between MULTI and EXEC", v->name);
         error_hint(e, "send it before MULTI");
         return e->code;
     }
-    return verb_check(c, v, x, e);
+    return verb_check(c, v, req, e);
 }
 
-void multi_queue(struct resp_conn *c, struct resp_request *x, const struct resp_verb *v)
+void multi_queue(struct resp_conn *c, struct resp_request *req, const struct resp_verb *v)
 {
     struct multi *m = &c->multi;
     struct error e;
-    struct resp_request *kept = NULL;
-    if (check(c, x, v, &e) != 0 || (kept = request_new(c->server)) == NULL) {
+    struct resp_request *queued = NULL;
+    if (check_queueable(c, req, v, &e) != 0 || (queued = request_new(c->server)) == NULL) {
         if (e.code == 0) {
             (void)error_set(&e, ERR_NOMEM, "out of memory");
         }
         m->failed = true;
-        verb_error(x, &e);
+        verb_error(req, &e);
         return;
     }
-    request_swap_words(kept, x);
+    request_swap_args(queued, req);
     if (m->first == NULL) {
-        m->first = kept;
+        m->first = queued;
     } else {
-        *m->end = kept;
+        *m->end = queued;
     }
-    m->end = &kept->next;
+    m->end = &queued->next;
     m->count++;
-    m->bytes += kept->words.len;
-    put_simple(answer_out(x), "QUEUED");
-    answer_done(x);
+    m->bytes += queued->arg_bytes.len;
+    put_simple(resp_output(req), "QUEUED");
+    resp_complete(req);
 }
 
 /* ---- WATCH --------------------------------------------------------------------------- */
@@ -151,22 +152,23 @@ static const struct store *local_store(const struct resp_conn *c)
 }
 
 /* Replaces the arguments of `x` with the encoded transaction and submits it. Frees `encoded`. */
-static void submit(struct resp_conn *c, struct resp_request *x, struct buf *encoded, request_cb cb)
+static void submit(struct resp_conn *c, struct resp_request *req, struct buf *encoded,
+                   request_cb cb)
 {
-    x->argc = 0;
-    buf_clear(&x->words);
-    bool made = !encoded->failed && request_add_word(x, span_of(TRANSACTION_COMMAND)) &&
-                request_add_word(x, buf_span(encoded));
+    req->argc = 0;
+    buf_clear(&req->arg_bytes);
+    bool made = !encoded->failed && request_add_arg(req, span_of(TRANSACTION_COMMAND)) &&
+                request_add_arg(req, buf_span(encoded));
     buf_free(encoded);
     if (!made) {
         resp_conn_kill(c);
         return;
     }
-    request_words(x);
-    verb_prepare(c, x, 0);
-    x->request.cb = cb;
+    request_resolve_args(req);
+    verb_prepare(c, req, 0);
+    req->request.cb = cb;
     c->multi.waiting = true;
-    service_submit_transaction(c->server->o.service, &x->request);
+    service_submit_transaction(c->server->o.service, &req->request);
 }
 
 /* Handles the leader's response to WATCH. The guards that this WATCH added are first in the list.
@@ -174,8 +176,8 @@ static void submit(struct resp_conn *c, struct resp_request *x, struct buf *enco
  * transaction unguarded. */
 static void on_watched(struct request *r, const struct answer *a)
 {
-    struct resp_request *x = r->arg;
-    struct resp_conn *c = x->conn;
+    struct resp_request *req = r->arg;
+    struct resp_conn *c = req->conn;
     bool old_leader = transaction_is_unsupported(a->code);
     size_t at = 1;
     for (struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next, at++) {
@@ -190,9 +192,9 @@ static void on_watched(struct request *r, const struct answer *a)
     }
     c->multi.waiting = false;
     if (a->code == 0 || old_leader) {
-        verb_ok(x);
+        verb_ok(req);
     } else {
-        verb_error(x, a->error);
+        verb_error(req, a->error);
     }
 }
 
@@ -211,49 +213,49 @@ static bool add_guard(struct resp_conn *c, struct span event)
     return true;
 }
 
-void multi_watch(struct resp_conn *c, struct resp_request *x)
+void multi_watch(struct resp_conn *c, struct resp_request *req)
 {
     struct buf encoded = BUF_INIT;
     struct span event;
     size_t count = 0;
     if (c->multi.open) {
-        verb_fail(x, ERR_BADARG, "send it before MULTI", "WATCH inside MULTI is not allowed");
+        verb_fail(req, ERR_BADARG, "send it before MULTI", "WATCH inside MULTI is not allowed");
         return;
     }
     for (const struct guard *g = c->multi.guards; g != NULL; g = g->next) {
         count++;
     }
-    if (count + x->argc - 1 > SUBSCRIPTIONS_MAX) {
-        verb_fail(x, ERR_LIMIT, "UNWATCH first", "at most %d events are watched",
+    if (count + req->argc - 1 > SUBSCRIPTIONS_MAX) {
+        verb_fail(req, ERR_LIMIT, "UNWATCH first", "at most %d events are watched",
                   SUBSCRIPTIONS_MAX);
         return;
     }
-    for (size_t i = 1; i < x->argc; i++) {
-        if (!push_event(x->argv[i], &event)) {
-            verb_fail(x, ERR_BADARG, "usage: WATCH event:ID...",
+    for (size_t i = 1; i < req->argc; i++) {
+        if (!push_parse_channel(req->argv[i], &event)) {
+            verb_fail(req, ERR_BADARG, "usage: WATCH event:ID...",
                       "what can be watched is called event:ID");
             return;
         }
     }
-    for (size_t i = 1; i < x->argc; i++) {
-        (void)push_event(x->argv[i], &event);
+    for (size_t i = 1; i < req->argc; i++) {
+        (void)push_parse_channel(req->argv[i], &event);
         encoded.failed = encoded.failed || !add_guard(c, event);
     }
     for (const struct guard *g = c->multi.guards; g != NULL && g->fresh; g = g->next) {
         transaction_put_guard(&encoded, event_of(g), EVENT_GUARD_NONE);
     }
-    submit(c, x, &encoded, on_watched);
+    submit(c, req, &encoded, on_watched);
 }
 
-void multi_unwatch(struct resp_conn *c, struct resp_request *x)
+void multi_unwatch(struct resp_conn *c, struct resp_request *req)
 {
     unwatch(c);
-    verb_ok(x);
+    verb_ok(req);
 }
 
 /* ---- EXEC after WATCH ---------------------------------------------------------------- */
 
-static bool guards_hold_here(const struct resp_conn *c)
+static bool guards_hold_locally(const struct resp_conn *c)
 {
     const struct guard *g = c->multi.guards;
     while (g != NULL && event_guard_holds(g->known, local_store(c), event_of(g))) {
@@ -263,23 +265,23 @@ static bool guards_hold_here(const struct resp_conn *c)
 }
 
 /* Copies the leader's results into the responses of the parts that it ran. */
-static void take_results(struct resp_request *x, struct span results)
+static void copy_results(struct resp_request *req, struct span results)
 {
     struct reader r;
     reader_init(&r, results.data + 1, results.len - 1);
-    for (struct resp_request *part = x->next; part != NULL; part = part->next) {
+    for (struct resp_request *part = req->next; part != NULL; part = part->next) {
         if (!part->part || !part->at_leader) {
             continue;
         }
         bool ok = reader_u8(&r) != 0;
         struct span text = reader_bytes(&r);
         if (ok) {
-            put_bulk(&part->answer, text);
+            put_bulk(&part->response, text);
         } else {
-            buf_printf(&part->answer, "-%.*s\r\n", SPAN_ARG(text));
+            buf_printf(&part->response, "-%.*s\r\n", SPAN_ARG(text));
         }
         part->state = REQUEST_DONE;
-        x->conn->repeats.settled = x->conn->repeats.settled || part->write;
+        req->conn->resends.write_completed = req->conn->resends.write_completed || part->write;
     }
 }
 
@@ -287,32 +289,32 @@ static void take_results(struct resp_request *x, struct span results)
  * because parsing was paused while it waited. */
 static void on_executed(struct request *r, const struct answer *a)
 {
-    struct resp_request *x = r->arg;
-    struct resp_conn *c = x->conn;
+    struct resp_request *req = r->arg;
+    struct resp_conn *c = req->conn;
     bool old_leader = transaction_is_unsupported(a->code);
     int outcome = a->code == 0 && a->json.len > 0 ? a->json.data[0] : TRANSACTION_BROKEN;
-    bool runs = old_leader ? guards_hold_here(c) : outcome != TRANSACTION_BROKEN;
+    bool runs = old_leader ? guards_hold_locally(c) : outcome != TRANSACTION_BROKEN;
     size_t count = 0;
     multi_free(c);
     if (outcome == TRANSACTION_RAN) {
-        take_results(x, a->json);
+        copy_results(req, a->json);
     }
-    for (struct resp_request *part = x->next; part != NULL; part = part->next) {
+    for (struct resp_request *part = req->next; part != NULL; part = part->next) {
         count += part->part;
         if (part->part && !runs) {
             part->state = REQUEST_DONE; /* The part is dropped without a response. */
-        } else if (part->state == REQUEST_HELD && c->held == NULL) {
-            c->held = part;
+        } else if (part->state == REQUEST_DEFERRED && c->next_part == NULL) {
+            c->next_part = part;
         }
     }
     if (runs) {
-        put_array(answer_out(x), count);
+        put_array(resp_output(req), count);
     } else if (a->code == 0 || old_leader) {
-        buf_put_str(answer_out(x), c->resp3 ? "_\r\n" : "*-1\r\n");
+        buf_put_str(resp_output(req), c->resp3 ? "_\r\n" : "*-1\r\n");
     } else {
-        put_error(answer_out(x), a->error);
+        put_error(resp_output(req), a->error);
     }
-    answer_done(x);
+    resp_complete(req);
 }
 
 /* Adds a part to the transaction if it is a command that the leader can run. */
@@ -332,7 +334,7 @@ static void encode_part(struct resp_conn *c, struct resp_request *part, struct b
     }
 }
 
-static void exec_watched(struct resp_conn *c, struct resp_request *x)
+static void exec_watched(struct resp_conn *c, struct resp_request *req)
 {
     struct buf encoded = BUF_INIT;
     for (const struct guard *g = c->multi.guards; g != NULL; g = g->next) {
@@ -344,7 +346,7 @@ static void exec_watched(struct resp_conn *c, struct resp_request *x)
         request_append(c, part);
         encode_part(c, part, &encoded);
         part->part = true;
-        part->state = REQUEST_HELD;
+        part->state = REQUEST_DEFERRED;
     }
-    submit(c, x, &encoded, on_executed);
+    submit(c, req, &encoded, on_executed);
 }

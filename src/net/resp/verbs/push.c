@@ -25,11 +25,11 @@
 
 /* Returns true if a push message for this subscription may be sent ahead of the pending
  * responses. */
-static bool goes_first(const struct subscription *s)
+static bool can_bypass_queue(const struct subscription *s)
 {
     const struct resp_conn *c = s->conn;
     return c->head == NULL ||
-           (c->resp3 && c->collected >= s->after && !c->head->part && c->pushed_behind == 0);
+           (c->resp3 && c->collected >= s->after && !c->head->part && c->pushed_queued == 0);
 }
 
 static void put_change(struct resp_conn *c, struct buf *b, const char *channel, struct span json)
@@ -43,21 +43,21 @@ static void put_change(struct resp_conn *c, struct buf *b, const char *channel, 
 static void push(struct subscription *s, struct span json)
 {
     struct resp_conn *c = s->conn;
-    if (goes_first(s)) {
+    if (can_bypass_queue(s)) {
         size_t before = c->out.len;
         put_change(c, &c->out, s->channel, json);
         c->pushed_out += c->out.len - before;
         return;
     }
-    struct resp_request *x = request_new(c->server);
-    if (x == NULL) {
+    struct resp_request *req = request_new(c->server);
+    if (req == NULL) {
         resp_conn_kill(c);
         return;
     }
-    x->push = true;
-    put_change(c, &x->answer, s->channel, json);
-    c->pushed_behind += x->answer.len;
-    request_append(c, x);
+    req->push = true;
+    put_change(c, &req->response, s->channel, json);
+    c->pushed_queued += req->response.len;
+    request_append(c, req);
 }
 
 static void on_change(void *arg, struct span event, uint64_t index, struct span json)
@@ -74,16 +74,16 @@ static void on_change(void *arg, struct span event, uint64_t index, struct span 
         return;
     }
     push(s, json);
-    if (c->pushed_behind + c->pushed_out + c->pushed_sending > PUSH_BYTES_MAX) {
+    if (c->pushed_queued + c->pushed_out + c->pushed_sending > PUSH_BYTES_MAX) {
         resp_conn_kill(c);
     } else {
-        resp_conn_touch(c);
+        resp_conn_schedule_flush(c);
     }
 }
 
-static size_t pushed(const struct resp_conn *c)
+static size_t unsent_push_bytes(const struct resp_conn *c)
 {
-    return c->pushed_behind + c->pushed_out + c->pushed_sending;
+    return c->pushed_queued + c->pushed_out + c->pushed_sending;
 }
 
 static void on_news(void *arg)
@@ -91,7 +91,7 @@ static void on_news(void *arg)
     struct subscription *s = arg;
     struct resp_conn *c = s->conn;
     struct event_news_item item;
-    while (!c->closing && pushed(c) < EVENT_BACKLOG_BYTES_MAX) {
+    while (!c->closing && unsent_push_bytes(c) < EVENT_BACKLOG_BYTES_MAX) {
         enum event_news news = event_reader_take(s->reader, &item);
         if (news == NEWS_FAILED && item.error->code != ERR_NOTFOUND) {
             resp_conn_kill(c); /* A push message cannot carry an error. */
@@ -103,14 +103,14 @@ static void on_news(void *arg)
             return;
         }
         push(s, item.json);
-        resp_conn_touch(c);
+        resp_conn_schedule_flush(c);
     }
-    c->pushes_wait = true;
+    c->pushes_blocked = true;
 }
 
 void push_resume(struct resp_conn *c)
 {
-    c->pushes_wait = false;
+    c->pushes_blocked = false;
     for (struct subscription *s = c->subs; s != NULL && !c->closing; s = s->next) {
         if (s->reader != NULL) {
             on_news(s);
@@ -130,7 +130,7 @@ bool push_follows_event(const struct resp_conn *c)
     return s != NULL;
 }
 
-static struct subscription **find(struct resp_conn *c, struct span channel)
+static struct subscription **find_subscription(struct resp_conn *c, struct span channel)
 {
     struct subscription **at = &c->subs;
     while (*at != NULL && !span_is(channel, (*at)->channel)) {
@@ -142,15 +142,15 @@ static struct subscription **find(struct resp_conn *c, struct span channel)
 void push_publish(struct resp *r, const char *channel, struct span text)
 {
     for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
-        struct subscription *s = *find(c, span_of(channel));
+        struct subscription *s = *find_subscription(c, span_of(channel));
         if (s != NULL) {
             push(s, text);
-            resp_conn_touch(c);
+            resp_conn_schedule_flush(c);
         }
     }
 }
 
-static void drop(struct resp_conn *c, struct subscription **at)
+static void remove_subscription(struct resp_conn *c, struct subscription **at)
 {
     struct subscription *s = *at;
     *at = s->next;
@@ -167,11 +167,11 @@ static void drop(struct resp_conn *c, struct subscription **at)
 void push_free(struct resp_conn *c)
 {
     while (c->subs != NULL) {
-        drop(c, &c->subs);
+        remove_subscription(c, &c->subs);
     }
 }
 
-bool push_event(struct span channel, struct span *event)
+bool push_parse_channel(struct span channel, struct span *event)
 {
     size_t n = strlen(PREFIX);
     if (channel.len <= n || memcmp(channel.data, PREFIX, n) != 0) {
@@ -183,7 +183,7 @@ bool push_event(struct span channel, struct span *event)
 
 /* Parses a channel name of the form event:ID:INDEX. Returns false for any other form. An event ID
  * never contains a colon. */
-static bool is_continued(struct span channel, struct span *event, uint64_t *after)
+static bool parse_resume_channel(struct span channel, struct span *event, uint64_t *after)
 {
     const char *colon = memrchr(channel.data, ':', channel.len);
     size_t n = colon != NULL ? (size_t)(colon - channel.data) : 0;
@@ -193,22 +193,22 @@ static bool is_continued(struct span channel, struct span *event, uint64_t *afte
         return false;
     }
     *after = (uint64_t)index;
-    return channel.len < ID_BYTES_MAX + 32 && push_event(span_make(channel.data, n), event);
+    return channel.len < ID_BYTES_MAX + 32 && push_parse_channel(span_make(channel.data, n), event);
 }
 
 /* Returns true for a Sentinel channel such as `+switch-master`. Clients may subscribe to any name
  * that starts with + or -. See push_publish(). */
-static bool is_sentinels(struct span channel)
+static bool is_sentinel_channel(struct span channel)
 {
     return channel.len > 1 && channel.len <= ID_BYTES_MAX &&
            (channel.data[0] == '+' || channel.data[0] == '-') &&
            memchr(channel.data, 0, channel.len) == NULL;
 }
 
-static void confirm(struct resp_conn *c, struct resp_request *x, const char *what,
-                    struct span channel)
+static void put_confirmation(struct resp_conn *c, struct resp_request *req, const char *what,
+                             struct span channel)
 {
-    struct buf *b = answer_out(x);
+    struct buf *b = resp_output(req);
     put_push(b, c->resp3, 3);
     put_text(b, what);
     if (channel.data != NULL) {
@@ -223,7 +223,7 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
 {
     struct span event;
     uint64_t after;
-    if (*find(c, channel) != NULL) {
+    if (*find_subscription(c, channel) != NULL) {
         return true;
     }
     struct subscription *s = mem_zalloc(sizeof *s);
@@ -234,13 +234,13 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     s->conn = c;
     s->after = c->appended;
     memcpy(s->channel, channel.data, channel.len);
-    if (push_event(channel, &event)) {
+    if (push_parse_channel(channel, &event)) {
         s->watch = service_watch(c->server->o.service, event, on_change, s);
-    } else if (is_continued(channel, &event, &after)) {
+    } else if (parse_resume_channel(channel, &event, &after)) {
         s->reader =
             event_reader_open(c->server->o.service, event, after, c->user.access, on_news, s);
     }
-    if (s->watch == NULL && s->reader == NULL && !is_sentinels(channel)) {
+    if (s->watch == NULL && s->reader == NULL && !is_sentinel_channel(channel)) {
         mem_free(s);
         return false;
     }
@@ -250,54 +250,55 @@ static bool subscribe_one(struct resp_conn *c, struct span channel)
     return true;
 }
 
-void push_subscribe(struct resp_conn *c, struct resp_request *x)
+void push_subscribe(struct resp_conn *c, struct resp_request *req)
 {
     struct span event;
     uint64_t after;
-    if (c->subs_count + x->argc - 1 > SUBSCRIPTIONS_MAX) {
-        verb_fail(x, ERR_LIMIT, "use another connection", "at most %d subscriptions",
+    if (c->subs_count + req->argc - 1 > SUBSCRIPTIONS_MAX) {
+        verb_fail(req, ERR_LIMIT, "use another connection", "at most %d subscriptions",
                   SUBSCRIPTIONS_MAX);
         return;
     }
-    for (size_t i = 1; i < x->argc; i++) {
-        if (!push_event(x->argv[i], &event) && !is_continued(x->argv[i], &event, &after) &&
-            !is_sentinels(x->argv[i])) {
-            verb_fail(x, ERR_BADARG, "channels are called event:ID or event:ID:INDEX",
+    for (size_t i = 1; i < req->argc; i++) {
+        if (!push_parse_channel(req->argv[i], &event) &&
+            !parse_resume_channel(req->argv[i], &event, &after) &&
+            !is_sentinel_channel(req->argv[i])) {
+            verb_fail(req, ERR_BADARG, "channels are called event:ID or event:ID:INDEX",
                       "there is no such channel");
             return;
         }
     }
-    for (size_t i = 1; i < x->argc; i++) {
-        if (!subscribe_one(c, x->argv[i])) {
-            verb_fail(x, ERR_NOMEM, "try again", "out of memory");
+    for (size_t i = 1; i < req->argc; i++) {
+        if (!subscribe_one(c, req->argv[i])) {
+            verb_fail(req, ERR_NOMEM, "try again", "out of memory");
             return;
         }
-        confirm(c, x, "subscribe", x->argv[i]);
+        put_confirmation(c, req, "subscribe", req->argv[i]);
     }
-    answer_done(x);
+    resp_complete(req);
     push_resume(c);
 }
 
-void push_unsubscribe(struct resp_conn *c, struct resp_request *x)
+void push_unsubscribe(struct resp_conn *c, struct resp_request *req)
 {
-    if (x->argc == 1) {
+    if (req->argc == 1) {
         bool any = c->subs != NULL;
         while (c->subs != NULL) {
             char channel[sizeof c->subs->channel];
             memcpy(channel, c->subs->channel, sizeof channel);
-            drop(c, &c->subs);
-            confirm(c, x, "unsubscribe", span_of(channel));
+            remove_subscription(c, &c->subs);
+            put_confirmation(c, req, "unsubscribe", span_of(channel));
         }
         if (!any) {
-            confirm(c, x, "unsubscribe", (struct span){ NULL, 0 });
+            put_confirmation(c, req, "unsubscribe", (struct span){ NULL, 0 });
         }
     }
-    for (size_t i = 1; i < x->argc; i++) {
-        struct subscription **at = find(c, x->argv[i]);
+    for (size_t i = 1; i < req->argc; i++) {
+        struct subscription **at = find_subscription(c, req->argv[i]);
         if (*at != NULL) {
-            drop(c, at);
+            remove_subscription(c, at);
         }
-        confirm(c, x, "unsubscribe", x->argv[i]);
+        put_confirmation(c, req, "unsubscribe", req->argv[i]);
     }
-    answer_done(x);
+    resp_complete(req);
 }

@@ -22,7 +22,7 @@ static bool endpoint_of(const char *address, struct endpoint *out)
     return address_split(address, out->host, sizeof out->host, out->port) != 0;
 }
 
-static bool serves(struct cluster *cluster, const struct cluster_status *st)
+static bool can_serve(struct cluster *cluster, const struct cluster_status *st)
 {
     struct error e;
     return st->leader[0] != 0 && cluster_check_current(cluster, &e) == 0 &&
@@ -30,9 +30,9 @@ static bool serves(struct cluster *cluster, const struct cluster_status *st)
 }
 
 /* Returns the address that clients should use, or "" if no node is known to serve requests. */
-static const char *master(struct cluster *cluster, const struct cluster_status *st)
+static const char *master_address(struct cluster *cluster, const struct cluster_status *st)
 {
-    if (serves(cluster, st)) {
+    if (can_serve(cluster, st)) {
         return st->address;
     }
     for (size_t i = 0; i < st->members_count; i++) {
@@ -43,16 +43,16 @@ static const char *master(struct cluster *cluster, const struct cluster_status *
     return "";
 }
 
-static bool is_other(const struct cluster_member *m, const char *than)
+static bool is_other(const struct cluster_member *m, const char *excluded)
 {
-    return (m->reachable || m->self) && strcmp(m->address, than) != 0;
+    return (m->reachable || m->self) && strcmp(m->address, excluded) != 0;
 }
 
-static size_t count_others(const struct cluster_status *st, const char *than)
+static size_t count_others(const struct cluster_status *st, const char *excluded)
 {
     size_t n = 0;
     for (size_t i = 0; i < st->members_count; i++) {
-        n += is_other(&st->members[i], than);
+        n += is_other(&st->members[i], excluded);
     }
     return n;
 }
@@ -84,30 +84,30 @@ static void put_node(struct resp_conn *c, struct buf *b, struct span name, const
 }
 
 static void put_others(struct resp_conn *c, struct buf *b, const struct cluster_status *st,
-                       const char *than, const char *flags)
+                       const char *excluded, const char *flags)
 {
-    size_t others = count_others(st, than);
+    size_t others = count_others(st, excluded);
     put_array(b, others);
     for (size_t i = 0; i < st->members_count; i++) {
         const char *address = st->members[i].address;
-        if (is_other(&st->members[i], than)) {
+        if (is_other(&st->members[i], excluded)) {
             put_node(c, b, span_of(address), address, flags, others);
         }
     }
 }
 
-static bool is(struct resp_request *x, const char *word, size_t words)
+static bool is_subcommand(struct resp_request *req, const char *subcommand, size_t argc)
 {
-    return x->argc == words && text_ieq(x->argv[1], span_of(word));
+    return req->argc == argc && text_ieq(req->argv[1], span_of(subcommand));
 }
 
-static void answer(struct resp_conn *c, struct resp_request *x, const struct cluster_status *st,
-                   const char *address)
+static void run_subcommand(struct resp_conn *c, struct resp_request *req,
+                           const struct cluster_status *st, const char *address)
 {
-    struct buf *b = answer_out(x);
-    struct span name = x->argc > 2 ? x->argv[2] : span_of("usher");
+    struct buf *b = resp_output(req);
+    struct span name = req->argc > 2 ? req->argv[2] : span_of("usher");
     struct endpoint at;
-    if (is(x, "GET-MASTER-ADDR-BY-NAME", 3)) {
+    if (is_subcommand(req, "GET-MASTER-ADDR-BY-NAME", 3)) {
         if (address[0] != 0 && endpoint_of(address, &at)) {
             put_array(b, 2);
             put_text(b, at.host);
@@ -115,40 +115,40 @@ static void answer(struct resp_conn *c, struct resp_request *x, const struct clu
         } else {
             buf_put_str(b, c->resp3 ? "_\r\n" : "*-1\r\n");
         }
-    } else if (is(x, "MASTERS", 2)) {
+    } else if (is_subcommand(req, "MASTERS", 2)) {
         put_array(b, address[0] != 0 ? 1 : 0);
         if (address[0] != 0) {
             put_node(c, b, name, address, "master", count_others(st, address));
         }
-    } else if (is(x, "MASTER", 3) && address[0] != 0) {
+    } else if (is_subcommand(req, "MASTER", 3) && address[0] != 0) {
         put_node(c, b, name, address, "master", count_others(st, address));
-    } else if (is(x, "REPLICAS", 3) || is(x, "SLAVES", 3)) {
+    } else if (is_subcommand(req, "REPLICAS", 3) || is_subcommand(req, "SLAVES", 3)) {
         put_others(c, b, st, address, "slave");
-    } else if (is(x, "SENTINELS", 3)) {
+    } else if (is_subcommand(req, "SENTINELS", 3)) {
         put_others(c, b, st, st->address, "sentinel");
     } else {
-        verb_fail(x, ERR_BADARG,
+        verb_fail(req, ERR_BADARG,
                   "SENTINEL GET-MASTER-ADDR-BY-NAME NAME | MASTERS | MASTER NAME | REPLICAS NAME | "
                   "SENTINELS NAME",
                   "this SENTINEL subcommand is not known, or no node serves");
         return;
     }
-    answer_done(x);
+    resp_complete(req);
 }
 
-void sentinel_verb(struct resp_conn *c, struct resp_request *x)
+void sentinel_verb(struct resp_conn *c, struct resp_request *req)
 {
     struct cluster *cluster = service_cluster(c->server->o.service);
     struct cluster_status st = { .address = "", .leader = "" };
     const char *address = "";
     if (cluster != NULL) {
         cluster_status(cluster, &st);
-        address = master(cluster, &st);
+        address = master_address(cluster, &st);
         /* Record the count now, because a node may fail before the first sweep. */
         size_t up = count_others(&st, st.address);
         c->server->others_up = up > c->server->others_up ? up : c->server->others_up;
     }
-    answer(c, x, &st, address);
+    run_subcommand(c, req, &st, address);
 }
 
 /* Publishes +switch-master when a node becomes unreachable. Jedis looks up the master once and
@@ -164,7 +164,7 @@ void sentinel_sweep(struct resp *r)
     }
     cluster_status(cluster, &st);
     size_t up = count_others(&st, st.address);
-    if (up < r->others_up && !serves(cluster, &st)) {
+    if (up < r->others_up && !can_serve(cluster, &st)) {
         return; /* Wait until a leader has been elected. */
     }
     /* This default is used if the missing node was removed from the cluster. */
@@ -181,11 +181,11 @@ void sentinel_sweep(struct resp *r)
     r->others_up = up;
 }
 
-void sentinel_role(struct resp_conn *c, struct resp_request *x)
+void sentinel_role(struct resp_conn *c, struct resp_request *req)
 {
     struct cluster *cluster = service_cluster(c->server->o.service);
     struct cluster_status st = { .commit = 0 };
-    struct buf *b = answer_out(x);
+    struct buf *b = resp_output(req);
     if (cluster != NULL) {
         cluster_status(cluster, &st);
     }
@@ -193,5 +193,5 @@ void sentinel_role(struct resp_conn *c, struct resp_request *x)
     put_text(b, "master");
     put_int(b, (int64_t)st.commit);
     put_array(b, 0);
-    answer_done(x);
+    resp_complete(req);
 }
