@@ -314,7 +314,7 @@ static void test_prices_of_moves_and_types(void **state)
          { "find 1 2 --leaves B1", "{'o':'B1 B2'}" },
          { PRICED("require('usher.rules').price_zones { foyer = { child = 1 }, stalls = 100 }"),
            "" },
-         { "find 1 2", "{'o':'A1 A2'}" }, { "best 1 ann 2", "!BADARG no ticket '' for A1" });
+         { "find 1 2", "{'o':'A1 A2'}" }, { "best 1 ann 2", "!BADARG no ticket type '' for A1" });
 }
 
 /* If the first 1,000 blocks are rejected, the search stops and names the rule that rejected the
