@@ -45,6 +45,6 @@ createServer(async (request, response) => {
             <form method="post"><button>Pay</button></form>`);
     } catch (error) { // of a payment that was taken: give it back
         const why = error instanceof Error ? error.message : error;
-        response.writeHead(409).end(`<!doctype html><title>Not paid</title><p>${text(why)}</p>`);
+        response.writeHead(409).end(`<!doctype html><title>Payment failed</title><p>${text(why)}</p>`);
     }
 }).listen(Number(process.argv[2] ?? 9000), "localhost");

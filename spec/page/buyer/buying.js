@@ -16,10 +16,10 @@ async function countClicks(page) {
 /** Name, address, consent, and the button that books. @param {import("playwright-core").Page} page @param {string} name */
 async function checkOut(page, name) {
     await page.getByRole("textbox", { name: "Name" }).fill(name);
-    await page.getByRole("textbox", { name: "E-mail" }).fill("ann@example.com");
+    await page.getByRole("textbox", { name: "Email" }).fill("ann@example.com");
     await page.getByRole("checkbox").click();
     await page.getByRole("button", { name: /^Book/ }).click();
-    await page.getByText("Booked. Enjoy the show!").waitFor();
+    await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
 }
 exports.checkOut = checkOut;
 
@@ -38,23 +38,23 @@ exports.purchase = async ({ buyer, open, shown, command }) => {
     const page = await buyer(), clicks = await countClicks(page);
     await open(page, "/");
     await page.getByRole("link", { name: "The Seagull" }).click();
-    await page.getByRole("gridcell", { name: "Row E, seat 8, Stalls, 49 euros, free" }).click();
-    await page.getByRole("gridcell", { name: "Row E, seat 9, Stalls, 49 euros, free" }).click();
-    await page.getByRole("gridcell", { name: "Row E, seat 9, Stalls, 49 euros, yours" }).waitFor();
-    await page.getByLabel("Ticket for Row E, seat 9").selectOption({ label: "Student €24.50" });
+    await page.getByRole("gridcell", { name: "Row E, seat 8, Stalls, 49 euros, available" }).click();
+    await page.getByRole("gridcell", { name: "Row E, seat 9, Stalls, 49 euros, available" }).click();
+    await page.getByRole("gridcell", { name: "Row E, seat 9, Stalls, 49 euros, selected" }).waitFor();
+    await page.getByLabel("Ticket type for Row E, seat 9").selectOption({ label: "Student €24.50" });
     await page.getByRole("definition").filter({ hasText: "€76.50" }).waitFor(); // with two booking fees
     await page.reload();
     await page.getByRole("timer").getByText(/^9:\d\d$/).waitFor();
     await page.getByRole("button", { name: "Continue" }).click();
 
-    await page.getByRole("button", { name: "Book, pay €76.50 at the door" }).click();
+    await page.getByRole("button", { name: "Book now and pay €76.50 at the door" }).click();
     assert.equal(await page.getByRole("textbox", { name: "Name" }).getAttribute("aria-invalid"), "true");
     await checkOut(page, "Ann Lovell");
     const code = page.getByRole("img", { name: /^QR code/ });
     assert.ok(await code.evaluate((/** @type {HTMLImageElement} */ image) => image.decode().then(() => image.naturalWidth > 0)));
     console.log(`mouse: ${clicks()} clicks from the list of events to the ticket`);
 
-    const link = await page.getByRole("textbox", { name: "Your own link" }).inputValue();
+    const link = await page.getByRole("textbox", { name: "Your private link" }).inputValue();
     const phone = await buyer({ phone: true, node: 1 });
     await open(phone, new URL(link).pathname);
     assert.equal(await phone.getByText("Ann Lovell").count(), 0, "a stranger reads the buyer's name");
@@ -78,16 +78,17 @@ exports.rivals = async ({ buyer, open }) => {
     const releases = await Promise.all([ann, bob].map((page) => delay(page, "**/shop/hold")));
     for (const page of [ann, bob]) await page.getByRole("gridcell", wanted).click();
     for (const release of releases) release();
-    const refused = (/** @type {import("playwright-core").Page} */ page) => page.getByRole("group", { name: "Not possible" });
+    const refused = (/** @type {import("playwright-core").Page} */ page) =>
+        page.getByRole("group", { name: "Selection unavailable" });
     const loser = await Promise.any([ann, bob].map((page) => refused(page).waitFor().then(() => page)));
-    await refused(loser).getByText("Row A, seat 5 is taken.").waitFor();
-    await refused(loser).getByRole("button", { name: /^Take Row A, seat/ }).click();
+    await refused(loser).getByText("Row A, seat 5 is no longer available.").waitFor();
+    await refused(loser).getByRole("button", { name: /^Select Row A, seat/ }).click();
     await loser.getByRole("region", { name: "Your seats" }).getByText(/^Row A, seat [46]$/).waitFor();
     const winner = loser === ann ? bob : ann;
     await winner.getByRole("region", { name: "Your seats" }).getByText("Row A, seat 5").waitFor();
-    await loser.getByRole("gridcell", { name: "Row A, seat 5, Stalls, taken" }).waitFor();
-    await winner.getByRole("button", { name: "Give all seats back" }).click(); // and the other sees it at once
-    await loser.getByRole("gridcell", { name: /^Row A, seat 5, .* free$/ }).waitFor();
+    await loser.getByRole("gridcell", { name: "Row A, seat 5, Stalls, unavailable" }).waitFor();
+    await winner.getByRole("button", { name: "Remove all" }).click(); // and the other sees it at once
+    await loser.getByRole("gridcell", { name: /^Row A, seat 5, .* available$/ }).waitFor();
 };
 
 /** The leader dies during a hold: the countdown goes on, and the seats are booked. */
@@ -116,9 +117,9 @@ exports.waiting = async ({ buyer, open, command }) => {
     await open(page, "/events/3");
     await page.getByRole("heading", { name: "Sold out" }).waitFor();
     await page.getByRole("button", { name: "Join the waiting list" }).click();
-    await page.getByRole("heading", { name: "You are number 1 in line" }).waitFor();
+    await page.getByRole("heading", { name: "You are number 1 on the waiting list" }).waitFor();
     await page.reload();
-    await page.getByRole("heading", { name: "You are number 1 in line" }).waitFor();
+    await page.getByRole("heading", { name: "You are number 1 on the waiting list" }).waitFor();
     const [order] = await command("orders", { event: "3" });
     await command("cancel", { order: order.order, seats: ["A2", "A3"] });
     await page.getByRole("region", { name: "Your seats" }).getByText("Row A, seat 3").waitFor();

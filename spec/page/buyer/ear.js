@@ -63,7 +63,7 @@ async function checkOut(reader) {
     await reader.write("Ben Okafor");
     await reader.press("Tab");
     await reader.write("ben@example.com");
-    const consent = await reader.find("checkbox", /may keep my name/);
+    const consent = await reader.find("checkbox", /may store my name/);
     assert.equal(consent.states.checked, "false");
     await reader.press("Space");
     await reader.press("Enter");
@@ -80,10 +80,10 @@ exports.party = async ({ buyer, open, command }) => {
     await page.locator("main[aria-busy=false]").waitFor();
     await reader.find("spinbutton", /^Full price/);
     await reader.write("5"); // four friends and the companion
-    await reader.find("spinbutton", /^Wheelchair places/);
+    await reader.find("spinbutton", /^Wheelchair spaces/);
     await reader.write("1");
     await reader.press("Enter");
-    await reader.hears(/^Held for you: Row K, seat 1; .*€278\.50\.$/m);
+    await reader.hears(/^Reserved for you: Row K, seat 1; .*€278\.50\.$/m);
     await reader.find("button", /^Continue$/);
     await reader.press("Enter");
     await page.waitForURL("**/orders/*");
@@ -102,16 +102,16 @@ exports.map = async ({ buyer, open }) => {
     const page = await buyer();
     await open(page, "/events/1");
     const reader = await createReader(page);
-    const first = await reader.find("gridcell", /free$/);
-    assert.match(first.name, /^Row A, seat 1, Stalls, 68 euros, free$/);
+    const first = await reader.find("gridcell", / available$/);
+    assert.match(first.name, /^Row A, seat 1, Stalls, 68 euros, available$/);
     await reader.press("ArrowDown");
     await reader.press("ArrowRight");
     const seat = await reader.here();
-    assert.match(seat.name, /^Row B, seat \d, Stalls, 68 euros, free$/);
+    assert.match(seat.name, /^Row B, seat \d, Stalls, 68 euros, available$/);
     await reader.press("Enter");
     await reader.press("ArrowRight");
     await reader.press("Enter");
-    await reader.hears(/Held for you: Row B, seat \d; Row B, seat \d\. €139\.00\./);
+    await reader.hears(/Reserved for you: Row B, seat \d; Row B, seat \d\. €139\.00\./);
     const mine = await reader.here();
     assert.deepEqual([mine.role, mine.states.selected], ["gridcell", true]);
     await reader.find("button", /^Continue$/);
@@ -119,6 +119,6 @@ exports.map = async ({ buyer, open }) => {
     await page.waitForURL("**/orders/*");
     await page.locator("main[aria-busy=false]").waitFor();
     await checkOut(reader);
-    await page.getByText("Booked. Enjoy the show!").waitFor();
+    await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
     console.log(`keyboard: ${reader.keys()} keys from the map to the tickets of two`);
 };

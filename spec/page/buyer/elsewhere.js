@@ -24,14 +24,14 @@ exports.embed = async (/** @type {any} */ { buyer, command }) => {
     assert.deepEqual([held.seats, held.price, held.currency], [["D7"], 5050, "EUR"]);
     await frame.getByRole("button", { name: "Continue" }).click();
     await frame.getByRole("textbox", { name: "Name" }).fill("Fay");
-    await frame.getByRole("textbox", { name: "E-mail" }).fill("fay@example.com");
+    await frame.getByRole("textbox", { name: "Email" }).fill("fay@example.com");
     await frame.getByRole("checkbox").click();
     await frame.getByRole("button", { name: "Pay €50.50" }).click();
     await page.getByRole("heading", { name: "€50.50" }).waitFor(); // The payment site has the whole window.
     const ticket = `${SHOP}/orders/${held.order}`, payment = new URL(page.url());
     assert.deepEqual([[...payment.searchParams], payment.hash], [[["order", held.order], ["back", ticket]], ""]);
     await page.getByRole("button", { name: "Pay" }).click();
-    await page.getByText("Booked. Enjoy the show!").waitFor();
+    await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
     assert.equal(page.url(), ticket);
     const order = await command("order", { order: held.order });
     assert.deepEqual([order.status, order.metadata.name], ["booked", "Fay"]);
@@ -40,7 +40,7 @@ exports.embed = async (/** @type {any} */ { buyer, command }) => {
     await page.goto(SITE);
     await page.setContent(`<form method="post" action="${ticket}"><button name="paid" value="1">Back</button></form>`);
     await page.getByRole("button").click();
-    await page.getByText("Booked. Enjoy the show!").waitFor();
+    await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
 
     await page.goto(earlier);
     await page.getByRole("button", { name: /^Pay/ }).waitFor();

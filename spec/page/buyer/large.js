@@ -40,7 +40,7 @@ exports.measure = async (/** @type {any} */ { browser, buyer, open, command }) =
         for (let i = 1; i <= 60; i++) await page.mouse.move(x - i * 5, y - i * 3);
         await page.mouse.up();
     });
-    await page.getByRole("button", { name: "Show the whole house" }).click();
+    await page.getByRole("button", { name: "Show all seats" }).click();
 
     // 500 changes a second: each tenth of a second a request blocks or frees 50 seats all over the house.
     let changes = 0;
@@ -58,7 +58,7 @@ exports.measure = async (/** @type {any} */ { browser, buyer, open, command }) =
     console.log(`longest task of six zooms ${zoom.longest} ms, of 60 steps of a pan ${pan.longest} ms (${pan.sum} ms in all)`);
     console.log(`longest task while ${changes} changes came, at most 500 a second: ${live.longest} ms`);
     await command("block", { event: "big", seats: ["S1-A1"] });
-    await page.getByRole("gridcell", { name: /^Row A, seat 1, .*taken/ }).first().waitFor({ state: "attached" });
+    await page.getByRole("gridcell", { name: /^Row A, seat 1, .*unavailable/ }).first().waitFor({ state: "attached" });
 };
 
 /** Lists of events come in pages; no view stops at the first. */

@@ -59,8 +59,8 @@ exports.times = async ({ buyer, open, command }) => {
 
     await open(page, "/staff/new");
     await page.getByLabel("Title").fill("Skipped");
-    await page.getByLabel("Begins").fill("2031-03-30T01:30");
-    await page.getByLabel("or typed here").fill("A 1-8");
-    await page.getByRole("button", { name: "Add the event" }).click();
+    await page.getByLabel("Start time").fill("2031-03-30T01:30");
+    await page.getByLabel("Or type it here").fill("A 1-8");
+    await page.getByRole("button", { name: "Create event" }).click();
     await page.getByRole("alert").getByText("does not exist in Europe/London").waitFor();
 };

@@ -22,13 +22,13 @@ exports.dearer = async ({ buyer, open, command }) => {
     await page.getByRole("definition").filter({ hasText: "€50.50" }).waitFor();
     await page.getByRole("button", { name: "Continue" }).click();
     await page.getByRole("textbox", { name: "Name" }).fill("Fay");
-    await page.getByRole("textbox", { name: "E-mail" }).fill("fay@example.com");
+    await page.getByRole("textbox", { name: "Email" }).fill("fay@example.com");
     await page.getByRole("checkbox").click();
     const order = page.url().split("/").pop();
     assert.equal((await command("set-seats", { order, seats: ["G10", "G11"] })).price, 10100);
-    await page.getByRole("button", { name: "Book, pay €50.50 at the door" }).click();
+    await page.getByRole("button", { name: "Book now and pay €50.50 at the door" }).click();
     await page.getByRole("alert").getByText("Your order has changed.").waitFor();
-    await page.getByRole("button", { name: "Book, pay €101.00 at the door" }).waitFor();
+    await page.getByRole("button", { name: "Book now and pay €101.00 at the door" }).waitFor();
     assert.equal((await command("order", { order })).status, "held");
     await checkOut(page, "Fay");
 };

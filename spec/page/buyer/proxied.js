@@ -31,7 +31,7 @@ async function visitor(buyer) {
 async function sell(page, command, node, number) {
     await until(`H${number} is booked`, async () => (await command("book",
         { event: "1", customer: "zoe", seats: [`H${number}`], request: `h${number}` }, node)).order);
-    await page.getByRole("gridcell", { name: new RegExp(`^Row H, seat ${number},.*taken`) }).waitFor();
+    await page.getByRole("gridcell", { name: new RegExp(`^Row H, seat ${number},.*unavailable`) }).waitFor();
 }
 
 /** Drops all traffic between a node and its peers; -1 heals the cluster. See tests/shim/faults.c. */
@@ -82,7 +82,7 @@ exports.survives = async ({ buyer, open, command, urls }) => {
     await page.getByRole("button", { name: "Continue" }).click();
     await checkOut(page, "Ann Lovell");
     await page.getByRole("img", { name: /^QR code/ }).evaluate((image) => image.decode());
-    assert.ok((await page.getByRole("textbox", { name: "Your own link" }).inputValue()).startsWith(`${page.url()}#`));
+    assert.ok((await page.getByRole("textbox", { name: "Your private link" }).inputValue()).startsWith(`${page.url()}#`));
     assert.deepEqual((await page.context().cookies()).map((cookie) => cookie.path), [new URL(SHOP).pathname]);
     await checkLinks();
 };
@@ -111,7 +111,7 @@ exports.staff = async ({ buyer, open, shown, command }) => {
     for (const path of ["", "/events/1", "/events/1/list", "/events/1/waiting", "/orders?q=zoe", `/orders/${order}`,
         "/door", `/door/${order}`, "/new", "/rules", `/tickets?order=${order}`]) {
         await open(page, `${SHOP}/staff${path}`);
-        assert.doesNotMatch(await page.title(), /^(Not found|Refused)/, path);
+        assert.doesNotMatch(await page.title(), /^(Not found|Error)/, path);
         await checkLinks();
     }
     await page.locator("main img").first().evaluate((image) => image.decode());

@@ -22,10 +22,10 @@ async function visitAll({ open }, page, event, name, look) {
     await page.getByRole("button", { name: /^Book/ }).click();
     await look("checkout with faults");
     await page.getByRole("textbox", { name: "Name" }).fill(name);
-    await page.getByRole("textbox", { name: "E-mail" }).fill("eve@example.com");
+    await page.getByRole("textbox", { name: "Email" }).fill("eve@example.com");
     await page.getByRole("checkbox").click();
     await page.getByRole("button", { name: /^Book/ }).click();
-    await page.getByText("Booked. Enjoy the show!").waitFor();
+    await page.getByText("Your booking is confirmed. Enjoy the show!").waitFor();
     await look("ticket");
 }
 

@@ -6,13 +6,13 @@ const box = require("./box.js");
 exports.leads = async (tools) => {
     const { visit, command } = box(tools);
     const page = await visit("/staff/cluster");
-    const leads = () => page.getByRole("row").filter({ hasText: "leads" }).getByRole("rowheader").textContent();
+    const leads = () => page.getByRole("row").filter({ hasText: /Leader/ }).getByRole("rowheader").textContent();
     const before = await leads();
-    const next = page.getByRole("row").filter({ hasText: "follows" }).first(),
+    const next = page.getByRole("row").filter({ hasText: "Follower" }).first(),
         name = await next.getByRole("rowheader").textContent();
     await next.getByRole("button", { name: "Make leader" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Make leader" }).click();
-    await page.getByRole("row").filter({ hasText: name }).getByText("leads").waitFor();
+    await page.getByRole("row").filter({ hasText: name }).getByText("Leader", { exact: true }).waitFor();
     assert.notEqual(await leads(), before);
     assert.equal((await command("nodes")).find((node) => node.leader).address, name);
     await page.getByText("quorum", { exact: true }).waitFor();
@@ -25,13 +25,13 @@ exports.logs_in = async (tools) => {
     async function enter(name, password) {
         const page = await buyer();
         await page.goto("/staff");
-        await page.getByLabel("Name").fill(name);
+        await page.getByLabel("Username").fill(name);
         await page.getByLabel("Password").fill(password);
         await page.keyboard.press("Enter");
         return page;
     }
-    await (await enter("mara", "wrong")).getByText("do not belong together").waitFor();
-    await (await enter("eve", "no staff")).getByText("not for staff").waitFor();
+    await (await enter("mara", "wrong")).getByText("Incorrect username or password.").waitFor();
+    await (await enter("eve", "no staff")).getByText("does not have staff access").waitFor();
     const page = await enter("mara", "open sesame");
     await page.getByRole("link", { name: "Rules" }).click();
     await page.getByRole("heading", { name: "Versions" }).waitFor();

@@ -27,7 +27,7 @@ exports.sells = async (tools) => {
     await page.getByRole("button", { name: "Move 2 seats" }).click();
     await seat(page, "B1").click();
     await seat(page, "B2").click();
-    await page.getByText("It costs the same.").waitFor();
+    await page.getByText("The price stays the same.").waitFor();
     await page.getByRole("button", { name: "Move", exact: true }).click();
     await seat(page, "B1").and(page.getByRole("gridcell", { selected: true })).waitFor();
 
@@ -38,13 +38,13 @@ exports.sells = async (tools) => {
     await page.getByRole("button", { name: "Cancel 2 seats" }).click();
 
     // It cannot be taken back, so it is asked first, and nothing is done without an answer.
-    await page.getByRole("dialog").getByRole("button", { name: "Leave it" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Keep order" }).click();
     const [order] = (await command("orders", { event: id })).filter((one) => one.metadata?.name.startsWith("Ina"));
     assert.deepEqual([order.status, order.seats.map((one) => one.seat)], ["booked", ["B1", "A1"]]);
     await page.getByRole("button", { name: "Cancel 2 seats" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Cancel 2 seats" }).click();
-    await page.getByText("Give back €60.00.", { exact: true }).waitFor();
-    await other.getByRole("gridcell", { name: "A1, free" }).waitFor();
+    await page.getByText("Refund €60.00.", { exact: true }).waitFor();
+    await other.getByRole("gridcell", { name: "A1, available" }).waitFor();
 };
 
 /** Blocks and unblocks; says which seats can be had instead of one that a rule refuses; a seat that is lost is told. */
@@ -55,12 +55,12 @@ exports.blocks = async (tools) => {
     await page.getByRole("button", { name: "Block" }).click();
     await page.getByRole("gridcell", { name: "C1, blocked" }).click();
     await page.getByRole("button", { name: "Unblock 1" }).click();
-    await page.getByRole("gridcell", { name: "C1, free" }).waitFor();
+    await page.getByRole("gridcell", { name: "C1, available" }).waitFor();
 
     await seat(page, "C2").click();
     await seat(page, "C3").click();
     await command("book", { event: id, customer: "quick", seats: ["C2"] }, 2);
-    await page.getByText("C2 was just taken.").waitFor();
+    await page.getByText("No longer available: C2.").waitFor();
     await page.getByRole("button", { name: "Sell 1" }).click();
     await page.getByRole("heading", { name: "Counter sale" }).waitFor();
     assert.equal((await command("seats", { event: id })).taken.C3, "booked");

@@ -6,8 +6,8 @@ const box = require("./box.js");
 async function onDuty(visit, event, door, node) {
     const page = await visit("/staff/door", { node });
     await page.getByLabel("Event").selectOption(event);
-    await page.getByLabel("Name of this door").fill(door);
-    await page.getByRole("button", { name: "Begin" }).click();
+    await page.getByLabel("Door name").fill(door);
+    await page.getByRole("button", { name: "Start check-in" }).click();
     await page.getByLabel("Ticket, seat or name").waitFor();
     return page;
 }
@@ -28,12 +28,12 @@ exports.once = async (tools) => {
     const doors = await Promise.all([onDuty(visit, event, "north", 1), onDuty(visit, event, "south", 2)]);
     await Promise.all(doors.map((page) => page.goto(page.url().replace(/door$/, `door/${orders[0].order}`))));
     const words = await Promise.all(doors.map(verdict));
-    assert.deepEqual([...words].sort(), ["2 come in", "Already in"]);
+    assert.deepEqual([...words].sort(), ["Admit 2", "Already checked in"]);
 
     // The one who was let in loads the page again: it is the same visit, and no second admission.
-    const first = doors[words.indexOf("2 come in")];
+    const first = doors[words.indexOf("Admit 2")];
     await first.reload();
-    assert.equal(await verdict(first), "2 come in");
+    assert.equal(await verdict(first), "Admit 2");
 };
 
 /** A hand scanner types the ticket's code and Enter, on a keyboard of any country. */
@@ -50,18 +50,18 @@ exports.scans = async (tools) => {
         await page.locator(".verdict h1", { hasText: word }).waitFor();
         await page.waitForFunction(() => document.activeElement?.id === "ticket");
     }
-    await scan(`${urls[0]}/orders/${order}`, "3 come in");
-    await page.getByText("3 of 4 in").or(page.getByText("3 of 3 in")).first().waitFor();
-    await page.getByRole("button", { name: "C2: in" }).click(); // has not come yet
-    await page.getByRole("button", { name: "C2: not in" }).waitFor();
+    await scan(`${urls[0]}/orders/${order}`, "Admit 3");
+    await page.getByText("3 of 4 checked in").or(page.getByText("3 of 3 checked in")).first().waitFor();
+    await page.getByRole("button", { name: "C2: admitted" }).click(); // has not come yet
+    await page.getByRole("button", { name: "C2: not admitted" }).waitFor();
     await page.locator("#ticket").focus();
-    await scan(`httpsÖ--theatre.example-orders-${order.toLowerCase()}`, "Already in");
-    await page.getByRole("button", { name: "Let C2 in" }).click();
-    await page.getByRole("heading", { name: "3 come in" }).waitFor();
+    await scan(`httpsÖ--theatre.example-orders-${order.toLowerCase()}`, "Already checked in");
+    await page.getByRole("button", { name: "Admit C2" }).click();
+    await page.getByRole("heading", { name: "Admit 3" }).waitFor();
     await page.locator("#ticket").focus();
-    await scan(tomorrow.order, "Another event");
+    await scan(tomorrow.order, "Wrong event");
     await scan(held.order, "Not paid");
-    await scan("https://theatre.example/orders/N0SUCHT1CKET0", "No such ticket");
+    await scan("https://theatre.example/orders/N0SUCHT1CKET0", "Ticket not found");
 };
 
 /** An order is found by whatever somebody at the counter has. */
@@ -82,8 +82,8 @@ exports.finds = async (tools) => {
     }
     await page.goto(page.url().replace(/orders.*/, `orders/${order}`));
     await page.getByRole("heading", { name: mark }).waitFor();
-    await page.getByText("Nobody is in yet.").waitFor();
-    await page.getByRole("button", { name: "Let 2 in" }).click();
-    await page.getByText(/^2 of 2 in since/).waitFor();
+    await page.getByText("Not checked in yet.").waitFor();
+    await page.getByRole("button", { name: "Admit 2" }).click();
+    await page.getByText(/^2 of 2 checked in at/).waitFor();
     assert.equal((await command("admissions", { event, order }))[0].admitted, 2);
 };

@@ -23,7 +23,7 @@ exports.names = async (tools) => {
     }
     const page = await visit(`/staff/events/${event}/list`);
     assert.equal(await page.getByRole("rowheader").count(), NAMES.length);
-    const [file] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Save as CSV" }).click()]);
+    const [file] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Download CSV" }).click()]);
     const text = await readFile(await file.path(), "utf8"), cells = cellsOf(text.slice(1));
     assert.equal(text[0], "\ufeff", "spreadsheets know by it that the text is UTF-8");
     for (const name of NAMES) {
@@ -34,7 +34,7 @@ exports.names = async (tools) => {
 
     await page.getByRole("link", { name: "Print tickets" }).click();
     await page.locator(".ticket").nth(NAMES.length - 1).waitFor();
-    assert.equal(await page.locator("main script, main img:not([alt='Code for the door'])").count(), 0);
+    assert.equal(await page.locator("main script, main img:not([alt='Ticket QR code'])").count(), 0);
     assert.equal(await page.locator(".ticket img").count(), NAMES.length, "each ticket has its code");
 };
 
@@ -45,7 +45,7 @@ exports.list = async (tools) => {
     for (let i = 1; i <= 10; i++) await command("book", { event, customer: `c${i}`, seats: [`A${i}`, `B${i}`] });
     const page = await visit(`/staff/events/${event}/list`);
     await page.emulateMedia({ media: "print" });
-    for (const name of ["Print list", "Save as CSV"]) assert.equal(await page.getByRole("button", { name }).count(), 0, name);
+    for (const name of ["Print list", "Download CSV"]) assert.equal(await page.getByRole("button", { name }).count(), 0, name);
     assert.equal(await page.locator("tbody .tick:visible").count(), 10);
     assert.equal(await page.locator("caption").textContent().then((text) => text.startsWith("Coriolanus, ")), true);
     assert.ok((await page.pdf()).length > 10000);

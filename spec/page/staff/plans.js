@@ -11,27 +11,27 @@ exports.file = async (tools) => {
     const page = await visit("/staff/new"), charts = (await command("charts")).length;
     const title = `Nathan der Weise ${Date.now()}`;
     await page.getByLabel("Title").fill(title);
-    await page.getByLabel("Begins").fill("2031-05-01T19:30");
-    await page.getByLabel("Plan from a file").setInputFiles({ name: "plan.csv", mimeType: "text/csv",
+    await page.getByLabel("Start time").fill("2031-05-01T19:30");
+    await page.getByLabel("Upload a plan").setInputFiles({ name: "plan.csv", mimeType: "text/csv",
         buffer: Buffer.from(TABLE, "latin1") });
     await page.getByText("32 seats in 3 rows").waitFor();
     await page.getByRole("gridcell", { name: "Galerie süd" }).first().waitFor();
     assert.equal((await command("charts")).length, charts, "nothing is added by a preview");
 
     // What cannot be read is said where it stands, and mended in place.
-    await page.getByLabel("or typed here").fill("A 1-8\nBalcony");
+    await page.getByLabel("Or type it here").fill("A 1-8\nBalcony");
     await page.getByText("line 2: 'Balcony' has no seats").waitFor();
-    await page.getByLabel("or typed here").fill("A 1-8\nB 8");
+    await page.getByLabel("Or type it here").fill("A 1-8\nB 8");
     await page.getByRole("alert").getByText("write a range such as A 1-24").waitFor();
-    await page.getByLabel("or typed here").fill("A 1-8\nB 1-8");
+    await page.getByLabel("Or type it here").fill("A 1-8\nB 1-8");
     await page.getByText("16 seats in 2 rows").waitFor();
 
     // A workbook replaces the typed plan. This one has two halls, so one must be chosen.
-    await page.getByLabel("Plan from a file").setInputFiles("spec/data/plans/two-halls.xlsx");
+    await page.getByLabel("Upload a plan").setInputFiles("spec/data/plans/two-halls.xlsx");
     await page.getByRole("alert").getByText("2 halls").waitFor();
     await page.getByLabel("Hall (--hall)").fill("Studio");
     await page.getByText("14 seats in 2 rows").waitFor();
-    await page.getByRole("button", { name: "Add the event" }).click();
+    await page.getByRole("button", { name: "Create event" }).click();
     await page.getByRole("heading", { name: title }).waitFor();
     await page.getByText("Thu 1 May 2031, 19:30").waitFor();
     await seat(page, "B8").waitFor();
@@ -41,15 +41,15 @@ exports.file = async (tools) => {
 exports.json = async (tools) => {
     const { visit, command } = box(tools);
     const page = await visit("/staff/new");
-    await page.getByLabel("Plan from a file").setInputFiles({ name: "plan.json", mimeType: "application/json",
+    await page.getByLabel("Upload a plan").setInputFiles({ name: "plan.json", mimeType: "application/json",
         buffer: Buffer.from(JSON.stringify(
         { rows: [{ row: "A", seats: 6 }], areas: [{ name: "FLOOR", capacity: 300 }] })) });
-    await page.getByText("6 seats in 1 row, 1 area without numbers").waitFor();
-    await page.getByRole("combobox", { name: "House" }).selectOption("hall");
+    await page.getByText("6 seats in 1 row, 1 standing area").waitFor();
+    await page.getByRole("combobox", { name: "Seating plan" }).selectOption("hall");
     await page.getByText("40 seats in 4 rows").waitFor();
     await page.getByLabel("Title").fill("Hall again");
-    await page.getByLabel("Begins").fill("2031-05-02T19:30");
-    await page.getByRole("button", { name: "Add the event" }).click();
+    await page.getByLabel("Start time").fill("2031-05-02T19:30");
+    await page.getByRole("button", { name: "Create event" }).click();
     await page.getByRole("heading", { name: "Hall again" }).waitFor();
     assert.equal((await command("events")).find((one) => one.attributes.title === "Hall again").counts.free, 40);
 };

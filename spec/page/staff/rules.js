@@ -11,19 +11,19 @@ exports.deploys = async (tools) => {
     const event = await show("Pericles");
     for (let i = 1; i <= 3; i++) await command("book", { event, customer: `c${i}`,
         seats: [`A${i * 3 - 2}`, `A${i * 3 - 1}`, `A${i * 3}`].slice(0, i) });
-    const page = await visit("/staff/rules"), field = page.getByLabel("The policy, in Lua"), report = page.getByRole("status");
+    const page = await visit("/staff/rules"), field = page.getByLabel("Policy source (Lua)"), report = page.getByRole("status");
 
     // A mistake is told in its line.
     await field.fill(RULE.replace("max_per", "max_pre"));
     await page.getByRole("button", { name: "Check" }).click();
-    await page.getByRole("button", { name: "To line 3" }).click();
+    await page.getByRole("button", { name: "Go to line 3" }).click();
     assert.match(await field.evaluate((area) => area.value.slice(area.selectionStart)),
         /^ {4}rules = /);
 
     await field.fill("");
     await field.pressSequentially(RULE, { timeout: 90000 }); // as a person types it
     await page.getByRole("button", { name: "Rehearse" }).click();
-    await report.getByText(/would be refused/).waitFor({ timeout: 60000 });
+    await report.getByText(/would be rejected/).waitFor({ timeout: 60000 });
     await report.getByText(/max_per_customer/).first().waitFor();
     assert.equal((await command("book", { event, customer: "dan", seats: ["B1", "B2", "B3"] })).status, "booked",
         "a rehearsal changes nothing");
@@ -34,22 +34,22 @@ exports.deploys = async (tools) => {
     assert.equal((await command("book", { event, customer: "eve", seats: ["C1", "C2", "C3"] }, 1)).rule, "max_per_customer");
 
     // Back to what was there before: the second entry of the list.
-    await page.getByRole("complementary").getByRole("button", { name: /^Go back to version/ }).first().click();
-    await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
-    await report.getByText(/is active\. It says what version/).waitFor();
+    await page.getByRole("complementary").getByRole("button", { name: /^Roll back to version/ }).first().click();
+    await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
+    await report.getByText(/is active\. It is a copy of version/).waitFor();
     assert.equal((await command("book", { event, customer: "eve", seats: ["C1", "C2", "C3"] }, 2)).status, "booked");
 };
 
 /** What is put in by a click is a policy that passes the check: all of it together, on top of the default one. */
 exports.ready = async (tools) => {
-    const { visit } = box(tools), page = await visit("/staff/rules"), field = page.getByLabel("The policy, in Lua");
+    const { visit } = box(tools), page = await visit("/staff/rules"), field = page.getByLabel("Policy source (Lua)");
     await field.fill("-- rules = { none yet }\nreturn policy {\n    name = \"ready\",\n    rules = {},\n}\n");
-    await page.getByText("Ready rules").click();
+    await page.getByText("Common rules").click();
     const buttons = page.locator(".ready button");
     for (let i = 0; i < await buttons.count(); i++) await buttons.nth(i).click();
     assert.equal((await field.inputValue()).match(/rules\.\w+/g)?.length, await buttons.count());
     await page.getByRole("button", { name: "Check" }).click();
-    await page.getByRole("status").getByText("It compiles").waitFor();
+    await page.getByRole("status").getByText("The policy is valid").waitFor();
 };
 
 /** From a fresh demo to a rule of three lines: the party of four that was sold is what the rehearsal finds. */
@@ -58,7 +58,7 @@ exports.demo = async (tools) => {
     await page.getByRole("link", { name: "Inception" }).click();
     /** @param {number} count */
     async function find(count) {
-        await page.getByLabel("How many").fill(String(count));
+        await page.getByLabel("Number of seats").fill(String(count));
         await page.getByRole("button", { name: "Find seats" }).click();
     }
     await find(4);
@@ -66,11 +66,11 @@ exports.demo = async (tools) => {
     await page.getByRole("heading", { name: "Counter sale" }).waitFor();
 
     await page.getByRole("link", { name: "Rules" }).click();
-    const field = page.getByLabel("The policy, in Lua");
+    const field = page.getByLabel("Policy source (Lua)");
     await field.fill("");
     await field.pressSequentially(RULE, { timeout: 90000 });
     await page.getByRole("button", { name: "Rehearse" }).click();
-    await page.getByText(/would be refused/).waitFor({ timeout: 60000 });
+    await page.getByText(/would be rejected/).waitFor({ timeout: 60000 });
     await page.getByRole("button", { name: "Deploy" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
     await page.getByText(/is active on all nodes/).waitFor();

@@ -70,7 +70,7 @@ async function once(method, path, init) {
         text = await response.text();
     } catch (error) {
         if (init.signal?.aborted) throw error;
-        throw new Problem({ code: "OFFLINE", detail: "no answer" });
+        throw new Problem({ code: "OFFLINE", detail: "no response" });
     }
     setClock(response.headers.get("Date"));
     /** @type {any} */

@@ -49,11 +49,11 @@ function headerOf(name, secret) {
 async function tryLogin(login) {
     const response = await fetch(publicPath("/v1/whoami"), { method: "POST", body: "{}", credentials: "omit",
         headers: { "Content-Type": "application/json", Authorization: login } }).catch(() => null);
-    if (!response) return "No answer from the server. Is this device on the theatre's network?";
-    if (response.status === 401) return "This name and password do not belong together.";
-    if (!response.ok) return (await response.json().catch(() => ({}))).detail ?? "The server did not answer. Try again.";
+    if (!response) return "Cannot reach the server. Check that this device is on the venue's network.";
+    if (response.status === 401) return "Incorrect username or password.";
+    if (!response.ok) return (await response.json().catch(() => ({}))).detail ?? "The server returned an error. Try again.";
     const user = await response.json();
-    return staffMay(user) ? user : "This login is not for staff.";
+    return staffMay(user) ? user : "This account does not have staff access.";
 }
 
 /** @param {User} user */
@@ -101,6 +101,6 @@ export function loginForm(theatre) {
     }
     return h("main", { class: "login" }, h("form", { class: "card stack", onsubmit: submit },
         h("div", null, h("p", { class: "soft" }, theatre), h("h1", null, "Box office")),
-        h("label", null, "Name", name), h("label", null, "Password", secret), fault, button,
-        h("p", { class: "small soft" }, "With a key, leave the name empty.")));
+        h("label", null, "Username", name), h("label", null, "Password", secret), fault, button,
+        h("p", { class: "small soft" }, "To use an API key, enter it as the password and leave the username empty.")));
 }

@@ -44,9 +44,9 @@ function bar(user, theatre) {
     const links = PLACES.filter(([, , admin]) => !admin || user.access === "admin")
         .map(([href, name]) => h("a", { href: publicPath(href) }, name));
     const who = user.name && h("button", { class: "quiet", onclick: logOut }, `Log out ${user.name}`);
-    const trouble = h("p", { class: "trouble", role: "status", hidden: true }, "No answer yet. Trying again …");
+    const trouble = h("p", { class: "trouble", role: "status", hidden: true }, "Connection lost. Reconnecting…");
     onTrouble((trying) => { trouble.hidden = !trying; });
-    return h("header", { class: "bar no-print" }, h("a", { class: "skip", href: "#main" }, "To the content"),
+    return h("header", { class: "bar no-print" }, h("a", { class: "skip", href: "#main" }, "Skip to content"),
         h("span", { class: "theatre" }, theatre), h("nav", { "aria-label": "Box office" }, links), who, trouble);
 }
 
@@ -74,8 +74,8 @@ async function viewHere(user, theatre) {
         const view = await load();
         return view.open({ params, query: new URLSearchParams(location.search), user, theatre });
     }
-    return { title: "Not found", element: h("div", { class: "stack" }, h("h1", null, "There is no such page"),
-        h("p", null, h("a", { href: publicPath("/staff") }, "To the events"))) };
+    return { title: "Not found", element: h("div", { class: "stack" }, h("h1", null, "Page not found"),
+        h("p", null, h("a", { href: publicPath("/staff") }, "Back to events"))) };
 }
 
 /** @param {User} user @param {string} theatre @param {boolean} first */
@@ -88,8 +88,8 @@ async function show(user, theatre, first) {
     try {
         view = await viewHere(user, theatre);
     } catch (error) {
-        view = { title: "Refused", element: h("div", { class: "stack" }, problemBox(error),
-            h("p", null, h("a", { href: publicPath("/staff") }, "To the events"))) };
+        view = { title: "Error", element: h("div", { class: "stack" }, problemBox(error),
+            h("p", null, h("a", { href: publicPath("/staff") }, "Back to events"))) };
     }
     if (mine !== turn) {
         view.close?.();

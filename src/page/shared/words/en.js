@@ -5,5 +5,5 @@ export default {
     "stage": "Stage",
     "zoom-in": "Zoom in",
     "zoom-out": "Zoom out",
-    "zoom-all": "Show the whole house",
+    "zoom-all": "Show all seats",
 };

@@ -26,11 +26,11 @@ import { blockedPanel, salePanel, startPanel } from "./sale_panel.js";
  * @typedef {{ event: Event, prices: any, set(task: Task): void, task(): Task, refresh(): Promise<void>,
  *   say(text: string): void, categoryOf(label: string): string }} Desk */
 
-const STATES = /** @type {Record<string, string>} */ ({ free: "free", held: "held", booked: "sold", blocked: "blocked" });
+const STATES = /** @type {Record<string, string>} */ ({ free: "available", held: "held", booked: "sold", blocked: "blocked" });
 
 /** @param {MapSeat} seat */
 function describe(seat) {
-    const marks = [seat.accessible && "wheelchair place", seat.companion && "for a companion",
+    const marks = [seat.accessible && "wheelchair space", seat.companion && "companion seat",
         seat.restricted && "restricted view"];
     const section = seat.row.section.replaceAll("_", " "), category = seat.category.replaceAll("_", " ");
     return [seat.label, section !== "main" && section, category !== "default"
@@ -96,11 +96,11 @@ export async function open({ params: [id], query }) {
     const [layout, seats, prices] = await Promise.all([askLayout(event.chart),
         request("GET", `/v1/events/${encodeURIComponent(id)}/seats`), ask("prices", { event: id }).catch(() => null)]);
     const counts = countsLine(event);
-    const panel = h("section", { class: "panel", tabindex: -1, "aria-label": "What is chosen" });
+    const panel = h("section", { class: "panel", tabindex: -1, "aria-label": "Selection" });
     /** @type {Task} */
     let task = { kind: "start" };
 
-    const map = createSeatMap({ layout, taken: seats.taken, describe, name: `Seats of ${titleOf(event)}`,
+    const map = createSeatMap({ layout, taken: seats.taken, describe, name: `Seat map for ${titleOf(event)}`,
         canSelect: () => true, onSelect: choose,
         onArea: ({ area }) => {
             const before = task.kind === "sale" ? task : { kind: /** @type {"sale"} */ ("sale"), seats: [], places: new Map() };
@@ -110,7 +110,7 @@ export async function open({ params: [id], query }) {
     async function refresh() {
         Object.assign(event, await askEvent(id));
         counts.update(event);
-        for (const area of event.areas ?? []) map.noteArea(area.area, `${Math.max(area.free, 0)} of ${area.capacity} free`);
+        for (const area of event.areas ?? []) map.noteArea(area.area, `${Math.max(area.free, 0)} of ${area.capacity} available`);
     }
     /** @type {Desk} */
     const desk = {
@@ -134,7 +134,7 @@ export async function open({ params: [id], query }) {
     /** @param {MapSeat} seat */
     async function choose(seat) {
         if (task.kind === "move" && seat.state !== "free") {
-            announce(`${seat.label} is not free`);
+            announce(`${seat.label} is not available`);
             return;
         }
         const next = picked(task, seat);
@@ -163,7 +163,7 @@ export async function open({ params: [id], query }) {
             if (lost.length > 0 && task.kind === "sale" && !panel.querySelector("[data-busy]")) {
                 const left = task.seats.filter((label) => !lost.includes(label));
                 desk.set(left.length + task.places.size > 0 ? { ...task, seats: left } : { kind: "start" });
-                panel.prepend(h("p", { class: "note", role: "status" }, `${lost.join(", ")} was just taken.`));
+                panel.prepend(h("p", { class: "note", role: "status" }, `No longer available: ${lost.join(", ")}.`));
             }
         },
         replaced(now) { map.replace(now.taken); },

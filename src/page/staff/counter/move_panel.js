@@ -13,8 +13,9 @@ import { carryOut, problemBox } from "../parts/problem.js";
 /** "It costs €10 more": @param {Order} before @param {Order} after */
 function difference(before, after) {
     const more = after.price - before.price;
-    if (more === 0) return "It costs the same.";
-    return more > 0 ? `It costs ${money(more, after.currency)} more.` : `It costs ${money(-more, after.currency)} less.`;
+    if (more === 0) return "The price stays the same.";
+    return more > 0 ? `The price increases by ${money(more, after.currency)}.`
+        : `The price decreases by ${money(-more, after.currency)}.`;
 }
 
 /** Both tasks look alike: what is given, what is got, a button when all is chosen.
@@ -40,7 +41,7 @@ function exchange(desk, what) {
     });
     return h("div", { class: "stack" }, h("h2", null, what.title), h("p", null, what.advice), quote, fault, button,
         h("button", { id: "back", onclick: () => desk.set({ kind: "order", order: what.order, seats: what.seats }) },
-            "Leave it"));
+            "Back"));
 }
 
 /** @param {Desk} desk @param {Extract<Task, { kind: "move" }>} task */
@@ -48,7 +49,7 @@ export function movePanel(desk, task) {
     const { order, seats, to } = task, missing = seats.length - to.length;
     return exchange(desk, { title: `Move ${plural(seats.length, "seat")}`, command: "move", verb: "Move", order, seats,
         ready: missing === 0,
-        advice: missing > 0 ? `Choose ${plural(missing, "free seat")} for ${seats.join(", ")}.`
+        advice: missing > 0 ? `Choose ${plural(missing, "available seat")} for ${seats.join(", ")}.`
             : `${seats.join(", ")} → ${to.join(", ")}`,
         request: () => ({ order: order.order, seats: seats.flatMap((seat, i) => [seat, to[i]]) }),
             told: `Moved to ${to.join(", ")}` });
@@ -58,7 +59,7 @@ export function movePanel(desk, task) {
 export function swapPanel(desk, task) {
     const { order, seats, other, to } = task;
     return exchange(desk, { title: `Swap ${seats[0]}`, command: "swap", verb: "Swap", order, seats, ready: other !== null,
-        advice: other ? `${seats[0]} (${nameOf(order)}) ↔ ${to[0]} (${nameOf(other)})` : "Click the other taken seat on the map.",
+        advice: other ? `${seats[0]} (${nameOf(order)}) ↔ ${to[0]} (${nameOf(other)})` : "Click the seat to swap with.",
         request: () => ({ order: order.order, seat: seats[0], other: other?.order, other_seat: to[0] }),
             told: `Swapped with ${to[0]}` });
 }

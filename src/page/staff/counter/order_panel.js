@@ -38,14 +38,15 @@ function admission(order, event, changed) {
         const left = seats.filter((/** @type {any} */ seat) => seat.admitted < (seat.count ?? 1))
             .map((/** @type {any} */ seat) => (seat.count ? `${seat.seat}*${seat.count - seat.admitted}`
                 : seat.seat) + (seat.type ? `=${seat.type}` : ""));
-        const button = h("button", { id: "admit" }, admitted < places ? `Let ${places - admitted} in` : "Take back: not in");
+        const button = h("button", { id: "admit" }, admitted < places ? `Admit ${places - admitted}` : "Undo check-in");
         button.onclick = () => carryOut(button, fault, async () => {
             await ask("admit", admitted < places ? { order: order.order, event, seats: left }
                 : { order: order.order, event, undo: true });
             await draw();
             changed();
         });
-        fill(place, h("p", null, admitted === 0 ? "Nobody is in yet." : `${admitted} of ${places} in since ${soon(since)}.`),
+        fill(place, h("p", null, admitted === 0 ? "Not checked in yet."
+            : `${admitted} of ${places} checked in at ${soon(since)}.`),
             button, fault);
     }
     void draw().catch(() => {});
@@ -70,7 +71,7 @@ function refundOf(before, after) {
 function alsoFor(ids) {
     const titles = h("bdi", null, ids.join(", "));
     void Promise.all(ids.map(askEvent)).then((events) => { titles.textContent = events.map(titleOf).join(", "); }, () => {});
-    return h("p", { class: "note" }, "Also for ", titles, ".");
+    return h("p", { class: "note" }, "This order also has tickets for ", titles, ".");
 }
 
 /** @param {Desk} desk @param {Extract<Task, { kind: "order" }>} task */
@@ -93,9 +94,9 @@ export function orderPanel(desk, task) {
         return made;
     };
     const held = order.status === "held" && [
-        button("confirm", "Paid: confirm", async () => show(await ask("confirm",
+        button("confirm", "Confirm payment", async () => show(await ask("confirm",
             { order: order.order, price: order.price }), "Sold"), "primary large"),
-        button("extend", "More time", async () => show(await ask("extend", { order: order.order }), "Held for longer"))];
+        button("extend", "Extend hold", async () => show(await ask("extend", { order: order.order }), "Hold extended"))];
     const ways = live && h("div", { class: "line pair" },
         seats.length > 0 && button("move", `Move ${chosen}`, async () => desk.set({ kind: "move", order, seats, to: [] })),
         seats.length === 1 && button("swap", "Swap with …", async () => desk.set({ kind: "swap", order, seats,
@@ -104,24 +105,24 @@ export function orderPanel(desk, task) {
             const verb = `Cancel ${chosen}`;
             const text = h("p", null,
                 `${nameOf(order)}: ${all ? here.map(placeName).join(", ") : seats.join(", ")}. `
-                + "The seats are free again at once.");
-            if (!await confirmed(`${verb}?`, verb, { danger: true, text })) return;
+                + "The seats will go back on sale immediately.");
+            if (!await confirmed(`${verb}?`, verb, { danger: true, text, dismiss: "Keep order" })) return;
             const command = order.status === "held" ? "release" : "cancel";
             const after = await ask(command, { order: order.order, seats: all && here.length === order.seats.length ? undefined
                 : all ? here.map((place) => place.count ? `${place.seat}*${place.count}` : place.seat) : seats });
             const refund = refundOf(order, after);
-            await show(after, `${chosen} cancelled`, refund > 0 ? `Give back ${money(refund, order.currency)}.` : undefined);
+            await show(after, `${chosen} cancelled`, refund > 0 ? `Refund ${money(refund, order.currency)}.` : undefined);
         }, "danger"),
         order.status === "booked" && h("a", { class: "button",
             href: `${addressOf("tickets")}?order=${encodeURIComponent(order.order)}` },
             "Print tickets"));
     const elsewhere = [...new Set(order.seats.map((place) => place.event))].filter((one) => one !== event);
     return h("div", { class: "stack" }, h("div", { class: "apart" }, orderHead(order), h("button", { class: "quiet", id: "clear",
-        onclick: () => desk.set({ kind: "start" }) }, "Next")),
+        onclick: () => desk.set({ kind: "start" }) }, "Done")),
     task.todo && h("p", { class: "note" }, h("strong", null, task.todo)),
     h("p", { class: "places" }, here.map((place) => h("span", { class: seats.includes(place.seat) ? "place on"
         : "place" }, placeName(place)))),
-    here.length > 1 && live && h("p", { class: "small soft" }, "Click its seats on the map to choose some of them."),
+    here.length > 1 && live && h("p", { class: "small soft" }, "To change only some seats, select them on the map."),
     elsewhere.length > 0 && alsoFor(elsewhere),
     order.price > 0 && live && h("div", null, priceLines(order.lines, order.currency),
         h("p", { class: "sum" }, money(order.price, order.currency))),

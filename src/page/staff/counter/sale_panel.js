@@ -51,7 +51,7 @@ export function priceLines(lines, currency) {
 function typeChoice(desk, label, category, changed) {
     const kinds = (desk.prices?.prices ?? []).filter((/** @type {any} */ one) => one.category === category);
     if (new Set(kinds.map((/** @type {any} */ one) => one.price)).size < 2) return null;
-    const select = h("select", { id: `type-${label}`, "aria-label": `Ticket for ${label}`, onchange() {
+    const select = h("select", { id: `type-${label}`, "aria-label": `Ticket type for ${label}`, onchange() {
         draft.types.set(label, select.value);
         changed();
     } }, kinds.map((/** @type {any} */ one) => h("option", { value: one.type ?? "",
@@ -68,13 +68,13 @@ function chosenList(desk, task, changed) {
         desk.set(seats.length + places.size > 0 ? { ...task, seats, places } : { kind: "start" });
     };
     const remove = (/** @type {string} */ label) => h("button", { class: "small-button", id: `drop-${label}`,
-        "aria-label": `Leave out ${label}`, onclick: () => drop(label) }, "×");
+        "aria-label": `Remove ${label}`, onclick: () => drop(label) }, "×");
     const areas = desk.event.areas ?? [];
     return h("ul", { class: "chosen" }, task.seats.map((label) => h("li", null, h("strong", null, label),
         typeChoice(desk, label, desk.categoryOf(label), changed), remove(label))),
         [...task.places].map(([area, count]) => {
             const field = h("input", { id: `count-${area}`, type: "number", min: 1, value: String(count),
-                "aria-label": `Places of ${area}`,
+                "aria-label": `Number of tickets for ${area}`,
                 onchange() {
                     const next = Math.max(1, Math.trunc(Number(field.value)) || 1);
                     desk.set({ ...task, places: new Map(task.places).set(area, next) });
@@ -99,7 +99,7 @@ export function salePanel(desk, task) {
     const instead = (words) => words.length > 0 && words.every((word) => !/[:*]/.test(word))
         && h("button", { id: "instead", onclick() {
         desk.set({ ...task, seats: words.map((word) => word.split("=")[0]) });
-    } }, `Take ${words.join(", ")}`);
+    } }, `Select ${words.join(", ")}`);
 
     async function price() {
         const mine = ++turn;
@@ -156,8 +156,8 @@ export function salePanel(desk, task) {
         h("div", { class: "apart" }, h("h2", null, plural(size, "seat")),
             h("button", { class: "quiet", type: "button", id: "clear",
             onclick: () => desk.set({ kind: "start" }) }, "Clear")),
-        chosenList(desk, task, changed), h("label", null, "Name", h("small", null, " if they want one"), name),
-        h("details", { open: draft.code !== "" }, h("summary", null, "Voucher or code"),
+        chosenList(desk, task, changed), h("label", null, "Name", h("small", null, " (optional)"), name),
+        h("details", { open: draft.code !== "" }, h("summary", null, "Voucher or promo code"),
             h("label", null, h("span", { class: "unseen" }, "Code"), code)),
         quote, h("div", { class: "foot stack" }, fault, sell, h("div", { class: "line pair" }, hold, block)));
 }
@@ -179,7 +179,7 @@ export function startPanel(desk) {
     const fault = h("div");
     const count = h("input", { id: "count", type: "number", min: 1, max: 50, value: "2", inputmode: "numeric" });
     const categories = (desk.event.categories ?? []).filter((name) => name !== "default");
-    const category = h("select", { id: "category" }, h("option", { value: "" }, "anywhere"),
+    const category = h("select", { id: "category" }, h("option", { value: "" }, "Best available"),
         categories.map((name) => h("option", { value: name }, name)));
     const button = h("button", { class: "primary", id: "find" }, "Find seats");
     const find = () => carryOut(button, fault, async () => {
@@ -193,7 +193,7 @@ export function startPanel(desk) {
         document.getElementById("sell")?.focus();
     });
     const closed = desk.event.status !== "open";
-    const door = h("button", { class: "quiet", id: "door" }, closed ? "Open the sale" : "Close the sale");
+    const door = h("button", { class: "quiet", id: "door" }, closed ? "Reopen sales" : "Close sales");
     door.onclick = () => carryOut(door, fault, async () => {
         await ask(closed ? "open-event" : "close-event", { event: desk.event.event });
         await desk.refresh();
@@ -202,9 +202,9 @@ export function startPanel(desk) {
     return h("form", { class: "stack", onsubmit(/** @type {Event} */ event) {
         event.preventDefault();
         void find();
-    } }, h("h2", null, closed ? "The sale is closed" : "Choose seats"),
-    h("p", { class: "soft" }, "Click free seats to sell them, taken ones for their order."),
-    h("div", { class: "line fields" }, h("label", null, "How many", count),
-        categories.length > 1 && h("label", null, "Where", category)), button, fault, door);
+    } }, h("h2", null, closed ? "Sales are closed" : "Choose seats"),
+    h("p", { class: "soft" }, "Click available seats to sell them. Click a sold or held seat to open its order."),
+    h("div", { class: "line fields" }, h("label", null, "Number of seats", count),
+        categories.length > 1 && h("label", null, "Category", category)), button, fault, door);
 }
 

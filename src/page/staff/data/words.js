@@ -110,8 +110,8 @@ export const countOf = (places) => places.reduce((sum, place) => sum + (place.co
 /** "1 seat", "3 seats" @param {number} n @param {string} one @param {string} [many] */
 export const plural = (n, one, many = `${one}s`) => `${n} ${n === 1 ? one : many}`;
 
-export const STATUS = /** @type {Record<string, string>} */ ({ held: "held, not paid", booked: "sold", released: "given back",
-    cancelled: "cancelled", expired: "ran out" });
+export const STATUS = /** @type {Record<string, string>} */ ({ held: "held, unpaid", booked: "sold", released: "released",
+    cancelled: "cancelled", expired: "expired" });
 
 // A ticket's code is the order's address. A scanner may type for another keyboard, where "/" is "-".
 // The last match counts, because the host name or the sub-path may contain "orders" too.

@@ -36,7 +36,8 @@ export function countsLine(event) {
     function update(now) {
         const { sold, held, free, blocked } = totals(now);
         /** @type {[string, string, number][]} */
-        const parts = [["sold", "sold", sold], ["held", "held", held], ["free", "free", free], ["blocked", "blocked", blocked]];
+        const parts = [["sold", "sold", sold], ["held", "held", held], ["free", "available", free],
+            ["blocked", "blocked", blocked]];
         fill(element, parts.map(([look, name, count]) => h("div", { class: look }, h("dt", null, name),
             h("dd", { class: count === 0 ? "none" : null }, count))));
     }

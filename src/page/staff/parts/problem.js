@@ -4,9 +4,9 @@ import { h } from "../../shared/dom.js";
 import { withClock } from "../data/words.js";
 
 const SENTENCES = /** @type {Record<string, string>} */ ({
-    OFFLINE: "No answer from the box office's server. Nothing was changed.",
-    NOQUORUM: "The cluster has no majority just now, so nothing can be sold. It tries again by itself.",
-    NOPERM: "Your login may not do that.",
+    OFFLINE: "Cannot reach the server. Check whether the change was saved before you try again.",
+    NOQUORUM: "Sales are paused because too few servers are reachable. They will resume automatically.",
+    NOPERM: "You do not have permission to do this.",
 });
 
 /** @param {string} text */
@@ -23,7 +23,7 @@ export function hintOf(error) {
 
 /** @param {unknown} error */
 export function wordsOf(error) {
-    if (!(error instanceof Problem)) return { text: "The page has a fault of its own. Load it again.", hint: String(error) };
+    if (!(error instanceof Problem)) return { text: "Something went wrong. Please reload the page.", hint: String(error) };
     const known = SENTENCES[error.code];
     return { text: known ?? sentence(withClock(error.detail)), hint: known ? error.detail : hintOf(error) };
 }
@@ -39,14 +39,14 @@ export function problemBox(error, ...more) {
 
 /** Asks before something is done. Resolves to whether it shall be.
  * @param {string} question @param {string} verb the button's words: "Cancel 2 seats"
- * @param {{ text?: import("../../shared/dom.js").Child, danger?: boolean }} [options]
+ * @param {{ text?: import("../../shared/dom.js").Child, danger?: boolean, dismiss?: string }} [options]
  * @returns {Promise<boolean>} */
 export function confirmed(question, verb, options = {}) {
     return new Promise((resolve) => {
         const yes = h("button", { value: "yes", class: options.danger ? "primary grave" : "primary" }, verb);
         const dialog = h("dialog", { "aria-labelledby": "question" }, h("form", { method: "dialog", class: "stack" },
             h("h2", { id: "question" }, question), options.text && h("div", null, options.text),
-            h("div", { class: "line end" }, h("button", { value: "no", autofocus: true }, "Leave it"), yes)));
+            h("div", { class: "line end" }, h("button", { value: "no", autofocus: true }, options.dismiss ?? "Cancel"), yes)));
         dialog.addEventListener("close", () => {
             dialog.remove();
             resolve(dialog.returnValue === "yes");

@@ -3,13 +3,13 @@ import { h } from "../../shared/dom.js";
 
 /** @type {[string, string][]} what it does, and its Lua */
 export const READY = [
-    ["At most 6 seats for each customer", "rules.max_per_customer(6)"],
-    ["Nobody leaves a single seat free", "rules.no_orphans { aisles = true }"],
-    ["Parties sit side by side", "rules.adjacent {}"],
-    ["At most 20 student tickets", "rules.quota { student = 20 }"],
-    ["Sold until half an hour before it begins", "rules.window { to = \"-30m\" }"],
-    ["Only so much of the house: 90 percent", "rules.occupancy { percent = 90 }"],
-    ["Tables are sold whole", "rules.whole_tables {}"],
+    ["Limit each customer to 6 seats", "rules.max_per_customer(6)"],
+    ["Prevent single empty seats", "rules.no_orphans { aisles = true }"],
+    ["Require adjacent seats", "rules.adjacent {}"],
+    ["Limit student tickets to 20", "rules.quota { student = 20 }"],
+    ["End sales 30 minutes before the start", "rules.window { to = \"-30m\" }"],
+    ["Limit sales to 90% of capacity", "rules.occupancy { percent = 90 }"],
+    ["Sell whole tables only", "rules.whole_tables {}"],
 ];
 
 /** Puts a rule first into the policy's list of rules; null where there is none to put it into.
@@ -32,6 +32,6 @@ export function withRule(source, rule) {
 
 /** @param {(rule: string) => void} chosen */
 export function readyRules(chosen) {
-    return h("details", { class: "ready" }, h("summary", null, "Ready rules"), h("ul", null, READY.map(([words, rule]) =>
+    return h("details", { class: "ready" }, h("summary", null, "Common rules"), h("ul", null, READY.map(([words, rule]) =>
         h("li", null, h("button", { class: "quiet", title: rule, onclick: () => chosen(rule) }, words)))));
 }

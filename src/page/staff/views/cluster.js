@@ -7,10 +7,10 @@ import { carryOut, confirmed, problemBox } from "../parts/problem.js";
 import { line, sheet } from "../parts/table.js";
 
 const EVERY_MS = 2000;
-const WORDS = /** @type {Record<string, string>} */ ({ ok: "fine", warn: "look at it", error: "broken" });
+const WORDS = /** @type {Record<string, string>} */ ({ ok: "OK", warn: "warning", error: "error" });
 
 /** @type {import("../parts/table.js").Column[]} */
-const COLUMNS = [["Node"], ["Does"], ["Lag", "number wide"], ["A write takes", "number wide"], ["Up for", "wide"],
+const COLUMNS = [["Node"], ["Role"], ["Lag", "number wide"], ["Write latency", "number wide"], ["Uptime", "wide"],
     ["Version", "wide"], ["", "number"]];
 
 /** @param {number} seconds */
@@ -29,8 +29,8 @@ export async function open({ user }) {
     function lead(node) {
         const button = h("button", { id: `lead-${node.address}` }, "Make leader");
         button.onclick = () => carryOut(button, fault, async () => {
-            const text = h("p", null, "Sales go on; a request that is under way may take a moment longer.");
-            if (!await confirmed(`Shall ${node.address} lead?`, "Make leader", { text })) return;
+            const text = h("p", null, "Sales will continue. Requests in progress may be delayed briefly.");
+            if (!await confirmed(`Make ${node.address} the leader?`, "Make leader", { text })) return;
             await ask("transfer-leader", { address: node.address });
             await refresh();
         });
@@ -39,8 +39,8 @@ export async function open({ user }) {
     /** @param {any} node */
     function lineOf(node) {
         const away = !node.reachable, behind = node.behind ?? 0;
-        const does = away ? h("span", { class: "badge cancelled" }, "does not answer")
-            : node.leader ? h("span", { class: "badge leads" }, "leads") : "follows";
+        const does = away ? h("span", { class: "badge cancelled" }, "unreachable")
+            : node.leader ? h("span", { class: "badge leads" }, "Leader") : "Follower";
         const address = h("span", null,
             node.address.split(/(?=[.:])/).flatMap((/** @type {string} */ part) => [h("wbr"), part]));
         return line(COLUMNS, [address, does, away ? "" : behind === 0 ? "none" : plural(behind, "entry", "entries"),
@@ -60,7 +60,7 @@ export async function open({ user }) {
         const rank = ["error", "warn", "ok"];
         fill(checks, [...doctor].sort((a, b) => rank.indexOf(a.status) - rank.indexOf(b.status)).map(found));
         const bad = doctor.filter((/** @type {any} */ one) => one.status !== "ok").length;
-        const words = bad === 0 ? "All is well." : `${plural(bad, "thing")} to look at.`;
+        const words = bad === 0 ? "All checks passed." : `${plural(bad, "problem")} found.`;
         if (sum.textContent !== words) sum.textContent = words;
         if (focused) document.getElementById(focused)?.focus();
     }

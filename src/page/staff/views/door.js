@@ -34,9 +34,9 @@ function welcome(duty, party, order) {
     function draw(now) {
         fill(seats, now.seats.map((seat) => {
             const inside = seat.admitted > 0, word = seat.count ? `${seat.seat}*${seat.count}` : seat.seat,
-                name = placeName(seat);
-            const button = h("button", { "aria-pressed": String(inside), "aria-label": `${name}: ${inside ? "in" : "not in"}` },
-                h("strong", null, name), h("small", null, inside ? "in" : "not in"));
+                name = placeName(seat), state = inside ? "admitted" : "not admitted";
+            const button = h("button", { "aria-pressed": String(inside), "aria-label": `${name}: ${state}` },
+                h("strong", null, name), h("small", null, state));
             button.onclick = () => carryOut(button, fault, async () => draw(await ask("admit",
                 { order: now.order, event: duty.event,
                 seats: [seat.type ? `${word}=${seat.type}` : word], door: duty.door || undefined, undo: inside })));
@@ -44,32 +44,33 @@ function welcome(duty, party, order) {
         }));
     }
     draw(party);
-    return verdict("go", party.admitted === 1 ? "Come in" : `${party.admitted} come in`,
+    return verdict("go", `Admit ${party.admitted}`,
         order && h("p", { class: "who" }, h("bdi", null, nameOf(order))),
-        seats, fault, party.places > 1 && h("p", { class: "small" }, "Somebody is not here? Touch the seat."));
+        seats, fault, party.places > 1
+            && h("p", { class: "small" }, "If someone has not arrived, tap their seat to undo the check-in."));
 }
 
 /** Why not, in the words that the door needs.
  * @param {unknown} error @param {Order|null} order @param {Map<string, Event>} events */
 function refusal(error, order, events) {
-    if (!(error instanceof Problem)) return verdict("stop", "Not checked", problemBox(error));
+    if (!(error instanceof Problem)) return verdict("stop", "Check-in failed", problemBox(error));
     const detail = withClock(error.detail);
-    if (order === null && error.code === "NOTFOUND") return verdict("stop", "No such ticket",
-        h("p", null, "This code belongs to no order here."));
+    if (order === null && error.code === "NOTFOUND") return verdict("stop", "Ticket not found",
+        h("p", null, "This code does not match any order."));
     if (error.code === "NOTFOUND" && order) {
         const other = events.get(order.seats[0]?.event), start = other && startOf(other);
-        return verdict("stop", "Another event", h("p", { class: "who" }, other ? titleOf(other) : order.seats[0]?.event),
+        return verdict("stop", "Wrong event", h("p", { class: "who" }, other ? titleOf(other) : order.seats[0]?.event),
             start && h("p", null, soon(start)));
     }
     if (order?.status === "held") {
-        return verdict("stop", "Not paid", h("p", null, "The seats are held, not sold."),
-            h("p", null, h("a", { class: "button", href: addressOf("orders", order.order) }, "To the order")));
+        return verdict("stop", "Not paid", h("p", null, "These seats are on hold and have not been paid for."),
+            h("p", null, h("a", { class: "button", href: addressOf("orders", order.order) }, "View order")));
     }
-    if (order && order.status !== "booked") return verdict("stop", "Not valid", h("p", null, `The order was ${order.status}.`));
+    if (order && order.status !== "booked") return verdict("stop", "Invalid ticket", h("p", null, `Order ${order.status}.`));
     const hint = hintOf(error);
-    if (error.code === "CONFLICT") return verdict("stop", "Already in", h("p", { class: "who" }, detail),
+    if (error.code === "CONFLICT") return verdict("stop", "Already checked in", h("p", { class: "who" }, detail),
         hint && h("p", null, hint));
-    return verdict("stop", "Not checked", h("p", null, detail), hint && h("p", { class: "small" }, hint));
+    return verdict("stop", "Check-in failed", h("p", null, detail), hint && h("p", { class: "small" }, hint));
 }
 
 /** The key of this visit: a page that is loaded again asks for the same thing, not for a second admission. */
@@ -95,7 +96,7 @@ async function others(id, duty) {
     const left = party?.seats.filter((seat) => seat.admitted < (seat.count ?? 1)) ?? [];
     if (!party || party.admitted === 0 || left.length === 0) return null;
     const place = h("div", { class: "stack" }), fault = h("div");
-    const button = h("button", { class: "large" }, `Let ${left.map((seat) => seat.seat).join(", ")} in`);
+    const button = h("button", { class: "large" }, `Admit ${left.map((seat) => seat.seat).join(", ")}`);
     button.onclick = () => carryOut(button, fault, async () => {
         const seats = left.map((seat) => (seat.count ? `${seat.seat}*${seat.count - seat.admitted}`
             : seat.seat) + (seat.type ? `=${seat.type}` : ""));
@@ -110,7 +111,7 @@ async function others(id, duty) {
 function byHand(duty) {
     const field = h("input", { type: "search", id: "ticket", autocomplete: "off", autocapitalize: "characters",
         enterkeyhint: "go" });
-    const fault = h("div"), button = h("button", { class: "primary" }, "Check");
+    const fault = h("div"), button = h("button", { class: "primary" }, "Check in");
     /** @type {Order[]|null} */
     let orders = null;
     const find = () => carryOut(button, fault, async () => {
@@ -129,7 +130,7 @@ function byHand(duty) {
         document.querySelector(".verdict")?.remove(); // it was somebody else's
         orders ??= await askAll("orders", { event: duty.event, status: "booked" });
         const found = orders.filter((order) => nameOf(order).toLocaleLowerCase().includes(text.toLocaleLowerCase())).slice(0, 20);
-        fill(fault, found.length === 0 ? h("p", { class: "note bad", role: "alert" }, `Nobody called “${text}” has a ticket.`)
+        fill(fault, found.length === 0 ? h("p", { class: "note bad", role: "alert" }, `No tickets found for “${text}”.`)
             : h("ul", { class: "matches" }, found.map((order) => h("li", null,
                 h("a", { href: addressOf("door", order.order) },
                 h("strong", null, h("bdi", null, nameOf(order))), h("span", null, placeNames(order.seats)))))));
@@ -148,9 +149,9 @@ function counter(duty, event) {
     async function refresh() {
         const list = await askAll("admissions", { event: duty.event });
         inside.textContent = String(list.reduce((sum, one) => sum + one.admitted, 0));
-        sold.textContent = ` of ${totals(await ask("event", { event: duty.event })).sold} in`;
+        sold.textContent = ` of ${totals(await ask("event", { event: duty.event })).sold} checked in`;
     }
-    sold.textContent = ` of ${totals(event).sold} in`;
+    sold.textContent = ` of ${totals(event).sold} checked in`;
     void refresh().catch(() => {});
     return { element: h("p", { class: "inside", role: "status" }, inside, sold), refresh };
 }
@@ -162,16 +163,16 @@ function begin(events) {
             || (startOf(a)?.getTime() ?? Infinity) - (startOf(b)?.getTime() ?? Infinity));
     const event = h("select", { id: "event", required: true }, near.map((one) => h("option", { value: one.event },
         `${startOf(one) ? `${soon(startOf(one) ?? 0)}  ` : ""}${titleOf(one)}`)));
-    const door = h("input", { id: "door-name", maxlength: 30, placeholder: "such as north", autocomplete: "off" });
+    const door = h("input", { id: "door-name", maxlength: 30, placeholder: "e.g. North", autocomplete: "off" });
     return h("form", { class: "card stack duty", onsubmit(/** @type {SubmitEvent} */ submitted) {
         submitted.preventDefault();
         writeDuty({ event: event.value, door: door.value.trim() });
         go(addressOf("door"));
-    } }, h("h1", null, "Door"), h("p", { class: "soft" }, "Put this device on duty. Then scan tickets, or point "
-        + "a phone's camera at one and open the link: whoever it is for is let in, once."),
-    h("label", null, "Event", event), h("label", null, "Name of this door", h("small", null, " if there are several"), door),
-    h("button", { class: "primary large" }, "Begin"), h("p", { class: "small soft" },
-        "It stays logged in until five in the morning, or until you end it."));
+    } }, h("h1", null, "Door"), h("p", { class: "soft" }, "Use this device to check in tickets. Scan each ticket with a scanner, "
+        + "or with the phone's camera and open the link. Each ticket is admitted only once."),
+    h("label", null, "Event", event), h("label", null, "Door name", h("small", null, " (optional)"), door),
+    h("button", { class: "primary large" }, "Start check-in"), h("p", { class: "small soft" },
+        "This device stays logged in until 5 a.m. or until you stop check-in."));
 }
 
 /** @param {import("../staff.js").Context} context */
@@ -181,7 +182,7 @@ export async function open({ params: [id] }) {
     const events = await askAll("events");
     const event = duty && events.find((one) => one.event === duty.event);
     if (!duty || !event) return { title: "Door", element: h("div", null,
-        id && h("p", { class: "note" }, "This phone is not on duty at a door yet."), begin(events)) };
+        id && h("p", { class: "note" }, "Check-in has not been started on this device."), begin(events)) };
 
     const count = counter(duty, event);
     const head = h("header", { class: "door-head" }, h("div", null, h("strong", null, h("bdi", null, titleOf(event))),
@@ -190,7 +191,7 @@ export async function open({ params: [id] }) {
     const end = h("button", { class: "quiet", onclick() {
         writeDuty(null);
         go(addressOf("door"));
-    } }, "End duty");
+    } }, "Stop check-in");
     let result = null;
     if (id) {
         result = await letIn(id, duty, new Map(events.map((one) => [one.event, one])));

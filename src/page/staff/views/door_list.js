@@ -35,15 +35,15 @@ async function entriesOf(event) {
 }
 
 /** @type {import("../parts/table.js").Column[]} */
-const COLUMNS = [["", "tick"], ["Name"], ["Seats"], ["Places", "number wide"], ["At the door"],
+const COLUMNS = [["", "tick"], ["Name"], ["Seats"], ["Tickets", "number wide"], ["Checked in"],
     ["Price", "number wide no-print"], ["Order", "id wide"]];
 
 /** @param {Entry} entry @param {string} event */
 function lineOf({ order, name, seats, places, admitted, since }, event) {
-    const inside = admitted === 0 ? "" : `${admitted === places ? "in" : `${admitted} in`} ${clock(since)}`;
+    const inside = admitted === 0 ? "" : `${admitted === places ? "" : `${admitted} of ${places} at `}${clock(since)}`;
     return line(COLUMNS, ["", h("a", { href: `${addressOf("events", event)}?order=${encodeURIComponent(order.order)}` },
         h("bdi", null, name)),
-        seats, places, order.status === "held" ? "held, not paid" : inside,
+        seats, places, order.status === "held" ? "held, unpaid" : inside,
             order.price > 0 ? money(order.price, order.currency) : "", order.order], order.status);
 }
 
@@ -61,9 +61,9 @@ export async function open({ params: [id] }) {
     const [event, entries] = await Promise.all([askEvent(id), entriesOf(id)]);
     const title = titleOf(event), body = h("tbody"), count = h("p", { role: "status", class: "soft" });
     const filter = h("input", { type: "search", id: "filter", placeholder: "Name, seat or order",
-        "aria-label": "Find in the list", oninput: draw });
-    const sort = h("select", { "aria-label": "Sorted by", onchange: draw }, h("option", { value: "name" }, "by name"),
-        h("option", { value: "seat" }, "by seat"));
+        "aria-label": "Filter orders", oninput: draw });
+    const sort = h("select", { "aria-label": "Sort order", onchange: draw }, h("option", { value: "name" }, "Sort by name"),
+        h("option", { value: "seat" }, "Sort by seat"));
     let all = false;
 
     function draw() {
@@ -73,7 +73,7 @@ export async function open({ params: [id] }) {
             .toLocaleLowerCase().includes(wanted) || labels.includes(wanted)).sort(ORDERS[sort.value]);
         const places = found.reduce((sum, entry) => sum + entry.places, 0),
             admitted = found.reduce((sum, entry) => sum + entry.admitted, 0);
-        count.textContent = `${plural(found.length, "order")}, ${plural(places, "place")}, ${admitted} in`
+        count.textContent = `${plural(found.length, "order")}, ${plural(places, "ticket")}, ${admitted} checked in`
             + (found.length > SHOWN_MAX && !all ? `; the first ${SHOWN_MAX} are shown` : "");
         fill(body, (all ? found : found.slice(0, SHOWN_MAX)).map((entry) => lineOf(entry, id)));
     }
@@ -90,6 +90,6 @@ export async function open({ params: [id] }) {
         h("div", { class: "line no-print tools" }, filter, sort, h("span", { class: "space" }),
             h("button", { onclick: () => window.print() }, "Print list"),
             h("a", { class: "button", href: `${addressOf("tickets")}?event=${encodeURIComponent(id)}` }, "Print tickets"),
-            h("button", { onclick: () => save(entries, title, id) }, "Save as CSV")), count, table),
+            h("button", { onclick: () => save(entries, title, id) }, "Download CSV")), count, table),
     close: () => window.removeEventListener("beforeprint", whole) };
 }

@@ -51,7 +51,7 @@ function dataUrlOf(file) {
 
 /** The house as it will be, with counts and remarks. */
 function preview() {
-    const element = h("section", { class: "preview", "aria-label": "The house", "aria-live": "polite" });
+    const element = h("section", { class: "preview", "aria-label": "Preview", "aria-live": "polite" });
     /** @type {ReturnType<typeof createSeatMap>|null} */
     let map = null;
     const clear = () => {
@@ -70,12 +70,12 @@ function preview() {
             const seats = layout.rows.reduce((sum, row) => sum + row.seats.length, 0);
             const categories = [...new Set([...layout.rows.flatMap((row) => row.seats.map((seat) => seat.category)),
                 ...layout.areas.map((area) => area.category)])];
-            map = createSeatMap({ layout, taken: {}, categories, name: "Preview of the house", canSelect: () => false,
-                onSelect() {},
+            map = createSeatMap({ layout, taken: {}, categories, name: "Seating plan preview",
+                canSelect: () => false, onSelect() {},
                 describe: (seat) => [seat.label, seat.row.section, seat.category].join(", ").replaceAll("_", " ") });
             fill(element, h("p", null, h("strong", null, plural(seats, "seat")), ` in ${plural(layout.rows.length, "row")}`,
-                layout.areas.length > 0 && `, ${plural(layout.areas.length, "area")} without numbers`,
-                categories.length > 1 && `; prices for ${categories.join(", ")}`),
+                layout.areas.length > 0 && `, ${plural(layout.areas.length, "standing area")}`,
+                categories.length > 1 && `; price categories: ${categories.join(", ")}`),
             notes.length > 0 && h("ul", { class: "note" }, notes.map((note) => h("li", null, note))),
                 h("div", { class: "map-place" }, map.element));
         } };
@@ -87,9 +87,9 @@ export async function open() {
     const title = h("input", { id: "title", required: true, maxlength: 200, autocomplete: "off" });
     const start = h("input", { id: "start", type: "datetime-local", required: true });
     const currency = h("input", { id: "currency", value: "EUR", maxlength: 3, size: 3, pattern: "[A-Za-z]{3}",
-        title: "three letters, such as EUR" });
+        title: "A three-letter currency code, such as EUR" });
     const rules = h("input", { id: "ruleset", autocomplete: "off" });
-    const chart = h("select", { id: "chart" }, h("option", { value: "" }, "a new plan"), names.map((/** @type {any} */ one) =>
+    const chart = h("select", { id: "chart" }, h("option", { value: "" }, "New seating plan"), names.map((/** @type {any} */ one) =>
         h("option", { value: one.chart }, `${one.chart} (${plural(one.seats, "seat")})`)));
     const plan = h("textarea", { id: "plan", rows: 8, spellcheck: "false", placeholder: EXAMPLE,
         "aria-describedby": "plan-help" });
@@ -98,16 +98,16 @@ export async function open() {
     const hall = h("input", { id: "plan-hall", autocomplete: "off" });
     const sheet = h("input", { id: "plan-sheet", autocomplete: "off" });
     const columns = h("input", { id: "plan-columns", autocomplete: "off", placeholder: "row=Line,seat=3" });
-    const choices = h("details", null, h("summary", null, "Options for the plan"), h("label", null, "Hall (--hall)", hall),
+    const choices = h("details", null, h("summary", null, "Import options"), h("label", null, "Hall (--hall)", hall),
         h("label", null, "Sheet (--sheet)", sheet), h("label", null, "Columns (--columns)", columns));
     /** The chosen workbook as a data: URL. Typing a plan replaces it. */
     let workbook = "";
     const planOptions = () => chart.value ? {} : { hall: hall.value.trim() || undefined,
         sheet: sheet.value.trim() || undefined, columns: columns.value.trim() || undefined };
-    const own = h("div", { class: "stack" }, h("label", null, "Plan from a file", file), h("label", null, "or typed here", plan),
+    const own = h("div", { class: "stack" }, h("label", null, "Upload a plan", file), h("label", null, "Or type it here", plan),
         h("p", { class: "small soft", id: "plan-help" },
-            "A spreadsheet (.xlsx, .ods or CSV), lines such as A 1-24, or a plan from pretix or seats.io."), choices);
-    const add = h("button", { class: "primary large" }, "Add the event");
+            "Use a spreadsheet (.xlsx, .ods or CSV), lines such as A 1-24, or a plan from pretix or seats.io."), choices);
+    const add = h("button", { class: "primary large" }, "Create event");
     /** @type {ReturnType<typeof setTimeout>|undefined} */
     let timer;
     let turn = 0;
@@ -116,7 +116,7 @@ export async function open() {
         const mine = ++turn;
         own.hidden = chart.value !== "";
         if (!chart.value && !workbook && !plan.value.trim()) {
-            house.say(h("p", { class: "soft" }, "The house is drawn here."));
+            house.say(h("p", { class: "soft" }, "A preview of the seating plan will appear here."));
             return;
         }
         try {
@@ -147,7 +147,7 @@ export async function open() {
         const binary = await isWorkbook(chosen), limit = binary ? WORKBOOK_BYTES_MAX : FILE_BYTES_MAX;
         if (chosen.size > limit) {
             house.say(h("p", { class: "note bad", role: "alert" },
-                `This file is too large for a plan: at most ${limit >> 20} MB.`));
+                `This file is too large. The limit is ${limit >> 20} MB.`));
             return;
         }
         workbook = binary ? await dataUrlOf(chosen) : "";
@@ -173,10 +173,11 @@ export async function open() {
                     ...localStart(start.value) } });
             go(addressOf("events", made.event));
         });
-    } }, h("label", null, "Title", title), h("div", { class: "line fields" }, h("label", null, "Begins", start),
+    } }, h("label", null, "Title", title), h("div", { class: "line fields" }, h("label", null, "Start time", start),
         h("label", { class: "short" }, "Currency", currency)),
-    h("label", null, "House", chart), own, policy.length > 0 && h("details", null, h("summary", null, "Rules of its own"),
-        h("label", null, "Ruleset of the policy", rules)), fault, add);
+    h("label", null, "Seating plan", chart), own,
+    policy.length > 0 && h("details", null, h("summary", null, "Event-specific rules"),
+        h("label", null, "Ruleset name", rules)), fault, add);
     await read();
     return { title: "New event", close: house.clear, element: h("div", { class: "stack" }, h("h1", null, "New event"),
         h("div", { class: "halves" }, form, house.element)) };

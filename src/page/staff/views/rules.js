@@ -31,7 +31,7 @@ export async function open() {
     let file = MAIN, version = 0;
     const result = h("div", { class: "stack" }), tabs = h("div", { class: "tabs files", role: "group",
         "aria-label": "Files" }), history = h("ol", { class: "versions" });
-    const editor = createEditor({ name: "The policy, in Lua", changed() { files[file] = editor.value; } });
+    const editor = createEditor({ name: "Policy source (Lua)", changed() { files[file] = editor.value; } });
 
     /** @param {string} name */
     function edit(name) {
@@ -53,7 +53,7 @@ export async function open() {
             edit(place.file);
             editor.mark(place.line);
             result.replaceChildren(problemBox(error, h("button", { onclick: () => editor.jump(place.line) },
-                `To line ${place.line}`)));
+                `Go to line ${place.line}`)));
         }
     });
     async function load() {
@@ -61,42 +61,43 @@ export async function open() {
         const versions = await ask("policies");
         version = versions[0]?.version ?? 0;
         fill(history, versions.map(entry), h("li", { class: version === 0 ? "active" : null }, h("strong", null, "default"),
-            h("span", { class: "soft small" }, "free seats may be taken by anybody"), version > 0 && back(0)));
+            h("span", { class: "soft small" }, "anyone can book any available seat"), version > 0 && back(0)));
     }
     /** @param {number} to */
     function back(to) {
-        const button = h("button", { "aria-label": `Go back to ${to === 0 ? "the default" : `version ${to}`}` }, "Go back");
+        const button = h("button", { "aria-label": `Roll back to ${to === 0 ? "the default" : `version ${to}`}` }, "Roll back");
         button.onclick = () => run(button, async () => {
-            if (!await confirmed(`Go back to ${to === 0 ? "the default rules" : `version ${to}`}?`, "Go back",
-                { text: "It is active at once, on all nodes." })) return;
+            if (!await confirmed(`Roll back to ${to === 0 ? "the default rules" : `version ${to}`}?`, "Roll back",
+                { text: "The change takes effect immediately on all nodes." })) return;
             const answer = await ask("rollback-policy", { version: to, expect: version });
             await load();
             files = await filesOf(answer.version);
             edit(MAIN);
             fill(result, h("p", { class: "note", role: "status" },
-                `Version ${answer.version} is active. It says what ${to === 0 ? "the default" : `version ${to}`} says.`));
+                `Version ${answer.version} is active. It is a copy of ${to === 0 ? "the default" : `version ${to}`}.`));
         });
         return button;
     }
     /** @param {Version} one */
     function entry(one) {
-        const name = one.restored !== undefined ? `${one.name || "no name"}, again` : one.name || "no name";
+        const name = one.restored !== undefined ? `${one.name || "unnamed"} (restored)` : one.name || "unnamed";
         return h("li", { class: one.active ? "active" : null }, h("strong", null, `${one.version}  `, h("bdi", null, name)),
             h("span", { class: "soft small" }, soon(one.time), one.author && [" by ", h("bdi", null, one.author)],
                 one.active && ", active"), !one.active && back(one.version));
     }
 
-    const since = h("select", { id: "since", "aria-label": "Which requests" }, h("option", { value: "day" }, "today's requests"),
-        h("option", { value: "week" }, "the last seven days'"), h("option", { value: "last" }, "the last 1,000"));
+    const since = h("select", { id: "since", "aria-label": "Requests to rehearse" },
+        h("option", { value: "day" }, "Today's requests"),
+        h("option", { value: "week" }, "Last 7 days"), h("option", { value: "last" }, "Last 1,000 requests"));
     const check = h("button", { id: "check" }, "Check"), rehearse = h("button", { id: "rehearse" }, "Rehearse"),
         deploy = h("button", { class: "primary", id: "deploy" }, "Deploy");
     check.onclick = () => run(check, async () => {
         await ask("policy", { verb: "check", words: [source()] });
-        fill(result, h("p", { class: "note", role: "status" }, "It compiles, and every event has its rules."));
+        fill(result, h("p", { class: "note", role: "status" }, "The policy is valid and defines the rules for every event."));
     });
     rehearse.onclick = () => run(rehearse, async () => {
         await ask("policy", { verb: "check", words: [source()] });
-        fill(result, h("p", { class: "soft", role: "status" }, "The requests are judged again; the sale goes on …"));
+        fill(result, h("p", { class: "soft", role: "status" }, "Replaying past requests. Sales are not affected…"));
         const midnight = new Date().setHours(0, 0, 0, 0);
         const range = since.value === "last" ? { last: 1000 } : { since: String(since.value === "day" ? midnight
             : midnight - 6 * DAY_MS) };
@@ -109,12 +110,12 @@ export async function open() {
         await ask("policy", { verb: "check", words: [source()] });
         const changes = await ask("policy", { verb: "diff", words: [source()] });
         const text = h("div", { class: "stack" },
-            h("p", null, "They hold for every request from then on. What is sold stays sold."),
+            h("p", null, "The rules will apply to all new requests. Existing bookings are not affected."),
             difference(changes));
         if (!await confirmed("Deploy these rules?", "Deploy", { text })) return;
         const answer = await ask("deploy-policy", { source: source(), expect: version });
         await load();
-        fill(result, h("p", { class: "note", role: "status" }, answer.already ? "These rules are active already."
+        fill(result, h("p", { class: "note", role: "status" }, answer.already ? "These rules are already active."
             : `Version ${answer.version} is active on all nodes.`));
     });
 
@@ -124,7 +125,7 @@ export async function open() {
         if (text === null) return;
         files[MAIN] = text;
         edit(MAIN);
-        announce(`${rule} is in the policy`);
+        announce(`Added ${rule} to the policy`);
         editor.jump(text.slice(0, text.indexOf(rule)).split("\n").length);
     }
 
@@ -132,7 +133,7 @@ export async function open() {
     files = await filesOf(version);
     edit(MAIN);
     return { title: "Rules", element: h("div", { class: "stack" }, h("h1", null, "Rules"),
-        h("p", { class: "soft" }, "Who may take which seats, for how long and at what price."),
+        h("p", { class: "soft" }, "Rules control who can book which seats, how long holds last, and what tickets cost."),
         h("div", { class: "rules-desk" },
             h("div", { class: "stack" }, readyRules(add), tabs, editor.element, h("div", { class: "line" }, check,
                 h("span", { class: "line group" }, rehearse, since), h("span", { class: "space" }), deploy), result),

@@ -72,9 +72,9 @@ export async function open({ query }) {
         try {
             const orders = await search(text, events);
             fill(results, orders.length === 0 ? h("p", { class: "card empty" },
-                "No order fits. Names and seats are looked for at the events nearest to today.")
+                "No orders found. Searches by name or seat cover only the events closest to today.")
                 : sheet(COLUMNS, h("tbody", null, orders.slice(0, SHOWN_MAX).map((order) => lineOf(order, byId)))),
-            orders.length > SHOWN_MAX && h("p", { class: "soft" }, `${orders.length} fit; the first ${SHOWN_MAX} are shown.`));
+            orders.length > SHOWN_MAX && h("p", { class: "soft" }, `Showing ${SHOWN_MAX} of ${orders.length} matching orders.`));
         } catch (error) {
             fill(results, problemBox(error));
         }
@@ -83,8 +83,8 @@ export async function open({ query }) {
         event.preventDefault();
         void find();
     } }, h("label", { for: "search" }, "Find an order"), h("div", { class: "line search" }, field,
-        h("button", { class: "primary" }, "Find")),
-    h("p", { class: "small soft", id: "search-help" }, "By name, e-mail address, customer, seat or order."));
+        h("button", { class: "primary" }, "Search")),
+    h("p", { class: "small soft", id: "search-help" }, "Search by name, email address, customer ID, seat or order ID."));
     if (field.value) await find();
     setTimeout(() => field.focus());
     return { title: "Orders", element: h("div", { class: "stack wide-gap" }, h("h1", null, "Orders"), form, results) };

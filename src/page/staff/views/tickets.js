@@ -19,7 +19,7 @@ function ticket(order, event, theatre, code) {
         h("p", { class: "when" }, dayAndClock(startOf(event))),
         h("p", { class: "seats" }, placeNames(places)),
         h("p", { class: "small" }, h("bdi", null, nameOf(order)), order.price > 0 && ` · ${money(order.price, order.currency)}`)),
-    h("figure", null, code ? h("img", { src: code, alt: "Code for the door", width: 120, height: 120 }) : null,
+    h("figure", null, code ? h("img", { src: code, alt: "Ticket QR code", width: 120, height: 120 }) : null,
         h("figcaption", { class: "id" }, order.order)));
 }
 
@@ -44,5 +44,6 @@ export async function open({ query, theatre }) {
         h("h1", null, "Tickets"),
         h("div", { class: "line" }, h("a", { class: "button", href: back }, "Back"),
             h("button", { class: "primary", onclick: () => window.print() }, "Print"))),
-    sheets.length > 0 ? h("div", { class: "tickets" }, sheets) : h("p", { class: "card empty" }, "Nothing is sold yet.")) };
+    sheets.length > 0 ? h("div", { class: "tickets" }, sheets)
+        : h("p", { class: "card empty" }, "No tickets have been sold yet.")) };
 }

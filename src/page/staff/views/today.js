@@ -29,7 +29,7 @@ function card(event, large) {
     const bar = fullness(event), counts = countsLine(event), start = startOf(event);
     const takings = h("span", { class: "takings" });
     const when = h("span", { class: "when" }, start && !large && h("span", { class: "day" }, day(start)),
-        start ? clock(start) : "any time");
+        start ? clock(start) : "no date");
     const name = h("a", { class: "name", href: addressOf("events", event.event) }, h("bdi", null, titleOf(event)));
     const note = h("span", { class: "state" });
     /** @param {Event} now */
@@ -73,14 +73,14 @@ export async function open() {
     function draw(events) {
         const { today, next, past } = sort(events);
         cards.clear();
-        const nothing = h("div", { class: "card empty" }, h("p", null, "Nothing is on today."),
+        const nothing = h("div", { class: "card empty" }, h("p", null, "There are no events today."),
             events.length === 0 && h("p", null, h("a", { class: "button primary", href: addressOf("new") },
-                "Add the first event")));
+                "Create your first event")));
         const before = past.length > 0 && h("details", { open: today.length + next.length === 0 },
-            h("summary", null, `Earlier (${past.length})`),
+            h("summary", null, `Past events (${past.length})`),
             part("", past));
         fill(body, h("h1", null, day(Date.now())), today.length > 0 ? part("Today", today, true) : nothing,
-            part("Coming", next), before);
+            part("Upcoming", next), before);
         for (const heading of body.querySelectorAll("h2:empty")) heading.remove();
     }
     async function refresh() {
