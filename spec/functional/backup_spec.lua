@@ -105,7 +105,7 @@ describe("a backup", function()
         assert.truthy(why:find("^CONFLICT"), why)
         reply, why = c:call(2, "backup", "../night.usher")
         assert.is_nil(reply)
-        assert.truthy(why:find("^BADARG .* is no file name"), why)
+        assert.truthy(why:find("^BADARG .* is not a valid file name"), why)
     end)
 
     it("refuses without a majority, unless what the node has is enough", function()

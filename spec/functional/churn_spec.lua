@@ -94,14 +94,14 @@ describe("a leader that dies during a change", function()
             return ok and learners == 0
         end)
         local reply, why = members.ask(c, by, inside and "add-node" or "remove-node", c.nodes[four].address)
-        assert.truthy(reply or why:find("member already") or why:find("no member"), why)
+        assert.truthy(reply or why:find("already a member") or why:find("not a member"), why)
         for i = 1, 3 do members.wait_voters(c, i, inside and { 1, 2, 3, 4 } or { 1, 2, 3 }) end
     end
 
-    for _, step in ipairs { "begins", "is a learner", "is a voter" } do
+    for _, step in ipairs { "started", "is a learner", "is a voter" } do
         it("at the step of add-node when the log says `" .. step .. "`", function()
             local leader = c:leader()
-            local text = step == "begins" and ("add-node %s begins"):format(c.nodes[four].address)
+            local text = step == "started" and ("add-node %s started"):format(c.nodes[four].address)
                 or ("%s %s"):format(c.nodes[four].address, step)
             local seen = count(c, leader, text)
             local ended = asked(c, leader % 3 + 1, "add-node", c.nodes[four].address)
@@ -112,7 +112,7 @@ describe("a leader that dies during a change", function()
         end)
     end
 
-    for _, step in ipairs { "begins", "is no member any more" } do
+    for _, step in ipairs { "started", "is no longer a member" } do
         it("at the step of remove-node when the log says `" .. step .. "`", function()
             settle(true)
             local leader = c:leader()
@@ -120,7 +120,7 @@ describe("a leader that dies during a change", function()
                 members.must(c, 1, "transfer-leader", c.nodes[1].address)
                 leader = c:leader()
             end
-            local text = step == "begins" and ("remove-node %s begins"):format(c.nodes[four].address)
+            local text = step == "started" and ("remove-node %s started"):format(c.nodes[four].address)
                 or ("%s %s"):format(c.nodes[four].address, step)
             local seen = count(c, leader, text)
             local ended = asked(c, third(leader, four), "remove-node", c.nodes[four].address)
@@ -133,27 +133,27 @@ describe("a leader that dies during a change", function()
     it("while it is the one to be removed", function()
         settle(true)
         members.must(c, 1, "transfer-leader", c.nodes[four].address)
-        local text = ("remove-node %s begins"):format(c.nodes[four].address)
+        local text = ("remove-node %s started"):format(c.nodes[four].address)
         local ended = asked(c, 1, "remove-node", c.nodes[four].address)
         dies(four, text, 0)
         ended()
         settle(false)
     end)
 
-    for _, step in ipairs { "begins", "is a learner", "is a voter", "is no member any more" } do
+    for _, step in ipairs { "started", "is a learner", "is a voter", "is no longer a member" } do
         it("at the step of replace-node when the log says `" .. step .. "`", function()
             local leader = c:leader()
             local old = third(leader)
             local by = third(leader, old)
-            local address = c.nodes[step == "is no member any more" and old or four].address
-            local text = step == "begins" and ("%s begins"):format(c.nodes[four].address) or address .. " " .. step
+            local address = c.nodes[step == "is no longer a member" and old or four].address
+            local text = step == "started" and ("%s started"):format(c.nodes[four].address) or address .. " " .. step
             local seen = count(c, leader, text)
             local ended = asked(c, by, "replace-node", c.nodes[old].address, c.nodes[four].address)
             dies(leader, text, seen)
             ended()
             ready(c)
             local reply, why = members.ask(c, by, "add-node", c.nodes[old].address)
-            assert.truthy(reply or why:find("member already"), why)
+            assert.truthy(reply or why:find("already a member"), why)
             settle(false)
         end)
     end
@@ -201,7 +201,7 @@ describe("a change", function()
         c:must(1, "book", "1", "ann", "A1")
         c:start(four)
         reply, why = members.ask(c, 1, "add-node", c.nodes[four].address)
-        assert.truthy(reply or why:find("member already"), why)
+        assert.truthy(reply or why:find("already a member"), why)
         for i = 1, 4 do members.wait_voters(c, i, { 1, 2, 3, 4 }) end
     end)
 
@@ -278,7 +278,7 @@ describe("a cluster that grows and shrinks", function()
                 end)
                 local said = running:output()
                 os.remove(c.dir .. "/change")
-                if running:ended() == 0 or said:find("is a member already") or said:find("is no member") then
+                if running:ended() == 0 or said:find("is already a member") or said:find("is not a member") then
                     changes = changes + 1
                     return process.wait_for("a leader dies at least every second change", 30, function()
                         kill_leader()

@@ -171,7 +171,7 @@ describe("a failing disk", function()
         c:faults(full, "space 1000000 /")
         soon("requests are refused", function()
             local order, why = book(full)
-            return not order and why:match("^NOSPACE the disk of the leader is full; reads go on")
+            return not order and why:match("^NOSPACE the leader's disk is full; reads still work")
         end)
         soon("another leads, and takes them", function() return c:leader() ~= full and book(full) end)
         for _ = 1, 20 do assert(book(c:leader())) end

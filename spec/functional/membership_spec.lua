@@ -51,14 +51,14 @@ describe("a cluster that is asked for the wrong thing", function()
     end)
 
     it("refuses members, under every spelling, and itself", function()
-        refused("CONFLICT", "member already", "add-node", c.nodes[1].address)
-        refused("CONFLICT", "member already", "add-node", c.nodes[2].address)
-        refused("CONFLICT", "member already", "add-node", "127.0.0.1:" .. c.nodes[1].port)
-        refused("CONFLICT", "member already", "add-node", "127.0.0.1:" .. c.nodes[c:leader()].port)
-        refused("CONFLICT", "member already", "add-node", "LOCALHOST:" .. c.nodes[1].port)
+        refused("CONFLICT", "already a member", "add-node", c.nodes[1].address)
+        refused("CONFLICT", "already a member", "add-node", c.nodes[2].address)
+        refused("CONFLICT", "already a member", "add-node", "127.0.0.1:" .. c.nodes[1].port)
+        refused("CONFLICT", "already a member", "add-node", "127.0.0.1:" .. c.nodes[c:leader()].port)
+        refused("CONFLICT", "already a member", "add-node", "LOCALHOST:" .. c.nodes[1].port)
         refused("BADARG", "not an address", "add-node", "localhost:0" .. c.nodes[1].port)
-        refused("CONFLICT", "member already", "replace-node", c.nodes[1].address, "127.0.0.1:" .. c.nodes[2].port)
-        refused("CONFLICT", "member already", "replace-node", c.nodes[1].address, c.nodes[2].address)
+        refused("CONFLICT", "already a member", "replace-node", c.nodes[1].address, "127.0.0.1:" .. c.nodes[2].port)
+        refused("CONFLICT", "already a member", "replace-node", c.nodes[1].address, c.nodes[2].address)
     end)
 
     it("refuses to remove or replace a stranger, and names the members", function()
@@ -89,18 +89,18 @@ describe("a cluster that is asked for the wrong thing", function()
             if client then client:close() end
             return client ~= nil
         end)
-        refused("NOTFOUND", "no usher node", "add-node", "localhost:" .. web, "--timeout", "3")
+        refused("NOTFOUND", "not an usher node", "add-node", "localhost:" .. web, "--timeout", "3")
         other:kill()
     end)
 
     it("refuses a node of another cluster and one with another secret", function()
         local other = cluster.new { n = 1 }
         refused("CONFLICT", "belongs to another cluster", "add-node", other.nodes[1].address)
-        refused("CONFLICT", "calls itself localhost", "add-node", "127.0.0.1:" .. other.nodes[1].port)
+        refused("CONFLICT", "advertises the address localhost", "add-node", "127.0.0.1:" .. other.nodes[1].port)
         other:close()
         other = cluster.new { n = 1, profile = 'secret = "another one", users = {}', start = false }
         other:start(1)
-        refused("NOAUTH", "another secret", "add-node", other.nodes[1].address)
+        refused("NOAUTH", "different secret", "add-node", other.nodes[1].address)
         other:close()
     end)
 
@@ -307,7 +307,7 @@ describe("a first start with profiles that differ", function()
             process.wait_for("it shows both lists", 30, function()
                 local status = c:json(i, "status")
                 local waiting = status and status.waiting or ""
-                return waiting:find("the lists of nodes differ: here .-; there ")
+                return waiting:find("the lists of nodes differ: this node has .-; the peer has ")
                     and waiting:find("localhost:1", 1, true), waiting
             end)
             local reply, why = c:call(i, "book", "1", "ann", "A1")

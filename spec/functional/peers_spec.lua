@@ -104,8 +104,9 @@ describe("hostile peers", function()
                 local words = c.nodes[i].process:output()
                 assert.is_nil(words:find("10.255.255.1", 1, true))
                 -- One line in ten seconds says so, not one for each frame.
-                assert.matches("sent a message that was refused: ", words)
-                assert.is_true(select(2, words:gsub("sent a message", "")) < 20)
+                assert.matches("sent an invalid message: ", words)
+                local invalid = select(2, words:gsub("an invalid message", ""))
+                assert.is_true(invalid + select(2, words:gsub("far ahead", "")) < 20)
             end
         end
         c:start(victim)
@@ -187,8 +188,8 @@ describe("links that cannot be", function()
         second:terminate()
         second:wait(60)
         local again = node(text, 1, stranger.dir .. "/data")
-        says(first, "belongs to another cluster than")
-        says(again, "belongs to another cluster than")
+        says(first, "belongs to another cluster, not")
+        says(again, "belongs to another cluster, not")
         -- They try again several times a second; the log does not.
         local deadline = process.now() + 2
         process.poll(3, function() return process.now() > deadline end)

@@ -89,7 +89,7 @@ describe("a cluster without a majority", function()
         process.wait_for("it books again", 30, function() return c:json(left, "book", "1", "eve", "A9") end)
         local reply, why = members.ask(c, left, "remove-node", c.nodes[a].address)
         assert.is_nil(reply) -- the third one is still down: two voters, one of them reachable
-        assert.truthy(why:find("^CONFLICT .*stand still"), why)
+        assert.truthy(why:find("^CONFLICT .*the cluster would stop"), why)
         members.must(c, left, "remove-node", c.nodes[b].address)
         members.wait_voters(c, a, { left, a })
         c:start(b)

@@ -32,9 +32,12 @@ uint32_t feature_supported_level(const struct cluster *c)
 
 static int binary_too_old(uint32_t needed, uint32_t own, const char *what, struct error *e)
 {
-    error_set(e, ERR_CONFLICT, "%s of feature level %u; this program knows levels up to %u", what,
+    error_set(e, ERR_CONFLICT,
+              "%s feature level %u, but this version of usher supports levels up to %u", what,
               needed, own);
-    error_hint(e, "start this node with a newer usher, as the others have it; its data is whole");
+    error_hint(
+        e,
+        "upgrade this node to the version of usher that the other nodes run; its data is intact");
     return ERR_CONFLICT;
 }
 
@@ -43,7 +46,7 @@ int feature_check_store(const struct cluster *c, const struct store *s, struct e
     uint32_t level = feature_of_store(s);
     return level <= feature_supported_level(c)
                ? 0
-               : binary_too_old(level, feature_supported_level(c), "the state is", e);
+               : binary_too_old(level, feature_supported_level(c), "the stored state has", e);
 }
 
 int feature_check_entry(const struct cluster *c, uint64_t index, const void *data, size_t len,
@@ -57,7 +60,7 @@ int feature_check_entry(const struct cluster *c, uint64_t index, const void *dat
     if (r.failed || level <= feature_supported_level(c)) {
         return 0;
     }
-    (void)snprintf(what, sizeof what, "entry %llu is", (unsigned long long)index);
+    (void)snprintf(what, sizeof what, "entry %llu has", (unsigned long long)index);
     return binary_too_old(level, feature_supported_level(c), what, e);
 }
 
@@ -67,9 +70,8 @@ int feature_admit(const struct cluster *c, const struct transport_peer *peer, st
     if (peer->feature_level >= level) {
         return 0;
     }
-    error_set(e, ERR_CONFLICT,
-              "%s runs a program of feature level %u, but this cluster writes level %u",
+    error_set(e, ERR_CONFLICT, "%s supports only feature level %u, but this cluster uses level %u",
               peer->address, peer->feature_level, level);
-    error_hint(e, "start %s with a newer usher, as the others have it", peer->address);
+    error_hint(e, "upgrade %s to the version of usher that the other nodes run", peer->address);
     return ERR_CONFLICT;
 }

@@ -104,10 +104,10 @@ void disk_run(struct cluster *c)
     }
     c->health_state->disk_tried_ms = now_ms(c);
     if (disk_hangs(c)) {
-        log_warn("this node's disk has not finished a write for %llu ms: it hands over leadership",
+        log_warn("this node's disk has not finished a write for %llu ms; transferring leadership",
                  (unsigned long long)appends_age_ms(c));
     } else {
-        log_warn("this node's disk is full and others have room: it hands over leadership");
+        log_warn("this node's disk is full and other nodes have space; transferring leadership");
     }
     cluster_transfer(c, "", NULL, NULL);
 }

@@ -136,10 +136,10 @@ int cluster_check_current(struct cluster *c, struct error *e)
         return rc;
     }
     if (caught_up_age_ms(c) > CUT_OFF_MS + (uint64_t)CUT_OFF_ELECTIONS * c->election_ms) {
-        rc = error_set(e, ERR_NOTREADY, "this node has been out of step with a leader for %llu s",
+        rc = error_set(e, ERR_NOTREADY, "this node has not been in sync with a leader for %llu s",
                        (unsigned long long)caught_up_age_ms(c) / 1000);
     } else if (cluster_leader_deaf(c)) {
-        rc = error_set(e, ERR_NOTREADY, "the leader, %s, does not hear this node",
+        rc = error_set(e, ERR_NOTREADY, "the leader, %s, does not respond to this node",
                        leader_address(c));
     }
     if (rc != 0) {

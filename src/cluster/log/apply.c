@@ -137,8 +137,8 @@ static void salvage_entry(struct cluster *c, uint64_t index, const struct log_en
     }
     buf_free(&scratch);
     store_group_seal(c->store);
-    log_error("entry %llu was computed on a state that the majority does not have: %u of its "
-              "transactions were applied, %u contradict the majority's state",
+    log_error("entry %llu was computed on a state that differs from the majority's: applied %u of "
+              "its transactions and skipped %u that conflict",
               (unsigned long long)index, kept, lost);
     notify_committed(c, index, e, false);
     store_group_commit(c->store);
@@ -171,7 +171,7 @@ static bool apply_replicated(struct cluster *c, uint64_t index, const struct log
         return false;
     }
     if (rv != 0) {
-        log_error("entry %llu does not fit this node's state: %s", (unsigned long long)index,
+        log_error("entry %llu does not match this node's state: %s", (unsigned long long)index,
                   err.message);
         mismatch_begin(c, index);
         return false;

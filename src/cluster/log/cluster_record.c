@@ -44,7 +44,7 @@ int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t
     if (rv != 0) {
         buf_free(&entry);
         cluster_batch_abandon(c);
-        log_error("the record %s was refused: %s", name, e->message);
+        log_error("the store rejected the cluster record %s: %s", name, e->message);
         return rv;
     }
     rv = propose_internal(c, &entry, e);

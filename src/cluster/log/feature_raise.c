@@ -45,8 +45,8 @@ void feature_raise_run(struct cluster *c)
     uint32_t common = common_level(c, &oldest);
     if (common <= level) {
         if (common != 0 && log_allowed(&c->log_state->feature_log, now_ms(c), LOG_EVERY_MS)) {
-            log_info("entries are written with feature level %u, as %s knows no higher one; this "
-                     "program knows %u",
+            log_info("the cluster stays at feature level %u until %s is upgraded; this node "
+                     "supports level %u",
                      level, oldest, feature_supported_level(c));
         }
         return;
@@ -59,7 +59,7 @@ void feature_raise_run(struct cluster *c)
                  : record_save(c, FEATURE_RECORD, span_make((const char *)b.data, b.len), NULL, &e);
     buf_free(&b);
     if (rv == 0) {
-        log_info("every member knows feature level %u: the cluster goes on with it (it was %u)",
+        log_info("all members support feature level %u; raising the cluster's level from %u",
                  common, level);
     } /* After an error, such as a full pipeline, the next pass of the work loop tries again. */
 }

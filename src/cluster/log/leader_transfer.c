@@ -44,8 +44,8 @@ void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
 {
     uint64_t id = clock_best_successor(c);
     if (log_allowed(&c->log_state->clock_log, now_ms(c), 10000)) {
-        log_error("this node's clock is %lld ms from the majority's: it stamps nothing and "
-                  "hands over leadership; set the clock",
+        log_error("this node's clock differs from the majority's by %lld ms, so it accepts no "
+                  "writes and is transferring leadership; correct the clock",
                   (long long)-median_ms);
     }
     if (id != 0 && raft_transferee(&c->raft) == 0) {

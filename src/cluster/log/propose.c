@@ -118,7 +118,7 @@ static bool pipeline_has_slot(const struct cluster *c)
 static int check_ready(struct cluster *c, struct error *e)
 {
     if (!cluster_is_leader(c)) {
-        return error_set(e, ERR_NOTLEADER, "this node does not lead");
+        return error_set(e, ERR_NOTLEADER, "this node is not the leader");
     }
     if (!c->ready) {
         return error_set(e, ERR_NOTREADY, "the leader is still taking over");
@@ -158,26 +158,27 @@ static int check_can_open(struct cluster *c, struct error *e)
     }
     if (raft_transferee(&c->raft) != 0 || is_transferring_to_stop(c)) {
         /* libraft would reject the entry as "not leader", so report BUSY instead. */
-        return error_set(e, ERR_BUSY, "leadership is being handed over");
+        return error_set(e, ERR_BUSY, "leadership is being transferred");
     }
     if (!pipeline_has_slot(c)) {
         return error_set(e, ERR_BUSY, "%d entries are in flight", PIPELINE_ENTRIES_MAX);
     }
     if (appends_bytes(c) >= UNSTORED_BYTES_MAX) {
-        return error_set(e, ERR_BUSY, "%d MiB wait for the leader's disk",
+        return error_set(e, ERR_BUSY, "%d MiB are waiting to be written to the leader's disk",
                          UNSTORED_BYTES_MAX / (1024 * 1024));
     }
     if (!journal_has_space(c->journal)) {
         /* This triggers before the disk is completely full, which leaves space for barriers and
          * membership changes. */
-        error_set(e, ERR_NOSPACE, "the disk of the leader is full");
-        error_hint(e, "reads go on; make room on it and writes go on by themselves");
+        error_set(e, ERR_NOSPACE, "the leader's disk is full");
+        error_hint(e, "reads still work; free some disk space, and writes resume automatically");
         return ERR_NOSPACE;
     }
     if (!majority_has_space(c)) {
         /* The leader could append the entry, but it would never commit. */
         error_set(e, ERR_NOSPACE, "the disks of too many nodes are full");
-        error_hint(e, "reads go on; make room on them and writes go on by themselves");
+        error_hint(
+            e, "reads still work; free some space on those disks, and writes resume automatically");
         return ERR_NOSPACE;
     }
     return 0;
@@ -255,10 +256,10 @@ static int check_entry(const struct cluster *c, const struct buf *entry, struct 
     }
     if (entry_open(&r, entry->data, entry->len, &head, e) != 0 ||
         head.digest_before != c->log_state->batch_digest) {
-        return error_set(e, ERR_INTERNAL, "the entry was not made for this batch");
+        return error_set(e, ERR_INTERNAL, "the entry does not belong to the open batch");
     }
     if (!cluster_is_leader(c)) {
-        return error_set(e, ERR_NOTLEADER, "this node does not lead any more");
+        return error_set(e, ERR_NOTLEADER, "this node is no longer the leader");
     }
     return 0;
 }
@@ -286,7 +287,7 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
         if (rv != RAFT_NOTLEADER) {
             driver_check(c, rv, "proposal");
         }
-        return error_set(e, ERR_NOTLEADER, "this node does not lead any more");
+        return error_set(e, ERR_NOTLEADER, "this node is no longer the leader");
     }
     store_group_seal(c->store);
     digest_remember(c, state->batch_index, state->batch_digest);

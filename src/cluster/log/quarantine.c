@@ -84,8 +84,8 @@ static void quarantine_enter(struct cluster *c, const char *why)
     }
     set_membership(c, is_removed(c) ? MEMBERSHIP_EXPELLED : MEMBERSHIP_QUARANTINED);
     snprintf(state->quarantine_text, sizeof state->quarantine_text,
-             "%s; it serves nothing and votes for nobody. Rebuild it from the others: stop it, and "
-             "start it again with --rebuild (its files in %s are moved aside)",
+             "%s, so it no longer serves requests or votes; to rebuild it from the other nodes, "
+             "restart it with --rebuild (its files in %s are moved aside)",
              why, c->o.dir);
     c->ready = false;
     propose_undo(c);

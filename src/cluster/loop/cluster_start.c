@@ -168,7 +168,7 @@ static int recover_state(struct cluster *c, uint64_t *term, uint64_t *vote, stru
         rv = load_log(c, &rec, e);
     }
     if (rv == 0 && rec.cut_bytes > 0) {
-        log_info("a torn tail of %llu bytes was cut from the log",
+        log_info("discarded an incomplete write of %llu bytes at the end of the log",
                  (unsigned long long)rec.cut_bytes);
     }
     bool drop = rv == 0 && rec.snapshot_index != 0 && rec.entries_count > 0 && c->log.count == 0;

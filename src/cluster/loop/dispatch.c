@@ -38,16 +38,16 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
     struct cluster *c = arg;
     if (peer->node_id == c->identity.node_id) {
         return error_set(e, ERR_CONFLICT,
-                         "%s has this node's own identity: a copied data "
-                         "directory cannot be used twice",
+                         "%s has the same node ID as this node: two nodes cannot use copies of one "
+                         "data directory",
                          peer->address);
     }
     if (!has_cluster(c)) {
         return 0; /* A bootstrapping node admits every peer that knows the secret. */
     }
     if (peer->cluster_id != 0 && peer->cluster_id != c->identity.cluster_id) {
-        return error_set(e, ERR_CONFLICT, "%s belongs to another cluster than %s", peer->address,
-                         c->o.address);
+        return error_set(e, ERR_CONFLICT, "%s belongs to another cluster, not to that of %s",
+                         peer->address, c->o.address);
     }
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
@@ -56,7 +56,7 @@ static int on_admit(void *arg, const struct transport_peer *peer, struct error *
         if (strcmp(s->address, peer->address) == 0 && s->id != peer->node_id &&
             peer->cluster_id == 0) {
             return error_set(e, ERR_CONFLICT,
-                             "%s is known here with another identity (its data directory was "
+                             "%s is a member with a different node ID (its data directory was "
                              "emptied or replaced): run `usher replace-node %s %s`",
                              peer->address, peer->address, peer->address);
         }
@@ -102,7 +102,7 @@ static void link_down(struct cluster *c, struct cluster_peer *p, const struct tr
         p->rejected_cluster = peer->cluster_id;
         snprintf(p->rejected_address, sizeof p->rejected_address, "%s", peer->address);
     }
-    snapshot_send_abort(p, "the link is down");
+    snapshot_send_abort(p, "the connection was lost");
 }
 
 static void on_link(void *arg, const char *address, bool up, const struct transport_peer *peer,

@@ -193,8 +193,8 @@ static void join_cluster(struct cluster *c, struct cluster_peer *p, uint64_t clu
     struct error e = { 0 };
     if (c->identity.cluster_id != 0 && c->identity.cluster_id != cluster_id) {
         if (log_allowed(&c->members_state->bootstrap_log, now_ms(c), LOG_EVERY_MS)) {
-            log_error("%s belongs to a cluster that knows this node, but this node has promised "
-                      "itself to another; remove %s to join",
+            log_error("the cluster of %s lists this node, but this node has agreed to join a "
+                      "different cluster; remove %s to join this one",
                       p->address, c->o.dir);
         }
         return;
@@ -331,17 +331,17 @@ static void write_initial_config(struct cluster *c)
     buf_put(&bytes, encoded.base, encoded.len);
     raft_free(encoded.base);
     if (rv != 0 || bytes.failed) {
-        cluster_fail(c, true, ERR_INTERNAL, "no configuration can be made of the nodes: %s",
+        cluster_fail(c, true, ERR_INTERNAL, "cannot build the initial configuration: %s",
                      raft_strerror(rv));
         buf_free(&bytes);
         return;
     }
     if (members < c->nodes_count) {
-        log_warn("founding the cluster with %zu of %zu nodes, as --found says; add the missing "
-                 "ones later with `usher add-node`",
+        log_warn("bootstrapping the cluster with %zu of %zu nodes because of --found; add the "
+                 "missing ones later with `usher add-node`",
                  members, c->nodes_count);
     } else {
-        log_info("founding the cluster of %zu nodes", members);
+        log_info("bootstrapping a cluster of %zu nodes", members);
     }
     write_config(c, &bytes); /* The others get it only after it is durable here (invariant F3). */
 }
@@ -438,8 +438,8 @@ void bootstrap_on_promise_request(struct cluster *c, struct cluster_peer *p, uin
                  (c->identity.cluster_id == 0 || c->identity.cluster_id == cluster_id);
     if (!repeated && !first) {
         if (log_allowed(&state->bootstrap_log, now_ms(c), LOG_EVERY_MS)) {
-            log_error("%s wants to found a cluster, but this node has promised itself to another "
-                      "founder; if that one is gone for good, remove %s and start again",
+            log_error("%s is bootstrapping a cluster, but this node has agreed to join a different "
+                      "one; if that cluster is gone for good, remove %s and restart this node",
                       p->address, c->o.dir);
         }
         return;
@@ -482,7 +482,7 @@ void bootstrap_on_config(struct cluster *c, struct cluster_peer *p, struct reade
     struct raft_buffer b = { (void *)(uintptr_t)bytes, len };
     if (message_check_configuration(bytes, len, &e) != 0 ||
         raft_configuration_decode(&b, &conf) != 0) {
-        log_error("%s sent a configuration that was refused: %s", p->address, e.message);
+        log_error("%s sent an invalid configuration: %s", p->address, e.message);
         return;
     }
     bool self = false;

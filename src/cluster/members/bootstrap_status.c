@@ -24,8 +24,9 @@ void bootstrap_note_list_mismatch(struct cluster *c, struct cluster_peer *p,
     for (unsigned i = 0; i < h->nodes_count; i++) {
         buf_printf(&there, "%s%.*s", i > 0 ? ", " : "", (int)h->nodes[i].len, h->nodes[i].data);
     }
-    snprintf(p->rejection, sizeof p->rejection, "the lists of nodes differ: here %.*s; there %.*s",
-             (int)here.len, here.failed ? "" : (char *)here.data, (int)there.len,
+    snprintf(p->rejection, sizeof p->rejection,
+             "the lists of nodes differ: this node has %.*s; the peer has %.*s", (int)here.len,
+             here.failed ? "" : (char *)here.data, (int)there.len,
              there.failed ? "" : (char *)there.data);
     buf_free(&here);
     buf_free(&there);
@@ -40,9 +41,9 @@ static void describe_missing_peer(const struct cluster *c, const struct cluster_
     } else if (!p->up || !p->hello) {
         buf_put_str(out, " (no answer)");
     } else if (!bootstrap_peer_is_eligible(c, p)) {
-        buf_put_str(out, " (it has promised itself to another founder)");
+        buf_put_str(out, " (it has agreed to join a different cluster)");
     } else {
-        buf_put_str(out, " (its promise)");
+        buf_put_str(out, " (it has not agreed to join yet)");
     }
 }
 
@@ -61,7 +62,7 @@ size_t bootstrap_describe_wait(struct cluster *c, struct buf *out)
         break;
     case BOOTSTRAP_WAIT:
     case BOOTSTRAP_PROMISED:
-        buf_printf(out, "waiting for %s to found the cluster",
+        buf_printf(out, "waiting for %s to bootstrap the cluster",
                    c->nodes_count > 0 && !bootstrap_is_founder(c) ? c->o.nodes[0] : "a node");
         for (p = c->peers; p != NULL; p = p->next) {
             if (p->rejection[0] != '\0') {
@@ -79,7 +80,7 @@ size_t bootstrap_describe_wait(struct cluster *c, struct buf *out)
                 return hint_at;
             }
         }
-        buf_put_str(out, "waiting for the cluster to answer");
+        buf_put_str(out, "waiting for the cluster to respond");
         break;
     default: break;
     }

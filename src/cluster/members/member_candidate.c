@@ -34,7 +34,7 @@ static void report_waiting(struct cluster_change_state *st, const char *text)
 static void report_not_started(struct cluster_change_state *st, const char *text)
 {
     report_waiting(st, text);
-    (void)snprintf(st->hint, sizeof st->hint, "start it there");
+    (void)snprintf(st->hint, sizeof st->hint, "start the node at that address");
 }
 
 static bool is_fresh(const struct cluster *c, uint64_t at_ms)
@@ -51,19 +51,21 @@ static int explain_rejected(struct cluster *c, const struct cluster_peer *p,
     if (p->rejected_id == c->raft.id || (known != NULL && known->id == p->rejected_id)) {
         const char *name = p->rejected_id == c->raft.id ? c->o.address : known->address;
         change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
-                    "%s is %s, which is a member already; nothing was changed", p->address, name);
+                    "%s is the same node as %s, which is already a member; nothing was changed",
+                    p->address, name);
     } else if (strcmp(p->rejected_address, p->address) != 0) {
         change_fail(st, ERR_CONFLICT, "use the address that the node itself uses",
-                    "the node at %s calls itself %s; nothing was changed", p->address,
+                    "the node at %s advertises the address %s; nothing was changed", p->address,
                     p->rejected_address);
     } else if (p->rejected_cluster != 0 && p->rejected_cluster != c->identity.cluster_id) {
-        change_fail(st, ERR_CONFLICT,
-                    "stop it, remove its data directory, start it again and repeat this command",
-                    "%s belongs to another cluster (%016llx); nothing was changed", p->address,
-                    (unsigned long long)p->rejected_cluster);
+        change_fail(
+            st, ERR_CONFLICT,
+            "stop that node, remove its data directory, start it again and repeat this command",
+            "%s belongs to another cluster (%016llx); nothing was changed", p->address,
+            (unsigned long long)p->rejected_cluster);
     } else {
-        change_fail(st, ERR_CONFLICT, "the node's own log says more", "%s: %s; nothing was changed",
-                    p->address, p->down);
+        change_fail(st, ERR_CONFLICT, "see that node's log for details",
+                    "%s: %s; nothing was changed", p->address, p->down);
     }
     return ERR_CONFLICT;
 }
@@ -77,11 +79,12 @@ static int explain_disconnected(struct cluster *c, const struct cluster_peer *p,
     }
     if (p->down_code == ERR_NOAUTH) {
         change_fail(st, ERR_NOAUTH, "give both profiles the same `secret` and start the node again",
-                    "%s has another secret than this cluster; nothing was changed", p->address);
+                    "%s uses a different secret than this cluster; nothing was changed",
+                    p->address);
         return ERR_NOAUTH;
     }
     if (p->down_code == ERR_CORRUPT) {
-        report_waiting(st, "what answers there is no usher node");
+        report_waiting(st, "the server at that address is not an usher node");
     } else {
         report_not_started(st, p->down_code != 0 ? p->down : RELEASED_NO_ANSWER " yet");
     }
@@ -94,15 +97,16 @@ static int check_hello(struct cluster *c, struct cluster_peer *p, uint64_t *node
 {
     if (p->version / 1000000 != c->o.version / 1000000) {
         change_fail(st, ERR_CONFLICT, "run the same major version on every node",
-                    "%s runs version %u.%u.%u, which does not fit; nothing was changed", p->address,
-                    p->version / 1000000, p->version / 1000 % 1000, p->version % 1000);
+                    "%s runs version %u.%u.%u, which is incompatible; nothing was changed",
+                    p->address, p->version / 1000000, p->version / 1000 % 1000, p->version % 1000);
         return ERR_CONFLICT;
     }
     if (p->hello_state == HELLO_PROMISED) {
-        change_fail(st, ERR_CONFLICT,
-                    "stop it, remove its data directory, start it again and repeat this command",
-                    "%s has promised itself to the founder of another cluster; nothing was changed",
-                    p->address);
+        change_fail(
+            st, ERR_CONFLICT,
+            "stop that node, remove its data directory, start it again and repeat this command",
+            "%s has agreed to join another cluster that is bootstrapping; nothing was changed",
+            p->address);
         return ERR_CONFLICT;
     }
     *node_id = p->node_id;
@@ -128,7 +132,7 @@ int candidate_check(struct cluster *c, const char *address, uint64_t *node_id,
             p->hello_requested_ms = now_ms(c);
             bootstrap_send_hello(c, p, true);
         }
-        report_waiting(st, "it was reached and has not answered yet");
+        report_waiting(st, "connected, but the node has not responded yet");
         return ERR_NOTREADY;
     }
     return check_hello(c, p, node_id, st);
@@ -144,7 +148,7 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
         change_fail(st, ERR_CONFLICT,
                     "to rebuild it: stop it, remove its data directory, start it again, and repeat "
                     "this command",
-                    "%s is up with the identity it has always had; nothing was changed",
+                    "%s is still running with its original node ID; nothing was changed",
                     old->address);
         return ERR_CONFLICT;
     }

@@ -79,7 +79,7 @@ bool conf_submit(struct cluster *c, uint64_t node_id, const char *address, int r
     }
     int rv = build_conf(c, node_id, address, role, &bytes);
     if (rv != 0) {
-        log_error("no configuration can be made for %s: %s", address, raft_strerror(rv));
+        log_error("cannot build a configuration for %s: %s", address, raft_strerror(rv));
         return false;
     }
     struct log_payload *payload = payload_of_raft(bytes.base);
@@ -121,7 +121,7 @@ static void report_change(struct cluster *c, uint64_t index, const struct raft_s
         return;
     }
     if (strcmp(change, "removed") == 0) {
-        log_info("%s is no member any more; voters: %u", s->address, voters);
+        log_info("%s is no longer a member; voters: %u", s->address, voters);
     } else {
         log_info("%s is a %s; voters: %u", s->address, change, voters);
     }

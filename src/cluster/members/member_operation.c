@@ -242,7 +242,8 @@ static void drop_learners(struct cluster *c)
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
         const struct raft_server *s = &c->raft.configuration.servers[i];
         if (s->role != RAFT_VOTER) {
-            log_info("%s is a learner that no operation is about: dropped", s->address);
+            log_info("removing the learner %s, which is not part of any membership change",
+                     s->address);
             (void)conf_submit(c, s->id, s->address, -1);
             return;
         }

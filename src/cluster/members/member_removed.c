@@ -89,12 +89,11 @@ void removed_enter(struct cluster *c, const char *by)
     set_membership(c, is_quarantined(c) ? MEMBERSHIP_EXPELLED : MEMBERSHIP_REMOVED);
     c->ready = false;
     allow_next_failure(c);
-    cluster_fail(
-        c, false, ERR_NOTREADY,
-        "this node, %s, was removed from the cluster%s%s and serves nothing any more; "
-        "stop it with `kill %ld`, or in its terminal with Ctrl-D and then Ctrl-C, and take "
-        "it out of the profile",
-        c->o.address, by[0] != '\0' ? ", says " : "", by, (long)getpid());
+    cluster_fail(c, false, ERR_NOTREADY,
+                 "this node, %s, was removed from the cluster%s%s and no longer serves requests; "
+                 "stop it with `kill %ld`, or in its terminal with Ctrl-D and then Ctrl-C, and "
+                 "remove it from the profile",
+                 c->o.address, by[0] != '\0' ? " according to " : "", by, (long)getpid());
     c->run_again = true;
 }
 

@@ -135,13 +135,13 @@ static void fail_without_leader(struct change_request *a)
 {
     if (a->logged) {
         change_fail(&a->state, ERR_NOQUORUM,
-                    "it goes on or is undone by itself when a majority answers; `nodes` shows how "
-                    "it ended",
-                    "no majority of the voters answers any more, and the change had begun");
+                    "the change is completed or undone automatically once a majority is reachable; "
+                    "`nodes` shows the result",
+                    "the change has started, but no majority of the voters is reachable any more");
     } else {
         change_fail(&a->state, ERR_NOQUORUM,
-                    "start the nodes that `nodes` shows as unreachable, then repeat it",
-                    "no leader: no majority of the voters answers; nothing was changed");
+                    "start the nodes that `nodes` shows as unreachable, then try again",
+                    "no leader: no majority of the voters is reachable; nothing was changed");
     }
 }
 
@@ -150,18 +150,19 @@ static void fail_after_deadline(struct change_request *a)
     char why[ERROR_MESSAGE_BYTES];
     (void)snprintf(why, sizeof why, "%s", a->state.text);
     if (a->logged) {
-        change_fail(&a->state, ERR_UNKNOWN, "`nodes` shows how it ended",
-                    "the leader has not said in time how the change ended");
+        change_fail(&a->state, ERR_UNKNOWN, "`nodes` shows the result",
+                    "the leader did not report the result of the change in time");
     } else if (a->change.kind == CHANGE_TRANSFER) {
-        change_fail(&a->state, ERR_LIMIT, "`nodes` shows who is behind; then repeat it",
-                    "leadership was not handed over in time");
+        change_fail(&a->state, ERR_LIMIT,
+                    "check with `nodes` which nodes are behind, then try again",
+                    "leadership was not transferred in time");
     } else if (a->state.stage == STAGE_REACHING) {
         change_fail(&a->state, ERR_NOTFOUND,
-                    "check the address, start the node there (usher node --id N), and repeat this",
+                    "check the address, start the node there (usher node --id N), and try again",
                     "%s was not reached in time (%s); nothing was changed",
                     a->change.kind == CHANGE_REPLACE ? a->other : a->address, why);
     } else if (a->state.stage == STAGE_WAITING) {
-        change_fail(&a->state, ERR_CONFLICT, "wait for it to end, then repeat this",
+        change_fail(&a->state, ERR_CONFLICT, "wait for it to finish, then try again",
                     "%s; nothing was changed", why);
     } else {
         fail_without_leader(a);
@@ -206,7 +207,7 @@ static bool reject_if_not_serving(struct cluster *c, struct cluster_change_state
         return false;
     }
     (void)cluster_local_ready(c, &e);
-    change_fail(st, ERR_NOTREADY, "ask another node", "%s; nothing was changed",
+    change_fail(st, ERR_NOTREADY, "use another node", "%s; nothing was changed",
                 e.message[0] != '\0' ? e.message : "this node is not ready");
     return true;
 }
@@ -227,7 +228,8 @@ void cluster_change_poll(struct cluster *c, const struct cluster_change *change,
     }
     a = find_or_create_request(c, change);
     if (a == NULL) {
-        change_fail(out, ERR_BUSY, "wait for them to end", "too many changes are asked for");
+        change_fail(out, ERR_BUSY, "wait for them to finish",
+                    "too many cluster changes are pending on this node");
         return;
     }
     a->polled_ms = now_ms(c);

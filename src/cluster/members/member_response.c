@@ -59,8 +59,8 @@ static bool reject_if_not_member(const struct cluster *c, const char *address,
         return false;
     }
     format_members(c, members, sizeof members);
-    change_fail(st, ERR_NOTFOUND, "use an address as `nodes` shows it",
-                "%s is no member; the members are %s; nothing was changed", address, members);
+    change_fail(st, ERR_NOTFOUND, "use an address that `nodes` lists",
+                "%s is not a member; the members are %s; nothing was changed", address, members);
     return true;
 }
 
@@ -83,8 +83,9 @@ static bool report_known_change(struct cluster *c, const struct member_op *op, u
     }
     (void)snprintf(st->text, sizeof st->text, "%s", r->text);
     (void)snprintf(st->hint, sizeof st->hint, "%s",
-                   r->failed == MEMBER_FAILED ? "`nodes` shows who is reachable; then repeat it"
-                                              : "");
+                   r->failed == MEMBER_FAILED
+                       ? "check with `nodes` which nodes are reachable, then try again"
+                       : "");
     return true;
 }
 
@@ -107,12 +108,12 @@ static int check_quorum(struct cluster *c, const struct raft_server *gone, bool 
     }
     unsigned quorum = (voters - 1) / 2 + 1;
     if (left < quorum && !force) {
-        change_fail(st, ERR_CONFLICT,
-                    "start the unreachable ones or remove those first; --force does it all the "
-                    "same",
-                    "without %s there would be %u voters, of whom %u can be reached, but %u are "
-                    "needed: the cluster would stand still; nothing was changed",
-                    gone->address, voters - 1, left, quorum);
+        change_fail(
+            st, ERR_CONFLICT,
+            "start the unreachable voters or remove them first; --force removes this node anyway",
+            "without %s there would be %u voters, with %u reachable and %u needed for a quorum, so "
+            "the cluster would stop; nothing was changed",
+            gone->address, voters - 1, left, quorum);
         return st->code;
     }
     return 0;
@@ -125,7 +126,7 @@ static int check_majority(struct cluster *c, struct cluster_change_state *st)
         return 0;
     }
     change_fail(st, ERR_NOQUORUM, "start the nodes that `nodes` shows as unreachable",
-                "no majority of the voters can be reached; nothing was changed");
+                "no majority of the voters is reachable; nothing was changed");
     return st->code;
 }
 
@@ -156,7 +157,7 @@ static int reject_existing_member(struct cluster *c, const struct raft_server *s
                     s->address);
     } else {
         change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
-                    "%s is a member already; nothing was changed", s->address);
+                    "%s is already a member; nothing was changed", s->address);
     }
     return st->code;
 }
@@ -171,8 +172,8 @@ static int check_add(struct cluster *c, const char *address, struct member_op *o
     rv = rv != 0 ? rv : candidate_check(c, address, &op->node_id, st);
     if (rv == 0 && (s = member_by_id(c, op->node_id)) != NULL) {
         change_fail(st, ERR_CONFLICT, "`nodes` lists the members",
-                    "%s is %s, which is a member already; nothing was changed", address,
-                    s->address);
+                    "%s is the same node as %s, which is already a member; nothing was changed",
+                    address, s->address);
         rv = st->code;
     }
     (void)snprintf(op->address, sizeof op->address, "%s", address);
@@ -223,19 +224,20 @@ static void respond_to_transfer(struct cluster *c, const char *address,
         return;
     }
     if (s != NULL && s->role != RAFT_VOTER) {
-        change_fail(st, ERR_BADARG, "name a voter as `nodes` shows them",
+        change_fail(st, ERR_BADARG, "specify one of the voters that `nodes` lists",
                     "%s is a learner: only a voter can lead", address);
         return;
     }
     const struct cluster_peer *p = s != NULL ? peer_find(c, address) : NULL;
     if (s != NULL && (p == NULL || !p->up)) {
-        change_fail(st, ERR_NOTREADY, "name another voter, or none",
+        change_fail(st, ERR_NOTREADY, "specify another voter, or omit the address",
                     "%s cannot be reached from the leader; nothing was changed", address);
         return;
     }
     if (p != NULL && p->vitals.draining != 0) {
-        change_fail(st, ERR_CONFLICT, "end it there with `drain off`, or name another voter",
-                    "%s is draining: it would hand leadership back; nothing was changed", address);
+        change_fail(st, ERR_CONFLICT, "run `drain off` on that node, or specify another voter",
+                    "%s is draining and would transfer leadership back; nothing was changed",
+                    address);
         return;
     }
     if (voters_count(c) == 1) {
@@ -279,7 +281,7 @@ static void begin_operation(struct cluster *c, struct member_op *op, const struc
         return;
     }
     format_command(op, command, sizeof command);
-    log_info("membership: %s begins", command);
+    log_info("membership: %s started", command);
     c->members_state->due = true;
 }
 
@@ -287,7 +289,7 @@ static void report_other_change(const struct member_op *op, struct cluster_chang
 {
     char command[COMMAND_BYTES];
     format_command(op, command, sizeof command);
-    change_fail(st, 0, "", "%s is under way", command);
+    change_fail(st, 0, "", "%s is in progress", command);
     st->stage = STAGE_WAITING;
 }
 

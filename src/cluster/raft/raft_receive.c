@@ -121,8 +121,9 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
 {
     if (message_term(m) > raft_current_term(&c->raft) + TERM_JUMP_MAX) {
         if (log_allowed(&c->driver_state->rejected_log, now_ms(c), REJECTED_LOG_MS)) {
-            log_warn("%s sent a message of term %llu, far beyond %llu: dropped", p->address,
-                     (unsigned long long)message_term(m),
+            log_warn("dropped a message from %s because its term %llu is far ahead of this node's "
+                     "term %llu",
+                     p->address, (unsigned long long)message_term(m),
                      (unsigned long long)raft_current_term(&c->raft));
         }
         return false;
@@ -131,7 +132,9 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
     case RAFT_APPEND_ENTRIES:
         if (m->append_entries.term == raft_current_term(&c->raft) &&
             raft_state(&c->raft) == RAFT_LEADER) {
-            log_error("%s claims to lead in this node's own term: dropped", p->address);
+            log_error("dropped a message from %s, which claims to be the leader of a term that "
+                      "this node leads",
+                      p->address);
             return false;
         }
         if (m->append_entries.term >= raft_current_term(&c->raft)) {
@@ -263,7 +266,7 @@ void receive_raft(struct cluster *c, const struct transport_peer *from, const ui
     }
     if (message_decode(data, len, &m, &e) != 0) {
         if (log_allowed(&c->driver_state->rejected_log, now_ms(c), REJECTED_LOG_MS)) {
-            log_warn("%s sent a message that was refused: %s", from->address, e.message);
+            log_warn("%s sent an invalid message: %s", from->address, e.message);
         }
         return;
     }

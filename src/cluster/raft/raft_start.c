@@ -137,8 +137,7 @@ int driver_start(struct cluster *c, uint64_t term, uint64_t vote, struct error *
     void *dummy = entries != NULL ? entries[0].batch : NULL;
     int rv = driver_step(c, &event);
     if (rv != 0) {
-        return error_set(e, ERR_CORRUPT, "the consensus core does not accept the log: %s",
-                         raft_strerror(rv));
+        return error_set(e, ERR_CORRUPT, "libraft rejected the stored log: %s", raft_strerror(rv));
     }
     raft_free(entries);
     raft_free(dummy);

@@ -127,7 +127,7 @@ int driver_step(struct cluster *c, struct raft_event *event)
 void driver_check(struct cluster *c, int rv, const char *what)
 {
     if (rv != 0) {
-        cluster_fail(c, true, ERR_INTERNAL, "the consensus core refused an event (%s): %s", what,
+        cluster_fail(c, true, ERR_INTERNAL, "libraft rejected an event (%s): %s", what,
                      raft_strerror(rv));
     }
 }

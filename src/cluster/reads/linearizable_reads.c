@@ -195,14 +195,16 @@ static int explain_not_serving(const struct cluster *c, struct error *e)
 {
     if (is_removed(c)) {
         (void)error_set(e, ERR_NOTREADY,
-                        "this node serves nothing: it was removed from the cluster");
-        error_hint(e, "ask a member; stop this node, or add it again: add-node %s", c->o.address);
+                        "this node cannot serve requests: it was removed from the cluster");
+        error_hint(e,
+                   "connect to a member instead; stop this node, or add it again with: add-node %s",
+                   c->o.address);
     } else if (is_halted(c)) {
-        (void)error_set(e, ERR_NOTREADY, "this node serves nothing: it is stopping");
-        error_hint(e, "ask another node");
+        (void)error_set(e, ERR_NOTREADY, "this node cannot serve requests: it is stopping");
+        error_hint(e, "use another node");
     } else {
-        (void)error_set(e, ERR_NOTREADY, "this node serves nothing: it has no cluster yet");
-        error_hint(e, "`status` says whom it waits for");
+        (void)error_set(e, ERR_NOTREADY, "this node cannot serve requests: it has no cluster yet");
+        error_hint(e, "`status` shows which nodes it is waiting for");
     }
     return ERR_NOTREADY;
 }
@@ -219,8 +221,8 @@ int cluster_local_ready(const struct cluster *c, struct error *e)
         return 0;
     }
     if (!has_caught_up(c)) {
-        (void)error_set(e, ERR_NOTREADY, "this node has not caught up since its start");
-        error_hint(e, "ask another node, or this one again in a moment");
+        (void)error_set(e, ERR_NOTREADY, "this node has not caught up since it started");
+        error_hint(e, "use another node, or try again in a moment");
         return ERR_NOTREADY;
     }
     return 0;

@@ -62,7 +62,7 @@ static int open_part(struct backup_file *f, struct error *e)
     int rc = ops->file_open(f->c->env, f->path, ENV_READ, &existing, e);
     if (rc == 0) {
         ops->file_close(existing);
-        error_set(e, ERR_CONFLICT, "%s is there already", f->path);
+        error_set(e, ERR_CONFLICT, "%s already exists", f->path);
         error_hint(e, "choose another name, or remove that file on the node");
         return ERR_CONFLICT;
     }
@@ -114,7 +114,7 @@ static void remove_oldest(const struct backup_file *f)
             more = rc == 0;
         }
         if (rc != 0) {
-            log_warn("old backups stay in %s: %s", f->dir, e.message);
+            log_warn("cannot remove old backups from %s: %s", f->dir, e.message);
         }
     }
 }
@@ -219,10 +219,11 @@ void cluster_backup_file(struct cluster *c, bool local, unsigned keep, struct sp
 {
     struct error e;
     if (!name_ok(name)) {
-        (void)error_set(&e, ERR_BADARG, "`%.*s` is no file name", (int)(name.len % 1000),
+        (void)error_set(&e, ERR_BADARG, "`%.*s` is not a valid file name", (int)(name.len % 1000),
                         name.data);
-        error_hint(&e, "over RESP and from scripts the file goes to backups/ in this node's data "
-                       "directory: give a plain name; `usher backup FILE` writes anywhere");
+        error_hint(
+            &e, "over RESP and from scripts, backups are written to backups/ in this node's data "
+                "directory, so give a name without a path; `usher backup FILE` can write anywhere");
         cb(arg, e.code, &e, NULL, "", 0);
         return;
     }

@@ -95,18 +95,23 @@ static void fail_backup(struct cluster_backup *b, int code)
     struct error e;
     switch (code) {
     case ERR_NOQUORUM:
-        (void)error_set(&e, code, "no leader proves what is the newest state; nothing was written");
-        error_hint(&e, "`backup FILE --stale` takes what this node has committed");
+        (void)error_set(
+            &e, code,
+            "no leader could confirm that this node's state is current; nothing was written");
+        error_hint(
+            &e, "`backup FILE --stale` backs up this node's own state, which may be out of date");
         break;
     case ERR_CANCELED:
-        (void)error_set(&e, ERR_NOTREADY, "this node is stopping; the backup has ended");
-        error_hint(&e, "ask another node");
+        (void)error_set(&e, ERR_NOTREADY,
+                        "the backup was interrupted because this node is stopping");
+        error_hint(&e, "use another node");
         break;
     default:
         if (cluster_local_ready(b->c, &e) == 0) {
             (void)error_set(&e, code, "no snapshot can be written now (%s)", error_text(code));
-            error_hint(&e, code == ERR_NOSPACE ? "make room on this node's disk, or ask another"
-                                               : "try again in a moment, or ask another node");
+            error_hint(&e, code == ERR_NOSPACE
+                               ? "free some space on this node's disk, or use another node"
+                               : "try again in a moment, or use another node");
         }
         break;
     }
@@ -176,7 +181,7 @@ static bool restart_with_new_snapshot(struct cluster_backup *b)
         return false;
     }
     if (b->bytes > 0 || ++b->tries >= SNAPSHOT_ATTEMPTS_MAX) {
-        error_hint(&b->error, "a new snapshot takes its place: try again in a moment");
+        error_hint(&b->error, "a new snapshot is being written; try again in a moment");
         return false;
     }
     journal_snapshot_close(b->reader);
@@ -192,7 +197,7 @@ static void on_job_done(struct env_job *job)
     c->jobs--;
     if (!destroy_if_freed(b)) {
         if (b->status != 0 && restart_with_new_snapshot(b)) {
-            log_info("a backup waits for another snapshot");
+            log_info("a backup is waiting for a new snapshot");
         } else if (b->status != 0) {
             log_error("a backup cannot be read from the snapshot of entry %llu: %s",
                       (unsigned long long)b->head.index, b->error.message);

@@ -23,7 +23,7 @@
 #include "cluster/wire/raft_message.h"
 
 #define REBUILD_HINT                                                                               \
-    "its state is not that of the entries; move the directory away and rebuild the node from the " \
+    "the state does not match the log; move the directory away and rebuild the node from the "     \
     "others: usher node --id N --rebuild"
 
 static void record_damage(struct journal_inspection *in, const char *fmt, uint64_t at,
@@ -106,7 +106,7 @@ static bool replay_entry(struct journal_inspection *in, struct cluster_inspectio
         out->changes++;
         break;
     case RAFT_BARRIER: out->barriers++; break;
-    default: rc = error_set(&e, ERR_CORRUPT, "its type %u is not known here", entry->type); break;
+    default: rc = error_set(&e, ERR_CORRUPT, "unknown entry type %u", entry->type); break;
     }
     if (rc != 0) {
         record_damage(in, "entry %llu", index, &e);

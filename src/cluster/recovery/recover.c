@@ -82,7 +82,8 @@ static int read_facts(struct journal_inspection *in, struct cluster_inspection *
     if (in->damage_count > 0 || state->store == NULL) {
         *e = in->damage[0];
         error_prefix(e, "its files are damaged");
-        error_hint(e, "`usher check DATADIR` lists all; recover another node, or restore a backup");
+        error_hint(
+            e, "`usher check DATADIR` lists all damage; recover another node, or restore a backup");
         return e->code = ERR_CORRUPT;
     }
     out->node_id = in->found.identity.node_id;
@@ -95,8 +96,10 @@ static int read_facts(struct journal_inspection *in, struct cluster_inspection *
     store_stats(state->store, &out->stats);
     uint32_t level = feature_of_store(state->store);
     if (level > FEATURE_LEVEL) {
-        error_set(e, ERR_CONFLICT, "its state is of feature level %u; this program knows %d", level,
-                  FEATURE_LEVEL);
+        error_set(
+            e, ERR_CONFLICT,
+            "its state has feature level %u, but this version of usher supports levels up to %d",
+            level, FEATURE_LEVEL);
         error_hint(e, "use the version of usher that ran on it, or a newer one");
         return ERR_CONFLICT;
     }
@@ -164,7 +167,7 @@ static int write_all(struct env *env, struct recover_write *w, const struct reco
     last_log_position(rec, &index, &term);
     if (rec->identity.node_id != f->node_id || index != f->last_index || term != f->last_term ||
         store == NULL || store_digest(store) != f->digest) {
-        return error_set(e, ERR_CONFLICT, "the directory changed while it was looked at");
+        return error_set(e, ERR_CONFLICT, "the directory changed after it was inspected");
     }
     term = (rec->term > term ? rec->term : term) + 1; /* Invariant RC2. */
     struct journal_identity id = rec->identity;

@@ -52,15 +52,16 @@ static int check_backup(const char *file, struct store *s, struct restore_result
         error_set(e, ERR_CORRUPT, "%s: the state's digest is %016llx, its header says %016llx",
                   file, (unsigned long long)store_digest(s),
                   (unsigned long long)result->head.digest);
-        error_hint(e, "take another copy of the file, or an older backup; nothing was changed");
+        error_hint(e, "use another copy of the file, or an older backup; nothing was changed");
         return ERR_CORRUPT;
     }
     uint32_t level = feature_of_store(s);
     level = result->head.feature_level > level ? result->head.feature_level : level;
     if (level > FEATURE_LEVEL) {
         error_set(e, ERR_CONFLICT,
-                  "%s was written with feature level %u; this program knows levels up to %d", file,
-                  level, FEATURE_LEVEL);
+                  "%s was written with feature level %u, but this version of usher supports levels "
+                  "up to %d",
+                  file, level, FEATURE_LEVEL);
         error_hint(e, "restore it with the version of usher that wrote it, or a newer one");
         return ERR_CONFLICT;
     }
@@ -77,7 +78,7 @@ static int load_backup(struct env *env, const char *file, struct restore_result 
     rc = rc != 0 ? rc : load_store(r, store, e);
     if (rc == ERR_CORRUPT && e->hint[0] == '\0') {
         error_prefix(e, "%s", file);
-        error_hint(e, "take another copy of the file, or an older backup; nothing was changed");
+        error_hint(e, "use another copy of the file, or an older backup; nothing was changed");
     }
     rc = rc != 0 ? rc : check_backup(file, *store, result, e);
     backup_close(r);
@@ -111,8 +112,8 @@ static int check_empty(struct env *env, const char *dir, struct error *e)
     if (names == 0) {
         return 0;
     }
-    error_set(e, ERR_CONFLICT, "%s is not empty: a backup makes a new cluster, it replaces nothing",
-              dir);
+    error_set(e, ERR_CONFLICT,
+              "%s is not empty: a restore creates a new cluster and never overwrites data", dir);
     error_hint(e, "give --data another directory, or move this one away first");
     return ERR_CONFLICT;
 }

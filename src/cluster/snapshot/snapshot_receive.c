@@ -433,6 +433,6 @@ void snapshot_receive_tick(struct cluster *c)
             send_ack(r, SNAP_OK);
         }
     } else if (now_ms(c) - r->heard_ms > STALL_MS) {
-        fail_transfer(r, "the sender is gone");
+        fail_transfer(r, "the sender stopped responding");
     }
 }

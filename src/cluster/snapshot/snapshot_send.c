@@ -67,7 +67,7 @@ void snapshot_send_abort(struct cluster_peer *p, const char *why)
     }
     p->send = NULL;
     if (why != NULL) {
-        log_info("the snapshot for %s was given up: %s", p->address, why);
+        log_info("stopped sending the snapshot to %s: %s", p->address, why);
     }
     s->peer = NULL;
     if (!s->busy) {
@@ -84,7 +84,7 @@ void snapshot_send_abort_all(struct cluster *c, const char *why)
 
 void snapshot_send_stop_leading(struct cluster *c)
 {
-    snapshot_send_abort_all(c, "this node leads no more");
+    snapshot_send_abort_all(c, "this node is no longer the leader");
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         p->install_index = 0; /* libraft no longer waits for the snapshot either. */
     }
@@ -265,7 +265,7 @@ void snapshot_send_ack(struct cluster *c, struct cluster_peer *p, uint64_t trans
         snapshot_send_abort(p, NULL);
     } else {
         bool should_log = log_allowed(&p->rejected_log, now_ms(c), SEND_LOG_MS);
-        snapshot_send_abort(p, should_log ? "the follower refused it" : NULL);
+        snapshot_send_abort(p, should_log ? "the follower rejected it" : NULL);
         pause_sending(c, p);
     }
 }
@@ -277,7 +277,7 @@ void snapshot_send_tick(struct cluster *c)
         bool awaits_ack = p->send != NULL && !p->send->busy;
         if (p->send != NULL &&
             (!p->up || (awaits_ack && now_ms(c) - p->send->heard_ms > STALL_MS))) {
-            snapshot_send_abort(p, p->up ? "no answer" : "the link is down");
+            snapshot_send_abort(p, p->up ? "no answer" : "the connection was lost");
         }
     }
 }

@@ -111,7 +111,7 @@ static void compact_log(struct cluster *c, struct snapshot_taking *s)
     struct snapshot_state *state = c->snapshot_state;
     if (snapshot_is_damaged(c) && s->index == state->damaged_index) {
         state->damaged_index = 0;
-        log_info("snapshot of entry %llu written anew", (unsigned long long)s->index);
+        log_info("snapshot of entry %llu rewritten", (unsigned long long)s->index);
         return; /* libraft and the log cache already know a snapshot at this index. */
     }
     if (s->index <= c->log.snapshot_index || log_cache_get(&c->log, s->index) == NULL ||
@@ -231,7 +231,7 @@ static void write_slice(struct snapshot_taking *s)
     struct error e = { 0 };
     bool done = false;
     if (store_snapshot_next(s->snap, SLICE_BYTES, &b, &done, &e) != 0 || b.failed) {
-        log_error("a snapshot was given up: %s", e.message);
+        log_error("cannot write a snapshot: %s", e.message);
         buf_free(&b);
         fail_snapshot(s, ERR_NOMEM);
         return;
@@ -307,7 +307,7 @@ bool snapshot_unreadable(struct cluster *c, uint64_t index, int status, const st
         return false;
     }
     if (index == c->log.snapshot_index && !snapshot_is_damaged(c)) {
-        log_error("%s: a new snapshot takes its place", e->message);
+        log_error("%s; writing a new snapshot to replace it", e->message);
         c->snapshot_state->damaged_index = index;
     }
     return true;

@@ -205,7 +205,7 @@ int message_check_configuration(const void *data, size_t len, struct error *e)
         voters += role == RAFT_VOTER;
         for (size_t j = 0; j < i; j++) {
             if (seen[j].id == seen[i].id || span_eq(seen[j].address, seen[i].address)) {
-                return error_set(e, ERR_CORRUPT, "configuration: a server stands twice");
+                return error_set(e, ERR_CORRUPT, "configuration: duplicate server");
             }
         }
     }
@@ -250,7 +250,7 @@ static int get_request_vote(struct reader *r, struct raft_request_vote *m, struc
     }
     if (!term_ok(m->term) || m->candidate_id == 0 ||
         !position_ok(m->last_log_index, m->last_log_term, m->term)) {
-        return malformed(e, "impossible vote request");
+        return malformed(e, "invalid vote request");
     }
     return 0;
 }
@@ -264,7 +264,7 @@ static int get_vote_result(struct reader *r, struct raft_request_vote_result *m,
     }
     m->features = reader_u16(r);
     m->capacity = reader_u16(r);
-    return term_ok(m->term) ? 0 : malformed(e, "impossible term of a vote");
+    return term_ok(m->term) ? 0 : malformed(e, "invalid term in a vote result");
 }
 
 static int get_append_result(struct reader *r, struct raft_append_entries_result *m,
@@ -277,7 +277,7 @@ static int get_append_result(struct reader *r, struct raft_append_entries_result
     m->features = reader_u16(r);
     m->capacity = reader_u16(r);
     if (!term_ok(m->term) || !index_ok(m->rejected) || !index_ok(m->last_log_index)) {
-        return malformed(e, "impossible append result");
+        return malformed(e, "invalid append result");
     }
     return 0;
 }
@@ -289,7 +289,7 @@ static int get_timeout_now(struct reader *r, struct raft_timeout_now *m, struct 
     m->last_log_index = reader_u64(r);
     m->last_log_term = reader_u64(r);
     if (!term_ok(m->term) || !position_ok(m->last_log_index, m->last_log_term, m->term)) {
-        return malformed(e, "impossible transfer of leadership");
+        return malformed(e, "invalid leadership transfer");
     }
     return 0;
 }
@@ -314,7 +314,7 @@ static int check_entries(struct reader heads, unsigned n, const struct raft_appe
         }
         const uint8_t *data = reader_raw(&payloads, len);
         if (data == NULL) {
-            return malformed(e, "payloads are cut off");
+            return malformed(e, "payloads are truncated");
         }
         if (type != RAFT_COMMAND && type != RAFT_BARRIER && type != RAFT_CHANGE) {
             return malformed(e, "unknown type of entry");
@@ -341,7 +341,7 @@ static int get_append_entries(struct reader *r, struct raft_append_entries *m, s
     if (r->failed || !term_ok(m->term) || !index_ok(m->leader_commit) ||
         !position_ok(m->prev_log_index, m->prev_log_term, m->term) ||
         (m->prev_log_index != 0 && m->prev_log_term == 0)) {
-        return malformed(e, "impossible append");
+        return malformed(e, "invalid append request");
     }
     if (n > MESSAGE_ENTRIES_MAX || reader_left(r) < (size_t)n * ENTRY_HEAD_BYTES) {
         return malformed(e, "too many entries");
@@ -391,7 +391,7 @@ static int get_install_snapshot(struct reader *r, struct raft_install_snapshot *
     if (r->failed || !term_ok(m->term) || m->last_index == 0 || m->last_term == 0 ||
         !position_ok(m->last_index, m->last_term, m->term) || m->conf_index == 0 ||
         m->conf_index > m->last_index) {
-        return malformed(e, "impossible snapshot");
+        return malformed(e, "invalid snapshot");
     }
     size_t len = reader_left(r);
     const uint8_t *data = reader_raw(r, len);
@@ -403,7 +403,7 @@ static int get_install_snapshot(struct reader *r, struct raft_install_snapshot *
     int rv = raft_configuration_decode(&conf, &m->conf);
     if (rv != 0) {
         return rv == RAFT_NOMEM ? error_set(e, ERR_NOMEM, "no memory for a configuration")
-                                : malformed(e, "the library refuses the configuration");
+                                : malformed(e, "libraft rejected the configuration");
     }
     return 0;
 }

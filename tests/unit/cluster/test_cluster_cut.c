@@ -81,7 +81,7 @@ static void test_leader_with_a_hanging_disk(void **state)
         assert_true(sim_run_until(w->sim, 2000, may_propose, l));
     }
     assert_int_equal(e.code, ERR_BUSY);
-    assert_non_null(strstr(e.message, "wait for the leader's disk"));
+    assert_non_null(strstr(e.message, "written to the leader's disk"));
     assert_in_range(l->c->driver_state->unstored_bytes, UNSTORED_BYTES_MAX,
                     UNSTORED_BYTES_MAX + 2 * w->value_bytes);
     unsigned before = l->ready_events;

@@ -56,7 +56,7 @@ static const struct cluster_vitals *told_of(struct node *by, const struct node *
             return &s.members[i].vitals;
         }
     }
-    fail_msg("%s is no member", n->address);
+    fail_msg("%s is not a member", n->address);
     return NULL;
 }
 

@@ -448,7 +448,7 @@ static void count_snapshot_lines(void *arg, enum log_level level, const char *mo
                                  const char *text)
 {
     world_quiet(arg, level, module, text);
-    snapshot_lines += strstr(text, "refused it") != NULL || strstr(text, "was dropped") != NULL ||
+    snapshot_lines += strstr(text, "rejected it") != NULL || strstr(text, "was dropped") != NULL ||
                       strstr(text, "was not written") != NULL;
 }
 

@@ -161,7 +161,7 @@ static void check_older_refused(uint64_t seed, uint64_t snapshot_bytes)
     w->nodes[2].feature_level = 2;
     assert_int_equal(node_try_start(&w->nodes[2], &e), ERR_CONFLICT);
     assert_non_null(strstr(e.message, "feature level 3"));
-    assert_non_null(strstr(e.hint, "newer usher"));
+    assert_non_null(strstr(e.hint, "upgrade this node"));
     sim_run(w->sim, 1000);
     w->nodes[2].feature_level = 3;
     node_start(&w->nodes[2]);
@@ -195,8 +195,8 @@ static void test_handshake_refuses_older(void **state)
     node_start(d);
     sim_run(w->sim, 10000);
     const char *waiting = node_status(d).waiting;
-    assert_non_null(strstr(waiting, "d:1 runs a program of feature level 1"));
-    assert_non_null(strstr(waiting, "this cluster writes level 2"));
+    assert_non_null(strstr(waiting, "d:1 supports only feature level 1"));
+    assert_non_null(strstr(waiting, "this cluster uses level 2"));
     node_stop(d);
     d->feature_level = 2;
     node_start(d);

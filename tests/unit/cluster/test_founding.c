@@ -60,7 +60,8 @@ static void test_lists_differ(void **state)
     world_start(w);
     sim_run(w->sim, 10000);
     assert_true(nobody_in_a_cluster(w));
-    assert_true(waits_for(&w->nodes[0], "differ: here a:1, b:1, c:1; there a:1, x:9, c:1"));
+    assert_true(
+        waits_for(&w->nodes[0], "differ: this node has a:1, b:1, c:1; the peer has a:1, x:9, c:1"));
     node_stop(&w->nodes[2]);
     w->nodes[2].list[1] = "b:1";
     node_start(&w->nodes[2]);
@@ -181,7 +182,7 @@ static void test_promise_is_kept(void **state)
             sim_run(w->sim, 10000);
             assert_true(nobody_in_a_cluster(w));
             assert_true(node_status(b).cluster_id == promised);
-            assert_true(waits_for(a, "promised itself to another founder"));
+            assert_true(waits_for(a, "agreed to join a different cluster"));
             shown++;
         }
         world_free(w);

@@ -114,7 +114,7 @@ static void test_remove_would_lose_quorum(void **state)
     sim_run(w->sim, 1000);
     struct asking a = want(follower(w), CHANGE_REMOVE, follower(w)->address, "");
     assert_int_equal(finish(&a), ERR_CONFLICT);
-    assert_non_null(strstr(a.st.text, "stand still"));
+    assert_non_null(strstr(a.st.text, "the cluster would stop"));
     assert_int_equal(change_member(follower(w), CHANGE_REMOVE, dead->address, ""), 0);
     dead->outside = true;
     assert_int_equal(voters(w), 2);

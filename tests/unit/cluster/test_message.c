@@ -424,9 +424,9 @@ static void configurations(void **state)
     start(&b, 1), put_server(&b, 1, "a:1", 3);
     assert_int_equal(check(&b, "server 1"), ERR_CORRUPT);
     start(&b, 2), put_server(&b, 1, "a:1", RAFT_VOTER), put_server(&b, 1, "b:1", RAFT_VOTER);
-    assert_int_equal(check(&b, "twice"), ERR_CORRUPT);
+    assert_int_equal(check(&b, "duplicate"), ERR_CORRUPT);
     start(&b, 2), put_server(&b, 1, "a:1", RAFT_VOTER), put_server(&b, 2, "a:1", RAFT_VOTER);
-    assert_int_equal(check(&b, "twice"), ERR_CORRUPT);
+    assert_int_equal(check(&b, "duplicate"), ERR_CORRUPT);
     start(&b, 1), put_server(&b, 1, "a:1", RAFT_STANDBY);
     assert_int_equal(check(&b, "no voter"), ERR_CORRUPT);
     start(&b, 1), put_server(&b, 1, "a:1", RAFT_VOTER), buf_put_u64(&b, 0);

@@ -398,7 +398,7 @@ void world_propose(struct world *w, unsigned count)
     for (unsigned i = 0; i < count;) {
         struct error e = { 0 };
         if (!sim_run_until(w->sim, 20000, world_may_propose, w)) {
-            fail_msg("nobody takes proposals");
+            fail_msg("no leader accepts proposals");
         }
         int rv = node_propose(world_leader(w), &e);
         if (rv == 0) {
