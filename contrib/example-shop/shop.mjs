@@ -4,7 +4,7 @@
  *
  *     USHER=http://localhost:8000 USHER_KEY=usher_... node contrib/example-shop/shop.mjs 9000
  *
- * The key has the access `client` (docs/http.md); a node of this machine without `users` needs none.
+ * The key has the access `client` (docs/guides/http.md); a node of this machine without `users` needs none.
  * Behind a reverse proxy, set USHER_URL to the profile's `web.url`, so that buyers return to the public address. */
 import { createServer } from "node:http";
 

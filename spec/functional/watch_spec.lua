@@ -7,7 +7,7 @@ local json = require "cjson"
 
 local ROWS = '[{"row":"A","seats":20},{"row":"B","seats":20},{"row":"C","seats":20}]'
 
---- A reader of one event, as docs/protocol.md says: subscribe, read `seats`, take changes with a
+--- A reader of one event, as docs/reference/resp.md says: subscribe, read `seats`, take changes with a
 --- higher index; when the connection breaks, the same through the next node. Fails on a change
 --- that comes twice or goes back.
 local function reader(c, at)

@@ -1,4 +1,4 @@
---- Runs the example receivers in docs/webhooks.md. Each must accept a node's messages and reject forged ones.
+--- Runs the example receivers in docs/guides/webhooks.md. Each must accept a node's messages and reject forged ones.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local process = require "spec.support.process"
@@ -12,7 +12,7 @@ local PROGRAMS = {
 
 --- Returns the manual's example for a language, changed to use the given port.
 local function program(language, port)
-    local text = files.read("docs/webhooks.md"):match("\n```" .. language .. "\n(.-\n)```\n")
+    local text = files.read("docs/guides/webhooks.md"):match("\n```" .. language .. "\n(.-\n)```\n")
     return (assert(text, "the manual has no " .. language):gsub("8080", tostring(port)))
 end
 

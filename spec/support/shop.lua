@@ -1,4 +1,4 @@
---- A shop that a node tells of its sales (docs/webhooks.md), and what specs ask about it.
+--- A shop that a node tells of its sales (docs/guides/webhooks.md), and what specs ask about it.
 local process = require "spec.support.process"
 local receiver = require "spec.support.receiver"
 local json = require "cjson"

@@ -34,7 +34,7 @@ bool client_listens(const char *address);
 int client_call(struct client *c, size_t argc, const struct span *argv, struct buf *json,
                 struct error *e);
 
-/* ---- Streams (docs/protocol.md, "The console protocol") ---- */
+/* ---- Streams (docs/reference/resp.md, "The console protocol") ---- */
 
 struct client_hooks {
     /* Called for each piece that comes while something runs. kind: out, value, progress, live,
@@ -84,7 +84,7 @@ struct span client_prompt(const struct client *c);
 uint64_t client_silent_ms(const struct client *c);
 /* One command of the node that is connected, soon or not at all (`commands`). */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e);
-/* Completion of a line up to its cursor: JSON as docs/protocol.md says. ERR_UNKNOWN when the
+/* Completion of a line up to its cursor: JSON as docs/reference/resp.md says. ERR_UNKNOWN when the
  * node does not answer soon. */
 int client_complete(struct client *c, struct span line, struct buf *json, struct error *e);
 

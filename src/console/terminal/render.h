@@ -27,7 +27,7 @@ void render_command(struct render *r, struct span line);
 void render_print(struct render *r, struct span json, struct span columns);
 /* A statement begins: nothing before it is redrawn. */
 void render_begin(struct render *r);
-/* One frame of what a node command says while it runs (docs/protocol.md): out, value,
+/* One frame of what a node command says while it runs (docs/reference/resp.md): out, value,
  * progress, live, change, row, columns. */
 void render_frame(struct render *r, struct span kind, struct span text, struct span columns);
 /* Prints "CODE message; hint" (and the traceback, if any) on stderr. */

@@ -1,4 +1,4 @@
-/* Commands of the node, as the console has them (docs/http.md). */
+/* Commands of the node, as the console has them (docs/guides/http.md). */
 import { request, wholeList } from "../../shared/api.js";
 
 /** @typedef {{ key?: string, signal?: AbortSignal, patient?: boolean }} Options */
