@@ -58,15 +58,9 @@ struct listener {
 };
 
 /* listener.c */
-bool listener_is_loopback(const struct sockaddr_storage *a);
-void listener_free_when_closed(struct listener *l);
-void listener_on_connection(uv_poll_t *h, int status, int events);
 /* Ends protocol detection for a connection. Once libuv has released the descriptor, it is
  * dispatched according to `protocol`, or closed if that is SNIFF_MORE. */
 void listener_finish_detection(struct pending_conn *conn, enum sniff protocol);
-
-/* Listens on every IP address that the host in `address` resolves to. */
-int listener_bind(struct listener *l, const char *address, bool web, struct error *e);
 
 /* listener_dispatch.c */
 /* Passes the connection to the server for its protocol, or rejects and closes it. */

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "net/http/connection/http_conn.h"
-#include "net/http/endpoints/http_stream.h"
 #include "net/http/reading/named_arguments.h"
 
 struct route;

@@ -2,7 +2,6 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "net/http/connection/http_conn.h"
-#include "net/http/endpoints/http_stream.h"
 #include "net/page/visitors.h"
 
 #define LOG_MODULE "http"
@@ -65,7 +64,7 @@ static void on_end(void *arg)
         void (*cb)(void *) = h->drained;
         h->drained = NULL;
         cb(h->drain_arg); /* cb may call http_close(), which schedules this function again. */
-    } else if (h->closing && h->login_first == NULL && h->jobs_running == 0) {
+    } else if (h->closing && h->login_jobs.first == NULL && h->jobs_running == 0) {
         free_server(h);
     }
 }

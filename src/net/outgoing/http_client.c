@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/list.h"
 #include "base/mem.h"
 #include "net/outgoing/http_transfer.h"
 
@@ -35,10 +36,7 @@ struct watched_socket {
 static void free_transfer(struct http_transfer *t)
 {
     struct http_client *c = t->client;
-    if (t->next != NULL) {
-        t->next->prev = t->prev;
-    }
-    *(t->prev != NULL ? &t->prev->next : &c->transfers) = t->next;
+    LIST_UNLINK(&c->transfers, t);
     c->scripts -= !t->own;
     (void)curl_multi_remove_handle(c->multi, t->easy);
     curl_easy_cleanup(t->easy);
@@ -177,11 +175,7 @@ static int begin_transfer(struct http_client *c, const struct http_call *call, C
     t->arg = call->arg;
     t->id = ++c->next_id;
     (void)snprintf(t->name, sizeof t->name, "%s %s", call->method, call->url);
-    t->next = c->transfers;
-    if (t->next != NULL) {
-        t->next->prev = t;
-    }
-    c->transfers = t;
+    LIST_PUSH(&c->transfers, t);
     c->scripts += !t->own;
     t->easy = curl_easy_init();
     int code = t->easy != NULL ? transfer_prepare(t, call, ca, e)

@@ -47,7 +47,7 @@ static const struct {
 
 struct visitors *visitors_new(void) { return mem_zalloc(sizeof(struct visitors)); }
 
-/* ---- The table ---- */
+/* ---- The table ------------------------------------------------------------------------------- */
 
 /* Gets the network that an address is counted under: the whole address for IPv4, and the /64 prefix
  * for IPv6. */
@@ -133,7 +133,7 @@ static struct guest_network *find_or_add(struct visitors *v, const uint8_t addre
     return entry;
 }
 
-/* ---- Quotas ---- */
+/* ---- Quotas ---------------------------------------------------------------------------------- */
 
 /* Returns how much of a quota is in use. Sets *frees_ms to the time at which some of it is
  * released, or to 0 if that is unknown. */

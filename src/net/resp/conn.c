@@ -20,23 +20,24 @@
 #include "raftio/stages.h"
 
 #define LOG_MODULE "net"
+#include "base/list.h"
 #include "base/log.h"
 
 #define SWEEP_MS 1000
 
 static void resume_reading(struct resp_conn *c);
+static void drain_check(struct resp *r);
 
 static void drop_requests(struct resp_conn *c)
 {
-    while (c->head != NULL) {
-        struct resp_request *req = c->head;
-        c->head = req->next;
+    while (c->requests.first != NULL) {
+        struct resp_request *req = c->requests.first;
+        QUEUE_POP(&c->requests, next);
         if (req->state == REQUEST_SERVICE) {
             service_cancel(c->server->o.service, &req->request);
         }
         request_free(c->server, req);
     }
-    c->tail = NULL;
     c->pending = 0;
 }
 
@@ -49,10 +50,7 @@ static void on_closed(void *arg, int status)
     resp_conn_kill(c); /* Does nothing if the connection is already closing. */
     r->o.env->ops->undefer(r->o.env, &c->flush);
     drop_requests(c);
-    *(c->prev != NULL ? &c->prev->next : &r->conns) = c->next;
-    if (c->next != NULL) {
-        c->next->prev = c->prev;
-    }
+    LIST_UNLINK(&r->conns, c);
     r->count--;
     parse_free(c);
     resends_free(c);
@@ -116,6 +114,68 @@ void resp_conn_schedule_flush(struct resp_conn *c)
     if (!c->closing) {
         c->server->o.env->ops->defer(c->server->o.env, &c->flush);
     }
+}
+
+/* ---- Graceful close -------------------------------------------------------------------------- */
+
+/* Graceful close of a connection, and of all connections when the server stops.
+ *
+ * The connection stops parsing, responds to the requests it has already read, and sends a FIN. It
+ * then discards input until the client closes or has been silent for CLIENT_LINGER_MS.
+ *
+ * Closing immediately would send a TCP reset to a client that is still sending. A reset discards
+ * responses that the client has not read yet, such as the error for the request it is sending. A
+ * request that was not read was never started, so the client can safely retry it on another node.
+ *
+ * If a client neither reads nor closes, or a statement never finishes, the caller's deadline ends
+ * the wait with resp_close().
+ *
+ * Invariant: the callback of resp_drain() is called once, when no connection is left. */
+
+/* Starts or continues the lingering close of a finished connection. Returns false if the connection
+ * can be closed immediately. */
+static bool drain_linger(struct resp_conn *c)
+{
+    if (c->eof || c->linger_ms != 0) {
+        return !c->eof;
+    }
+    c->linger_ms = uv_now(c->server->o.loop) + CLIENT_LINGER_MS;
+    c->stream_ops->stream_finish(c->stream);
+    resp_conn_set_reading(c, true);
+    return true;
+}
+
+static void begin_drain(struct resp_conn *c)
+{
+    if (c->closing || c->linger_ms != 0) {
+        return;
+    }
+    push_free(c);
+    resp_conn_set_reading(c, false);
+    if (c->task != NULL) {
+        scripts_kill(c->task, "this node is stopping");
+    }
+    resp_conn_end(c);
+}
+
+static void drain_check(struct resp *r)
+{
+    if (r->draining && r->count == 0 && r->drained != NULL) {
+        void (*cb)(void *) = r->drained;
+        r->drained = NULL;
+        cb(r->drain_arg);
+    }
+}
+
+void resp_drain(struct resp *r, void (*cb)(void *arg), void *arg)
+{
+    r->draining = true;
+    r->drained = cb;
+    r->drain_arg = arg;
+    for (struct resp_conn *c = r->conns; c != NULL; c = c->next) {
+        begin_drain(c);
+    }
+    drain_check(r);
 }
 
 /* ---- Writing -------------------------------------------------------------------- */
@@ -283,11 +343,7 @@ static struct resp_conn *conn_new(struct resp *r)
     c->id = ++r->next_id;
     c->accepted_ms = c->last_request_ms = uv_now(r->o.loop);
     auth_reset(c);
-    c->next = r->conns;
-    if (r->conns != NULL) {
-        r->conns->prev = c;
-    }
-    r->conns = c;
+    LIST_PUSH(&r->conns, c);
     r->count++;
     return c;
 }
@@ -391,7 +447,7 @@ int resp_new(const struct resp_options *o, struct resp **out, struct error *e)
 
 void resp_free_when_closed(struct resp *r)
 {
-    if (!r->closing || !r->sweep_closed || r->count > 0 || r->auth_first != NULL) {
+    if (!r->closing || !r->sweep_closed || r->count > 0 || r->auth_jobs.first != NULL) {
         return;
     }
     while (r->spare != NULL) {

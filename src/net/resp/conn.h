@@ -17,6 +17,7 @@
 
 #include "base/buf.h"
 #include "base/limits.h"
+#include "base/queue.h"
 #include "cluster/recovery/backup_stream.h"
 #include "net/resp/resp.h"
 #include "service/requests/transaction.h"
@@ -41,7 +42,7 @@ struct resp_request {
     size_t counted;       /* Bytes that this request adds to conn->pending_bytes. */
     enum request_state state;
     bool part;      /* True if the response is an element of an EXEC or BATCH array. */
-    bool write;     /* True for a write that resend detection tracks (see repeats.c). */
+    bool write;     /* True for a write that resend detection tracks (see resend_detection.c). */
     bool at_leader; /* True for a part of a watched EXEC that runs in the leader's transaction. */
     bool push;      /* True if this is a queued push message, not a client's request. */
 };
@@ -90,7 +91,7 @@ struct auth_job;
 struct conn_backup;
 
 /* Per-connection state for detecting writes that a client library resends automatically (see
- * repeats.c). */
+ * resend_detection.c). */
 struct resend_state {
     uint64_t window_ms; /* The user's `resends` setting. */
     uint64_t *writes;   /* Hashes of the writes received before the first response to a write. */
@@ -118,7 +119,7 @@ struct resp_conn {
     struct env_defer flush;
     struct resp_input in;
 
-    struct resp_request *head, *tail;
+    QUEUE(struct resp_request) requests;
     size_t pending;               /* Number of requests in the list. */
     size_t pending_bytes;         /* Total size of their arguments. */
     uint64_t appended, collected; /* Total number of requests added to and removed from the list. */
@@ -176,7 +177,7 @@ struct resp {
     size_t last_non_verb_len;
     uint64_t started_ms, commands, commands_counted, commands_last_s;
     /* Queued password checks. The first one is running on a background thread. */
-    struct auth_job *auth_first, *auth_last;
+    QUEUE(struct auth_job) auth_jobs;
     bool closing, sweep_closed, draining;
     void (*drained)(void *arg);
     void *drain_arg;
@@ -258,7 +259,7 @@ bool push_parse_channel(struct span channel, struct span *event);
 /* Notifies Sentinel clients when a node has become unreachable. Called once per second. */
 void sentinel_sweep(struct resp *r);
 
-/* repeats.c */
+/* resend_detection.c */
 /* Adds a generated request ID to a write that has none, if the user has `resends` configured. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t skip);
 /* Records the pending writes of a client that has disconnected. */
@@ -277,11 +278,6 @@ void backup_pump(struct resp_conn *c); /* Requests the next chunk if the output 
 void backup_free(struct resp_conn *c);
 /* Appends a JSON object that describes the backup. */
 void backup_facts(struct buf *b, const struct backup_head *h, uint64_t bytes);
-
-/* Starts or continues the lingering close of a finished connection. Returns false if the connection
- * can be closed immediately. */
-bool drain_linger(struct resp_conn *c);
-void drain_check(struct resp *r);
 
 /* out.c: these functions append RESP values to a buffer. */
 void put_simple(struct buf *b, const char *text);

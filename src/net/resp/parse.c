@@ -57,7 +57,7 @@ static enum parsed protocol_error(struct resp_conn *c, const char *text)
     return PARSE_BAD;
 }
 
-/* ---- Arguments ---- */
+/* ---- Arguments ------------------------------------------------------------------------------- */
 
 /* Adds an argument of `len` bytes to argv. The caller appends the bytes to x->arg_bytes. */
 static bool add_arg(struct resp_request *req, size_t len)
@@ -304,7 +304,7 @@ static enum parsed read_line(struct resp_conn *c, struct input *in)
     return PARSED;
 }
 
-/* ---- Main loop ---- */
+/* ---- Main loop ------------------------------------------------------------------------------- */
 
 static enum parsed parse_step(struct resp_conn *c, struct input *in)
 {

@@ -80,13 +80,7 @@ void request_swap_args(struct resp_request *a, struct resp_request *b)
 void request_append(struct resp_conn *c, struct resp_request *req)
 {
     req->conn = c;
-    req->next = NULL;
-    if (c->tail != NULL) {
-        c->tail->next = req;
-    } else {
-        c->head = req;
-    }
-    c->tail = req;
+    QUEUE_PUSH(&c->requests, req, next);
     c->pending++;
     c->appended++;
     req->counted = req->arg_bytes.len;
@@ -95,7 +89,7 @@ void request_append(struct resp_conn *c, struct resp_request *req)
 
 struct buf *resp_output(struct resp_request *req)
 {
-    return req->conn->head == req ? &req->conn->out : &req->response;
+    return req->conn->requests.first == req ? &req->conn->out : &req->response;
 }
 
 void resp_complete(struct resp_request *req)
@@ -105,7 +99,7 @@ void resp_complete(struct resp_request *req)
     if (req->part) {
         c->parts_running--;
     }
-    if (c->head == req) {
+    if (c->requests.first == req) {
         resp_collect_responses(c); /* This frees x. */
     }
     resp_conn_schedule_flush(c);
@@ -113,8 +107,8 @@ void resp_complete(struct resp_request *req)
 
 void resp_collect_responses(struct resp_conn *c)
 {
-    while (c->head != NULL) {
-        struct resp_request *req = c->head;
+    while (c->requests.first != NULL) {
+        struct resp_request *req = c->requests.first;
         if (req->response.failed) {
             c->out.failed = true;
         }
@@ -127,10 +121,7 @@ void resp_collect_responses(struct resp_conn *c)
         if (req->state != REQUEST_DONE) {
             return;
         }
-        c->head = req->next;
-        if (c->head == NULL) {
-            c->tail = NULL;
-        }
+        QUEUE_POP(&c->requests, next);
         ASSERT(c->pending > 0);
         c->pending--;
         c->collected++;

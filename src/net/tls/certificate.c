@@ -29,7 +29,7 @@ static int64_t unix_time(const ASN1_TIME *t)
     return ASN1_TIME_to_tm(t, &tm) == 1 ? (int64_t)timegm(&tm) : 0;
 }
 
-/* ---- Loading from files ---- */
+/* ---- Loading from files ---------------------------------------------------------------------- */
 
 /* OpenSSL passphrase callback. A server cannot prompt for a passphrase, so this records in `arg`
  * that one was required, and fails. */
@@ -118,7 +118,7 @@ int certificate_read(const char *certificate, const char *key, struct certificat
     return 0;
 }
 
-/* ---- Issuing certificates ---- */
+/* ---- Issuing certificates -------------------------------------------------------------------- */
 
 bool certificate_set_subject(X509 *x, const char *name, const uint8_t serial[16])
 {

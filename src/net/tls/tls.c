@@ -14,7 +14,7 @@
 #define LOG_MODULE "tls"
 #include "net/tls/authority.h"
 #include "net/tls/certificate.h"
-#include "net/tls/tls_room.h"
+#include "net/tls/tls_impl.h"
 
 #define DAY_S        (24 * 3600)
 #define CHECK_MS     (3600 * 1000)
@@ -170,7 +170,7 @@ static void on_check(void *arg)
     t->inner->ops->timer_start(t->check, t->authority != NULL ? CHECK_MS : 24 * CHECK_MS);
 }
 
-/* ---- Startup and shutdown ---- */
+/* ---- Startup and shutdown -------------------------------------------------------------------- */
 
 static bool copy_options(struct tls *t, const struct tls_options *o)
 {

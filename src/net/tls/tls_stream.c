@@ -29,7 +29,8 @@
 #include "base/assert.h"
 
 #define LOG_MODULE "tls"
-#include "net/tls/tls_room.h"
+#include "base/list.h"
+#include "net/tls/tls_impl.h"
 
 #define SWEEP_MS             1000
 #define HANDSHAKE_BACKOFF_MS 1
@@ -107,10 +108,7 @@ static void stream_free(struct tls_stream *s)
     buf_free(&s->encrypted);
     buf_free(&s->early);
     buf_free(&s->plaintext);
-    *(s->prev != NULL ? &s->prev->next : &t->streams) = s->next;
-    if (s->next != NULL) {
-        s->next->prev = s->prev;
-    }
+    LIST_UNLINK(&t->streams, s);
     mem_free(s);
     if (t->closed != NULL && t->streams == NULL) {
         void (*cb)(void *) = t->closed;
@@ -119,7 +117,7 @@ static void stream_free(struct tls_stream *s)
     }
 }
 
-/* ---- Closing ---- */
+/* ---- Closing --------------------------------------------------------------------------------- */
 
 static void send_encrypted(struct tls_stream *s)
 {
@@ -471,7 +469,7 @@ static void queue_handshake(struct tls_stream *s, const uint8_t *bytes, size_t l
     }
 }
 
-/* ---- Events of the underlying stream ---- */
+/* ---- Events of the underlying stream --------------------------------------------------------- */
 
 static void on_data(void *arg, const uint8_t *bytes, size_t len)
 {
@@ -538,7 +536,7 @@ static const struct env_stream_events inner_events = {
     .ended = on_ended,
 };
 
-/* ---- Creating streams ---- */
+/* ---- Creating streams ------------------------------------------------------------------------ */
 
 static struct tls_stream *stream_new(struct tls *t, struct env_stream *inner)
 {
@@ -547,11 +545,7 @@ static struct tls_stream *stream_new(struct tls *t, struct env_stream *inner)
         t->inner->ops->stream_close(inner);
         return NULL;
     }
-    s->next = t->streams;
-    if (s->next != NULL) {
-        s->next->prev = s;
-    }
-    t->streams = s;
+    LIST_PUSH(&t->streams, s);
     s->tls = t;
     s->inner = inner;
     s->phase = STREAM_OPEN;

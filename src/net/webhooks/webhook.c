@@ -13,9 +13,10 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/queue.h"
 #include "base/text.h"
 #include "net/webhooks/backlog_read.h"
-#include "net/webhooks/webhook_request.h"
+#include "net/webhooks/webhook_signature.h"
 
 /* After this many consecutive failures the receiver is considered down. */
 #define FAILS_MAX 3
@@ -40,7 +41,7 @@ struct webhook {
     bool sending, ended;
     struct backlog_cursor cursor;
     struct backlog_reading *reading;
-    struct webhook_post *first, *last;
+    QUEUE(struct webhook_post) window;
     uint64_t lost; /* the entry of a message dropped for lack of memory, or 0 */
     size_t count, bytes, in_flight;
     unsigned fails;    /* consecutive failures */
@@ -70,20 +71,14 @@ static void add_post(struct webhook *w, const struct change_message *m, uint32_t
                                 .event = m->event,
                                 .len = m->body.len };
     memcpy(p->body, m->body.data, m->body.len);
-    *(w->last != NULL ? &w->last->next : &w->first) = p;
-    w->last = p;
+    QUEUE_PUSH(&w->window, p, next);
     w->count++;
     w->bytes += p->len;
 }
 
 static void remove_post(struct webhook *w, struct webhook_post *p)
 {
-    struct webhook_post *before = NULL;
-    for (struct webhook_post *q = w->first; q != p; q = q->next) {
-        before = q;
-    }
-    *(before != NULL ? &before->next : &w->first) = p->next;
-    w->last = w->last == p ? before : w->last;
+    QUEUE_REMOVE(&w->window, p, next);
     w->count--;
     w->bytes -= p->len;
     w->in_flight -= p->sending;
@@ -113,7 +108,7 @@ static void on_read(void *arg)
     struct webhook *w = arg;
     w->reading = NULL;
     if (w->lost != 0) { /* a message was dropped for lack of memory, so read them again */
-        webhook_begin(w, w->first != NULL ? w->first->index - 1 : w->lost - 1);
+        webhook_begin(w, w->window.first != NULL ? w->window.first->index - 1 : w->lost - 1);
     } else {
         resume_sending(w);
     }
@@ -147,7 +142,7 @@ static void record_success(struct webhook *w)
 {
     if (w->fails >= FAILS_MAX) {
         log_info("%s accepts messages again", w->o.config->name);
-        for (struct webhook_post *p = w->first; p != NULL; p = p->next) {
+        for (struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
             p->due_ms = 0;
         }
     }
@@ -211,17 +206,40 @@ static void format_message_id(const struct webhook_post *p, char *out, size_t ca
     }
 }
 
+/* Signs a message and sends it with the Standard Webhooks headers. Returns 0, or an error if the
+ * request could not be started. */
 static int call_receiver(struct webhook *w, struct webhook_post *p, struct error *e)
 {
-    char id[64];
+    char id[64], id_header[96], time_header[64];
+    uint64_t seconds = w->o.env->ops->wall_ms(w->o.env) / 1000;
+    struct span body = { p->body, p->len };
+    struct buf signature = BUF_INIT;
     format_message_id(p, id, sizeof id);
-    struct webhook_request r = { .config = w->o.config,
-                                 .id = id,
-                                 .seconds = w->o.env->ops->wall_ms(w->o.env) / 1000,
-                                 .body = { p->body, p->len },
-                                 .cb = on_reply,
-                                 .arg = p };
-    return webhook_send(w->o.client, &r, &p->call, e);
+    (void)snprintf(id_header, sizeof id_header, "webhook-id: %s", id);
+    (void)snprintf(time_header, sizeof time_header, "webhook-timestamp: %llu",
+                   (unsigned long long)seconds);
+    buf_put_str(&signature, "webhook-signature: ");
+    bool done = webhook_sign(w->o.config->secrets, id, seconds, body, &signature);
+    buf_put_u8(&signature, 0);
+    if (!done || signature.failed) {
+        buf_free(&signature);
+        return error_set(e, ERR_INTERNAL, "the message cannot be signed");
+    }
+    const char *const headers[] = { "Content-Type: application/json", id_header, time_header,
+                                    (const char *)signature.data, NULL };
+    const struct http_call call = { .method = "POST",
+                                    .url = w->o.config->url,
+                                    .headers = headers,
+                                    .body = body,
+                                    .has_body = true,
+                                    .deduplicated =
+                                        true, /* The receiver uses webhook-id for this. */
+                                    .own = true,
+                                    .cb = on_reply,
+                                    .arg = p };
+    int code = http_client_call(w->o.client, &call, &p->call, e);
+    buf_free(&signature);
+    return code;
 }
 
 static void post(struct webhook *w, struct webhook_post *p)
@@ -241,7 +259,7 @@ static void post(struct webhook *w, struct webhook_post *p)
  * 0) waits for all earlier messages, and all later ones wait for it. */
 static bool is_blocked(const struct webhook *w, const struct webhook_post *p)
 {
-    for (const struct webhook_post *q = w->first; q != p; q = q->next) {
+    for (const struct webhook_post *q = w->window.first; q != p; q = q->next) {
         if (q->event == p->event || q->event == 0 || p->event == 0) {
             return true;
         }
@@ -256,9 +274,9 @@ static uint64_t send_due(struct webhook *w, uint64_t now)
     uint64_t next = UINT64_MAX;
     size_t max_parallel = w->fails > 0 ? 1 : WEBHOOK_CALLS_MAX;
     if (w->pause_ms > now) {
-        return w->first != NULL && w->in_flight == 0 ? w->pause_ms : UINT64_MAX;
+        return w->window.first != NULL && w->in_flight == 0 ? w->pause_ms : UINT64_MAX;
     }
-    for (struct webhook_post *p = w->first;
+    for (struct webhook_post *p = w->window.first;
          p != NULL && w->in_flight < max_parallel && w->pause_ms <= now; p = p->next) {
         if (p->sending || is_blocked(w, p)) {
             continue;
@@ -311,17 +329,17 @@ void webhook_end(struct webhook *w)
     w->o.env->ops->timer_stop(w->timer);
     backlog_cancel_read(w->reading);
     w->reading = NULL;
-    while (w->first != NULL) {
-        if (w->first->sending) {
-            http_client_cancel(w->o.client, w->first->call);
+    while (w->window.first != NULL) {
+        if (w->window.first->sending) {
+            http_client_cancel(w->o.client, w->window.first->call);
         }
-        remove_post(w, w->first);
+        remove_post(w, w->window.first);
     }
 }
 
 void webhook_retry(struct webhook *w)
 {
-    for (struct webhook_post *p = w->first; p != NULL; p = p->next) {
+    for (struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
         p->due_ms = 0;
     }
     w->pause_ms = 0;
@@ -330,7 +348,7 @@ void webhook_retry(struct webhook *w)
 
 static uint64_t delivered_index(const struct webhook *w)
 {
-    return w->first != NULL ? w->first->index - 1 : backlog_cursor_index(&w->cursor);
+    return w->window.first != NULL ? w->window.first->index - 1 : backlog_cursor_index(&w->cursor);
 }
 
 void webhook_state(const struct webhook *w, struct webhook_state *out)
@@ -349,13 +367,13 @@ void webhook_state(const struct webhook *w, struct webhook_state *out)
         return;
     }
     out->waiting = w->count + backlog_count(w->o.backlog, &w->cursor, w->kinds);
-    out->since_ms = w->first != NULL ? w->first->time_ms : 0;
-    for (const struct webhook_post *p = w->first; p != NULL; p = p->next) {
+    out->since_ms = w->window.first != NULL ? w->window.first->time_ms : 0;
+    for (const struct webhook_post *p = w->window.first; p != NULL; p = p->next) {
         out->failing = out->failing || p->tries >= FAILS_MAX;
         next = p->due_ms < next ? p->due_ms : next;
     }
     next = next > w->pause_ms ? next : w->pause_ms;
-    if (w->first != NULL && w->in_flight == 0 && next > now) {
+    if (w->window.first != NULL && w->in_flight == 0 && next > now) {
         out->next_ms = wall + (next - now);
     }
 }

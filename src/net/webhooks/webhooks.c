@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "net/webhooks/backlog.h"
-#include "net/webhooks/webhook_notes.h"
+#include "net/webhooks/webhook_checkpoint.h"
 
 #define TICK_MS 1000
 #define SOON_MS 20 /* the poll interval while a new leader is not ready yet */

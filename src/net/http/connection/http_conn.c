@@ -13,13 +13,13 @@
  *   open -> ending (starts no new request) -> finished (FIN sent, input is discarded)
  *        -> closing -> freed */
 #include "net/http/connection/http_conn.h"
-#include "net/http/endpoints/http_stream.h"
 
 #include <string.h>
 
 #include "base/mem.h"
 
 #define LOG_MODULE "http"
+#include "base/list.h"
 #include "base/log.h"
 
 static uint64_t now_ms(const struct http *h) { return h->o.env->ops->mono_ms(h->o.env); }
@@ -49,7 +49,7 @@ static void reject_and_close(struct http_conn *c, int status, int code, const ch
     struct http_exchange *x = c->reading;
     c->reading = NULL;
     c->ending = true;
-    if (c->tail != x) {
+    if (c->pipeline.last != x) {
         exchange_queue(x);
     }
     respond_error(x, status, code, "", "%s", reason);
@@ -262,7 +262,7 @@ static void on_flush(void *arg)
     if (!c->closing) {
         write_out(c);
     }
-    if (!c->closing && c->head == NULL && c->reading == NULL) {
+    if (!c->closing && c->pipeline.first == NULL && c->reading == NULL) {
         c->idle_ms = c->finished ? c->idle_ms : now_ms(c->server);
         if (c->ending || (c->eof && c->in.len == 0)) {
             finish_stream(c);
@@ -274,13 +274,13 @@ static void on_drained(void *arg)
 {
     struct http_conn *c = arg;
     update_queued_total(c);
-    if (c->head != NULL && c->head->stream != NULL) {
-        http_stream_drained(c->head);
+    if (c->pipeline.first != NULL && c->pipeline.first->stream != NULL) {
+        http_stream_drained(c->pipeline.first);
     }
     http_conn_schedule_flush(c);
 }
 
-/* ---- Opening and closing ---- */
+/* ---- Opening and closing --------------------------------------------------------------------- */
 
 static void on_closed(void *arg, int status)
 {
@@ -291,18 +291,15 @@ static void on_closed(void *arg, int status)
     h->o.env->ops->undefer(h->o.env, &c->flush);
     login_detach(c);
     update_queued_total(c);
-    if (c->reading != NULL && c->tail != c->reading) {
+    if (c->reading != NULL && c->pipeline.last != c->reading) {
         exchange_free(c->reading);
     }
-    while (c->head != NULL) {
-        struct http_exchange *x = c->head;
-        c->head = x->next;
+    while (c->pipeline.first != NULL) {
+        struct http_exchange *x = c->pipeline.first;
+        QUEUE_POP(&c->pipeline, next);
         exchange_free(x);
     }
-    *(c->prev != NULL ? &c->prev->next : &h->conns) = c->next;
-    if (c->next != NULL) {
-        c->next->prev = c->prev;
-    }
+    LIST_UNLINK(&h->conns, c);
     h->count--;
     buf_free(&c->in);
     buf_free(&c->out);
@@ -330,20 +327,16 @@ void http_accept(struct http *h, struct env_stream *stream, const struct http_pe
     c->flush = (struct env_defer){ .cb = on_flush, .arg = c, .late = true };
     c->id = ++h->next_id;
     c->idle_ms = c->sent_ms = now_ms(h);
-    c->next = h->conns;
-    if (h->conns != NULL) {
-        h->conns->prev = c;
-    }
-    h->conns = c;
+    LIST_PUSH(&h->conns, c);
     h->count++;
     h->o.env->ops->stream_start(stream, &events, c);
 }
 
-/* ---- Timeouts and shutdown ---- */
+/* ---- Timeouts and shutdown ------------------------------------------------------------------- */
 
 static bool is_streaming(const struct http_conn *c)
 {
-    return c->tail != NULL && c->tail->stream != NULL;
+    return c->pipeline.last != NULL && c->pipeline.last->stream != NULL;
 }
 
 /* Returns true if the client has read none of its pending output for STALLED_MS. Any progress
@@ -361,7 +354,7 @@ static bool is_stalled(struct http_conn *c, uint64_t now)
 
 void http_conn_sweep(struct http_conn *c, uint64_t now)
 {
-    bool idle = c->head == NULL && c->reading == NULL;
+    bool idle = c->pipeline.first == NULL && c->reading == NULL;
     bool late = c->request_start_ms != 0 && now >= c->request_start_ms + PARTIAL_MS;
     late = late || (c->request_start_ms != 0 && c->head_start_ms != 0 &&
                     now >= c->head_start_ms + HTTP_HEAD_MS);
@@ -373,7 +366,7 @@ void http_conn_sweep(struct http_conn *c, uint64_t now)
     } else if (late && c->reading != NULL && c->login == NULL) {
         reject_and_close(c, 408, ERR_BADARG, "the request took too long to arrive");
     } else if (is_streaming(c)) {
-        http_stream_tick(c->tail, now);
+        http_stream_tick(c->pipeline.last, now);
     }
 }
 
@@ -384,7 +377,7 @@ void http_conn_stop(struct http_conn *c)
     }
     c->ending = true;
     if (is_streaming(c)) {
-        http_stream_end(c->tail);
+        http_stream_end(c->pipeline.last);
     }
     http_conn_schedule_flush(c);
 }

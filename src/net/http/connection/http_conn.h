@@ -16,10 +16,11 @@
 #include "base/buf.h"
 #include "base/env.h"
 #include "base/limits.h"
+#include "base/queue.h"
 #include "net/http/guard/login_throttle.h"
 #include "net/http/http.h"
+#include "net/http/reading/arg_list.h"
 #include "net/http/reading/http_reader.h"
-#include "net/http/reading/word_list.h"
 
 struct http_exchange;
 struct http_stream;
@@ -27,7 +28,7 @@ struct http_streams;
 struct http_work;
 struct cached_page;
 struct proxies;
-struct cached_file;
+struct cached_page_file;
 struct layout_cache;
 struct shop_request;
 struct visitors;
@@ -91,7 +92,7 @@ struct http_conn {
     struct http_reader reader;
     /* The exchange whose request is being read. It joins the list once its head is complete. */
     struct http_exchange *reading;
-    struct http_exchange *head, *tail;
+    QUEUE(struct http_exchange) pipeline;
     size_t exchanges, bytes /* total size of their requests */;
     struct buf in; /* Input that has been received but not parsed yet. */
     struct buf out;
@@ -124,14 +125,15 @@ struct http {
     uint64_t next_id;
     struct http_streams *streams;
     /* Queued password checks. The first one is running on a background thread. */
-    struct login_job *login_first, *login_last;
+    QUEUE(struct login_job) login_jobs;
     char date[32]; /* Cached value of the Date header. */
     uint64_t date_s;
     /* Cached OpenAPI 3.1 and 3.2 documents, built when registry_changes() was openapi_of. */
     struct buf openapi[2];
     uint64_t openapi_of;
-    struct cached_file *page; /* One cache entry for each element of page_files (http_page.c). */
-    size_t jobs_running;      /* Number of background jobs in progress. */
+    struct cached_page_file
+        *page;           /* One cache entry for each element of page_files (http_page.c). */
+    size_t jobs_running; /* Number of background jobs in progress. */
     struct layout_cache *layouts;
     struct cached_page *cached_pages; /* Prefetched pages of lists, newest first (http_paging.c). */
     struct visitors *visitors;
@@ -191,6 +193,9 @@ void response_add_etag(struct http_exchange *x, uint64_t hash, char tag[ETAG_BYT
 /* If If-None-Match contains `tag`, responds with 304 and returns true. */
 bool respond_if_not_modified(struct http_exchange *x, const char *tag);
 bool accepts_gzip(const struct http_exchange *x);
+/* Appends `text` compressed with gzip. A megabyte takes about 20 ms, so compress large texts on a
+ * background thread. Sets out->failed if out of memory. */
+void gzip_put(struct buf *out, struct span text);
 /* Sends an RFC 9457 error response. If `status` is 0, it is derived from the error code. */
 void respond_problem(struct http_exchange *x, int status, const struct error *e,
                      struct span fields);
@@ -291,6 +296,20 @@ bool args_from_json(struct http_exchange *x, struct span command, struct span js
                     struct span key);
 bool args_from_query(struct http_exchange *x, const char *command, const struct span *parts,
                      size_t count);
+
+/* http_stream.c: responses that stream server-sent events. */
+/* Responds with a stream of the event's changes as they are committed. */
+void http_stream_open(struct http_exchange *x, struct span event);
+/* Sends heartbeats and checks for changes. Called once per second for each exchange that has a
+ * stream. */
+void http_stream_tick(struct http_exchange *x, uint64_t now);
+/* Ends the stream because the node is stopping, so that the client reconnects elsewhere. May free
+ * `x`. */
+void http_stream_end(struct http_exchange *x);
+/* Resumes a full stream after its output has been sent. */
+void http_stream_drained(struct http_exchange *x);
+void http_stream_free(struct http_exchange *x); /* Frees the exchange's stream, if it has one. */
+void http_streams_free(struct http *h);         /* Frees the server's state for streams. */
 
 /* http_batch.c */
 void http_batch_run(struct http_exchange *x);

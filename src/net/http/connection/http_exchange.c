@@ -94,12 +94,7 @@ void exchanges_free_spare(struct http *h)
 void exchange_queue(struct http_exchange *x)
 {
     struct http_conn *c = x->conn;
-    if (c->tail != NULL) {
-        c->tail->next = x;
-    } else {
-        c->head = x;
-    }
-    c->tail = x;
+    QUEUE_PUSH(&c->pipeline, x, next);
     c->exchanges++;
 }
 
@@ -112,14 +107,14 @@ void exchange_rejected(struct http_conn *c, bool must_close)
 
 struct buf *exchange_out(struct http_exchange *x)
 {
-    return x->conn->head == x ? &x->conn->out : &x->response;
+    return x->conn->pipeline.first == x ? &x->conn->out : &x->response;
 }
 
 void exchange_done(struct http_exchange *x)
 {
     struct http_conn *c = x->conn;
     x->done = true;
-    if (c->head == x) {
+    if (c->pipeline.first == x) {
         exchanges_collect(c); /* This frees x. */
     }
     http_conn_schedule_flush(c);
@@ -127,18 +122,15 @@ void exchange_done(struct http_exchange *x)
 
 void exchanges_collect(struct http_conn *c)
 {
-    while (c->head != NULL) {
-        struct http_exchange *x = c->head;
+    while (c->pipeline.first != NULL) {
+        struct http_exchange *x = c->pipeline.first;
         c->out.failed = c->out.failed || x->response.failed;
         buf_put(&c->out, x->response.data, x->response.len);
         buf_clear(&x->response);
         if (!x->done) {
             return;
         }
-        c->head = x->next;
-        if (c->head == NULL) {
-            c->tail = NULL;
-        }
+        QUEUE_POP(&c->pipeline, next);
         ASSERT(c->exchanges > 0);
         c->exchanges--;
         exchange_free(x);
@@ -175,4 +167,63 @@ void exchange_submit(struct http_exchange *x, exchange_result_fn on_result)
         .seen_index = &c->seen_index,
     };
     service_submit(c->server->o.service, &x->request);
+}
+
+/* ---- Background jobs ------------------------------------------------------------------------- */
+
+/* Runs slow work for a response, such as reading a file or compressing a large text, on a
+ * background thread. The exchange may be freed before the job finishes. The server waits for all
+ * jobs before it closes. */
+
+static void run(struct env_job *job)
+{
+    struct http_work *w = job->arg;
+    w->run(w);
+}
+
+static void on_work_done(struct env_job *job)
+{
+    struct http_work *w = job->arg;
+    struct http *h = w->server;
+    struct http_exchange *x = w->exchange;
+    if (x != NULL) {
+        x->work = NULL;
+    }
+    w->done(w, x);
+    buf_free(&w->in);
+    buf_free(&w->out);
+    buf_free(&w->compressed);
+    mem_free(w);
+    h->jobs_running--;
+    h->o.env->ops->defer(h->o.env, &h->end);
+}
+
+struct http_work *http_work_new(struct http_exchange *x, http_work_fn work, http_work_done_fn done)
+{
+    struct http_work *w = mem_zalloc(sizeof *w);
+    if (w == NULL) {
+        respond_error(x, 0, ERR_NOMEM, "try again", "out of memory");
+        return NULL;
+    }
+    w->job = (struct env_job){ .run = run, .done = on_work_done, .arg = w };
+    w->server = x->conn->server;
+    w->exchange = x;
+    w->run = work;
+    w->done = done;
+    x->work = w;
+    return w;
+}
+
+void http_work_start(struct http_work *w)
+{
+    w->server->jobs_running++;
+    w->server->o.env->ops->job(w->server->o.env, &w->job);
+}
+
+void http_work_detach(struct http_exchange *x)
+{
+    if (x->work != NULL) {
+        x->work->exchange = NULL;
+        x->work = NULL;
+    }
 }

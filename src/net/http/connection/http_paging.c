@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "net/http/connection/http_conn.h"
@@ -46,7 +47,7 @@ static struct span after_of(const struct list_cursor *c)
     return span_make(c->after, c->after_len);
 }
 
-/* ---- Cursors: two log indices and an ID, encoded in hexadecimal ---- */
+/* ---- Cursors: two log indices and an ID, encoded in hexadecimal ------------------------------ */
 
 static bool read_hex(const char *text, size_t digits, uint64_t *out)
 {
@@ -120,7 +121,7 @@ static bool read_continuation(const struct answer *a, struct list_cursor *c)
     return true;
 }
 
-/* ---- Prefetched pages ---- */
+/* ---- Prefetched pages ------------------------------------------------------------------------ */
 
 static struct cached_page *find_page(const struct http *h, const struct list_cursor *c)
 {
@@ -205,7 +206,7 @@ static void prefetch_list(struct http *h, const struct list_cursor *c)
     prefetch_page(h, c, 2);
 }
 
-/* ---- Responses ---- */
+/* ---- Responses ------------------------------------------------------------------------------- */
 
 struct answer paging_cached_result(const struct http_exchange *x, const struct answer *a)
 {
@@ -252,5 +253,36 @@ void paging_put_headers(struct http_exchange *x, const struct answer *a)
         SPAN_ARG(proxy_prefix(x)), SPAN_ARG(x->in.path), c.first_index, c.index, id);
     if (first && !pages_with_after(x->in.query)) {
         prefetch_list(x->conn->server, &c);
+    }
+}
+
+/* ---- Results of reads ------------------------------------------------------------------------ */
+
+struct span without_index(const struct answer *a)
+{
+    uint64_t bytes = facts_read(a->facts).index_bytes;
+    return bytes < a->json.len ? span_make(a->json.data, a->json.len - bytes) : a->json;
+}
+
+void respond_read(struct http_exchange *x, struct span shown, size_t tagged_len,
+                  const struct answer *a)
+{
+    char tag[ETAG_BYTES];
+    response_add_etag(x, hash64(shown.data, tagged_len), tag);
+    x->cache = CACHE_PRIVATE;
+    paging_put_headers(x, a);
+    if (!respond_if_not_modified(x, tag)) {
+        respond_json(x, shown);
+    }
+}
+
+void on_read_result(struct http_exchange *x, const struct answer *a)
+{
+    struct answer page = paging_cached_result(x, a);
+    a = &page;
+    if (a->code != 0) {
+        respond_problem(x, 0, a->error, a->fields);
+    } else {
+        respond_read(x, a->json, without_index(a).len, a);
     }
 }

@@ -54,7 +54,7 @@ void http_batch_free(struct http_exchange *x)
     }
 }
 
-/* ---- Responses ---- */
+/* ---- Responses ------------------------------------------------------------------------------- */
 
 static void part_done(struct batch_job *j)
 {

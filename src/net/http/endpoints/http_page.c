@@ -10,11 +10,10 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "net/http/connection/http_conn.h"
-#include "net/page/gzip.h"
 #include "net/page/page_files.h"
 
 /* The cached hash and compressed form of a built-in file. */
-struct cached_file {
+struct cached_page_file {
     uint64_t hash;
     struct buf compressed; /* Empty if not computed yet or if compression saves nothing. */
     bool computed;
@@ -140,9 +139,9 @@ static void send_file(struct http_exchange *x, struct span name, struct span tex
     buf_free(&html);
 }
 
-/* ---- Built-in files ---- */
+/* ---- Built-in files -------------------------------------------------------------------------- */
 
-static struct cached_file *get_cached_file(struct http *h, int at)
+static struct cached_page_file *get_cached_file(struct http *h, int at)
 {
     if (h->page == NULL) {
         size_t count = 0;
@@ -151,7 +150,7 @@ static struct cached_file *get_cached_file(struct http *h, int at)
         }
         h->page = mem_zalloc((count + 1) * sizeof *h->page);
     }
-    struct cached_file *f = h->page != NULL ? &h->page[at] : NULL;
+    struct cached_page_file *f = h->page != NULL ? &h->page[at] : NULL;
     if (f != NULL && !f->computed) {
         struct span text = span_make((const char *)page_files[at].bytes, page_files[at].len);
         f->computed = true;
@@ -175,7 +174,7 @@ void http_page_free(struct http *h)
 static void send_built_in(struct http_exchange *x, struct span name)
 {
     int at = page_file_find(name);
-    const struct cached_file *f = at >= 0 ? get_cached_file(x->conn->server, at) : NULL;
+    const struct cached_page_file *f = at >= 0 ? get_cached_file(x->conn->server, at) : NULL;
     if (at < 0) {
         respond_error(x, 404, ERR_NOTFOUND, "", "the page has no file '%.*s'",
                       (int)(name.len < 100 ? name.len : 100), name.data);
@@ -187,7 +186,7 @@ static void send_built_in(struct http_exchange *x, struct span name)
     }
 }
 
-/* ---- Files from `web.files` ---- */
+/* ---- Files from `web.files` ------------------------------------------------------------------ */
 
 static void read_file(struct http_work *w)
 {

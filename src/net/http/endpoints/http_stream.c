@@ -19,13 +19,13 @@
  *
  * The stream and its connection end when the event is removed, the node stops or the client
  * disconnects. A browser then reconnects automatically with the last ID it received. */
-#include "net/http/endpoints/http_stream.h"
 
 #include <string.h>
 
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "net/http/connection/http_conn.h"
 #include "service/watching/event_reader.h"
 
 /* An event's state is normally available within milliseconds. If it is not available after this
@@ -271,7 +271,7 @@ void http_stream_tick(struct http_exchange *x, uint64_t now)
     make_ready(s);
 }
 
-/* ---- Opening and closing ---- */
+/* ---- Opening and closing --------------------------------------------------------------------- */
 
 static struct http_streams *streams_of(struct http *h)
 {

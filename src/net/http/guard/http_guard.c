@@ -70,7 +70,7 @@ static bool is_known_host(const struct http_exchange *x)
     return false;
 }
 
-/* ---- The origin ---- */
+/* ---- The origin ------------------------------------------------------------------------------ */
 
 static bool is_allowed_origin(const struct http_exchange *x, struct span origin)
 {
@@ -155,7 +155,7 @@ static bool is_write_request(const struct http_exchange *x)
            !span_is(x->in.method, "OPTIONS");
 }
 
-/* ---- The decision ---- */
+/* ---- The decision ---------------------------------------------------------------------------- */
 
 bool guard_trusts_local(const struct http *h)
 {

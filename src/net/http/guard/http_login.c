@@ -135,7 +135,7 @@ static void resume_request(struct http_conn *c, const struct policy_user *user,
     http_conn_schedule_flush(c);
 }
 
-/* ---- Hashed passwords ---- */
+/* ---- Hashed passwords ------------------------------------------------------------------------ */
 
 static void job_run(struct env_job *work)
 {
@@ -147,10 +147,7 @@ static void job_finish(struct login_job *j, const struct policy_user *user)
 {
     struct http *h = j->server;
     struct http_conn *c = j->conn;
-    h->login_first = j->next;
-    if (h->login_first == NULL) {
-        h->login_last = NULL;
-    }
+    QUEUE_POP(&h->login_jobs, next);
     job_free(j);
     if (c != NULL) {
         resume_request(c, user, NULL);
@@ -176,8 +173,8 @@ static void job_done(struct env_job *work)
  * completes immediately. */
 static void start_next_job(struct http *h)
 {
-    while (h->login_first != NULL) {
-        struct login_job *j = h->login_first;
+    while (h->login_jobs.first != NULL) {
+        struct login_job *j = h->login_jobs.first;
         struct policy_user user;
         enum access_result v =
             j->conn == NULL || seconds_blocked(j->conn) > 0
@@ -196,7 +193,7 @@ static void job_start(struct http_exchange *x, struct buf *name, struct buf *pas
     struct http *h = x->conn->server;
     struct login_job *j = NULL;
     size_t waiting = 0;
-    for (const struct login_job *other = h->login_first; other != NULL; other = other->next) {
+    for (const struct login_job *other = h->login_jobs.first; other != NULL; other = other->next) {
         waiting++;
     }
     if (waiting < AUTH_WAITING_MAX) {
@@ -217,9 +214,8 @@ static void job_start(struct http_exchange *x, struct buf *name, struct buf *pas
     buf_init(name);
     buf_init(password);
     x->conn->login = j;
-    *(h->login_last != NULL ? &h->login_last->next : &h->login_first) = j;
-    h->login_last = j;
-    if (h->login_first == j) {
+    QUEUE_PUSH(&h->login_jobs, j, next);
+    if (h->login_jobs.first == j) {
         start_next_job(h);
     }
 }
@@ -232,7 +228,7 @@ void login_detach(struct http_conn *c)
     }
 }
 
-/* ---- The Authorization header ---- */
+/* ---- The Authorization header ---------------------------------------------------------------- */
 
 /* Decodes Basic credentials, which are "user:password" in base64. The password may contain colons.
  * Returns false if the text is malformed. */

@@ -16,7 +16,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 
-/* ---- The transition table ---- */
+/* ---- The transition table -------------------------------------------------------------------- */
 
 enum byte_class {
     C_BAD, /* Control bytes. */
@@ -172,7 +172,7 @@ static enum http_step fail(struct http_reader *r, int status, const char *reason
     return HTTP_INVALID;
 }
 
-/* ---- Validating the complete head ---- */
+/* ---- Validating the complete head ------------------------------------------------------------ */
 
 static struct span head_span(const struct http_request *q, uint16_t at, uint16_t len)
 {
@@ -406,7 +406,7 @@ static enum http_step head_complete(struct http_reader *r)
     return HTTP_HEAD;
 }
 
-/* ---- State transitions ---- */
+/* ---- State transitions ----------------------------------------------------------------------- */
 
 static bool field_begin(struct http_reader *r, uint16_t at)
 {
@@ -567,7 +567,7 @@ static enum http_step read_body(struct http_reader *r, const uint8_t *p, size_t 
     return step == HTTP_MORE && r->state == S_DONE ? HTTP_REQUEST : step;
 }
 
-/* ---- Public functions ---- */
+/* ---- Public functions ------------------------------------------------------------------------ */
 
 enum http_step http_reader_feed(struct http_reader *r, const void *bytes, size_t len, size_t *used)
 {

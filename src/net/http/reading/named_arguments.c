@@ -104,7 +104,7 @@ static int collect_flag(struct collector *g, const struct arg_def *def, bool on)
     return on ? collect(g, def, span_of("true")) : 0;
 }
 
-/* ---- Writing the argument list ---- */
+/* ---- Writing the argument list --------------------------------------------------------------- */
 
 static bool begins_with_dashes(struct span s)
 {
@@ -312,7 +312,7 @@ int named_arguments_json(const struct command_def *def, struct span json, struct
     return write_args(&g, rc, out);
 }
 
-/* ---- URLs ---- */
+/* ---- URLs ------------------------------------------------------------------------------------ */
 
 bool percent_decode(struct span text, bool plus_is_space, struct buf *out)
 {

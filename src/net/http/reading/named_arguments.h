@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "command/command.h"
-#include "net/http/reading/word_list.h"
+#include "net/http/reading/arg_list.h"
 
 /* Appends the arguments in the JSON object `json` to `out`, which already holds the command name.
  * Empty text counts as an empty object. `request` is a separately supplied request ID, or empty.

@@ -6,8 +6,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "net/http/shop/http_shop.h"
-#include "net/page/gzip.h"
-#include "net/page/house_layout.h"
+#include "net/page/layout_json.h"
 
 #define LAYOUT_FORMAT_VERSION                                                                      \
     1 /* Part of the ETag. Increment it when the layout's format changes. */
@@ -27,7 +26,7 @@ static void build_layout(struct http_work *w)
 {
     struct chart *c = NULL;
     if (chart_decode(buf_span(&w->in), &c, &w->error) == 0) {
-        chart_layout_put(&w->out, c);
+        layout_json_put(&w->out, c);
         gzip_put(&w->compressed, buf_span(&w->out));
         chart_free(c);
     }

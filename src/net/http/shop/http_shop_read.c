@@ -7,7 +7,6 @@
 #include "base/json.h"
 #include "base/json_read.h"
 #include "base/text.h"
-#include "net/http/endpoints/http_stream.h"
 #include "net/http/shop/http_shop.h"
 #include "net/page/ticket_code.h"
 

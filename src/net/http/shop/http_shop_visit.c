@@ -105,7 +105,7 @@ void shop_set_page_cookie(struct http_exchange *x)
     }
 }
 
-/* ---- Request state ---- */
+/* ---- Request state --------------------------------------------------------------------------- */
 
 bool shop_begin(struct http_exchange *x)
 {
@@ -148,7 +148,7 @@ void shop_free(struct http_exchange *x)
     x->shop = NULL;
 }
 
-/* ---- Running commands ---- */
+/* ---- Running commands ------------------------------------------------------------------------ */
 
 void shop_submit(struct http_exchange *x, exchange_result_fn on_result)
 {

@@ -97,7 +97,7 @@ static void reject_login(struct resp_conn *c, struct resp_request *req)
     }
 }
 
-/* ---- Hashed passwords ---- */
+/* ---- Hashed passwords ------------------------------------------------------------------------ */
 
 static void job_run(uv_work_t *w)
 {
@@ -111,10 +111,7 @@ static void job_finish(struct auth_job *j, struct policy_user *user)
 {
     struct resp *r = j->server;
     struct resp_conn *c = j->conn;
-    r->auth_first = j->next;
-    if (r->auth_first == NULL) {
-        r->auth_last = NULL;
-    }
+    QUEUE_POP(&r->auth_jobs, next);
     if (c != NULL) {
         c->auth = NULL;
         if (j->password_ok) {
@@ -145,8 +142,8 @@ static void job_done(uv_work_t *w, int status)
  * completes immediately. */
 static void start_next_job(struct resp *r)
 {
-    while (r->auth_first != NULL) {
-        struct auth_job *j = r->auth_first;
+    while (r->auth_jobs.first != NULL) {
+        struct auth_job *j = r->auth_jobs.first;
         struct policy_user user = { { "", 0 }, 0, NULL };
         enum access_result v =
             j->conn == NULL ? ACCESS_DENIED
@@ -163,7 +160,7 @@ static void job_start(struct resp_conn *c, const struct login *l)
 {
     struct resp *r = c->server;
     size_t waiting = 0;
-    for (const struct auth_job *other = r->auth_first; other != NULL; other = other->next) {
+    for (const struct auth_job *other = r->auth_jobs.first; other != NULL; other = other->next) {
         waiting++;
     }
     if (waiting >= AUTH_WAITING_MAX) {
@@ -184,13 +181,8 @@ static void job_start(struct resp_conn *c, const struct login *l)
     buf_put(&j->password, l->password.data, l->password.len);
     l->request->state = REQUEST_AUTH;
     c->auth = j;
-    bool idle = r->auth_first == NULL;
-    if (r->auth_last != NULL) {
-        r->auth_last->next = j;
-    } else {
-        r->auth_first = j;
-    }
-    r->auth_last = j;
+    bool idle = r->auth_jobs.first == NULL;
+    QUEUE_PUSH(&r->auth_jobs, j, next);
     if (idle) {
         start_next_job(r);
     }

@@ -18,7 +18,7 @@
 void parts_begin(struct resp_conn *c, struct resp_request *req, struct resp_request *list,
                  size_t count)
 {
-    bool alone = c->head == req && c->out.len == 0 && count > 0;
+    bool alone = c->requests.first == req && c->out.len == 0 && count > 0;
     put_array(resp_output(req), count);
     c->lone_header_len = alone ? c->out.len : c->lone_header_len;
     resp_complete(req);

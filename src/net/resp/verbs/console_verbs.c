@@ -123,12 +123,12 @@ void console_pump(struct resp_conn *c)
         scripts_pause(c->task, false);
     }
     /* Without a session, no statement can be waiting. */
-    struct resp_request *req = c->session != NULL ? c->head : NULL;
+    struct resp_request *req = c->session != NULL ? c->requests.first : NULL;
     while (c->running == NULL && !c->starting && !c->closing && req != NULL) {
         if (req->state == REQUEST_WAITING) {
             start_statement(c, req);
             /* The statement may have finished and been freed, so start again from the head. */
-            req = c->head;
+            req = c->requests.first;
         } else {
             req = req->next;
         }
@@ -190,7 +190,7 @@ void console_prompt(struct resp_conn *c, struct resp_request *req)
     resp_complete(req);
 }
 
-/* ---- Commands with progress output ---- */
+/* ---- Commands with progress output ----------------------------------------------------------- */
 
 static void on_frame(struct request *r, const char *kind, struct span text)
 {
@@ -232,7 +232,7 @@ void console_call(struct resp_conn *c, struct resp_request *req)
 
 bool console_is_streaming(const struct resp_conn *c)
 {
-    for (const struct resp_request *req = c->head; req != NULL; req = req->next) {
+    for (const struct resp_request *req = c->requests.first; req != NULL; req = req->next) {
         if (req->state == REQUEST_RUNNING || req->state == REQUEST_WAITING ||
             (req->state == REQUEST_SERVICE && req->request.output != NULL)) {
             return true;
@@ -258,11 +258,11 @@ void console_free(struct resp_conn *c)
         verb_fail(req, ERR_CANCELED, "", "the session has ended");
     }
     c->running = NULL;
-    for (struct resp_request *req = c->head; req != NULL && !c->closing;) {
+    for (struct resp_request *req = c->requests.first; req != NULL && !c->closing;) {
         if (req->state == REQUEST_WAITING) {
             verb_fail(req, ERR_CANCELED, "", "the session has ended");
             /* This request and later ones may have been freed, so restart the scan. */
-            req = c->head;
+            req = c->requests.first;
         } else {
             req = req->next;
         }

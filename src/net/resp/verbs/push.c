@@ -28,8 +28,8 @@
 static bool can_bypass_queue(const struct subscription *s)
 {
     const struct resp_conn *c = s->conn;
-    return c->head == NULL ||
-           (c->resp3 && c->collected >= s->after && !c->head->part && c->pushed_queued == 0);
+    return c->requests.first == NULL || (c->resp3 && c->collected >= s->after &&
+                                         !c->requests.first->part && c->pushed_queued == 0);
 }
 
 static void put_change(struct resp_conn *c, struct buf *b, const char *channel, struct span json)

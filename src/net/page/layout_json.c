@@ -1,6 +1,6 @@
 /* Writes a seating chart's layout as JSON. Seating plans use arbitrary units, such as pixels or
  * meters, so coordinates are scaled to make the typical distance between adjacent seats 1. */
-#include "net/page/house_layout.h"
+#include "net/page/layout_json.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -81,7 +81,7 @@ static void put_areas(struct buf *out, const struct chart *c)
     buf_put_u8(out, ']');
 }
 
-void chart_layout_put(struct buf *out, const struct chart *c)
+void layout_json_put(struct buf *out, const struct chart *c)
 {
     float width = seat_width(c);
     buf_put_str(out, "{\"rows\":[");

@@ -1,7 +1,7 @@
 /* The checkpoint of a webhook records its progress for the next leader and for operators.
  * It is stored in the replicated state under the key `webhooks/NAME`, with the `set` command. */
-#ifndef USHER_NET_WEBHOOK_NOTES_H
-#define USHER_NET_WEBHOOK_NOTES_H
+#ifndef USHER_NET_WEBHOOK_CHECKPOINT_H
+#define USHER_NET_WEBHOOK_CHECKPOINT_H
 
 #include "net/webhooks/webhook.h"
 #include "net/webhooks/webhooks.h"

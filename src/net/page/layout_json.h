@@ -1,11 +1,11 @@
 /* The layout of a seating chart as the seat map draws it. It contains only data that does not
  * change during sales. */
-#ifndef USHER_NET_HOUSE_LAYOUT_H
-#define USHER_NET_HOUSE_LAYOUT_H
+#ifndef USHER_NET_LAYOUT_JSON_H
+#define USHER_NET_LAYOUT_JSON_H
 
 #include "store/charts/chart.h"
 
 /* Appends the chart's layout as JSON (see docs/guides/http.md). 20,000 seats take about 10 ms. */
-void chart_layout_put(struct buf *out, const struct chart *c);
+void layout_json_put(struct buf *out, const struct chart *c);
 
 #endif

@@ -1,7 +1,7 @@
 /* Reads and saves webhook checkpoints. A checkpoint may lag behind the deliveries, but it is never
  * ahead of them. */
 #define LOG_MODULE "webhooks"
-#include "net/webhooks/webhook_notes.h"
+#include "net/webhooks/webhook_checkpoint.h"
 
 #include "base/json.h"
 #include "base/json_read.h"

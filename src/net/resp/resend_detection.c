@@ -112,7 +112,7 @@ void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t ski
 void resends_record_lost(struct resp_conn *c)
 {
     struct lost_writes *l = &c->server->lost;
-    for (const struct resp_request *req = c->head; req != NULL; req = req->next) {
+    for (const struct resp_request *req = c->requests.first; req != NULL; req = req->next) {
         if (req->state == REQUEST_SERVICE && req->request.impl != NULL && is_write(c, req, 0) &&
             !has_request_id(req)) {
             l->list[l->count % LOST_WRITES].hash = hash64(req->arg_bytes.data, req->arg_bytes.len);

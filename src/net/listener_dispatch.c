@@ -20,7 +20,7 @@ struct new_client {
     struct http_peer peer;
 };
 
-/* ---- Rejecting connections ---- */
+/* ---- Rejecting connections ------------------------------------------------------------------- */
 
 /* Sends `text` and closes the connection. Unread input is discarded first, because otherwise the
  * kernel would send a TCP reset and the client would lose the text. */
@@ -128,7 +128,7 @@ static bool has_fd_for_client(struct listener *l, const struct new_client *clien
     return true;
 }
 
-/* ---- Dispatching ---- */
+/* ---- Dispatching ----------------------------------------------------------------------------- */
 
 static void dispatch_to_cluster(struct listener *l, int fd)
 {

@@ -1,6 +1,6 @@
 /* A growable list of a command's name and arguments. */
-#ifndef USHER_NET_HTTP_WORD_LIST_H
-#define USHER_NET_HTTP_WORD_LIST_H
+#ifndef USHER_NET_HTTP_ARG_LIST_H
+#define USHER_NET_HTTP_ARG_LIST_H
 
 #include "base/buf.h"
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <zlib.h>
 
 #include "base/json.h"
 #include "base/text.h"
@@ -172,7 +173,7 @@ void respond_json(struct http_exchange *x, struct span json)
     respond(x, 200, "application/json", json);
 }
 
-/* ---- Caching and compression ---- */
+/* ---- Caching and content negotiation --------------------------------------------------------- */
 
 void response_add_etag(struct http_exchange *x, uint64_t hash, char tag[ETAG_BYTES])
 {
@@ -221,7 +222,7 @@ void respond_continue(struct http_exchange *x)
     http_conn_schedule_flush(x->conn);
 }
 
-/* ---- Error responses ---- */
+/* ---- Error responses ------------------------------------------------------------------------- */
 
 /* Writes the problem's `title` field, with the first letter of `text` capitalized. */
 static void put_title(struct buf *b, const char *text)
@@ -286,4 +287,26 @@ void respond_error(struct http_exchange *x, int status, int code, const char *hi
     va_end(args);
     error_hint(&e, "%s", hint);
     respond_problem(x, status, &e, span_make("", 0));
+}
+
+/* ---- Compression ----------------------------------------------------------------------------- */
+
+/* 15 selects the largest window, and adding 16 selects the gzip header. */
+#define GZIP_WINDOW (15 + 16)
+
+void gzip_put(struct buf *out, struct span text)
+{
+    z_stream z = { .next_in = (Bytef *)(uintptr_t)text.data, .avail_in = (uInt)text.len };
+    if (deflateInit2(&z, 6, Z_DEFLATED, GZIP_WINDOW, 8, Z_DEFAULT_STRATEGY) != Z_OK) {
+        out->failed = true;
+        return;
+    }
+    size_t capacity = deflateBound(&z, (uLong)text.len);
+    if (buf_reserve(out, capacity)) {
+        z.next_out = out->data + out->len;
+        z.avail_out = (uInt)capacity;
+        out->failed = deflate(&z, Z_FINISH) != Z_STREAM_END;
+        out->len += capacity - z.avail_out;
+    }
+    (void)deflateEnd(&z);
 }
