@@ -62,6 +62,29 @@ static int push_definition_location(lua_State *L)
     return 1;
 }
 
+/* Copies `since` from the commands of the compiled-in `file` to their overrides in the table at
+ * `to`. An override that was copied from a release before 0.3.0 does not declare it, and would
+ * otherwise take its name away from a user's command. [-0, +0] MAY_RAISE */
+static void inherit_since(lua_State *L, int to, const struct embed_file *file)
+{
+    struct error e;
+    lua_newtable(L);
+    int originals = lua_gettop(L);
+    if (sandbox_compile(L, span_make(file->text, file->len), file->name, &e) != 0) {
+        luaL_error(L, "%s", e.message);
+    }
+    lua_call(L, 0, 1);
+    command_table_add(L, originals, file->name, 2);
+    for (lua_pushnil(L); lua_next(L, originals) != 0; lua_settop(L, originals + 1)) {
+        lua_pushvalue(L, -2);
+        if (lua_rawget(L, to) == LUA_TTABLE && lua_getfield(L, -1, "since") == LUA_TNIL) {
+            lua_getfield(L, -3, "since");
+            lua_setfield(L, -3, "since");
+        }
+    }
+    lua_pop(L, 1);
+}
+
 /* Runs every compiled-in commands/NAME.lua and stores the commands that they return. */
 static void open_commands(lua_State *L)
 {
@@ -72,6 +95,9 @@ static void open_commands(lua_State *L)
             modules_push_builtin(L, f->name);
             lua_call(L, 0, 1);
             command_table_add(L, to, f->name, 2);
+            if (engine_of(vm_of(L))->lua_dir != NULL) {
+                inherit_since(L, to, f);
+            }
         }
     }
     engine_of(vm_of(L))->builtin_commands = luaL_ref(L, LUA_REGISTRYINDEX);
