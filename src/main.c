@@ -41,7 +41,7 @@ static char **find_addresses(const struct program_options *o, struct error *e)
     if (text != NULL) {
         char **list = client_addresses(text);
         if (list[0] == NULL) {
-            error_set(e, ERR_BADARG, "`%s` holds no address", text);
+            error_set(e, ERR_BADARG, "`%s` does not contain an address", text);
         }
         client_tls_profile_later(o->file, o->profile);
         return list;
@@ -65,7 +65,8 @@ typedef int (*client_main)(const struct console_options *co, int argc, char **ar
 static int run_console(const struct console_options *co, int argc, char **argv)
 {
     if (argc > 0) {
-        return usage_error("console", "console takes one ADDR, not ", argv[0]);
+        return usage_error("console", "console accepts only one ADDR; unexpected argument ",
+                           argv[0]);
     }
     return console_main(co);
 }
@@ -85,7 +86,7 @@ static int run_script(const struct console_options *co, int argc, char **argv)
         return usage_error("run", "run needs a script", "");
     }
     if (at > 0 && argv[0][0] == '-' && argv[0][1] != 0) {
-        return usage_error("run", "run does not take ", argv[0]);
+        return usage_error("run", "run has no option ", argv[0]);
     }
     return run_main(co, argc, argv);
 }
@@ -135,7 +136,7 @@ static int recover_program(struct program_options *o)
 {
     for (int i = 0; i < o->argc; i++) {
         if (o->argv[i][0] == '-') {
-            return usage_error("recover", "recover does not take ", o->argv[i]);
+            return usage_error("recover", "recover has no option ", o->argv[i]);
         }
     }
     struct error e;
@@ -299,7 +300,7 @@ static int choose_program(int argc, char **argv)
     }
     if (strcmp(word, "version") == 0 || strcmp(word, "--version") == 0) {
         if (argc > 2) {
-            return usage_error("version", "version takes no words", "");
+            return usage_error("version", "version takes no arguments", "");
         }
         bool known = USHER_COMMIT[0] != 0; /* a source archive knows none */
         (void)printf("usher %s%s%s%s\n", USHER_VERSION, known ? " (commit " : "", USHER_COMMIT,
@@ -323,7 +324,7 @@ static int choose_program(int argc, char **argv)
     int before = options_move_behind_word(argc, argv);
     word = argv[1];
     if (before < 0) {
-        return usage_error("", "no command stands behind ", word);
+        return usage_error("", "expected a command after ", word);
     }
     if (word[0] == '-') {
         return usage_error("", "unknown option ", word);

@@ -274,7 +274,7 @@ local function question_of(danger, words)
     for i = #words, 2, -1 do
         if not words[i]:find("^%-") then what = words[i] end
     end
-    return ("This will %s. Go on? [y/N] "):format((danger[1]:gsub("WHAT", function() return what end)))
+    return ("This will %s. Continue? [y/N] "):format((danger[1]:gsub("WHAT", function() return what end)))
 end
 
 --- Returns the confirmation prompt for a line or nil, and the line without --yes.
@@ -358,7 +358,7 @@ function M.keep(line)
     return "file"
 end
 
-local FORMATS = { table = "for people", json = "as clients receive it", lua = "a Lua table",
+local FORMATS = { table = "aligned columns", json = "as clients receive it", lua = "a Lua table",
     csv = "comma-separated values" }
 
 --- Recognizes a line that the console handles itself. Returns the action ("exit", "format", "formats", "line", "run" or
@@ -385,7 +385,7 @@ end
 ---@param status { node: string, role: string, profile: string }?
 function M.prompt(status, profile, silent)
     if not status then return "not connected> " end
-    local role = silent and "not answering" or status.role
+    local role = silent and "not responding" or status.role
     return ("%s(%s)@%s> "):format(status.node, role, profile ~= "" and profile or status.profile or "usher")
 end
 

@@ -115,8 +115,11 @@ function M.manual(source, version)
         if definition.group ~= "classic" then out[#out + 1] = command_entry(help, definition) end
     end
     out[#out + 1] = ".SH FILES\n.I ./config.lua\nor\n.I /etc/usher/config.lua\n" ..
-        "holds the profiles; without one three nodes on localhost are the profile\n.BR default ."
-    out[#out + 1] = ".SH ENVIRONMENT\n.BR USHER_ADDR ,\n.BR USHER_PASSWORD ,\n.B USHER_PASSWORD_FILE"
+        "defines the profiles. If neither file exists, the profile\n.B default\nhas three nodes on localhost."
+    out[#out + 1] = ".SH ENVIRONMENT\n" ..
+        ".TP\n.B USHER_ADDR\nThe nodes to connect to, unless \\-\\-at or \\-\\-config is given.\n" ..
+        ".TP\n.B USHER_PASSWORD\nThe password for \\-\\-user.\n" ..
+        ".TP\n.B USHER_PASSWORD_FILE\nA file whose first line is the password, used if USHER_PASSWORD is not set."
     out[#out + 1] = ".SH EXIT STATUS\n0: success; 1: rejected or failed; 2: usage error."
     return table.concat(out, "\n")
 end

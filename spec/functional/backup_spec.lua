@@ -79,7 +79,7 @@ describe("a backup", function()
         local before = read(first)
         local status, _, err = c:run("backup", first)
         assert.are.equal(1, status)
-        assert.truthy(err:find("^CONFLICT .* is there already"), err)
+        assert.truthy(err:find("^CONFLICT .* already exists"), err)
         assert.are.equal(before, read(first))
     end)
 

@@ -92,7 +92,7 @@ describe("usher bench", function()
         local window = terminal.start({ uv.fs_realpath(cluster.usher), "bench", "--user", "boss", "--seconds", "3" },
             { dir = uv.fs_realpath(c.dir), width = 100, env = c.user })
         finally(function() window:close() end)
-        window:wait("answers, ", 30)
+        window:wait("responses, ", 30)
         window:wait("under ", 30)
     end)
 

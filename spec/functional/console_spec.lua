@@ -207,10 +207,11 @@ describe("the programs of a client", function()
         peer.close()
         for _, one in ipairs { named, unnamed } do
             assert.equal(1, one:wait(50))
-            assert.truthy(("\n" .. one:output()):find("\nUNKNOWN whether this was done is not known: "), one:output())
+            assert.truthy(("\n" .. one:output()):find("\nUNKNOWN the outcome of the request is unknown: "),
+            one:output())
         end
-        assert.truthy(named:output():find("ask again with --request mine", 1, true), named:output())
-        local id = unnamed:output():match("ask again with %-%-request (%x+)")
+        assert.truthy(named:output():find("retry with --request mine", 1, true), named:output())
+        local id = unnamed:output():match("retry with %-%-request (%x+)")
         local again = { lone:run("book", "1", "ann", "A2", "--request", id) }
         assert.equal(0, again[1], again[3])
     end)
@@ -241,7 +242,7 @@ describe("the demo", function()
             local status, out, err = process.run({ usher, "demo" }, { cwd = dir, seconds = 60,
                 input = ("hold 1 ann C%d\nseats 1 --full\n"):format(round) })
             assert.equal(0, status, out .. err)
-            assert.truthy(err:find("their data in d/default.", 1, true), err)
+            assert.truthy(err:find("data is in d/default.", 1, true), err)
             assert.truthy(out:find("customer    ann", 1, true), out)
             assert.truthy(out:find(("held %d "):format(round), 1, true), out)
             assert.truthy(err:find(round == 1 and "8 charts and events added" or "8 already existed", 1, true), err)

@@ -118,7 +118,7 @@ describe("a demo", function()
         for round = 1, 2 do
             local status, out, err = demo(("hold 1 ann C%d\nseats 1\n"):format(round))
             assert.equal(0, status, out .. err)
-            local words = ("Two nodes serve on localhost:%d, localhost:%d;"):format(port + 10, port + 11)
+            local words = ("Two nodes are running on localhost:%d, localhost:%d."):format(port + 10, port + 11)
             assert.truthy(err:find(words, 1, true), err)
             assert.truthy(out:find("held %s*" .. round), out)
         end
@@ -135,7 +135,7 @@ describe("a demo", function()
         local ports = {}
         for i = 1, 2 do
             assert.equal(0, list[i]:wait(90), list[i]:output())
-            ports[i] = list[i]:output():match("Two nodes serve on localhost:(%d+)")
+            ports[i] = list[i]:output():match("Two nodes are running on localhost:(%d+)")
             assert.truthy(list[i]:output():find("status +held"), list[i]:output())
         end
         table.sort(ports)
@@ -146,10 +146,10 @@ describe("a demo", function()
         local status, out, err, _
         status, out, err = demo("whoami\n", "--config", "small")
         assert.equal(0, status, out .. err)
-        assert.truthy(err:find(("One node serves on localhost:%d;"):format(port + 2), 1, true), err)
+        assert.truthy(err:find(("One node is running on localhost:%d."):format(port + 2), 1, true), err)
         status, _, err = demo("", "--config=broken")
         assert.equal(1, status)
-        assert.truthy(err:find("node 0 ended: .*nosuch%.lua"), err)
+        assert.truthy(err:find("node 0 exited: .*nosuch%.lua"), err)
         assert.is_nil(err:find("serve", 1, true))
         status, _, err = demo("", "--config", "nosuch")
         assert.equal(1, status)

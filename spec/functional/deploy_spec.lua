@@ -76,7 +76,7 @@ describe("policy deploy", function()
         local err
         status, out, err = c:run("policy", "deploy", dir)
         assert.equal(1, status, out)
-        has(err, "the specs of " .. dir .. " fail: nothing was deployed")
+        has(err, "the specs of " .. dir .. " failed, so nothing was deployed")
         assert.equal(0, newest())
         cluster.write(dir .. "/policy.lua", LIMIT:format(4))
         assert.equal(0, (c:run("policy", "test", dir)))
@@ -163,11 +163,11 @@ describe("policy deploy", function()
         for wrong, said in pairs {
             ["deploy " .. dir .. " mine"] = "BADARG policy deploy takes one path",
             ["deploy " .. dir .. " --expct 3"] = "BADARG policy deploy has no option --expct; did you mean --expect?",
-            ["deploy " .. dir .. " --expect x"] = "BADARG policy deploy: --expect takes a version's number",
-            ["deploy " .. dir .. " --expect"] = "BADARG policy deploy: --expect takes a version's number",
-            ["deploy " .. dir .. " --author"] = "BADARG policy deploy: --author takes a value",
-            ["rollback abc"] = "BADARG policy rollback takes a version's number",
-            ["rollback 1 2"] = "BADARG policy rollback takes at most a version",
+            ["deploy " .. dir .. " --expect x"] = "BADARG policy deploy: --expect takes a version number",
+            ["deploy " .. dir .. " --expect"] = "BADARG policy deploy: --expect takes a version number",
+            ["deploy " .. dir .. " --author"] = "BADARG policy deploy: --author needs a value",
+            ["rollback abc"] = "BADARG policy rollback takes a version number",
+            ["rollback 1 2"] = "BADARG policy rollback takes at most one version",
             ["rollback --no-test"] = "BADARG policy rollback has no option --no-test",
         } do
             local words = { "policy" }
@@ -184,7 +184,7 @@ describe("policy deploy", function()
     end)
 
     it("counts the bytes of the files, in a check as in the list", function()
-        has(select(2, c:run("policy", "check", dir)), ("is right: 1 file, %d bytes"):format(#LIMIT:format(4)))
+        has(select(2, c:run("policy", "check", dir)), ("is valid: 1 file, %d bytes"):format(#LIMIT:format(4)))
         assert.equal(#LIMIT:format(4), c:must(1, "policy", "list")[1].bytes)
     end)
 

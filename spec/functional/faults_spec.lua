@@ -151,7 +151,7 @@ describe("a cluster", function()
         status, _, err = process.run { cluster.usher, "node", "--id", "0", "--file", dir .. "/config.lua", "--rebuild",
             "--no-console", "--data", dir .. "/data" }
         assert.equal(1, status)
-        assert.matches("is the only node of the profile: nobody to rebuild from; restore a backup", err)
+        assert.matches("is the only node in the profile, so there is no node to rebuild it from; restore a backup", err)
         os.execute("rm -rf '" .. dir .. "'")
     end)
 end)

@@ -157,7 +157,7 @@ describe("bad options and configuration", function()
             { "usher check DATADIR", "check" }, { "usher version", "version", "now" },
             { "usher run", "run", "--at" }, { "usher run", "run", "--at", "localhost:1" },
             { "usher bench", "bench", "--now" },
-            { "no command stands behind --at", "--at", "localhost:1" }, { "unknown option --", "--", "seats", "1" },
+            { "expected a command after --at", "--at", "localhost:1" }, { "unknown option --", "--", "seats", "1" },
             { "usher demo", "demo", "now" }, { "usher policy test", "policy" },
         } do
             local status, out, err = usher(table.unpack(case, 2))
@@ -201,7 +201,7 @@ describe("bad options and configuration", function()
         status, out, err = usher("node", "--id=7", "--file=" .. config, "--data=" .. dir .. "/none")
         refused(status, 2, out, err, "--id 7", "2 nodes")
         status, out, err = usher(at)
-        refused(status, 2, out, err, "no command stands behind")
+        refused(status, 2, out, err, "expected a command after")
     end)
 
     it("says that a data directory is a file, or not ours to make", function()

@@ -182,7 +182,7 @@ describe("usher policy check", function()
             local limits = require "limits"
             return policy { rules = { require("usher.rules").max_per_customer(limits.n) } }]]
         assert.equal(0, status)
-        assert.truthy(out:find("is right: 2 files", 1, true), out)
+        assert.truthy(out:find("is valid: 2 files", 1, true), out)
     end)
 
     it("names numbers that look like the other unit, and no others", function()
@@ -225,8 +225,8 @@ describe("usher policy check", function()
 
     it("refuses what no node would take, though Lua does not mind, with its file and line", function()
         for text, message in pairs {
-            ["return policy {}\n-- caf\xe9"] = "BADARG policy.lua:2: not UTF-8: save it as UTF-8",
-            ["return policy { name = 'caf\xe9' }"] = "BADARG policy.lua:1: not UTF-8: save it as UTF-8",
+            ["return policy {}\n-- caf\xe9"] = "BADARG policy.lua:2: the file is not valid UTF-8",
+            ["return policy { name = 'caf\xe9' }"] = "BADARG policy.lua:1: the file is not valid UTF-8",
         } do
             local status, out, err = check(text)
             assert.equal(1, status, out)

@@ -85,7 +85,7 @@ describe("scripts", function()
             end
             local status, _, err = usher { "run", "--fil", path }
             assert.equal(2, status)
-            assert.truthy(err:find("run does not take --fil", 1, true), err)
+            assert.truthy(err:find("run has no option --fil", 1, true), err)
         end)
 
         it("pass what looks like an option as the value it is", function()

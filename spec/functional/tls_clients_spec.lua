@@ -83,7 +83,7 @@ describe("a cluster with certificates of its own", function()
         assert.equal(60, (curl(web, nil, "/livez")))
         local status, _, err = run(cluster.usher, "--at", "rediss://" .. c.nodes[1].address, "whoami")
         assert.equal(1, status)
-        assert.matches("cannot prove who it is.*`usher tls ca` prints the cluster's own", err)
+        assert.matches("cannot verify the certificate.*`usher tls ca` prints the cluster's", err)
     end)
 
     it("has a console with TLS", function()
@@ -148,7 +148,7 @@ describe("a node with certificate files", function()
         assert.equal(60, (curl(web, first, "/livez")))
         local status, _, err = run(cluster.usher, "--file", c.config, "whoami")
         assert.equal(1, status)
-        assert.matches("cannot prove who it is", err)
+        assert.matches("cannot verify the certificate", err)
         first = second
     end)
 

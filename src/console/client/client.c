@@ -116,7 +116,7 @@ int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, s
     }
     int code = client_read_file(in, arg + 1, legacy, out, e);
     if (!found) {
-        error_hint(e, "an argument that starts with @ names a file; write @@ for a plain @");
+        error_hint(e, "an argument that starts with @ names a file; write @@ for a literal @");
     }
     return code;
 }
@@ -215,9 +215,9 @@ static int check_answers(redisContext *redis, const char *address, struct error 
     (void)redisSetTimeout(redis, limit);
     redisReply *r = redisCommand(redis, "PING");
     if (r == NULL) {
-        error_set(e, ERR_UNREACHABLE, "%s takes connections but does not answer: %s", address,
+        error_set(e, ERR_UNREACHABLE, "%s accepts connections but does not respond: %s", address,
                   redis->errstr);
-        error_hint(e, "look at its log, or ask another node with --at ADDR");
+        error_hint(e, "check its log, or use another node with --at ADDR");
         return ERR_UNREACHABLE;
     }
     if (r->type == REDIS_REPLY_ERROR) { /* anyone may PING, so the node is about to close */
@@ -274,8 +274,8 @@ int client_dial(const char *address, const char *user, const char *password, red
     const char *bare = client_tls_address(address, &tls);
     unsigned port = address_split(bare, host, sizeof host, text);
     if (port == 0) {
-        error_set(e, ERR_BADARG, "`%s` is no address", address);
-        error_hint(e, "write host:port, e.g. localhost:6000");
+        error_set(e, ERR_BADARG, "`%s` is not a valid address", address);
+        error_hint(e, "use HOST:PORT, for example localhost:6000");
         return ERR_BADARG;
     }
     redisContext *redis;
@@ -386,7 +386,7 @@ bool client_worth_retrying(int code, uint64_t begun_ms)
 int client_not_known(struct error *e)
 {
     e->code = ERR_UNKNOWN;
-    error_prefix(e, "whether this was done is not known");
+    error_prefix(e, "the outcome of the request is unknown");
     return ERR_UNKNOWN;
 }
 
@@ -397,7 +397,7 @@ void client_hint_again(struct error *e, size_t argc, const char **texts, const s
         if (command_names_request(word)) {
             bool apart = i + 1 < argc && span_is(word, "--request");
             struct span rest = apart ? span_make(texts[i + 1], lens[i + 1]) : SPAN_EMPTY;
-            error_hint(e, "ask again with %.*s%s%.*s: it has one effect in all", SPAN_ARG(word),
+            error_hint(e, "retry with %.*s%s%.*s, which applies it at most once", SPAN_ARG(word),
                        apart ? " " : "", SPAN_ARG(rest));
             return;
         }
@@ -424,7 +424,7 @@ static int call_once(struct client *c, size_t argc, const char **argv, const siz
     } else if (r->type == REDIS_REPLY_STRING || r->type == REDIS_REPLY_STATUS) {
         buf_put(json, r->str, r->len);
     } else {
-        code = error_set(e, ERR_INTERNAL, "%s answered with something that is no text",
+        code = error_set(e, ERR_INTERNAL, "%s sent a response that is not a string",
                          client_address(c));
     }
     freeReplyObject(r);

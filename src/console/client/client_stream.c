@@ -32,7 +32,7 @@ static int fail_broken(struct client *c, struct error *e)
 {
     const char *why =
         c->redis != NULL && c->redis->errstr[0] != 0 ? c->redis->errstr : "it was closed";
-    error_set(e, ERR_IO, "the connection to %s broke: %s", client_address(c), why);
+    error_set(e, ERR_IO, "the connection to %s was lost: %s", client_address(c), why);
     client_disconnect(c);
     return ERR_IO;
 }
@@ -129,7 +129,7 @@ static bool handle_interrupts(struct client *c, struct wait *w, struct error *e)
         } else if (w->seen == 2) {
             w->hooks->impatient(w->hooks->arg, w->seen);
         } else {
-            error_set(e, ERR_CANCELED, "given up waiting for %s; what was sent may still happen",
+            error_set(e, ERR_CANCELED, "stopped waiting for %s; the request may still take effect",
                       client_address(c));
             client_disconnect(c);
             client_next_address(c);
@@ -159,7 +159,7 @@ static int wait_readable(struct client *c, struct wait *w, struct error *e)
             return 0;
         }
         if (w->deadline_ms != 0 && client_now_ms() > w->deadline_ms) {
-            return error_set(e, ERR_UNKNOWN, "%s does not answer", client_address(c));
+            return error_set(e, ERR_UNKNOWN, "%s is not responding", client_address(c));
         }
     }
 }
@@ -280,7 +280,7 @@ static void report_retry(const struct client *c, const struct client_hooks *hook
                          const struct error *e)
 {
     char text[ERROR_MESSAGE_BYTES + 128];
-    (void)snprintf(text, sizeof text, "%s; asking %s", e->message, client_address(c));
+    (void)snprintf(text, sizeof text, "%s; trying %s", e->message, client_address(c));
     hooks->output(hooks->arg, span_of("progress"), span_of(text), SPAN_EMPTY);
 }
 
@@ -338,7 +338,7 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
         }
         if (client_now_ms() + CLIENT_RETRY_MS >= deadline) {
             (void)client_not_known(e);
-            error_hint(e, "look before you run it again");
+            error_hint(e, "check whether it took effect before you run it again");
             return -1;
         }
         client_pause_ms(CLIENT_RETRY_MS);
@@ -419,7 +419,7 @@ static void report_waiting(const struct client_hooks *hooks, uint64_t begun, con
         return;
     }
     (void)snprintf(told, ERROR_MESSAGE_BYTES, "%s", e->message);
-    (void)snprintf(text, sizeof text, "still asking: %s%s%s", e->message,
+    (void)snprintf(text, sizeof text, "still retrying: %s%s%s", e->message,
                    e->hint[0] != 0 ? "; " : "", e->hint);
     hooks->output(hooks->arg, span_of("progress"), span_of(text), SPAN_EMPTY);
 }
@@ -553,7 +553,7 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
     if (sent && client_is_cut(code) && c->resume.len == 0) {
         code = client_not_known(e);
         if (final) {
-            error_hint(e, "look before you run it again");
+            error_hint(e, "check whether it took effect before you run it again");
         } else {
             client_hint_again(e, total + 1, texts, lens);
         }
@@ -660,7 +660,7 @@ int client_definitions(struct client *c, struct span word, struct buf *json, str
     if (r->type == REDIS_REPLY_STRING) {
         buf_put(json, r->str, r->len);
     } else {
-        code = error_set(e, ERR_INTERNAL, "no definitions");
+        code = error_set(e, ERR_INTERNAL, "the node did not send its command definitions");
     }
     freeReplyObject(r);
     return code;

@@ -40,7 +40,7 @@ static int context_new(SSL_CTX **out, struct error *e)
     *out = SSL_CTX_new(TLS_client_method());
     if (*out == NULL || SSL_CTX_set_min_proto_version(*out, TLS1_2_VERSION) != 1) {
         SSL_CTX_free(*out);
-        return error_set(e, ERR_INTERNAL, "OpenSSL does not start");
+        return error_set(e, ERR_INTERNAL, "cannot initialize OpenSSL");
     }
     SSL_CTX_set_verify(*out, SSL_VERIFY_PEER, NULL);
     (void)SSL_CTX_set_mode(*out, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
@@ -58,8 +58,8 @@ int client_tls_believe(const char *path, struct error *e)
     if (SSL_CTX_load_verify_file(context, path) != 1) {
         SSL_CTX_free(context);
         (void)error_set(e, ERR_BADARG, "%s: %s", path,
-                        errno != 0 ? strerror(errno) : "there is no certificate in it");
-        error_hint(e, "`usher tls ca` prints the certificate of a cluster's own authority");
+                        errno != 0 ? strerror(errno) : "the file contains no certificate");
+        error_hint(e, "`usher tls ca` prints the cluster's CA certificate");
         return ERR_BADARG;
     }
     SSL_CTX_free(trust.context);
@@ -312,25 +312,26 @@ static int explain(const SSL *ssl, const char *address, struct error *e)
     long verdict = SSL_get_verify_result(ssl);
     unsigned long why = ERR_peek_error();
     if (verdict != X509_V_OK) {
-        (void)error_set(e, ERR_NOAUTH, "%s cannot prove who it is: %s", address,
+        (void)error_set(e, ERR_NOAUTH, "cannot verify the certificate of %s: %s", address,
                         X509_verify_cert_error_string(verdict));
         if (verdict == X509_V_ERR_CERT_HAS_EXPIRED || verdict == X509_V_ERR_HOSTNAME_MISMATCH ||
             verdict == X509_V_ERR_IP_ADDRESS_MISMATCH) {
-            error_hint(e, "its operator has to renew the certificate, or to name this host in it");
+            error_hint(
+                e, "the node's operator must renew the certificate or add this host name to it");
         } else {
-            error_hint(e, "--ca FILE names the authority to believe; `usher tls ca` prints the "
-                          "cluster's own");
+            error_hint(
+                e, "use --ca FILE to trust a CA certificate; `usher tls ca` prints the cluster's");
         }
         return ERR_NOAUTH;
     }
     if (ERR_GET_REASON(why) == SSL_R_WRONG_VERSION_NUMBER) {
-        (void)error_set(e, ERR_UNREACHABLE, "%s does not speak TLS", address);
-        error_hint(e, "leave `rediss://` away, or give the node's profile `tls`");
+        (void)error_set(e, ERR_UNREACHABLE, "%s does not use TLS", address);
+        error_hint(e, "omit `rediss://`, or set `tls` in the node's profile");
         return ERR_UNREACHABLE;
     }
     const char *text = ERR_reason_error_string(why);
     return error_set(e, ERR_UNREACHABLE, "%s: the TLS handshake failed: %s", address,
-                     text != NULL ? text : "no answer");
+                     text != NULL ? text : "no response");
 }
 
 static void set_patience(int fd, time_t seconds)

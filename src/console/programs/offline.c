@@ -9,7 +9,7 @@ int offline_open(struct offline *o, struct error *e)
     *o = (struct offline){ 0 };
     log_set_level(LOG_ERROR); /* what is found and done is the answer */
     if (uv_loop_init(&o->loop) != 0) {
-        return error_set(e, ERR_INTERNAL, "cannot make an event loop");
+        return error_set(e, ERR_INTERNAL, "cannot create an event loop");
     }
     int rc = env_uv_new(&o->loop, &o->env, e);
     if (rc != 0) {

@@ -14,39 +14,36 @@ static const struct usage {
       "[--user NAME] [--found] [--rebuild] [--shift-ports N]\n" },
     { "console", "usher console [ADDR] [-c COMMAND]... [-w table|json|lua|csv]\n" },
     { "run", "usher run SCRIPT.lua [ARG...] [--at ADDR] [-w FORMAT] [-- ARG...]\n" },
-    { "", "usher COMMAND [ARG...] [--at ADDR] [-w FORMAT]   any command, once: usher help lists "
-          "them\n" },
-    { "demo",
-      "usher demo [--config PROFILE] [--file config.lua]   three nodes on localhost, a cinema, "
-      "a console\n" },
-    { "bench", "usher bench [--at ADDR] [--mode M] [--clients N]...   load generator: usher bench "
-               "--help\n" },
+    { "", "usher COMMAND [ARG...] [--at ADDR] [-w FORMAT]   run one command (usher help lists "
+          "them)\n" },
+    { "demo", "usher demo [--config PROFILE] [--file config.lua]   start a local cluster with a "
+              "sample cinema\n" },
+    { "bench", "usher bench [--at ADDR] [--mode M] [--clients N]...   measure speed (usher bench "
+               "--help)\n" },
     { "config",
       "usher config check|show [PROFILE] [--file config.lua]\n"
-      "usher config password         asks for a password, prints its hash for config.lua\n" },
+      "usher config password         prompt for a password and print its hash for config.lua\n" },
     { "policy", "usher policy test|check|deploy|diff|rehearse PATH, list, show, rollback   (usher "
                 "policy --help)\n" },
-    { "plan",
-      "usher plan check FILE | import ID FILE [--hall H] [--sheet S] [--columns C]   reads a "
-      "seating plan\n" },
-    { "restore", "usher restore FILE [--data DIR] [--id N] [--config PROFILE]   a new cluster of a "
-                 "backup\n" },
-    { "recover",
-      "usher recover DATADIR [OTHER-DATADIR...] [--yes]   after the loss of a majority\n" },
+    { "plan", "usher plan check FILE | import ID FILE [--hall H] [--sheet S] [--columns C]   read "
+              "a seating plan\n" },
+    { "restore", "usher restore FILE [--data DIR] [--id N] [--config PROFILE]   create a new "
+                 "cluster from a backup\n" },
+    { "recover", "usher recover DATADIR [OTHER-DATADIR...] [--yes]   recover after losing a "
+                 "majority of nodes\n" },
     { "check",
-      "usher check DATADIR [-w table|json|lua|csv]   reads a stopped node's files, changes "
-      "nothing\n" },
+      "usher check DATADIR [-w table|json|lua|csv]   verify a stopped node's files (read-only)\n" },
     { "version", "usher version\n" },
 };
 
 static const char usage_end[] =
     "\n"
-    "ADDR is one address or several with commas; without it $USHER_ADDR, else the nodes of the\n"
-    "profile (--config, else default). --user NAME takes the password from $USHER_PASSWORD, from "
-    "the\n"
-    "file $USHER_PASSWORD_FILE, or asks for it. rediss://HOST:PORT is reached with TLS; --ca FILE "
-    "names\n"
-    "the authority to believe. --NAME=VALUE is the same as --NAME VALUE.\n";
+    "ADDR is an address or a comma-separated list. It defaults to $USHER_ADDR, and then to the\n"
+    "nodes of the profile. --config selects a profile other than `default`.\n"
+    "--user NAME logs in. The password comes from $USHER_PASSWORD, from the file named by\n"
+    "$USHER_PASSWORD_FILE, or from a prompt.\n"
+    "rediss://HOST:PORT connects with TLS, and --ca FILE sets the CA certificate to trust.\n"
+    "--NAME=VALUE is the same as --NAME VALUE.\n";
 
 void usage_print(FILE *out)
 {
@@ -83,7 +80,7 @@ bool usage_show(const char *word)
 int usage_error(const char *word, const char *text, const char *what)
 {
     const char *usage = find_usage(word);
-    (void)fprintf(stderr, "usher: %s%s; usher --help shows all there is\n%s", text, what,
+    (void)fprintf(stderr, "usher: %s%s; see usher --help\n%s", text, what,
                   usage != NULL ? usage : "");
     return EXIT_USAGE;
 }

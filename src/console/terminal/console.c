@@ -43,8 +43,8 @@ static void explain_waiting(void *arg, unsigned n)
     size_t len = end != NULL ? (size_t)(end - c->running.data) : c->running.len;
     (void)n;
     (void)fprintf(stderr,
-                  "\r\33[Kwaiting for %s to end `%.*s`: it was told to, and has not answered. "
-                  "Ctrl-C once more gives the connection up.\n",
+                  "\r\33[Kwaiting for %s to stop `%.*s`: it has not responded yet. Press Ctrl-C "
+                  "again to disconnect.\n",
                   client_address(c->client), (int)(len < 60 ? len : 60), c->running.data);
 }
 
@@ -71,7 +71,7 @@ static void set_format(struct console *c, const struct buf *name)
     (void)snprintf(text, sizeof text, "%.*s", (int)name->len, (const char *)name->data);
     (void)render_format(c->render, text, &e);
     if (render_on_terminal(c->render)) {
-        (void)printf("answers are shown as %s from now on\n", text);
+        (void)printf("the output format is now %s\n", text);
     }
 }
 
@@ -114,7 +114,8 @@ static bool run_own_line(struct console *c, struct span *line, struct buf *other
             set_format(c, other);
             done = true;
         } else if (span_is(verb, "formats")) {
-            (void)fputs("BADARG set output to what?; write set output table, json, lua or csv\n",
+            (void)fputs("BADARG the output format is missing or unknown; use set output table, "
+                        "json, lua or csv\n",
                         stderr);
             c->failed = done = true;
         } else if (span_is(verb, "run") && other->len > 0) {
@@ -233,7 +234,7 @@ static void run_statement(struct console *c)
         }
     }
     if (client_sessions(c->client) > 1 && client_sessions(c->client) != c->sessions) {
-        (void)fprintf(stderr, "connected to %s; a new session: its variables are gone\n",
+        (void)fprintf(stderr, "connected to %s in a new session; your variables were lost\n",
                       client_address(c->client));
     }
     c->sessions = client_sessions(c->client);
@@ -379,7 +380,7 @@ static int open_console(struct console *c, struct error *e)
         render_free(c->render);
     }
     if (code == 0 && !interrupt_take(o->in_node)) {
-        code = error_set(e, ERR_INTERNAL, "no pipe: %s", strerror(errno));
+        code = error_set(e, ERR_INTERNAL, "cannot create a pipe: %s", strerror(errno));
         client_close(c->client);
         render_free(c->render);
     }

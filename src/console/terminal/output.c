@@ -35,7 +35,7 @@ static void end_program(int why)
     }
     (void)error_set(&e, why == ENOSPC ? ERR_NOSPACE : ERR_IO, "the output could not be written: %s",
                     strerror(why));
-    error_hint(&e, "what was asked for may have been done: look before you repeat it");
+    error_hint(&e, "the command may have taken effect, so check before you run it again");
     render_error(&e, SPAN_EMPTY);
     _exit(EXIT_REFUSED);
 }

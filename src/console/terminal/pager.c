@@ -60,11 +60,11 @@ static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bo
 {
     char text[80];
     struct winsize size;
-    int n =
-        snprintf(text, sizeof text,
-                 "-- %zu of %zu lines: space goes on, Enter one line, q leaves --", shown, lines);
+    int n = snprintf(text, sizeof text,
+                     "-- %zu of %zu lines: Space: next page, Enter: next line, q: quit --", shown,
+                     lines);
     if (ioctl(fileno(out), TIOCGWINSZ, &size) == 0 && n >= size.ws_col) {
-        (void)snprintf(text, sizeof text, "-- more (q ends) --");
+        (void)snprintf(text, sizeof text, "-- more (q: quit) --");
     }
     (void)fprintf(out, "%s%s%s", colour ? "\33[7m" : "", text, colour ? "\33[0m" : "");
     (void)fflush(out);

@@ -78,8 +78,8 @@ int render_format(struct render *r, const char *format, struct error *e)
             return 0;
         }
     }
-    error_set(e, ERR_BADARG, "`%s` is no output format", format);
-    error_hint(e, "write -w table, json, lua or csv");
+    error_set(e, ERR_BADARG, "`%s` is not an output format", format);
+    error_hint(e, "use -w table, json, lua or csv");
     return ERR_BADARG;
 }
 

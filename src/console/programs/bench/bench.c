@@ -81,7 +81,7 @@ static void remove_events(const struct bench *b, struct client *client)
         code = client_call(client, 3, words, &answer, &e);
     }
     if (code != 0) {
-        (void)fprintf(stderr, "the events bench-%s-* are still there:\n", b->run);
+        (void)fprintf(stderr, "could not remove the events bench-%s-*:\n", b->run);
         render_error(&e, SPAN_EMPTY);
     } else if (!b->keep && b->events > 0) {
         char chart[64];
@@ -134,11 +134,11 @@ static void print_report(const struct bench *b, const char *address)
     }
     char batch[40] = "";
     if (l->batch > 1) {
-        (void)snprintf(batch, sizeof batch, " BATCHes of %zu", l->batch);
+        (void)snprintf(batch, sizeof batch, ", %zu per BATCH", l->batch);
     }
     (void)printf("%s: %" PRIu64 " requests in %.2f s through %s, %zu client%s x %zu pipelined%s\n"
                  "%.0f/s   p50 %.0f us   p99 %.0f us   p99.9 %.0f us   max %.0f us\n"
-                 "%" PRIu64 " refused, %" PRIu64 " failed%s%s\n",
+                 "%" PRIu64 " rejected, %" PRIu64 " failed%s%s\n",
                  mode_names[l->mode], h->count, seconds, address, l->clients,
                  l->clients == 1 ? "" : "s", l->pipeline, batch, rate, us[0], us[1], us[2], us[3],
                  l->refused, l->failed, l->failed > 0 ? ": " : "", l->first_failure);
@@ -207,12 +207,11 @@ static const char usage_text[] =
     "usage: usher bench [--mode book|hold|hot|seats] [--clients N] [--pipeline N] [--batch N]\n"
     "                   [--seconds N] [--requests N] [--stages] [--json] [--keep] [--at ADDR]\n"
     "                   [--user NAME]\n"
-    "Loads the leader with events of its own, prints rate and latencies, and takes the events "
-    "away\n"
-    "again (--keep leaves them). Modes: book and hold take each seat once; in hot all want the\n"
-    "same ten seats; seats reads a seat map. --batch sends N requests as one BATCH.\n"
-    "--stages shows what each node spent on a request, stage by stage, and where requests waited.\n"
-    "Defaults: book, 64 clients, pipeline 1, no BATCH, 5 seconds, 1,000,000 requests at most.\n";
+    "Sends requests to the leader and prints throughput and latency. It creates its own events\n"
+    "and removes them unless you pass --keep. Modes: book and hold reserve each seat once, hot\n"
+    "competes for the same ten seats, and seats reads a seat map. --batch sends N requests in\n"
+    "each BATCH. --stages shows each node's time per request by stage, and where requests waited.\n"
+    "Defaults: book, 64 clients, pipeline 1, no BATCH, 5 seconds, at most 1,000,000 requests.\n";
 
 void bench_usage(FILE *out) { (void)fputs(usage_text, out); }
 
@@ -277,8 +276,9 @@ static bool take_options(struct bench *b, int argc, char **argv)
         } else if (i + 1 < argc && take_option(b, argv[i], argv[i + 1])) {
             i++;
         } else {
-            (void)fprintf(stderr, "usher bench: %s is no option or lacks a right value\n%s",
-                          argv[i], usage_text);
+            (void)fprintf(
+                stderr, "usher bench: %s is not an option, or its value is missing or invalid\n%s",
+                argv[i], usage_text);
             return false;
         }
     }

@@ -245,7 +245,7 @@ static void show_progress(const struct bench_load *b, uint64_t *next_ns)
     }
     *next_ns += 1000000000u;
     double seconds = (double)(now - b->begin_ns) / 1e9;
-    (void)fprintf(stderr, "\r\33[K%.0f s: %llu answers, %.0f/s, p99 %.0f us", seconds,
+    (void)fprintf(stderr, "\r\33[K%.0f s: %llu responses, %.0f/s, p99 %.0f us", seconds,
                   (unsigned long long)b->latency.count, (double)b->latency.count / seconds,
                   histogram_us(&b->latency, 0.99));
 }
@@ -294,7 +294,9 @@ int bench_load_run(struct bench_load *b, struct error *e)
     if (b->progress) {
         (void)fputs("\r\33[K", stderr);
     }
-    return broken == 0 ? 0 : error_set(e, ERR_IO, "a connection ended, or answers did not come");
+    return broken == 0
+               ? 0
+               : error_set(e, ERR_IO, "a connection was closed, or the responses timed out");
 }
 
 int bench_load_connect(struct bench_load *b, const char *address, struct error *e)

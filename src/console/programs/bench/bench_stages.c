@@ -57,12 +57,12 @@ static int ask_node(struct measured_node *n, struct error *e)
     redisReply *reply = redisCommand(n->redis, "INFO stages");
     int code = 0;
     if (reply == NULL) {
-        code = error_set(e, ERR_IO, "%s: the connection broke", n->address);
+        code = error_set(e, ERR_IO, "%s: the connection was lost", n->address);
     } else if (reply->type == REDIS_REPLY_ERROR) {
         code = client_take_error(reply->str, reply->len, e);
     } else if (reply->type != REDIS_REPLY_STRING || strstr(reply->str, "measured_ns") == NULL) {
         code = error_set(e, ERR_NOTFOUND, "%s does not measure stages", n->address);
-        error_hint(e, "it needs access `operator`, and a program as new as this one");
+        error_hint(e, "--stages needs `operator` access and nodes of this version or later");
     } else {
         read_fields(n, reply->str);
     }
@@ -163,7 +163,7 @@ static double wait_us(const struct measured_field *f) { return f->b > 0 ? f->a /
 void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *out)
 {
     const double each = requests > 0 ? 1e3 * (double)requests : 1;
-    (void)fprintf(out, "\nus a request: CPU, time");
+    (void)fprintf(out, "\nus/request: CPU, total ");
     for (size_t i = 0; i < s->count; i++) {
         (void)fprintf(out, "  %20s", s->nodes[i].address);
     }

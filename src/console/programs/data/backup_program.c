@@ -62,7 +62,7 @@ static int file_error(const char *what, const char *path, struct error *e)
     case EDQUOT:
     case EFBIG:
         code = ERR_NOSPACE;
-        hint = "make room on this machine, or give a FILE on another disk";
+        hint = "free some disk space on this machine, or choose a FILE on another disk";
         break;
     case ENOENT:
     case ENOTDIR:
@@ -145,7 +145,7 @@ static int give_name(const struct backup_copy *t, struct error *e)
     if (rc != 0 && (errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS)) {
         rc = renameat2(AT_FDCWD, t->part, AT_FDCWD, t->file, RENAME_NOREPLACE);
     }
-    return rc != 0 ? file_error("name", t->file, e) : 0;
+    return rc != 0 ? file_error("create", t->file, e) : 0;
 }
 
 static int finish_file(struct backup_copy *t, struct error *e)
@@ -173,8 +173,8 @@ static struct span reply_text(const redisReply *r, size_t i)
 
 static int fail_broken(struct backup_copy *t, const char *why, struct error *e)
 {
-    error_set(e, ERR_UNREACHABLE, "the connection to %s broke: %s", client_address(t->c), why);
-    error_hint(e, "run it again; nothing was written");
+    error_set(e, ERR_UNREACHABLE, "the connection to %s was lost: %s", client_address(t->c), why);
+    error_hint(e, "nothing was written; run the backup again");
     client_disconnect(t->c);
     return ERR_UNREACHABLE;
 }
@@ -203,7 +203,7 @@ static int next_reply(struct backup_copy *t, redisReply **out, struct error *e)
             return fail_broken(t, t->c->redis->errstr, e);
         }
         if (n <= 0 && client_now_ms() > until) {
-            return fail_broken(t, "no answer for 30 s", e);
+            return fail_broken(t, "no response for 30 s", e);
         }
     }
 }
@@ -233,7 +233,7 @@ static int read_stream(struct backup_copy *t, struct error *e)
             buf_clear(t->facts);
             buf_put(t->facts, facts.data, facts.len);
         } else {
-            rc = fail_broken(t, "it does not speak this program's protocol", e);
+            rc = fail_broken(t, "the node sent an unexpected response", e);
         }
         freeReplyObject(r);
         if (rc != 0 || done) {
@@ -307,8 +307,8 @@ static int parse_words(struct backup_copy *t, size_t argc, const struct span *ar
 static int open_part(struct backup_copy *t, struct error *e)
 {
     if (access(t->file, F_OK) == 0) {
-        error_set(e, ERR_CONFLICT, "%s is there already", t->file);
-        error_hint(e, "give another name, or remove it first");
+        error_set(e, ERR_CONFLICT, "%s already exists", t->file);
+        error_hint(e, "choose another name, or remove the file first");
         return ERR_CONFLICT;
     }
     t->fd = open(t->part, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -326,13 +326,14 @@ static void put_answer(const struct backup_copy *t, struct buf *json, struct buf
         buf_put_str(json, "}");
     }
     buf_printf(note,
-               "%s is whole: all that was acknowledged before the backup began is in it. To make a "
-               "new cluster of it: usher restore %s --id 0",
+               "%s is complete: it contains everything that was acknowledged before the backup "
+               "began. To create a new cluster from it, run: usher restore %s --id 0",
                t->file, t->file);
     if (t->local) {
         buf_clear(note);
-        buf_printf(note, "%s is whole: what %s had committed, which may not be the newest", t->file,
-                   client_address(t->c));
+        buf_printf(note,
+                   "%s is complete: it contains what %s had committed, which may be out of date",
+                   t->file, client_address(t->c));
     }
 }
 

@@ -210,7 +210,7 @@ int check_main(const char *format, int argc, char **argv)
     struct error e = { 0 };
     log_set_level(LOG_ERROR); /* what is found is the answer */
     if (uv_loop_init(&loop) != 0) {
-        (void)fprintf(stderr, "usher: out of descriptors\n");
+        (void)fprintf(stderr, "usher: out of file descriptors\n");
         return EXIT_REFUSED;
     }
     int status = EXIT_REFUSED;

@@ -48,7 +48,7 @@ static int inspect_directory(const char *dir, bool *used, struct error *e)
     struct journal_inspection in;
     *used = false;
     if (uv_loop_init(&loop) != 0) {
-        return error_set(e, ERR_IO, "out of descriptors");
+        return error_set(e, ERR_IO, "out of file descriptors");
     }
     int rc = env_uv_new(&loop, &env, e);
     if (rc == 0) {
@@ -80,10 +80,10 @@ static int move_aside(const char *dir, struct error *e)
     int n = snprintf(to, sizeof to, "%.*s.damaged-%s", (int)len, dir, stamp);
     if (n < 0 || (size_t)n >= sizeof to || rename(dir, to) != 0) {
         error_set(e, ERR_IO, "cannot move %s aside: %s", dir, strerror(errno));
-        error_hint(e, "move it away by hand, then start again with --rebuild");
+        error_hint(e, "move it manually, then start the node again with --rebuild");
         return ERR_IO;
     }
-    (void)fprintf(stderr, "the old files are in %s; delete them when the node is back\n", to);
+    (void)fprintf(stderr, "the old files are in %s; delete them after the node has rejoined\n", to);
     return 0;
 }
 
@@ -100,7 +100,8 @@ int rebuild_prepare(const struct rebuild_options *o, struct error *e)
 {
     bool used;
     if (count_others(o) == 0) {
-        error_set(e, ERR_CONFLICT, "%s is the only node of the profile: nobody to rebuild from",
+        error_set(e, ERR_CONFLICT,
+                  "%s is the only node in the profile, so there is no node to rebuild it from",
                   o->address);
         error_hint(e, "restore a backup: usher restore FILE");
         return ERR_CONFLICT;
@@ -158,10 +159,11 @@ static void *join_main(void *arg)
         }
     }
     if (status != 0) {
-        (void)fprintf(stderr,
-                      "the others have not taken this node back; once a majority of them runs: "
-                      "usher replace-node %s %s --at %s\n",
-                      j->address, j->address, j->others);
+        (void)fprintf(
+            stderr,
+            "this node could not rejoin the cluster; once a majority of the nodes is running, run: "
+            "usher replace-node %s %s --at %s\n",
+            j->address, j->address, j->others);
     }
     mem_free(j->address);
     mem_free(j->others);
@@ -192,6 +194,7 @@ void rebuild_join(const struct rebuild_options *o)
     if (pthread_create(&thread, NULL, join_main, j) == 0) {
         (void)pthread_detach(thread);
     } else {
-        log_warn("out of threads; run: usher replace-node %s %s", o->address, o->address);
+        log_warn("cannot start a thread to rejoin the cluster; run: usher replace-node %s %s",
+                 o->address, o->address);
     }
 }

@@ -58,7 +58,7 @@ static int read_directories(struct recovery *r, struct error *e)
         }
         char when[TIME_TEXT];
         format_time(r->facts[i].time_ms, when);
-        (void)printf("%s: node %s, last entry %" PRIu64 " of term %" PRIu64 ", state of %s\n",
+        (void)printf("%s: node %s, last entry %" PRIu64 " of term %" PRIu64 ", state as of %s\n",
                      r->options->dirs[i], r->facts[i].address, r->facts[i].last_index,
                      r->facts[i].last_term, when);
     }
@@ -72,13 +72,13 @@ static int check_newest(const struct recovery *r, struct error *e)
     for (size_t i = 1; i < r->count; i++) {
         const struct recover_facts *f = &r->facts[i];
         if (f->cluster_id != chosen->cluster_id) {
-            error_set(e, ERR_BADARG, "%s is of another cluster than %s", r->options->dirs[i],
+            error_set(e, ERR_BADARG, "%s and %s belong to different clusters", r->options->dirs[i],
                       r->options->dirs[0]);
-            error_hint(e, "give directories of one cluster only");
+            error_hint(e, "specify only directories of the same cluster");
             return ERR_BADARG;
         }
         if (f->node_id == chosen->node_id) {
-            error_set(e, ERR_BADARG, "%s and %s are the same node's", r->options->dirs[i],
+            error_set(e, ERR_BADARG, "%s and %s belong to the same node", r->options->dirs[i],
                       r->options->dirs[0]);
             return ERR_BADARG;
         }
@@ -86,8 +86,8 @@ static int check_newest(const struct recovery *r, struct error *e)
     }
     if (newest != 0) {
         error_set(e, ERR_CONFLICT,
-                  "%s is not the newest: entries %" PRIu64 " to %" PRIu64 " that %s has would be "
-                  "lost",
+                  "%s does not have the newest log: entries %" PRIu64 " to %" PRIu64
+                  " in %s would be lost",
                   r->options->dirs[0], chosen->last_index + 1, r->facts[newest].last_index,
                   r->options->dirs[newest]);
         error_hint(e, "recover the newest one: usher recover %s %s", r->options->dirs[newest],
@@ -174,10 +174,10 @@ static enum answer ask_member(const struct recovery *r, const struct recover_mem
 static const char *answer_text(enum answer a)
 {
     switch (a) {
-    case ANSWER_NONE: return "does not answer";
-    case ANSWER_SILENT: return "takes connections and does not answer: it counts as running";
-    case ANSWER_MEMBER: return "runs, as a member of this cluster";
-    default: return "answers, but has another or an empty data directory";
+    case ANSWER_NONE: return "is not running";
+    case ANSWER_SILENT: return "accepts connections but does not respond, so it counts as running";
+    case ANSWER_MEMBER: return "is running as a member of this cluster";
+    default: return "responds, but with a different or empty data directory";
     }
 }
 
@@ -203,17 +203,18 @@ static int check_running(const struct recovery *r, struct error *e)
         }
     }
     if (voters + self_votes >= f->quorum) {
-        error_set(e, ERR_CONFLICT,
-                  "the majority is not lost: %u other voters of %u run, and %u are enough", voters,
-                  f->voters, f->quorum);
-        error_hint(e, "start this node as always (usher node --id N); if it is broken, replace it: "
-                      "usher replace-node");
+        error_set(
+            e, ERR_CONFLICT,
+            "the majority is not lost: %u other voters of %u are running, and a majority is %u",
+            voters, f->voters, f->quorum);
+        error_hint(e, "start this node normally with `usher node --id N`; if it is damaged, use "
+                      "`usher replace-node`");
         return ERR_CONFLICT;
     }
     if (running > 0) {
-        error_set(e, ERR_CONFLICT, "%s still runs as a member of the old cluster", first);
-        error_hint(e, "stop it first, and give its directory here too if it can be read: the node "
-                      "with the newest log is the one to recover");
+        error_set(e, ERR_CONFLICT, "%s is still running as a member of the old cluster", first);
+        error_hint(e, "stop it first, and also pass its data directory if it is readable, so that "
+                      "the node with the newest log is recovered");
         return ERR_CONFLICT;
     }
     return 0;
@@ -238,15 +239,18 @@ static void print_consequences(const struct recovery *r)
                  " live and %" PRIu64 " ended orders.\n",
                  f->last_index, when, f->stats.events, f->stats.orders_live, f->stats.orders_ended);
     if (seen >= f->quorum) {
-        (void)printf("Lost: nothing that was acknowledged; %u of %u voters' logs were compared.\n",
-                     seen, f->voters);
+        (void)printf(
+            "Lost: nothing that was acknowledged; the logs of %u of %u voters were compared.\n",
+            seen, f->voters);
     } else {
-        (void)printf("Lost: entries from %" PRIu64 " on, if the %u voters whose data is not here "
-                     "had any: bookings acknowledged after %s.\n",
+        (void)printf("Lost: entries from %" PRIu64
+                     " on, if any exist on the %u voters whose data was not compared. That means "
+                     "bookings acknowledged after %s.\n",
                      f->last_index + 1, f->voters - seen, when);
     }
-    (void)printf("Then: %s is a cluster of its own, with a new cluster id. The other members' "
-                 "directories can never join it again: empty them before `usher add-node`.\n",
+    (void)printf("Result: %s becomes a single-node cluster with a new cluster ID. The other "
+                 "members can never rejoin it with their old data, so empty their data directories "
+                 "before `usher add-node`.\n",
                  f->address);
     (void)fflush(stdout);
 }
@@ -258,14 +262,15 @@ static int confirm_recovery(const struct recovery *r, struct error *e)
         return 0;
     }
     if (isatty(STDIN_FILENO) != 1) {
-        error_set(e, ERR_CANCELED, "nothing was changed: nobody is here to say yes");
-        error_hint(e, "read what is written above, then add --yes");
+        error_set(e, ERR_CANCELED,
+                  "nothing was changed: there is no terminal to ask for confirmation");
+        error_hint(e, "review the output above, then add --yes");
         return ERR_CANCELED;
     }
-    (void)printf("Go on? Type yes: ");
+    (void)printf("Type yes to continue: ");
     (void)fflush(stdout);
     if (fgets(answer, sizeof answer, stdin) == NULL || strcmp(answer, "yes\n") != 0) {
-        return error_set(e, ERR_CANCELED, "left; nothing was changed");
+        return error_set(e, ERR_CANCELED, "canceled; nothing was changed");
     }
     return 0;
 }
@@ -284,9 +289,9 @@ static int rewrite_membership(struct recovery *r, struct error *e)
         rc = result.status;
     }
     if (rc == 0) {
-        (void)printf("Done: node %s leads cluster %016" PRIx64 " alone once it is started. Start "
-                     "it, look at it (`usher status --at %s`), then for each other address, with "
-                     "an empty data directory: usher add-node ADDR --at %s\n",
+        (void)printf("Done: node %s is now the only member of cluster %016" PRIx64
+                     ". Start it and check it with `usher status --at %s`. Then start each other "
+                     "node with an empty data directory and run: usher add-node ADDR --at %s\n",
                      r->facts[0].address, result.cluster_id, r->facts[0].address,
                      r->facts[0].address);
     }

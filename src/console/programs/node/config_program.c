@@ -38,7 +38,7 @@ int config_program(const struct program_options *o)
         render_error(&e, SPAN_EMPTY);
         return EXIT_REFUSED;
     } else {
-        (void)printf("%s is right: profile %s has %zu node%s\n", config.file, config.profile,
+        (void)printf("%s is valid: profile %s has %zu node%s\n", config.file, config.profile,
                      config.nodes_count, config.nodes_count == 1 ? "" : "s");
     }
     config_free(&config);

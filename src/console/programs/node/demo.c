@@ -130,8 +130,9 @@ static int choose_ports(struct demo *d, struct error *e)
         d->config = shifted;
         d->profile = d->config.profile;
     }
-    error_set(e, ERR_CONFLICT, "%s is taken by another program", first);
-    error_hint(e, "stop it, or name a profile with free ports: usher demo --config PROFILE");
+    error_set(e, ERR_CONFLICT, "%s is in use by another program", first);
+    error_hint(
+        e, "stop that program, or choose a profile with free ports: usher demo --config PROFILE");
     return ERR_CONFLICT;
 }
 
@@ -156,7 +157,7 @@ _Noreturn static void become_node(const struct demo *d, size_t id)
                            "--no-console", "--config", d->profile,     "--shift-ports",
                            shift,          "--file",   d->config.file, NULL };
     (void)execv(DEMO_PROGRAM, (char *const *)(uintptr_t)args);
-    (void)fprintf(stderr, "usher demo: cannot run this program again: %s\n", strerror(errno));
+    (void)fprintf(stderr, "usher demo: cannot start a node process: %s\n", strerror(errno));
     _exit(127);
 }
 
@@ -165,8 +166,9 @@ static int make_folder(const char *path, struct error *e)
     if ((mkdir(path, 0755) == 0 || errno == EEXIST) && access(path, W_OK | X_OK) == 0) {
         return 0;
     }
-    error_set(e, ERR_IO, "cannot write into the folder %s here: %s", path, strerror(errno));
-    error_hint(e, "go to a folder of your own: the demo keeps its data there");
+    error_set(e, ERR_IO, "cannot write to the directory ./%s: %s", path, strerror(errno));
+    error_hint(
+        e, "run the demo in a directory that you can write to, because it stores its data there");
     return ERR_IO;
 }
 
@@ -230,7 +232,7 @@ static int check_alive(struct demo *d, struct error *e)
             char why[320];
             d->pids[i] = 0;
             read_last_line(d->logs[i], why, sizeof why);
-            return error_set(e, ERR_IO, "node %zu ended: %s", i, why);
+            return error_set(e, ERR_IO, "node %zu exited: %s", i, why);
         }
     }
     return 0;
@@ -281,8 +283,9 @@ static int wait_ready(struct demo *d, struct client **out, struct error *e)
             return code;
         }
         if (code != 0 && now_ms() > deadline) {
-            error_prefix(e, "node %zu does not serve after %d s", i, DEMO_START_MS / 1000);
-            error_hint(e, "%s may tell why", i < d->config.nodes_count ? d->logs[i] : "data/demo");
+            error_prefix(e, "node %zu is not ready after %d s", i, DEMO_START_MS / 1000);
+            error_hint(e, "see %s for the reason",
+                       i < d->config.nodes_count ? d->logs[i] : "data/demo");
             return code;
         }
         (void)poll(NULL, 0, code != 0 ? 50 : 0);
@@ -318,7 +321,7 @@ static int import_cinema(struct client *client, struct error *e)
     const struct embed_file *script = embed_find("scripts/import-cinema");
     const struct embed_file *data = embed_find("scripts/cinema.json");
     if (script == NULL || data == NULL) {
-        return error_set(e, ERR_INTERNAL, "the cinema is not compiled in");
+        return error_set(e, ERR_INTERNAL, "this binary does not include the sample cinema");
     }
     struct buf traceback = BUF_INIT;
     const struct client_hooks hooks = { .output = print_output, .wake_fd = -1 };
@@ -338,26 +341,27 @@ static void greet(const struct demo *d)
     static const char *const numbers[] = { "No",   "One", "Two",   "Three", "Four",
                                            "Five", "Six", "Seven", "Eight", "Nine" };
     size_t n = d->config.nodes_count;
-    (void)fprintf(stderr, "%s node%s serve%s on ", numbers[n], n == 1 ? "" : "s",
-                  n == 1 ? "s" : "");
+    (void)fprintf(stderr, "%s node%s running on ", numbers[n], n == 1 ? " is" : "s are");
     for (size_t i = 0; i < n; i++) {
         (void)fprintf(stderr, "%s%s", i > 0 ? ", " : "", d->config.nodes[i]);
     }
-    (void)fprintf(stderr, "; their logs are in data/demo, their data in %s/%s.\n",
+    (void)fprintf(stderr, ". Logs are in data/demo, and data is in %s/%s.\n",
                   d->config.data != NULL ? d->config.data : "data", d->config.profile);
     if (d->shift > 0) {
-        (void)fprintf(stderr,
-                      "The profile's own ports are taken; another terminal needs: export "
-                      "USHER_ADDR=%s\n",
-                      d->config.nodes[0]);
+        (void)fprintf(
+            stderr,
+            "The profile's ports are in use. To connect from another terminal, run: export "
+            "USHER_ADDR=%s\n",
+            d->config.nodes[0]);
     }
     if (d->config.web.listen != NULL) {
-        (void)fprintf(stderr, "In a browser: http://%s, and /staff there.\n", d->config.web.listen);
+        (void)fprintf(stderr, "The shop is at http://%s, and the box office is at /staff.\n",
+                      d->config.web.listen);
     }
     (void)fprintf(stderr,
                   "Try: events   seats 1 --full   hold 1 ann C1 C2   confirm ORDER   nodes   "
                   "help\n"
-                  "The nodes end with this console; their data stays.\n");
+                  "The nodes stop when you leave this console. Their data is kept.\n");
 }
 
 /* /etc/usher is for the nodes of this machine's operator: a demo needs nothing of it. */
@@ -370,13 +374,13 @@ static int load_profile(struct demo *d, struct error *e)
     int code = config_load(file, d->profile, &d->config, e);
     d->profile = d->config.profile;
     if (code == 0 && d->config.nodes_count > DEMO_NODES_MAX) {
-        code =
-            error_set(e, ERR_BADARG, "profile %s in %s has %zu nodes, the demo starts %d at most",
-                      d->profile, d->config.file, d->config.nodes_count, DEMO_NODES_MAX);
+        code = error_set(e, ERR_BADARG,
+                         "profile %s in %s has %zu nodes, but the demo starts at most %d",
+                         d->profile, d->config.file, d->config.nodes_count, DEMO_NODES_MAX);
     }
     if (code == 0 && d->config.users_count > 0 && d->user == NULL) {
-        code = error_set(e, ERR_BADARG, "profile %s has users; --user NAME says who you are",
-                         d->profile);
+        code =
+            error_set(e, ERR_BADARG, "profile %s has users; log in with --user NAME", d->profile);
     }
     return code != 0 ? code : password_find(d->user, &d->password, e);
 }
@@ -423,7 +427,7 @@ int demo_main(int argc, char **argv)
                                        { NULL, NULL, NULL } };
     int status = options_take(&o, argc, argv, defs) != 0 ? EXIT_USAGE : EXIT_DONE;
     if (status == EXIT_DONE && o.argc > 0) {
-        status = usage_error("demo", "demo does not take ", o.argv[0]);
+        status = usage_error("demo", "demo does not accept the argument ", o.argv[0]);
     }
     if (status == EXIT_DONE) {
         struct demo d = { .file = o.file, .profile = o.profile, .user = o.user, .claim = -1 };

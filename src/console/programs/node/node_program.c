@@ -39,7 +39,8 @@ static void *run_console(void *arg)
                                         .in_node = true };
     (void)console_main(&co);
     password_free(t->password);
-    (void)printf("The console is closed; node %s goes on. Ctrl-C stops it.\n", t->address);
+    (void)printf("The console is closed; node %s is still running. Press Ctrl-C to stop it.\n",
+                 t->address);
     (void)fflush(stdout);
     return NULL;
 }
@@ -54,7 +55,8 @@ static int choose_console(const struct program_options *o, const struct config *
     bool foreground = tcgetpgrp(STDIN_FILENO) == getpgrp();
     *want = !o->no_console && foreground && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
     if (*want && config->users_count > 0 && o->user == NULL) {
-        (void)fputs("no console in this terminal: the profile has users; --user NAME gives one\n",
+        (void)fputs("no console in this terminal, because the profile has users; add --user NAME "
+                    "to get one\n",
                     stderr);
         *want = false;
     }
@@ -103,8 +105,8 @@ static int run_node(const struct program_options *o, const struct config *config
         node_start(&no, &node, &e) != 0) {
         if (e.code == ERR_CORRUPT && config->nodes[1] == NULL) {
             error_hint(&e,
-                       "the profile has no other node to rebuild it from: put the files of a copy "
-                       "back, or take the last backup: usher restore FILE --id %zu",
+                       "the profile has no other node to rebuild it from: put back a copy of its "
+                       "files, or restore the last backup: usher restore FILE --id %zu",
                        id);
         }
         render_error(&e, SPAN_EMPTY);
@@ -151,7 +153,7 @@ static bool find_node(const struct program_options *o, int64_t fallback, struct 
     }
     error_set(&e, ERR_BADARG, "--id %s: profile %s in %s has %zu nodes", o->id, config->profile,
               config->file, config->nodes_count);
-    error_hint(&e, "give a number from 0 to %zu, or add the address to the profile",
+    error_hint(&e, "use a number from 0 to %zu, or add the address to the profile",
                config->nodes_count - 1);
     config_free(config);
     *status = program_fail(&e);
@@ -163,11 +165,12 @@ int node_program(const struct program_options *o)
     struct config config;
     size_t id;
     if (o->argc > 0) {
-        return usage_error("node", "node does not take the word ", o->argv[0]);
+        return usage_error("node", "node does not accept the argument ", o->argv[0]);
     }
     if (o->id == NULL) {
-        return usage_error("node",
-                           "node needs --id N, the place of its address in the profile's list", "");
+        return usage_error(
+            "node", "node needs --id N, the position of its address in the profile, starting at 0",
+            "");
     }
     int status;
     if (find_node(o, -1, &config, &id, &status)) {

@@ -22,11 +22,11 @@
 static int read_line(FILE *in, const char *what, char line[LINE_BYTES], struct error *e)
 {
     if (fgets(line, LINE_BYTES, in) == NULL) {
-        return error_set(e, ERR_BADARG, "%s holds no password", what);
+        return error_set(e, ERR_BADARG, "%s did not provide a password", what);
     }
     size_t n = strlen(line);
     if (n + 1 == LINE_BYTES && line[n - 1] != '\n') {
-        return error_set(e, ERR_BADARG, "%s: a password has at most %d bytes", what,
+        return error_set(e, ERR_BADARG, "%s: the password is longer than %d bytes", what,
                          PASSWORD_BYTES_MAX);
     }
     while (n > 0 && (line[n - 1] == '\n' || line[n - 1] == '\r')) {
@@ -40,8 +40,10 @@ static int ask_password(const char *prompt, char line[LINE_BYTES], struct error 
     FILE *terminal = fopen("/dev/tty", "r+e");
     struct termios shown, hidden;
     if (terminal == NULL) {
-        (void)error_set(e, ERR_BADARG, "a password is wanted, but there is no terminal to ask at");
-        error_hint(e, "set $USHER_PASSWORD, or $USHER_PASSWORD_FILE to a file that holds it");
+        (void)error_set(e, ERR_BADARG,
+                        "a password is required, but there is no terminal to prompt for it");
+        error_hint(e,
+                   "set $USHER_PASSWORD, or set $USHER_PASSWORD_FILE to a file that contains it");
         return ERR_BADARG;
     }
     int fd = fileno(terminal);
@@ -69,7 +71,7 @@ static int read_password_file(const char *path, char line[LINE_BYTES], struct er
     FILE *in = fopen(path, "re");
     if (in == NULL) {
         (void)error_set(e, ERR_BADARG, "cannot read the password file %s", path);
-        error_hint(e, "$USHER_PASSWORD_FILE names it");
+        error_hint(e, "check $USHER_PASSWORD_FILE");
         return ERR_BADARG;
     }
     int code = read_line(in, path, line, e);
@@ -97,7 +99,7 @@ int password_find(const char *user, char **out, struct error *e)
     if (path != NULL && path[0] != 0) {
         code = read_password_file(path, line, e);
     } else {
-        (void)snprintf(prompt, sizeof prompt, "password of %.*s: ", ID_BYTES_MAX, user);
+        (void)snprintf(prompt, sizeof prompt, "password for %.*s: ", ID_BYTES_MAX, user);
         code = ask_password(prompt, line, e);
     }
     if (code == 0) {
@@ -123,10 +125,10 @@ static int read_new_password(char line[LINE_BYTES], struct error *e)
     }
     int code = ask_password("new password: ", line, e);
     if (code == 0) {
-        code = ask_password("once more: ", again, e);
+        code = ask_password("repeat the password: ", again, e);
     }
     if (code == 0 && strcmp(line, again) != 0) {
-        code = error_set(e, ERR_BADARG, "the two passwords differ; nothing was made");
+        code = error_set(e, ERR_BADARG, "the passwords do not match");
     }
     OPENSSL_cleanse(again, sizeof again);
     return code;
@@ -147,7 +149,8 @@ int password_main(void)
         return EXIT_REFUSED;
     }
     (void)printf("%s\n", hash);
-    (void)fprintf(stderr, "put it into config.lua: users = { NAME = { password = \"...\", access = "
-                          "\"client\" } }\n");
+    (void)fprintf(stderr,
+                  "add this hash to config.lua: users = { NAME = { password = \"...\", access = "
+                  "\"client\" } }\n");
     return EXIT_DONE;
 }

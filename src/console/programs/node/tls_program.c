@@ -12,9 +12,10 @@ static int print_authority(const struct config *config, struct error *e)
     struct authority *a;
     struct buf text = BUF_INIT;
     if (!config->tls.on || config->tls.certificate != NULL) {
-        (void)error_set(e, ERR_NOTFOUND, "%s: %s.tls is not \"auto\": the cluster has no authority",
+        (void)error_set(e, ERR_NOTFOUND,
+                        "%s: %s.tls is not \"auto\", so the cluster has no CA of its own",
                         config->file, config->profile);
-        error_hint(e, "whoever signed your certificate has a certificate for clients, too");
+        error_hint(e, "give clients the certificate of the CA that signed your certificate");
         return ERR_NOTFOUND;
     }
     int code = authority_new(config->secret != NULL ? span_of(config->secret) : SPAN_EMPTY, &a, e);

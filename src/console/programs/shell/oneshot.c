@@ -84,7 +84,8 @@ static void print_output(void *arg, struct span kind, struct span text, struct s
 static void say_waiting(void *arg, unsigned n)
 {
     (void)arg, (void)n;
-    (void)fputs("still waiting for the node to end it; Ctrl-C once more leaves\n", stderr);
+    (void)fputs("still waiting for the node to stop the script; press Ctrl-C again to quit\n",
+                stderr);
 }
 
 /* Shows what a change of the cluster would do to its quorum, before the user is asked. */
@@ -176,7 +177,7 @@ static int confirm_command(struct render *render, struct client *client,
                isatty(STDOUT_FILENO) == 1) {
         code = span_is(first, "show") ? show_dry_run(render, client, hooks, args, e) : 0;
         if (code == 0 && !ask_yes(&question)) {
-            code = error_set(e, ERR_CANCELED, "left, nothing was done");
+            code = error_set(e, ERR_CANCELED, "canceled; nothing was done");
         }
     }
     buf_free(&words);

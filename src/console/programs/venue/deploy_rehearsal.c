@@ -10,7 +10,8 @@
 static bool confirm_refusals(void)
 {
     char answer[16] = "";
-    (void)fputs("This policy refuses what was sold until now. Go on? [y/N] ", stderr);
+    (void)fputs("This policy would reject requests that succeeded before. Continue? [y/N] ",
+                stderr);
     (void)fflush(stderr);
     return fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y');
 }
@@ -23,7 +24,7 @@ bool deploy_rehearse(struct client *c, struct render *r, struct span bundle_json
     struct error e;
     error_clear(&e);
     if (client_call(c, sizeof words / sizeof *words, words, &report, &e) != 0) {
-        (void)fprintf(stderr, "not rehearsed: %s\n", e.message);
+        (void)fprintf(stderr, "the rehearsal was skipped: %s\n", e.message);
     } else {
         const struct span args[] = { buf_span(&report) };
         (void)render_assist_json(r, "rehearsal", args, 1, &lines, &refused);

@@ -46,16 +46,17 @@ static int report_error(const struct error *e)
 
 void policy_usage(FILE *out)
 {
-    (void)fputs("usage: usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]\n"
-                "                                                  its *_spec.lua, no cluster\n"
-                "       usher policy check PATH                    compiles it, no cluster\n"
-                "       usher policy list | show [VERSION] [--only FILE]\n"
-                "       usher policy diff PATH | VERSION [VERSION]\n"
-                "       usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes]\n"
-                "       usher policy rollback [VERSION] [--expect N] [--author WHO]\n"
-                "       usher policy rehearse PATH|VERSION [--last N | --since T]\n"
-                "PATH is a .lua file, or a folder with policy.lua and its modules.\n",
-                out);
+    (void)fputs(
+        "usage: usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]\n"
+        "                                                  run its *_spec.lua files locally\n"
+        "       usher policy check PATH                    compile it locally\n"
+        "       usher policy list | show [VERSION] [--only FILE]\n"
+        "       usher policy diff PATH | VERSION [VERSION]\n"
+        "       usher policy deploy PATH [--expect N] [--author WHO] [--no-test] [--yes]\n"
+        "       usher policy rollback [VERSION] [--expect N] [--author WHO]\n"
+        "       usher policy rehearse PATH|VERSION [--last N | --since T]\n"
+        "PATH is a .lua file, or a folder with policy.lua and its modules.\n",
+        out);
 }
 
 static int fail_usage(void)
@@ -93,9 +94,10 @@ static int check_text(struct span bundle, struct error *e)
         size_t line = find_foreign_line(text);
         bool mark = text.len >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0;
         if (line > 0 || mark) {
-            return error_set(e, ERR_BADARG, "%.*s:%zu: %s", SPAN_ARG(name), line > 0 ? line : 1,
-                             line > 0 ? "not UTF-8: save it as UTF-8"
-                                      : "a byte order mark: save it as UTF-8 without one");
+            return error_set(
+                e, ERR_BADARG, "%.*s:%zu: %s", SPAN_ARG(name), line > 0 ? line : 1,
+                line > 0 ? "the file is not valid UTF-8; save it as UTF-8"
+                         : "the file starts with a byte order mark; save it as UTF-8 without one");
         }
     }
     return 0;
@@ -147,7 +149,7 @@ static void print_checked(const char *path, const struct buf *bundle)
         files++;
         bytes += text.len;
     }
-    (void)printf("%s is right: %zu file%s, %zu bytes\n", path, files, files == 1 ? "" : "s", bytes);
+    (void)printf("%s is valid: %zu file%s, %zu bytes\n", path, files, files == 1 ? "" : "s", bytes);
     duration_hints(buf_span(bundle), print_hint, NULL);
 }
 
@@ -203,7 +205,7 @@ static int spawn_self(char **argv, bool to_stderr)
     int rc = posix_spawn(&child, PROGRAM_PATH, &actions, NULL, argv, environ);
     (void)posix_spawn_file_actions_destroy(&actions);
     if (rc != 0) {
-        (void)fprintf(stderr, "usher: cannot start this program again: %s\n", strerror(rc));
+        (void)fprintf(stderr, "usher: cannot start a child process: %s\n", strerror(rc));
         return EXIT_REFUSED;
     }
     while (waitpid(child, &status, 0) < 0) {
@@ -264,14 +266,15 @@ static int run_specs(const char *path, struct error *e)
         return 0; /* one of the program's own, which is tested with it */
     }
     if (!any) {
-        (void)fprintf(stderr, "there are no specs beside %s: it is deployed untested\n", path);
+        (void)fprintf(stderr, "%s has no specs, so it is deployed untested\n", path);
         return 0;
     }
     char program[] = "usher", policy[] = "policy", test[] = "test";
     char *argv[] = { program, policy, test, spec, NULL };
     if (spawn_self(argv, true) != EXIT_DONE) {
-        error_set(e, ERR_DENIED, "the specs of %s fail: nothing was deployed", path);
-        error_hint(e, "correct the policy or its specs; --no-test deploys without running them");
+        error_set(e, ERR_DENIED, "the specs of %s failed, so nothing was deployed", path);
+        error_hint(e,
+                   "fix the policy or its specs, or use --no-test to deploy without running them");
         return ERR_DENIED;
     }
     return 0;
@@ -321,11 +324,11 @@ static int check_option(const char *verb, int argc, char **argv, int *i, struct 
         value = argv[++*i];
     }
     if (span_is(name, "--expect") && !is_version(value)) {
-        return error_set(e, ERR_BADARG, "policy %s: --expect takes a version's number", verb);
+        return error_set(e, ERR_BADARG, "policy %s: --expect takes a version number", verb);
     }
     return value != NULL && *value != 0
                ? 0
-               : error_set(e, ERR_BADARG, "policy %s: %.*s takes a value", verb, SPAN_ARG(name));
+               : error_set(e, ERR_BADARG, "policy %s: %.*s needs a value", verb, SPAN_ARG(name));
 }
 
 /* Everything that may follow is looked at before anything is done. */
@@ -337,12 +340,12 @@ static int check_words(const char *verb, int argc, char **argv, struct error *e)
         if (strncmp(argv[i], "--", 2) == 0) {
             rc = check_option(verb, argc, argv, &i, e);
         } else if (deploy) {
-            rc = error_set(e, ERR_BADARG, "policy deploy takes one path, not also %s", argv[i]);
+            rc = error_set(e, ERR_BADARG, "policy deploy takes one path, but also got %s", argv[i]);
         } else if (words++ > 0) {
-            rc = error_set(e, ERR_BADARG, "policy rollback takes at most a version");
+            rc = error_set(e, ERR_BADARG, "policy rollback takes at most one version");
         } else if (!is_version(argv[i])) {
-            rc = error_set(e, ERR_BADARG, "policy rollback takes a version's number, not %s",
-                           argv[i]);
+            rc =
+                error_set(e, ERR_BADARG, "policy rollback takes a version number, not %s", argv[i]);
         }
     }
     if (rc != 0) {

@@ -187,8 +187,8 @@ int policy_test_main(int argc, char **argv)
         (void)fprintf(
             asked ? stdout : stderr,
             "usage: usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]\n"
-            "runs the *_spec.lua of a policy's folder, or one spec file;\n"
-            "--customers: every test.property plays at least so many\n");
+            "Runs the *_spec.lua files in a policy's folder, or a single spec file.\n"
+            "--customers N makes every test.property simulate at least N customers.\n");
         return asked ? EXIT_DONE : EXIT_USAGE;
     }
     if (stat(argv[0], &s) != 0) {

@@ -242,9 +242,9 @@ static void open_editor(struct terminal *t)
 static void print_greeting(const struct console *c)
 {
     (void)printf("usher %s, connected to %s.\n"
-                 "`help` lists the commands, Tab completes, Ctrl-D leaves%s.\n",
+                 "Type `help` for commands, Tab to complete, Ctrl-D to exit%s.\n",
                  USHER_VERSION, client_address(c->client),
-                 c->o->in_node ? " (the node goes on)" : "");
+                 c->o->in_node ? " (node keeps running)" : "");
 }
 
 static void close_editor(struct terminal *t)

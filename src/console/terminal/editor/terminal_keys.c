@@ -284,7 +284,7 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
         return false;
     }
     if (interrupt_count() > 0) {
-        (void)printf("the rest of the paste is left out\n");
+        (void)printf("the rest of the pasted text was discarded\n");
         buf_clear(&t->pasted);
         t->pasted_at = 0;
         return false;

@@ -35,7 +35,7 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line)
             answer = buf_span(&dflt);
         }
         if (!good || answer.len == 0 || span_is(answer, "cancel")) {
-            (void)printf("left, nothing was done\n");
+            (void)printf("canceled; nothing was done\n");
             good = false;
         } else {
             struct span parts[] = { buf_span(line), answer, buf_span(&many) };
@@ -87,7 +87,7 @@ bool terminal_confirm(struct terminal *t, struct buf *line)
         go = ask_line(t, (char *)question.data, "", &answer) && answer.len > 0 &&
              (answer.data[0] == 'y' || answer.data[0] == 'Y');
         if (!go) {
-            (void)printf("left, nothing was done\n");
+            (void)printf("canceled; nothing was done\n");
         }
     } else if (plain.len > 0) { /* without --yes */
         struct buf old = *line;
