@@ -1,11 +1,11 @@
---- Who may do what, over every command and every surface; passwords and their hashes.
+--- Tests access levels for every command and interface, and password handling.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local terminal = require "spec.support.terminal"
 local json = require "cjson"
 
---- The lowest level that may use each command (docs/reference/commands.md). A command that is not here fails the
---- spec: whoever adds one says here who may use it.
+--- The lowest access level that may use each command (docs/reference/commands.md). The spec fails for a command that is
+--- not listed, so every new command must be added here.
 local LEVEL = {
     public = [[events event seats prices help commands whoami exit history complete complete-argument watch
         get-showtimes get-state]],
@@ -22,14 +22,14 @@ local ORDER = { public = 0, client = 1, operator = 2, admin = 3 }
 local USERS = { { nil, nil, "public" }, { "app", "app secret", "client" }, { "desk", "desk-secret", "operator" },
     { "boss", "boss-secret", "admin" } }
 
--- What Tab would offer to a client.
+-- Returns the tab completions that the client is offered for this line.
 local function items(client, line)
     local list = {}
     for i, item in ipairs(client:json("complete", line).items) do list[i] = item.text end
     return list
 end
 
--- Of a cluster with the users boss (admin) and desk (operator): their connections, and one of nobody's.
+-- Opens three connections to the cluster: as boss (admin), as desk (operator), and unauthenticated.
 local function people(own)
     local boss, desk, anybody = own:connect(1, 30), own:connect(1, 30), own:connect(1, 30)
     assert(boss:call("AUTH", "boss", "boss-secret"))
@@ -37,7 +37,7 @@ local function people(own)
     return boss, desk, anybody
 end
 
-describe("access", function()
+describe("access control", function()
     local c, hash
     setup(function()
         local status
@@ -48,7 +48,7 @@ describe("access", function()
             app = { password = "app secret", access = "client" },
             desk = { password = "desk-secret", access = "operator", roles = { "house" } },
             boss = { password = %q, access = "admin" } }]]):format(hash) }
-        local client = c:connect(1, 30) -- a password costs its time, more so on a busy machine
+        local client = c:connect(1, 30) -- Checking a password hash is slow, especially on a busy machine.
         assert(client:call("AUTH", "boss", "boss-secret"))
         assert(client:call("add-event", "1", '[{"row":"A","seats":10}]'))
         client:close()
@@ -74,7 +74,7 @@ describe("access", function()
         return process.run(argv, { env = env })
     end
 
-    it("names who may use each command", function()
+    it("gives each command its expected access level", function()
         local level = {}
         for name, words in pairs(LEVEL) do
             for word in words:gmatch("%S+") do level[word] = name end
@@ -86,13 +86,13 @@ describe("access", function()
         client:close()
     end)
 
-    it("lets every user do what its level may, and refuses the rest, over RESP", function()
+    it("allows each user the commands of its level over RESP and rejects the rest", function()
         local list = c:must(1, "commands")
         assert.truthy(#list > 40)
         for i, user in ipairs(USERS) do
             local client = login(user, i % 2 == 0 and "HELLO" or "AUTH")
             for _, definition in ipairs(list) do
-                -- an option that nothing knows: whoever may use the command gets no further than that
+                -- The unknown option stops an authorized user with BADARG before the command runs.
                 local answer, why = client:call(definition.name, "--no-such-option")
                 local place = ("%s for %s: %s"):format(definition.name, user[1] or "nobody", tostring(why or answer))
                 assert.is_nil(answer, place)
@@ -109,7 +109,7 @@ describe("access", function()
         end
     end)
 
-    it("holds for one-shots, the console and scripts as well", function()
+    it("also applies to the command line, the console and scripts", function()
         local out, err, status
         for _, user in ipairs(USERS) do
             status, out, err = usher(user, { "whoami", "-w", "json" })
@@ -135,7 +135,7 @@ describe("access", function()
         assert.same({ "house" }, json.decode(out).roles)
     end)
 
-    it("gives a node command of a script the rights of its caller", function()
+    it("runs a script's node command with the caller's permissions", function()
         local client = login(USERS[2])
         local _, why = client:call("get-state", "1")
         assert.is_nil(why)
@@ -149,7 +149,7 @@ describe("access", function()
         client:close()
     end)
 
-    it("tells of the cluster by INFO to who may see its leader and nodes", function()
+    it("shows cluster details in INFO only to operators and admins", function()
         for _, user in ipairs(USERS) do
             local client = login(user)
             local info = assert(client:call("INFO"))
@@ -159,7 +159,7 @@ describe("access", function()
         end
     end)
 
-    it("completes as whoever asks, over RESP and in a console", function()
+    it("runs completion with the caller's permissions, over RESP and in the console", function()
         local dir = cluster.directory()
         cluster.write(dir .. "/guests.lua", [[
             local function guests(ctx)
@@ -194,12 +194,12 @@ describe("access", function()
         end
         assert.same({}, items(desk, "vip "))
         assert.equal("OK", desk:call("USHER.SESSION"))
-        local answer = desk:call("USHER.COMPLETE", "vip ") -- "value", its JSON, columns; then "done"
+        local answer = desk:call("USHER.COMPLETE", "vip ") -- The reply is "value", JSON, columns; "done" follows.
         assert.same({}, json.decode(answer[2]).items)
         for _, client in ipairs { boss, desk, anybody } do client:close() end
     end)
 
-    it("completes the arguments of a policy's command from a read on the node asked", function()
+    it("completes the arguments of a policy command with a read-only query on the receiving node", function()
         local own = cluster.new { n = 1, profile = [[users = {
             desk = { password = "desk-secret", access = "operator" },
             boss = { password = "boss-secret", access = "admin" } }]] }
@@ -237,7 +237,7 @@ describe("access", function()
         for _, client in ipairs { boss, desk, anybody } do client:close() end
     end)
 
-    it("shows no customer, order or code to whoever is below operator", function()
+    it("hides customers, orders and codes from users below operator", function()
         local client = login(USERS[2])
         local order = client:json("hold", "1", "secret-customer", "A5", "--code", "secret-code")
         client:close()
@@ -269,7 +269,7 @@ describe("access", function()
         end
     end)
 
-    it("takes the password from a file, and asks nobody where there is no terminal", function()
+    it("reads the password from a file, and does not prompt without a terminal", function()
         cluster.write(c.dir .. "/password", "desk-secret\n")
         local status, out, err, _
         status, out, err = usher({ "desk" }, { "whoami", "-w", "json" },
@@ -284,7 +284,7 @@ describe("access", function()
         assert.truthy(err:find("^NOAUTH wrong user name or password"), err)
     end)
 
-    it("needs a user for a password: without --user the variables say nothing", function()
+    it("ignores the password environment variables without --user", function()
         local alone = cluster.new { n = 1 }
         for _, env in ipairs { { USHER_PASSWORD = "left-over" }, { USHER_PASSWORD_FILE = c.dir .. "/nowhere" } } do
             local status, out, err = usher({}, { "whoami", "-w", "json" }, env)
@@ -298,10 +298,10 @@ describe("access", function()
         alone:close()
     end)
 
-    it("asks for the password at a terminal without showing it", function()
+    it("prompts for the password on a terminal without echoing it", function()
         local screen = terminal.start({ cluster.usher, "--user", "desk", "whoami" },
             { dir = c.dir, env = { USHER_ADDR = c:addresses() } })
-        finally(function() screen:close() end) -- also when something is not as expected
+        finally(function() screen:close() end) -- Runs even if an assertion fails.
         screen:wait("password for desk:")
         screen:line("desk-secret")
         screen:wait("[ended 0]")
@@ -318,7 +318,7 @@ describe("access", function()
         assert.is_nil(screen:screen(true):find("secret", 1, true), screen:screen(true))
     end)
 
-    it("says the same of an unknown user and a wrong password, and ends after five", function()
+    it("gives one error for unknown users and wrong passwords, and disconnects after five failures", function()
         local client = c:connect(1)
         local _, unknown = client:call("AUTH", "nobody", "x")
         local _, wrong = client:call("AUTH", "desk", "x")
@@ -329,13 +329,13 @@ describe("access", function()
         client:close()
     end)
 
-    it("goes on serving under a flood of logins, each of which costs a quarter of a second", function()
+    it("keeps serving during a flood of logins that take a quarter of a second each", function()
         local flood = {}
         for i = 1, 80 do
             flood[i] = c:connect(1)
             flood[i]:send("AUTH", "boss", "wrong" .. i)
         end
-        local client = login(USERS[2]) -- a quick login does not wait for slow ones
+        local client = login(USERS[2]) -- A fast login does not wait for slow ones.
         for i = 1, 20 do
             assert(client:call("hold", "1", "flood" .. i, "A7"))
             assert(client:call("cancel-seat", "1", "A7", "--customer", "flood" .. i))
@@ -350,7 +350,7 @@ describe("access", function()
         assert.truthy(busy > 0, "a bounded number of logins waits")
     end)
 
-    it("makes slow hashes with fresh salts, and refuses what is no password", function()
+    it("creates slow hashes with fresh salts, and rejects empty or overlong passwords", function()
         assert.truthy(hash:find("^pbkdf2%-sha256%$%d%d%d%d%d%d%$%x+%$%x+$"), hash)
         local _, again = process.run({ cluster.usher, "config", "password" }, { input = "boss-secret\n" })
         assert.not_equal(hash, again:gsub("\n", ""))
@@ -362,7 +362,7 @@ describe("access", function()
         assert.truthy(err:find("at most 1024 bytes", 1, true), err)
     end)
 
-    it("without users serves this machine alone and says so at the start", function()
+    it("accepts only local clients if there are no users, and logs that at startup", function()
         local alone = cluster.new { n = 1 }
         local log = alone.nodes[1].process:output()
         assert.truthy(log:find("on this machine are accepted, and they all have admin access", 1, true), log)
@@ -377,7 +377,7 @@ describe("access", function()
         } do
             local half = cluster.new { n = 1, profile = case[1], start = false }
             half:start(1)
-            process.wait_for("it says so", 20, function()
+            process.wait_for("the node logs the notice", 20, function()
                 return half.nodes[1].process:output():find(case[2], 1, true)
             end)
             half:close()

@@ -1,11 +1,10 @@
---- docs/engine.md's table of Lua attacks against a live cluster: a policy whose command tries them
---- all. Each is answered with one error within a bound, memory stays bounded, the node and its other
---- clients go on.
+--- Runs hostile Lua code from a policy command against a live cluster. Each attack must fail with one error in bounded
+--- time and memory, and the node must keep serving its other clients.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local socket = require "socket"
 
--- Name, what it does, what the answer says.
+-- Each entry has a name, the Lua code, and the expected error code.
 local ATTACKS = {
     { "pcall-loop", "while true do pcall(function() while true do end end) end", "INTERNAL" },
     { "loop", "while true do end", "INTERNAL" },
@@ -56,7 +55,7 @@ return policy {
 ]]):format(table.concat(parts, "\n    "))
 end
 
--- Resident memory of a process, in MiB.
+-- Returns the resident memory of a process, in MiB.
 local function resident(pid)
     local file = io.open(("/proc/%d/status"):format(pid))
     local text = file and file:read("a") or ""
@@ -64,10 +63,11 @@ local function resident(pid)
     return (tonumber(text:match("VmRSS:%s*(%d+)")) or 0) / 1024
 end
 
-describe("attacks by a policy's Lua", function()
+describe("hostile Lua code in a policy", function()
     local c
     setup(function()
-        -- bounded is what counts here; a loaded machine may stretch a quarter of a second
+        -- The long election timeout allows for a loaded machine, where an attack may run for over a quarter of a
+        -- second.
         c = cluster.new { start = false, profile = "election_timeout_ms = 3000" }
         cluster.write(c.dir .. "/attacks.lua", policy())
         local file = assert(io.open(c.config))
@@ -88,7 +88,7 @@ describe("attacks by a policy's Lua", function()
     end
 
     for _, attack in ipairs(ATTACKS) do
-        it(("'%s' ends with one error, and others are served"):format(attack[1]), function()
+        it(("'%s' fails with one error, and other clients are still served"):format(attack[1]), function()
             local start = socket.gettime()
             local answer, why = c:call(1, "attack", attack[1], "1")
             local took = socket.gettime() - start
@@ -101,12 +101,12 @@ describe("attacks by a policy's Lua", function()
         end)
     end
 
-    it("leave the memory of every node bounded, and all nodes agreeing", function()
+    it("leaves the memory of every node bounded and all nodes consistent", function()
         for i = 1, 3 do
             local mib = resident(c.nodes[i].process.pid)
             assert.truthy(mib > 0 and mib < 1200, ("node %d: %.0f MiB"):format(i, mib))
         end
-        process.wait_for("one digest", 10, function()
+        process.wait_for("all digests match", 10, function()
             local one = c:must(1, "status")
             for i = 2, 3 do
                 local other = c:must(i, "status")
@@ -114,6 +114,6 @@ describe("attacks by a policy's Lua", function()
             end
             return true
         end)
-        assert.is_nil(c:must(1, "seats", "1").taken.A1) -- the looping rule let nothing through
+        assert.is_nil(c:must(1, "seats", "1").taken.A1) -- The looping rule did not accept the request.
     end)
 end)

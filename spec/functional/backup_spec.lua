@@ -1,4 +1,4 @@
---- Backups: taken while the cluster serves, whole or not at all, and restored into a new one.
+--- Tests that a backup is taken atomically while the cluster is serving, and can be restored into a new cluster.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
@@ -11,7 +11,7 @@ local function exists(path)
     return file ~= nil
 end
 
---- Everything of the cluster that a user can see, with what is different by nature left out.
+--- Returns all user-visible state of the cluster, without the fields that differ after a restore.
 local function contents(c, i)
     local all = { events = {} }
     for _, event in ipairs(c:must(i, "events", "--linearizable")) do
@@ -21,11 +21,11 @@ local function contents(c, i)
     all.orders = c:must(i, "orders", "--linearizable")
     for _, order in ipairs(all.orders) do all[order.order] = c:must(i, "order", order.order) end
     for _, key in ipairs(c:must(i, "keys", "--linearizable")) do all["kv " .. key] = c:must(i, "get", key) end
-    for _, response in pairs(all) do response.index = nil end -- a restore moves log indices ahead
+    for _, response in pairs(all) do response.index = nil end -- A restore advances the log indices.
     return all
 end
 
---- Alters the copy of a file; returns the copy's path.
+--- Writes a modified copy of a file and returns the path of the copy.
 local function damaged(path, name, change)
     local copy = path .. "." .. name
     local file = assert(io.open(copy, "wb"))
@@ -36,7 +36,7 @@ end
 
 describe("a backup", function()
     local c, restored, dir, policy
-    local first -- taken at rest
+    local first -- Path of the backup taken while the cluster is idle.
     setup(function()
         policy = cluster.directory()
         cluster.write(policy .. "/policy.lua", [[
@@ -61,7 +61,7 @@ describe("a backup", function()
         os.execute("rm -rf '" .. policy .. "'")
     end)
 
-    it("is written where the operator is, from any node, with what it holds", function()
+    it("is downloaded from any node to the operator's machine, with a summary of its contents", function()
         local status, out, err = c:run("backup", first, "--at", c.nodes[c:follower()].address, "-w", "json")
         assert.are.equal(0, status, err)
         local facts = json.decode(out)
@@ -83,13 +83,13 @@ describe("a backup", function()
         assert.are.equal(before, read(first))
     end)
 
-    it("names what is wrong with the place it should go to", function()
+    it("reports a destination directory that does not exist", function()
         local status, _, err = c:run("backup", dir .. "/no/such/dir/file")
         assert.are.equal(1, status)
         assert.truthy(err:find("no/such/dir", 1, true), err)
     end)
 
-    it("works in a console too, and stays with the node over RESP", function()
+    it("also works in the console, and is stored on the node when requested over RESP", function()
         local file = dir .. "/console.usher"
         local status, out, err = c:run("console", "-c", "backup " .. file)
         assert.are.equal(0, status, out .. err)
@@ -108,7 +108,7 @@ describe("a backup", function()
         assert.truthy(why:find("^BADARG .* is not a valid file name"), why)
     end)
 
-    it("refuses without a majority, unless what the node has is enough", function()
+    it("fails without a majority, unless --stale is given", function()
         local leader = c:leader()
         local a, b = leader % 3 + 1, (leader + 1) % 3 + 1
         c:kill(a)
@@ -128,7 +128,7 @@ describe("a backup", function()
         c:ready()
     end)
 
-    it("becomes a new cluster with the same contents", function()
+    it("restores into a new cluster with the same contents", function()
         restored = cluster.new { n = 1, start = false }
         local data = restored.dir .. "/default/" .. restored.nodes[1].address
         local status, out, err = c:run("restore", first, "--file", restored.config, "--data", data, "-w", "json")
@@ -143,25 +143,25 @@ describe("a backup", function()
         assert.are.equal(now.digest, new.digest)
         assert.are.equal(facts.cluster, new.cluster)
         assert.are.equal(now.policy.hash, new.policy.hash)
-        -- A result is remembered: the same request is answered, not done again.
+        -- Request results are restored too, so a repeated request is not executed again.
         local again = restored:must(1, "book", "1", "ann", "A1", "A2", "--request", "ann-1")
         assert.are.equal("booked", again.status)
-        -- The policy works on: at most 4 per customer.
+        -- The policy still applies: at most 4 seats per customer.
         local reply, why = restored:call(1, "book", "1", "dora", "B1", "B2", "B3", "B4", "B5")
         assert.is_nil(reply)
         assert.truthy(why:find("^LIMIT") or why:find("^DENIED"), why)
         assert.truthy(restored:call(1, "book", "1", "dora", "B1"))
     end)
 
-    it("is restored into an empty directory only", function()
+    it("is restored only into an empty directory", function()
         local data = restored.dir .. "/default/" .. restored.nodes[1].address
         local status, _, err = c:run("restore", first, "--file", restored.config, "--data", data)
         assert.are.equal(1, status)
         assert.truthy(err:find("^CONFLICT .* is not empty"), err)
-        assert.truthy(restored:call(1, "events", "--linearizable")) -- and it goes on
+        assert.truthy(restored:call(1, "events", "--linearizable")) -- The running node is unaffected.
     end)
 
-    it("that is damaged in any way is refused with the place, and nothing is made", function()
+    it("is rejected if damaged, with the location of the damage, and nothing is restored", function()
         local bytes = #read(first)
         local cases = {
             { "cut", function(b) return b:sub(1, -2) end, "the trailer is missing" },
@@ -192,7 +192,7 @@ describe("a backup", function()
         assert.truthy(err:find("nothing", 1, true), err)
     end)
 
-    it("under load holds every booking that was acknowledged before it was asked for", function()
+    it("taken under load contains every booking acknowledged before it was requested", function()
         local lanes, done, file = {}, {}, dir .. "/load.usher"
         c:must(1, "add-event", "2", '[{"row":"A","seats":2000}]')
         for k = 1, 3 do lanes[k] = { client = assert(c:connect(k)), next = k } end
@@ -212,7 +212,7 @@ describe("a backup", function()
         for seat, order in pairs(done) do acknowledged[seat] = order end
         local running = process.start({ cluster.usher, "backup", file, "--at", c.nodes[c:follower()].address },
             { out = dir .. "/backup.log" })
-        process.wait_for("the backup ends", 30, function()
+        process.wait_for("the backup finishes", 30, function()
             if lanes[1].next < 1900 then step() end
             return running:ended()
         end)
@@ -233,7 +233,7 @@ describe("a backup", function()
         new:close()
     end)
 
-    it("needs access admin, over the stream and by the command", function()
+    it("needs admin access, both as a stream and as a command", function()
         local guarded = cluster.new { n = 1, start = false,
             profile = [[users = { app = { password = "a", access = "client" },
                 root = { password = "r", access = "admin" } }]] }
@@ -243,7 +243,7 @@ describe("a backup", function()
             return process.run({ cluster.usher, "backup", file, "--user", user, "--at", guarded.nodes[1].address },
                 { env = { USHER_PASSWORD = password } })
         end
-        process.wait_for("the node serves", 20, function() return (run("root", "r")) == 0 end)
+        process.wait_for("the node is ready", 20, function() return (run("root", "r")) == 0 end)
         os.remove(file)
         local status, _, err = run("app", "a")
         assert.are.equal(1, status)
@@ -260,7 +260,7 @@ describe("a backup", function()
         guarded:close()
     end)
 
-    it("is given up without harm when its taker goes away or never reads", function()
+    it("does not harm the node when the client disconnects or stops reading", function()
         local client = assert(c:connect(1))
         for k = 1, 60 do
             assert(client:call("set", "big" .. k, json.encode(("x"):rep(60000))))
@@ -270,7 +270,7 @@ describe("a backup", function()
         assert(away:send("USHER.BACKUP"))
         assert.are.equal("data", assert(away:receive(20))[1])
         away:close()
-        assert(lazy:send("USHER.BACKUP")) -- and reads nothing yet
+        assert(lazy:send("USHER.BACKUP")) -- This client does not read the reply yet.
         for k = 1, 20 do assert.truthy(c:call(1, "get", "big" .. k)) end
         local bytes, pieces = 0, 0
         while true do
@@ -289,7 +289,7 @@ describe("a backup", function()
         assert.are.equal(0, status, err)
     end)
 
-    it("by `snapshot` tells the entry and its size", function()
+    it("taken with `snapshot` reports its log index and size", function()
         local facts = c:must(2, "snapshot")
         assert.is_true(facts.snapshot > 0 and facts.bytes > 0)
         assert.are.equal(facts.snapshot, c:must(2, "status").snapshot)

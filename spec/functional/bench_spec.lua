@@ -1,4 +1,4 @@
---- `usher bench`: a load generator that says what it did and leaves the cluster as it was.
+--- Tests `usher bench`, the load generator. It must report what it did and leave the cluster unchanged.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local terminal = require "spec.support.terminal"
@@ -24,7 +24,7 @@ describe("usher bench", function()
         return json.decode(out)
     end
 
-    it("books each seat once in every mode, and counts what it was told", function()
+    it("books each seat once in every mode, and counts the responses", function()
         for _, mode in ipairs { "book", "hold", "hot", "seats" } do
             local status, out, err = bench("--mode", mode, "--clients", "3", "--pipeline", "4", "--requests", "300",
                 "--seconds", "20", "--json")
@@ -41,7 +41,7 @@ describe("usher bench", function()
         end
     end)
 
-    it("sends them as BATCHes, the last one shorter", function()
+    it("sends requests in batches, with a shorter last batch", function()
         local status, out, err = bench("--clients", "2", "--pipeline", "3", "--batch", "7", "--requests", "300",
             "--seconds", "20", "--json")
         assert.equal(0, status, err)
@@ -50,7 +50,7 @@ describe("usher bench", function()
         assert.same({}, list_of "events")
     end)
 
-    it("tells what each node spent on each stage, and where requests waited", function()
+    it("reports each node's CPU time per stage, and where requests waited", function()
         local status, out, err = bench("--clients", "4", "--requests", "2000", "--seconds", "20", "--stages", "--json")
         assert.equal(0, status, err)
         local stages = json.decode(out).stages
@@ -66,13 +66,13 @@ describe("usher bench", function()
                 assert.is_true(node.wait_turn_us > 0 and node.wait_majority_us > 0)
             end
         end
-        assert.same({ 1, 3 }, { policy, applied }) -- only the leader runs the policy
+        assert.same({ 1, 3 }, { policy, applied }) -- Only the leader runs the policy.
         status, out, err = bench("--clients", "1", "--requests", "100", "--stages")
         assert.equal(0, status, err)
         assert.truthy(out:find("\npolicy +%d+%.%d%d +%d+%.%d%d "), out)
     end)
 
-    it("stops after its seconds and prints a table with a histogram", function()
+    it("stops after --seconds and prints a table with a histogram", function()
         local status, out, err = bench("--clients", "1", "--seconds", "1")
         assert.equal(0, status, err)
         assert.truthy(out:find("^book: %d+ requests in %d%.%d+ s through localhost:%d+, 1 client x 1 pipe"), out)
@@ -80,7 +80,7 @@ describe("usher bench", function()
         assert.truthy(out:find("\nunder +%d+ us +%d+  #+\n"), out)
     end)
 
-    it("leaves its events where it is told to", function()
+    it("keeps its events with --keep", function()
         local status, _, err = bench("--requests", "20", "--clients", "2", "--keep")
         assert.equal(0, status, err)
         local list = list_of "events"
@@ -88,7 +88,7 @@ describe("usher bench", function()
         assert.same({ free = 19980, held = 0, booked = 20, blocked = 0 }, list[1].counts)
     end)
 
-    it("shows on a terminal how it goes", function()
+    it("shows progress on a terminal", function()
         local window = terminal.start({ uv.fs_realpath(cluster.usher), "bench", "--user", "boss", "--seconds", "3" },
             { dir = uv.fs_realpath(c.dir), width = 100, env = c.user })
         finally(function() window:close() end)
@@ -96,7 +96,7 @@ describe("usher bench", function()
         window:wait("under ", 30)
     end)
 
-    it("says why it cannot: no password, no rights, nobody there, no such option", function()
+    it("reports a missing password, missing permissions, an unreachable node and bad options", function()
         local status, _, err = process.run({ cluster.usher, "bench" }, { env = { USHER_ADDR = c:addresses() } })
         assert.equal(1, status)
         assert.truthy(err:find("^NOAUTH") or err:find("^NOPERM"), err)

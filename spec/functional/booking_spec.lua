@@ -1,4 +1,4 @@
---- Bookings through any node of a real cluster of three processes.
+--- Tests booking through each node of a real cluster of three processes.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
@@ -24,7 +24,7 @@ describe("a cluster of three nodes", function()
         end
     end)
 
-    it("refuses a taken seat by its name and state, never its customer", function()
+    it("rejects a taken seat with its name and state, but never its customer", function()
         c:must(1, "book", "1", "secretcustomer", "A5")
         for i = 1, 3 do
             local reply, why = c:call(i, "book", "1", "bob", "A5")
@@ -34,7 +34,7 @@ describe("a cluster of three nodes", function()
         end
     end)
 
-    it("holds, confirms through another node, and refuses a second confirm as done", function()
+    it("holds seats on one node and confirms them through another", function()
         local held = c:must(1, "hold", "1", "ann", "B1", "B2", "--ttl", "60")
         assert.equal("held", held.status)
         assert.truthy(held.expires_at)
@@ -45,9 +45,9 @@ describe("a cluster of three nodes", function()
         assert.equal("booked", seen.status)
     end)
 
-    it("frees a hold when its time is over, and refuses the late confirm", function()
+    it("releases an expired hold and rejects a late confirm", function()
         local held = c:must(1, "hold", "1", "ann", "B5", "--ttl", "1")
-        process.wait_for("the hold is over", 10, function()
+        process.wait_for("the hold expires", 10, function()
             return c:must(2, "seats", "1", "--linearizable").taken.B5 == nil
         end)
         local reply, why = c:call(3, "confirm", held.order)
@@ -62,7 +62,7 @@ describe("a cluster of three nodes", function()
         assert.equal("booked", c:must(3, "book", "1", "bob", "C1", "C2").status)
     end)
 
-    it("takes seats of several events all or nothing", function()
+    it("books seats of several events atomically", function()
         local order = c:must(1, "book", "1", "ann", "C5", "2:A1")
         assert.equal(2, #order.seats)
         local reply, why = c:call(2, "book", "1", "bob", "C6", "2:A1")
@@ -71,7 +71,7 @@ describe("a cluster of three nodes", function()
         assert.is_nil(c:must(3, "seats", "1", "--linearizable").taken.C6)
     end)
 
-    it("gives one effect and the same order for a request id sent twice, through any node", function()
+    it("executes a repeated request ID once and returns the same order, through any node", function()
         local first = c:must(1, "book", "1", "ann", "C9", "--request", "r-1")
         local again = c:must(3, "book", "1", "ann", "C9", "--request", "r-1")
         assert.equal(first.order, again.order)
@@ -80,7 +80,7 @@ describe("a cluster of three nodes", function()
         assert.truthy(why:find("^CONFLICT"), why)
     end)
 
-    it("shows a connection and a script what they wrote, on a follower too", function()
+    it("lets a connection and a script read their own writes, even on a follower", function()
         local at = c:follower()
         local client = c:connect(at)
         for i = 1, 20 do
@@ -99,7 +99,7 @@ describe("a cluster of three nodes", function()
         assert.equal(0, status, out .. err)
     end)
 
-    it("answers redis-cli, on a follower too", function()
+    it("works with redis-cli, even on a follower", function()
         local port = tostring(c.nodes[c:follower()].port)
         local status, out = process.run { "redis-cli", "-p", port, "HOLD", "2", "ann", "A8", "A9" }
         assert.equal(0, status)
@@ -109,7 +109,7 @@ describe("a cluster of three nodes", function()
         assert.truthy(confirmed:find('"status":"booked"', 1, true), confirmed)
     end)
 
-    it("pipelines in order", function()
+    it("returns pipelined responses in order", function()
         local client = assert(c:connect(1))
         for k = 1, 200 do
             if k % 2 == 0 then client:send("PING") else client:send("ECHO", "e" .. k) end
@@ -118,16 +118,16 @@ describe("a cluster of three nodes", function()
         client:close()
     end)
 
-    it("says of every node that it is ready", function()
+    it("reports every node as ready", function()
         for i = 1, 3 do
             process.wait_for("node " .. i .. " is ready", 5, function() return c:must(i, "status").ready end)
         end
     end)
 
-    it("says of a node that is alone after a restart that it is not ready", function()
+    it("reports a node that restarted alone as not ready", function()
         for i = 1, 3 do assert.equal(0, c:stop(i)) end
         c:start(1)
-        local status = process.wait_for("node 1 answers", 20, function() return c:json(1, "status") end)
+        local status = process.wait_for("node 1 responds", 20, function() return c:json(1, "status") end)
         assert.is_false(status.ready)
         c:start(2)
         c:start(3)

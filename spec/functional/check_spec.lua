@@ -1,13 +1,13 @@
--- `usher check`, and a node's start, on good and damaged data directories.
+-- Tests `usher check` and node startup on intact and damaged data directories.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local resp = require "spec.support.resp"
 local json = require "cjson"
 
-local ADDRESS, PORT = "localhost:24817", 24817 -- what the kept directory's identity says
+local ADDRESS, PORT = "localhost:24817", 24817 -- The address in the fixture's identity file.
 local LOG, SNAPSHOT = "log-0000000000000001", "snapshot-0000000000000008-0000000000000002"
 
---- A copy of the data directory that was written by the first release and is kept with the source.
+--- Copies the fixture data directory, which the first release wrote. Returns the copy and its parent directory.
 local function copy()
     local dir = cluster.directory()
     os.execute(("cp -r spec/data/directory-v1 '%s/node'"):format(dir))
@@ -51,7 +51,7 @@ describe("usher check", function()
         running = nil
     end)
 
-    it("reads the data directory of today for ever, with everything in it, and changes nothing", function()
+    it("reads the complete data directory of the first release and changes nothing", function()
         local path = copy()
         local before = sums(path)
         local status, out, err = check(path, "-w", "json")
@@ -69,18 +69,18 @@ describe("usher check", function()
         assert.equal(before, sums(path))
     end)
 
-    it("lets a node of today start on it and serve what was booked", function()
+    it("lets the current version start on that directory and serve its bookings", function()
         local path, dir = copy()
         local node = start(path, dir)
         local client
-        local ok, why = pcall(process.wait_for, "the node serves", 90, function()
+        local ok, why = pcall(process.wait_for, "the node is ready", 90, function()
             client = resp.connect(PORT)
             local seats = client and client:json("seats", "1", "--linearizable")
             return seats and seats.taken.A5 == "booked" and seats.taken.B1 == "booked" and
-                seats.taken.A10 == "blocked" and seats.taken.A1 == nil -- a hold that has run out
+                seats.taken.A10 == "blocked" and seats.taken.A1 == nil -- The hold on A1 has expired.
         end)
         assert.is_true(ok, tostring(why) .. node:output())
-        -- The same request id gives the answer of then.
+        -- The same request ID returns the original response.
         local order = client:json("book", "1", "bob", "B1", "B2", "B3", "--request", "r2")
         assert.equal("booked", order and order.status)
         client:close()
@@ -89,10 +89,10 @@ describe("usher check", function()
         assert.equal(0, (check(path)))
     end)
 
-    it("refuses the directory of a running node, and what is none", function()
+    it("rejects the directory of a running node, and one that is not a data directory", function()
         local path, dir = copy()
         local node = start(path, dir)
-        process.wait_for("the node serves", 90, function() return node:output():find("serves on", 1, true) end)
+        process.wait_for("the node is ready", 90, function() return node:output():find("serves on", 1, true) end)
         local status, out, err = check(path)
         assert.equal(1, status)
         assert.equal("", out)
@@ -107,10 +107,10 @@ describe("usher check", function()
         assert.equal(2, (process.run { cluster.usher, "check", path, "more" }))
     end)
 
-    it("takes a torn tail for what it is", function()
+    it("recognizes a torn write at the end of the log", function()
         local path = copy()
         local bytes = read(path .. "/" .. LOG)
-        -- Half a record behind the last one, as a power cut leaves it; the mark is behind it.
+        -- Append half a record, as a power failure would. The durable mark does not cover it.
         local last = #bytes:gsub("%z+$", "")
         last = last + (8 - last % 8) % 8
         cluster.write(path .. "/" .. LOG, bytes:sub(1, last) .. ("\1"):rep(100) .. bytes:sub(last + 101))
@@ -120,19 +120,21 @@ describe("usher check", function()
         assert.equal(10, json.decode(out).last_index)
     end)
 
-    -- One bit in each kind of file: {file, offset, what is said}. A vote or a mark has a second copy.
+    -- Flip one bit in each kind of file. Each case is {file, offset, expected message}. The vote and the durable mark
+    -- have a second copy, so they are tested separately.
     for _, case in ipairs {
         { "identity", 20, "identity at offset 0: the identity is damaged" },
         { "identity", 8, "identity at offset 8: its format version is not supported" },
         { LOG, 70, LOG .. " at offset 64: a record is damaged, and the record at offset" },
         { LOG, 40, LOG .. " at offset 0: a record is damaged, and the record at offset" },
-        { LOG, 1400, LOG .. " at offset %d+: a? ?[%a ,]*was durable" }, -- the last record: the mark knows it
+        -- The last record: the durable mark shows that it was synced.
+        { LOG, 1400, LOG .. " at offset %d+: a? ?[%a ,]*was durable" },
         { SNAPSHOT, 20, SNAPSHOT .. " at offset 0: the snapshot's header is damaged" },
         { SNAPSHOT, 70, SNAPSHOT .. " at offset 64: the snapshot's configuration is damaged" },
         { SNAPSHOT, 400, SNAPSHOT .. " at offset %d+: a block of the snapshot is damaged" },
         { SNAPSHOT, 725, SNAPSHOT .. " at offset 698: the snapshot's trailer is damaged" },
     } do
-        it(("finds a flipped bit in %s at %d, and no node votes with it"):format(case[1], case[2]), function()
+        it(("finds a flipped bit in %s at %d, and the node does not start"):format(case[1], case[2]), function()
             local path, dir = copy()
             local pattern = case[3]:gsub("%-", "%%-")
             flip(path .. "/" .. case[1], case[2])
@@ -149,15 +151,15 @@ describe("usher check", function()
     end
 
     for _, name in ipairs { "vote-0", "vote-1", "mark" } do
-        it(("goes on from the second copy when %s has a flipped bit"):format(name), function()
+        it(("uses the second copy when %s has a flipped bit"):format(name), function()
             local path, dir = copy()
-            -- The newer of the mark's two slots is the one in its second sector or its first; either will do.
+            -- Either of the mark's two slots may be the newer one, and damaging either is a valid test.
             flip(path .. "/" .. name, 40)
             local status, out = check(path, "-w", "json")
             assert.equal(0, status, out)
             assert.equal(name == "mark" and 2 or 1, json.decode(out).vote_copies)
             local node = start(path, dir)
-            process.wait_for("the node serves", 90, function()
+            process.wait_for("the node is ready", 90, function()
                 local client = resp.connect(PORT)
                 return client and client:json("events", "--linearizable")
             end)
@@ -169,7 +171,7 @@ describe("usher check", function()
         end)
     end
 
-    it("tells a single node with a cut snapshot what helps", function()
+    it("tells the operator of a single node with a truncated snapshot how to recover", function()
         local path, dir = copy()
         local whole = read(path .. "/" .. SNAPSHOT)
         cluster.write(path .. "/" .. SNAPSHOT, whole:sub(1, #whole // 2))
@@ -178,7 +180,7 @@ describe("usher check", function()
         assert.matches("snapshot.*no other node to rebuild it from: .*usher restore FILE %-%-id 0", node:output())
     end)
 
-    it("refuses when both copies of the vote, or of the mark, are damaged", function()
+    it("fails when both copies of the vote or of the durable mark are damaged", function()
         for _, case in ipairs { { "vote-0", 40, "vote-1", 40, "both damaged" },
             { "mark", 40, "mark", 552, "both slots of the durable mark are damaged" } } do
             local path, dir = copy()
@@ -193,7 +195,7 @@ describe("usher check", function()
         end
     end)
 
-    it("refuses a directory that lacks a file, naming it", function()
+    it("rejects a directory with a missing file and names the file", function()
         for _, name in ipairs { "identity", "vote-0", "mark", LOG } do
             local path, dir = copy()
             assert(os.remove(path .. "/" .. name))
@@ -207,7 +209,7 @@ describe("usher check", function()
         end
     end)
 
-    it("names files that are not a node's, and no others", function()
+    it("lists exactly the files that do not belong to the node", function()
         local path = copy()
         for _, name in ipairs { "refused", "refused.1", "hooks", "letter" } do
             cluster.write(path .. "/" .. name, "something")
@@ -218,7 +220,7 @@ describe("usher check", function()
         assert.same({ "letter" }, json.decode(out).other_files)
     end)
 
-    it("refuses a snapshot that calls itself by another's name", function()
+    it("rejects a snapshot whose file name does not match its contents", function()
         local path = copy()
         assert(os.rename(path .. "/" .. SNAPSHOT, path .. "/snapshot-0000000000000007-0000000000000002"))
         local status, _, err = check(path)

@@ -1,15 +1,15 @@
---- Changes of the membership while nodes die under them: the leader at each step of add, remove and
---- replace, the joiner half-way, a minority for good; and 3 nodes to 5 to 7 to 3 under load while
---- the leader is killed every few seconds. Every command ends in its time, what was acknowledged
---- stays, and the next change is taken.
+--- Tests membership changes while nodes crash: the leader at each step of add, remove and replace, a joining node
+--- halfway through, and a minority permanently. It also resizes a cluster from 3 to 5 to 7 to 3 nodes under load while
+--- the leader is killed every few seconds. Every command must finish within its timeout, no acknowledged booking may be
+--- lost, and the next change must be accepted.
 local cluster = require "spec.support.cluster"
 local members = require "spec.support.members"
 local process = require "spec.support.process"
 
 local TIMEOUT_S = 40
 
---- Sends a change through node i and returns what waits for its end: the answer, or nil and the
---- refusal, which must come in the change's time and say how to go on.
+--- Sends a membership change through node i. Returns a function that waits for the result and returns the response, or
+--- nil and the error. An error must arrive within the timeout and include a hint.
 local function asked(c, i, ...)
     local client = assert(c:connect(i, TIMEOUT_S + 25))
     local command = { ... }
@@ -25,7 +25,7 @@ local function asked(c, i, ...)
     end
 end
 
---- How often the log of node i has this text so far.
+--- Counts the occurrences of the text in the log of node i.
 local function count(c, i, text)
     local n, at = 0, 1
     local log = c.nodes[i].process:output()
@@ -36,23 +36,23 @@ local function count(c, i, text)
     end
 end
 
---- Waits until node i logs the text once more than `seen` times.
+--- Waits until node i has logged the text more than `seen` times.
 local function logged(c, i, text, seen)
     process.wait_for(("node %d logs `%s`"):format(i - 1, text), 30, function()
         return count(c, i, text) > seen
     end)
 end
 
---- Some voter but these two.
+--- Returns one of the first three nodes other than a and b.
 local function third(a, b)
     for i = 1, 3 do
         if i ~= a and i ~= b then return i end
     end
 end
 
---- Waits until every node that is in the cluster serves.
+--- Waits until every current member serves requests.
 local function ready(c)
-    process.wait_for("all members serve", 40, function()
+    process.wait_for("all members are ready", 40, function()
         for i in ipairs(c.nodes) do
             local reply, why = c:call(i, "events", "--linearizable")
             local outside = why and (why:find("removed", 1, true) or why:find("not joined a cluster", 1, true))
@@ -67,7 +67,7 @@ local function wipe(c, i)
     assert(os.execute(("test -d '%s' && rm -rf '%s'"):format(dir, dir)))
 end
 
-describe("a leader that dies during a change", function()
+describe("a leader that crashes during a membership change", function()
     local c, load, four
     setup(function()
         c = cluster.new()
@@ -78,14 +78,15 @@ describe("a leader that dies during a change", function()
     end)
     teardown(function() c:close() end)
 
-    --- Kills the leader when it has logged the text about node 4, and starts it again.
+    --- Waits until the leader logs the text, then kills and restarts it.
     local function dies(leader, text, seen)
         logged(c, leader, text, seen)
         c:kill(leader)
         c:start(leader)
     end
 
-    --- However it ended: no learner stays, and with one more change node 4 is in (or out).
+    --- Checks that the interrupted change left no learner, whatever its outcome. Then adds node 4 if `inside` is true,
+    --- or removes it otherwise.
     local function settle(inside)
         ready(c)
         local by = third(c:leader(), four)
@@ -99,7 +100,7 @@ describe("a leader that dies during a change", function()
     end
 
     for _, step in ipairs { "started", "is a learner", "is a voter" } do
-        it("at the step of add-node when the log says `" .. step .. "`", function()
+        it("recovers after add-node logs `" .. step .. "`", function()
             local leader = c:leader()
             local text = step == "started" and ("add-node %s started"):format(c.nodes[four].address)
                 or ("%s %s"):format(c.nodes[four].address, step)
@@ -113,7 +114,7 @@ describe("a leader that dies during a change", function()
     end
 
     for _, step in ipairs { "started", "is no longer a member" } do
-        it("at the step of remove-node when the log says `" .. step .. "`", function()
+        it("recovers after remove-node logs `" .. step .. "`", function()
             settle(true)
             local leader = c:leader()
             if leader == four then
@@ -130,7 +131,7 @@ describe("a leader that dies during a change", function()
         end)
     end
 
-    it("while it is the one to be removed", function()
+    it("recovers when the leader itself is being removed", function()
         settle(true)
         members.must(c, 1, "transfer-leader", c.nodes[four].address)
         local text = ("remove-node %s started"):format(c.nodes[four].address)
@@ -141,7 +142,7 @@ describe("a leader that dies during a change", function()
     end)
 
     for _, step in ipairs { "started", "is a learner", "is a voter", "is no longer a member" } do
-        it("at the step of replace-node when the log says `" .. step .. "`", function()
+        it("recovers after replace-node logs `" .. step .. "`", function()
             local leader = c:leader()
             local old = third(leader)
             local by = third(leader, old)
@@ -158,13 +159,13 @@ describe("a leader that dies during a change", function()
         end)
     end
 
-    it("has lost no acknowledged booking", function()
+    it("loses no acknowledged booking", function()
         local n = load:check()
         assert.is_true(n > 50, ("only %d bookings"):format(n))
     end)
 end)
 
-describe("a change", function()
+describe("a membership change", function()
     local c
     setup(function()
         c = cluster.new()
@@ -172,10 +173,10 @@ describe("a change", function()
     end)
     teardown(function() c:close() end)
 
-    it("is undone when the joiner dies while it catches up, and taken when it is back", function()
+    it("is rolled back if the new node crashes while catching up, and succeeds after its restart", function()
         local four = members.another(c)
         c:start(four)
-        process.wait_for("it says how it is to be added", 20, function()
+        process.wait_for("the new node explains how to add it", 20, function()
             local _, why = c:call(four, "book", "1", "ann", "A1")
             why = tostring(why)
             return why:find("^NOTREADY this node has not joined a cluster yet: .*; to add it, run: usher add%-node "
@@ -185,14 +186,14 @@ describe("a change", function()
         local learner = c.nodes[four].address .. " is a learner"
         local client = assert(c:connect(leader % 3 + 1, 30))
         client:send("add-node", c.nodes[four].address, "--timeout", "6")
-        process.wait_for("it joins", 20, function()
+        process.wait_for("the node joins", 20, function()
             return c.nodes[four].process:output():find("joining the cluster", 1, true)
         end)
         c:kill(four)
         local began = process.now()
         local reply, why = client:receive(30)
         client:close()
-        if not reply then -- else it was quicker: a voter that is dead
+        if not reply then -- Otherwise the node became a voter before it was killed.
             assert.truthy(why:find("^LIMIT .*dropped again; the voters are as they were;"), why)
             assert.is_true(process.now() - began < 12)
             assert.is_true(count(c, leader, learner) > 0)
@@ -205,7 +206,7 @@ describe("a change", function()
         for i = 1, 4 do members.wait_voters(c, i, { 1, 2, 3, 4 }) end
     end)
 
-    it("takes in again at its address who was removed and has an empty disk now", function()
+    it("adds a removed node again at the same address with an empty disk", function()
         members.must(c, 1, "remove-node", c.nodes[4].address)
         c:stop(4)
         wipe(c, 4)
@@ -215,7 +216,7 @@ describe("a change", function()
         for i = 1, 4 do members.wait_voters(c, i, { 1, 2, 3, 4 }) end
     end)
 
-    it("removes a minority that cannot be reached, one after the other", function()
+    it("removes an unreachable minority one node at a time", function()
         local five = members.another(c)
         c:start(five)
         members.must(c, 1, "add-node", c.nodes[five].address)
@@ -234,18 +235,18 @@ describe("a change", function()
         c:must(by, "book", "1", "ann", "A2")
         for _, i in ipairs(dead) do
             c:start(i)
-            process.wait_for("it learns that it was removed", 30, function()
+            process.wait_for("the node learns that it was removed", 30, function()
                 local status = c:json(i, "status")
                 return status and status.role == "removed"
             end)
-            -- and does not call itself a member
+            -- The removed node must not list itself as a member.
             for _, member in ipairs(c:must(i, "nodes")) do assert.not_equal(c.nodes[i].address, member.address) end
         end
     end)
 end)
 
 describe("a cluster that grows and shrinks", function()
-    it("from 3 to 5 to 7 to 3 under load, its leader killed every few seconds", function()
+    it("goes from 3 to 5 to 7 to 3 nodes under load while its leader is killed every few seconds", function()
         local c = cluster.new()
         finally(function() c:close() end)
         members.stage(c)
@@ -266,7 +267,7 @@ describe("a cluster that grows and shrinks", function()
             next_kill = process.now() + 4
         end
 
-        --- Runs one change, again as long as it says how to, while leaders die.
+        --- Runs one membership change while leaders are killed. Retries as long as the error includes a hint.
         local function change(name, i)
             local address = c.nodes[i].address
             for _ = 1, 8 do
@@ -280,10 +281,10 @@ describe("a cluster that grows and shrinks", function()
                 os.remove(c.dir .. "/change")
                 if running:ended() == 0 or said:find("is already a member") or said:find("is not a member") then
                     changes = changes + 1
-                    return process.wait_for("a leader dies at least every second change", 30, function()
+                    return process.wait_for("a leader is killed for every two changes", 30, function()
                         kill_leader()
                         return killed >= changes // 2
-                    end) -- on a fast machine a change is over before
+                    end) -- On a fast machine, a change can finish before the next kill is due.
                 end
                 assert.truthy(said:find("\n?%u+ [^\n]*;"), "no way forward: " .. said)
             end

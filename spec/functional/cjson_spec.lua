@@ -1,4 +1,4 @@
---- `require "cjson"` in scripts, the console, policies and their specs.
+--- Tests `require "cjson"` in scripts, the console, policies and policy specs.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 

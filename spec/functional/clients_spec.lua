@@ -1,10 +1,10 @@
---- What clients of Redis count on beside the commands themselves, over real nodes; the libraries are in
---- clients_table_spec.lua.
+--- Tests the protocol behavior that Redis clients rely on, against real nodes. The client libraries themselves are
+--- tested in clients_table_spec.lua.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
 
-describe("clients", function()
+describe("a Redis client", function()
     local c
     setup(function()
         c = cluster.new {}
@@ -14,7 +14,7 @@ describe("clients", function()
 
     local function seat_of(message) return json.decode(message[3]).changes[1].seat end
 
-    -- Sends several requests in one piece, so that all are there before the first is answered.
+    -- Sends several requests in one write, so that the node has them all before it responds to the first.
     local function together(client, ...)
         local bytes = {}
         for _, words in ipairs { ... } do
@@ -24,23 +24,23 @@ describe("clients", function()
         client:write(table.concat(bytes))
     end
 
-    it("gets its answers before the changes that they made, and changes behind the confirmation", function()
+    it("receives pipelined responses first, and changes only after the subscription is confirmed", function()
         for i = 1, 3 do
             local client = c:connect(i)
             together(client, { "HOLD", "1", "ann", "A" .. i }, { "SUBSCRIBE", "event:1" })
             assert.equal("held", json.decode(client:receive()).status)
             assert.same({ "subscribe", "event:1", 1 }, client:receive())
             c:must(i, "hold", "1", "bob", "A" .. 10 + i)
-            local seat -- a follower may hear of the earlier ones only now
+            local seat -- A follower may still deliver earlier changes.
             repeat seat = seat_of(assert(client:receive())) until seat == "A" .. 10 + i
             client:close()
         end
     end)
 
-    it("keeps changes out of an EXEC's array, also where they are marked as such (RESP3)", function()
+    it("never receives a change inside an EXEC array, even with RESP3 push messages", function()
         local client = c:connect(1)
         client:write("HELLO 3\r\nSUBSCRIBE event:1\r\nMULTI\r\nhold 1 three A4\r\nhold 1 three A5\r\nEXEC\r\n")
-        process.wait_for("answers and changes are there", 10, function()
+        process.wait_for("responses and changes arrive", 10, function()
             client:fill(process.now() + 0.1)
             return client.buffer:find("message.*A5.*\r\n$"), client.buffer
         end)
@@ -49,7 +49,7 @@ describe("clients", function()
         client:close()
     end)
 
-    it("reads through one connection what it has written through another to the same follower", function()
+    it("reads on one connection what it wrote on another connection to the same follower", function()
         local i = c:follower()
         local writer, reader, missed = c:connect(i), c:connect(i), 0
         for n = 1, 200 do
@@ -61,7 +61,7 @@ describe("clients", function()
         assert.equal(0, missed)
     end)
 
-    it("runs a MULTI in order: a read sees the writes in front of it, a refusal stops nothing", function()
+    it("runs a MULTI in order: reads see earlier writes, and a rejection does not abort the rest", function()
         for i = 1, 3 do
             local client, seat = c:connect(i), "A" .. 20 + i
             together(client, { "MULTI" }, { "HOLD", "1", "m" .. i, seat }, { "HOLD", "1", "x", seat },
@@ -77,11 +77,11 @@ describe("clients", function()
         end
     end)
 
-    it("answers null to an EXEC whose event has changed since WATCH", function()
+    it("gets null from EXEC if the event has changed since WATCH", function()
         local client = c:connect(1)
         assert.equal("OK", client:call("WATCH", "event:1"))
         c:must(1, "hold", "1", "quick", "A14")
-        assert.equal("held", client:json("SEATS", "1").taken.A14) -- the node has heard of it
+        assert.equal("held", client:json("SEATS", "1").taken.A14) -- The node has applied the change.
         client:call("MULTI")
         client:call("HOLD", "1", "slow", "A15")
         assert.equal(require("spec.support.resp").null, client:call("EXEC"))
@@ -92,7 +92,7 @@ describe("clients", function()
         client:close()
     end)
 
-    it("sends many requests as one BATCH, and the same again without a second effect", function()
+    it("sends many requests as one BATCH, and can repeat it without a second effect", function()
         local requests = {}
         for n = 1, 50 do
             requests[n] = json.encode { "hold", "1", "batch", "B" .. 200 + n, "--request", "batch-" .. n }
@@ -107,7 +107,7 @@ describe("clients", function()
         assert.equal(51, #first)
     end)
 
-    it("is told as to a Sentinel which nodes are up", function()
+    it("learns which nodes are up through the Sentinel commands", function()
         local function addresses(list)
             local ports = {}
             for i, node in ipairs(list) do
@@ -132,21 +132,21 @@ describe("clients", function()
         local listener = c:connect(2)
         assert(listener:call("SUBSCRIBE", "+switch-master"))
         c:kill(3)
-        -- Jedis asks once, and then only listens.
+        -- Jedis queries once and then only listens for this message.
         local switch = ("usher localhost %d localhost %d"):format(c.nodes[3].port, c.nodes[2].port)
         assert.same({ "message", "+switch-master", switch }, (listener:receive(20)))
         listener:close()
-        process.wait_for("the dead node is left out", 20, function()
+        process.wait_for("the dead node is no longer listed", 20, function()
             return #c:call(2, "SENTINEL", "sentinels", "x") == 1
         end)
         c:start(3)
         c:ready()
         for i = 1, 3 do
-            process.wait_for("it is back", 20, function() return #c:call(i, "SENTINEL", "sentinels", "x") == 2 end)
+            process.wait_for("it is listed", 20, function() return #c:call(i, "SENTINEL", "sentinels", "x") == 2 end)
         end
     end)
 
-    it("finds what redis-cli and exporters read in INFO", function()
+    it("finds the INFO fields that redis-cli and exporters read", function()
         local function fields(...)
             local found = {}
             for name, value in c:call(1, "INFO", ...):gmatch("([%w_]+):([^\r\n]*)") do found[name] = value end
@@ -165,7 +165,7 @@ describe("clients", function()
         assert.truthy(memory and clients and blocked)
     end)
 
-    it("ends within minutes when its machine is gone", function()
+    it("has TCP keepalive set, so that a dead connection closes within minutes", function()
         local client = c:connect(1)
         assert.equal("PONG", client:call("PING"))
         local _, port = client.tcp:getsockname()
@@ -176,7 +176,7 @@ describe("clients", function()
     end)
 end)
 
-describe("clients that send again by themselves", function()
+describe("clients that retry automatically", function()
     local c
     setup(function()
         c = cluster.new { profile = [[users = {
@@ -196,12 +196,12 @@ describe("clients that send again by themselves", function()
         return client
     end
 
-    it("have one effect when their user has `resends`, through any node, and each customer is served", function()
+    it("cause one effect per request through any node if their user has `resends`", function()
         local orders, client = {}, login(1, "desk")
         local function best() return client:json("BEST", "1", "walkin", "2").order end
         for n = 1, 5 do orders[n] = best() end
         for i = 1, 3 do
-            client:close() -- the last answer was lost: what comes is the same wish, then a new one
+            client:close() -- Simulate a lost response: repeat the last request, then send a new one.
             client = login(i, "desk")
             assert.equal(orders[#orders], best())
             orders[#orders + 1] = best()
@@ -214,21 +214,21 @@ describe("clients that send again by themselves", function()
         for n = 2, #orders do assert.not_equal(orders[n - 1], orders[n]) end
     end)
 
-    it("are told in the log when they have no ids", function()
+    it("are reported in the log if they send no request IDs", function()
         local leader
         for i = 1, 3 do
             local boss = login(i, "boss")
             if boss:json("status").role == "leader" then leader = i end
             boss:close()
         end
-        for i = 1, 3 do if i ~= leader then c:pause(i) end end -- nothing is answered
+        for i = 1, 3 do if i ~= leader then c:pause(i) end end -- Without a majority, no write completes.
         local client = login(leader, "plain")
         client:send("BEST", "1", "lost", "2")
         process.wait_for("the node has read it", 10, function() return client:receive(0.2) == nil end)
         client:close()
         client = login(leader, "plain")
         client:send("BEST", "1", "lost", "2")
-        process.wait_for("it is told", 10, function()
+        process.wait_for("the warning is logged", 10, function()
             return c.nodes[leader].process:output():find("sent `BEST` again without a request id", 1, true)
         end)
         for i = 1, 3 do if i ~= leader then c:resume(i) end end

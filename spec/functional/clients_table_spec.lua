@@ -1,5 +1,5 @@
---- Client libraries of Redis with default settings, against a cluster (spec/support/clients.lua).
---- `./dev deps proof` installs them. All of them work at the same time.
+--- Tests Redis client libraries with their default settings against a cluster (see spec/support/clients.lua). `./dev
+--- deps proof` installs them. All libraries run concurrently.
 local cluster = require "spec.support.cluster"
 local clients = require "spec.support.clients"
 local process = require "spec.support.process"
@@ -20,7 +20,8 @@ describe("client libraries", function()
     end)
     teardown(function() if c then c:close() end end)
 
-    -- Starts those that can do it, each with a name and the ports that `ports` gives it.
+    -- Starts the scenario with each library that has the capability `can`, or with all if `can` is nil. Each gets its
+    -- own name and the ports that `ports()` returns.
     local function start(scenario, can, ports)
         local started = {}
         runs = runs + 1
@@ -42,7 +43,7 @@ describe("client libraries", function()
         end
     end
 
-    -- Eight calls, eight lines, eight orders, as node i sees them.
+    -- Asserts that each library's eight calls printed eight lines and created eight orders, as seen by node i.
     local function assert_one_effect_each(started, i)
         for _, one in ipairs(started) do
             assert.equal(0, one.program:wait(60), one.client.name .. ": " .. one.program:output())
@@ -52,7 +53,7 @@ describe("client libraries", function()
         end
     end
 
-    it("connect, hold, meet a conflict, pipeline and run a transaction", function()
+    it("connect, hold, get a conflict, pipeline and run a transaction", function()
         for _, one in ipairs(start("talk", nil, function() return c.nodes[c:follower()].port end)) do
             assert.equal(0, one.program:wait(60), one.client.name .. ": " .. one.program:output())
             assert.equal("connect PONG\nhold held\nconflict TAKEN\npipeline held held\ntransaction " ..
@@ -70,7 +71,7 @@ describe("client libraries", function()
         end
     end)
 
-    -- A proxy in front of a node for each client, which loses the answers to a BEST with these numbers.
+    -- Starts each library behind its own proxy, which drops the nth response to BEST if `lost[n]` is set.
     local function start_behind_proxies(scenario, can, port, lost)
         local proxies = {}
         local started = start(scenario, can, function()
@@ -91,14 +92,14 @@ describe("client libraries", function()
         end
     end
 
-    it("have one effect for each call while answers are lost", function()
+    it("cause one effect per call when responses are lost", function()
         local started, finish = start_behind_proxies("again", nil, c.nodes[1].port,
             { [2] = true, [5] = true, [6] = true })
         assert_one_effect_each(started, 1)
         finish()
     end)
 
-    it("have one effect without ids, too, where their user has `resends`", function()
+    it("cause one effect per call without request IDs if their user has `resends`", function()
         local own = cluster.new { n = 1, profile = [[users = { boss = { password = "boss", access = "admin" },
             desk = { password = "desk", access = "client", resends = "10s" } }]] }
         local boss = own:connect(1)
@@ -115,7 +116,7 @@ describe("client libraries", function()
         own:close()
     end)
 
-    it("go on when their node was killed and is back", function()
+    it("continue after their node is killed and restarted", function()
         local i = c:follower()
         local started = start("again", nil, function() return c.nodes[i].port end)
         wait_for_line(started)
@@ -124,7 +125,7 @@ describe("client libraries", function()
         assert_one_effect_each(started, i % 3 + 1)
     end)
 
-    it("go on at another node by themselves, as with Sentinel", function()
+    it("fail over to another node automatically through Sentinel", function()
         local i = c:follower()
         local started = start("sentinel", "sentinel", function()
             return c.nodes[i].port, c.nodes[i % 3 + 1].port, c.nodes[(i + 1) % 3 + 1].port
