@@ -49,6 +49,9 @@ static bool guess_utf16(const struct buf *b, struct encoding *found)
     for (size_t i = 0; i < b->len; i++) {
         zeros[i % 2] += b->data[i] == 0;
     }
+    if (zeros[0] + zeros[1] < b->len / 16 + 1 && text_is_utf8(buf_span(b))) {
+        return false; /* This is UTF-8 with a few stray NUL bytes. */
+    }
     *found = (struct encoding){ 0, 2, zeros[0] > 0 };
     return zeros[0] == 0 || zeros[1] == 0;
 }

@@ -64,6 +64,7 @@ static void test_leaves_binary_data_unchanged(void **state)
         BYTES("\x89PNG\r\n\x1a\n\0\0"),
         BYTES("\x01\xff\x02"),
         BYTES("a\0b\0\0c"),
+        BYTES("row,seats_A,1-1\0,B,1-12,C,1-14"), /* One stray NUL does not make it UTF-16. */
         BYTES("\xff\xfe\0\xd8"),
     };
     (void)state;
