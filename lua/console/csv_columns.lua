@@ -19,7 +19,7 @@ local ADMISSION_NAMES = "order event customer seats admitted places"
 
 local ORDERS, EVENTS = layout(ORDER_NAMES), layout(EVENT_NAMES, "counts")
 local ORDER = layout(ORDER_NAMES .. " index already")
-local EVENT = layout(EVENT_NAMES .. " index", "counts")
+local EVENT = layout(EVENT_NAMES .. " index notes", "counts")
 local POLICY_VERSION = layout("version already author before index restored sha256 time", "index")
 local LOG = layout "index term time user what kind request effects"
 

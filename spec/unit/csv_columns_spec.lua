@@ -9,7 +9,8 @@ for _, declaration in ipairs(require "node.api.types") do declared[declaration.n
 -- Each command, its row type, and the fields of that type that only other commands return.
 local CASES = {
     { "orders", "Order", "index already waiting" }, { "book", "Order", "waiting" },
-    { "events", "Event", "index seats categories areas" }, { "event", "Event" }, { "remove-event", "EventRemoved" },
+    { "events", "Event", "index seats categories areas notes" }, { "event", "Event", "notes" },
+    { "add-event", "Event", "seats categories areas" }, { "remove-event", "EventRemoved" },
     { "charts", "Chart", "index notes plan" }, { "add-chart", "Chart" }, { "waits", "Wait", "index waiting already" },
     { "wait", "Wait" }, { "wait", "Order" }, { "admissions", "Admission", "index" }, { "admit", "Admission" },
     { "explain", "Explanation" }, { "block", "Blocked" }, { "get", "Value" }, { "key", "Key", "key index" },
