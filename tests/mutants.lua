@@ -306,8 +306,8 @@ return {
     {
         name = "refusal-not-remembered", breaks = "a refusal with a request id is remembered like a grant",
         file = "src/service/requests/batch_fill.c",
-        from = "if (id.len > 0 && is_final_result(b->answer->code) &&",
-        to = "if (id.len > 0 && is_final_result(b->answer->code) && b->answer->code == 0 &&",
+        from = "if (id.len > 0 && is_final_result(b->response->code) &&",
+        to = "if (id.len > 0 && is_final_result(b->response->code) && b->response->code == 0 &&",
         test = "test_service", case = "test_request_ids_deduplicate",
     },
     {

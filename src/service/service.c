@@ -42,7 +42,7 @@ static void respond_to_client(struct pending *p, const struct answer *a)
     r->cb(r, a);
 }
 
-static const struct pending_origin from_client = { .answer = respond_to_client };
+static const struct pending_origin from_client = { .respond = respond_to_client };
 
 /* Delivers the response to a transaction. If an old leader rejects a retried transaction as
  * unsupported, the previous leader may still have run it, so the client gets UNKNOWN. */
@@ -55,7 +55,7 @@ static void respond_to_transaction(struct pending *p, const struct answer *a)
     respond_to_client(p, open ? &(struct answer){ .code = unknown.code, .error = &unknown } : a);
 }
 
-static const struct pending_origin from_exec = { .answer = respond_to_transaction };
+static const struct pending_origin from_exec = { .respond = respond_to_transaction };
 
 static void error_closing(struct error *e)
 {
@@ -181,7 +181,7 @@ void service_cancel(struct service *s, struct request *r)
     if (p != NULL) {
         r->impl = NULL;
         p->r = NULL;
-        p->answered = true; /* This prevents evaluation. The request's container frees it. */
+        p->responded = true; /* This prevents evaluation. The request's container frees it. */
         node_command_cancel(p);
     }
 }

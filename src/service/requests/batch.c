@@ -45,12 +45,12 @@
 #define NEXT_REQUEST_NS (150ull * 1000)
 
 struct batches {
-    struct response_groups flight; /* GROUP_ENTRY and GROUP_ROUND groups, in evaluation order. */
-    uint64_t newest_in_flight;     /* Index of the newest entry in flight, or 0 if none. */
-    uint64_t newest_proposed_ns;   /* Monotonic time at which that entry was proposed. */
-    uint64_t commit_ns;            /* Duration of the most recent commit. */
-    struct policy_response answer; /* Response to the request being evaluated. */
-    struct buf entry;              /* The log entry being filled. */
+    struct response_groups flight;   /* GROUP_ENTRY and GROUP_ROUND groups, in evaluation order. */
+    uint64_t newest_in_flight;       /* Index of the newest entry in flight, or 0 if none. */
+    uint64_t newest_proposed_ns;     /* Monotonic time at which that entry was proposed. */
+    uint64_t commit_ns;              /* Duration of the most recent commit. */
+    struct policy_response response; /* Response to the request being evaluated. */
+    struct buf entry;                /* The log entry being filled. */
 };
 
 struct batches *batches_new(void) { return mem_zalloc(sizeof(struct batches)); }
@@ -59,7 +59,7 @@ void batches_free(struct batches *b)
 {
     if (b != NULL) {
         response_groups_free(&b->flight);
-        policy_response_free(&b->answer);
+        policy_response_free(&b->response);
         buf_free(&b->entry);
         mem_free(b);
     }
@@ -75,7 +75,7 @@ static void requeue_group(struct service *s, struct response_group *g)
     s->queue = (struct pending_list){ 0 };
     struct pending *p;
     while ((p = pending_pop(&old)) != NULL) {
-        if (p->answered) {
+        if (p->responded) {
             pending_free(p);
         } else {
             pending_route(p);
@@ -229,7 +229,7 @@ static void reject_queued_writes(struct service *s, const struct error *e)
 static bool run_one_batch(struct service *s)
 {
     struct batches *all = s->batches;
-    struct batch b = { .answer = &all->answer, .entry = &all->entry };
+    struct batch b = { .response = &all->response, .entry = &all->entry };
     struct error e;
     error_clear(&e);
     int rc = cluster_batch_open(s->cluster, &b.index, &b.time_ms, &e);
@@ -260,9 +260,9 @@ static bool run_one_batch(struct service *s)
  * They need no batch. */
 static void move_reads(struct service *s)
 {
-    while (s->queue.first != NULL && (s->queue.first->is_read || s->queue.first->answered)) {
+    while (s->queue.first != NULL && (s->queue.first->is_read || s->queue.first->responded)) {
         struct pending *p = pending_pop(&s->queue);
-        if (p->answered) {
+        if (p->responded) {
             pending_free(p);
         } else {
             pending_set_state(p, PENDING_READ);
@@ -332,12 +332,12 @@ void batch_committed(struct service *s, uint64_t index)
  * nothing is evaluated again. */
 static void retry_or_fail(struct pending *p)
 {
-    if (!p->wrote && !p->answered) {
+    if (!p->wrote && !p->responded) {
         pending_route(p);
         return;
     }
     bool has_id = p->id.len > 0 || (p->call.request.len > 0 && !p->call.dry_run);
-    if (p->answered || !has_id || p->peer != NULL) {
+    if (p->responded || !has_id || p->peer != NULL) {
         pending_respond_unknown(p, "leadership was lost before the request was committed");
         pending_free(p);
     } else {

@@ -43,7 +43,7 @@ static bool is_final_result(int code)
 static int store_request_result(struct service *s, const struct batch *b, const struct pending *p,
                                 struct span id, struct error *e)
 {
-    const struct policy_response *a = b->answer;
+    const struct policy_response *a = b->response;
     struct effect f = {
         .kind = EFFECT_RESULT,
         .user = p->user.name,
@@ -72,14 +72,14 @@ static void rebuild_rejection(struct service *s, const struct batch *b, const st
 {
     struct store *store = cluster_store(s->cluster);
     store_tx_begin(store);
-    policy_evaluate(s->policy, store, &p->call, &p->user, b->time_ms, b->index, b->answer);
+    policy_evaluate(s->policy, store, &p->call, &p->user, b->time_ms, b->index, b->response);
     store_tx_undo(store);
-    if (b->answer->code != known->code) {
-        policy_repeat_response(s->policy, store, &p->call, known, b->index, b->answer);
+    if (b->response->code != known->code) {
+        policy_repeat_response(s->policy, store, &p->call, known, b->index, b->response);
     }
 }
 
-/* Puts the earlier result of request `id` into b->answer. Returns false if the ID is unknown. */
+/* Puts the earlier result of request `id` into b->response. Returns false if the ID is unknown. */
 static bool replay_known_result(struct service *s, const struct batch *b, const struct pending *p,
                                 struct span id)
 {
@@ -93,18 +93,18 @@ static bool replay_known_result(struct service *s, const struct batch *b, const 
     if (same && known.code != 0) {
         rebuild_rejection(s, b, p, &known);
     } else if (same) {
-        policy_repeat_response(s->policy, store, &p->call, &known, b->index, b->answer);
+        policy_repeat_response(s->policy, store, &p->call, &known, b->index, b->response);
     } else {
-        set_rejection(b->answer, ERR_CONFLICT,
+        set_rejection(b->response, ERR_CONFLICT,
                       "this request ID was already used with different arguments; nothing was done",
                       "use a new ID for a new request");
-        b->answer->error.reason = REASON_REQUEST_ID_REUSED;
+        b->response->error.reason = REASON_REQUEST_ID_REUSED;
     }
     return true;
 }
 
 /* Detects a write that a client library retried without a request ID (see resend.h), and puts the
- * earlier result into b->answer. Returns false if the write is new. */
+ * earlier result into b->response. Returns false if the write is new. */
 static bool replay_resent_result(struct service *s, const struct batch *b, const struct pending *p,
                                  struct span id)
 {
@@ -132,7 +132,7 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
         if (b->transactions > 0) {
             return false;
         }
-        set_rejection(b->answer, ERR_TOOBIG, "the request is too large for one log entry",
+        set_rejection(b->response, ERR_TOOBIG, "the request is too large for one log entry",
                       "split it into smaller requests");
         return true;
     }
@@ -141,7 +141,7 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
         .command = span_of(p->call.def->name),
         .args = span_make((const char *)p->call.argv.data, p->call.argv.len),
         .request = id,
-        .code = b->answer->code,
+        .code = b->response->code,
         .effects = effects,
     };
     entry_add(b->entry, &tx);
@@ -155,13 +155,13 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
 static void record_rejection(struct service *s, const struct batch *b, const struct pending *p)
 {
     if (s->recorder != NULL && !p->call.dry_run && p->call.def->read == READ_NONE &&
-        is_final_result(b->answer->code)) {
+        is_final_result(b->response->code)) {
         struct rejection_record r = {
             .index = b->index,
             .position = b->transactions,
             .time_ms = b->time_ms,
             .digest = store_digest(cluster_store(s->cluster)),
-            .code = b->answer->code,
+            .code = b->response->code,
             .user = p->user.name,
             .argv = span_make((const char *)p->call.argv.data, p->call.argv.len),
         };
@@ -198,30 +198,30 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
             return true;
         }
         store_tx_begin(store);
-        policy_evaluate(s->policy, store, &p->call, &p->user, b->time_ms, b->index, b->answer);
-        if (b->answer->code == ERR_INTERNAL) {
-            active_policy_report_error(s, &b->answer->error);
+        policy_evaluate(s->policy, store, &p->call, &p->user, b->time_ms, b->index, b->response);
+        if (b->response->code == ERR_INTERNAL) {
+            active_policy_report_error(s, &b->response->error);
         }
-        if (b->answer->code != 0 && id.len == 0) {
+        if (b->response->code != 0 && id.len == 0) {
             record_rejection(s, b, p);
         }
-        if (id.len > 0 && is_final_result(b->answer->code) &&
+        if (id.len > 0 && is_final_result(b->response->code) &&
             store_request_result(s, b, p, id, &e) != 0) {
             store_tx_undo(store);
-            set_rejection(b->answer, ERR_INTERNAL, e.message,
+            set_rejection(b->response, ERR_INTERNAL, e.message,
                           "nothing was done; report this to the operator");
         } else if (!add_transaction(s, b, p, id)) {
             return false;
         }
     }
-    if (b->answer->code == ERR_INTERNAL) {
+    if (b->response->code == ERR_INTERNAL) {
         /* This is a bug in the policy and says nothing about the state, so respond without
          * confirming leadership. Otherwise a failed confirmation would retry the request on the
          * next leader, and a policy that loops would stall every node in turn. */
-        response_group_reject(b->immediate, p, &b->answer->error);
+        response_group_reject(b->immediate, p, &b->response->error);
         return true;
     }
-    response_group_add(b->evaluated, p, b->answer);
+    response_group_add(b->evaluated, p, b->response);
     return true;
 }
 
@@ -251,7 +251,7 @@ void batch_fill(struct service *s, struct batch *b)
             look_ahead(s);
         }
         struct pending *p = pending_pop(&s->queue);
-        if (p->answered) {
+        if (p->responded) {
             pending_free(p);
         } else if (p->is_read) {
             pending_set_state(p, PENDING_READ);

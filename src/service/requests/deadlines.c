@@ -69,7 +69,7 @@ struct sweep {
 
 static bool is_overdue(const struct sweep *w, const struct pending *p)
 {
-    if (p->answered || p->state == PENDING_NODE) {
+    if (p->responded || p->state == PENDING_NODE) {
         return false;
     }
     bool undecided = (p->state == PENDING_QUEUED && !p->may_be_in_log) || p->state == PENDING_INDEX;
@@ -79,7 +79,7 @@ static bool is_overdue(const struct sweep *w, const struct pending *p)
 
 static void fail_overdue(const struct sweep *w, struct pending *p)
 {
-    if (p->answered) {
+    if (p->responded) {
         return; /* The callback of another request already responded to it. */
     }
     if (w->now >= p->deadline_ms) {

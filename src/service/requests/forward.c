@@ -199,7 +199,7 @@ void forward_requeue_all(struct service *s)
             continue;
         }
         release_slot(p);
-        if (p->answered) {
+        if (p->responded) {
             pending_free(p);
             continue;
         }
@@ -220,7 +220,7 @@ void forward_resend(struct service *s, uint64_t now)
             continue;
         }
         left--;
-        if (p->answered) {
+        if (p->responded) {
             release_slot(p);
             pending_free(p);
         } else if (s->leader[0] != 0 && (!p->sent || now >= p->resend_ms)) {
@@ -303,13 +303,13 @@ static void handle_response(struct service *s, const struct leader_response *a)
         return; /* The request is finished, was cancelled, or predates a restart of this node. */
     }
     int code = a->outcome == OUTCOME_ERROR ? error_from_wire(a->code.data, a->code.len) : 0;
-    if (!p->answered && (a->outcome == OUTCOME_NOT_LEADER || code == ERR_UNKNOWN)) {
+    if (!p->responded && (a->outcome == OUTCOME_NOT_LEADER || code == ERR_UNKNOWN)) {
         p->may_be_in_log = p->may_be_in_log || (code == ERR_UNKNOWN && !p->is_read);
         p->sent = false; /* The next tick or leader change sends it again. */
         return;
     }
     release_slot(p);
-    if (!p->answered) {
+    if (!p->responded) {
         deliver_response(p, a, code);
     }
     pending_free(p);

@@ -197,8 +197,8 @@ bool pending_return_to_sender(struct pending *p)
     if (p->origin->return_to_sender == NULL) {
         return false;
     }
-    if (!p->answered) {
-        p->answered = true;
+    if (!p->responded) {
+        p->responded = true;
         p->origin->return_to_sender(p);
     }
     pending_free(p);
@@ -275,10 +275,10 @@ const struct command_def *pending_find_command(struct pending *p, struct error *
 void pending_respond(struct pending *p, const struct answer *a)
 {
     struct service *s = p->service;
-    if (p->answered) {
+    if (p->responded) {
         return;
     }
-    p->answered = true;
+    p->responded = true;
     if (a->code == 0) {
         s->counters.granted++;
     } else if (a->code == ERR_UNKNOWN) {
@@ -291,7 +291,7 @@ void pending_respond(struct pending *p, const struct answer *a)
         notify_answered(s, p->parsed != 0 ? p->call.def->name : "", a->code,
                         now > p->begun_ns ? now - p->begun_ns : 0);
     }
-    p->origin->answer(p, a);
+    p->origin->respond(p, a);
 }
 
 void pending_reject(struct pending *p, const struct error *e)

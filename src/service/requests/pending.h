@@ -45,7 +45,7 @@ void shared_args_unref(struct shared_args *w);
 
 /* The callbacks that deliver a request's outcome to its sender. */
 struct pending_origin {
-    void (*answer)(struct pending *p, const struct answer *a);
+    void (*respond)(struct pending *p, const struct answer *a);
     /* Reports that the request was not evaluated, so that its sender retries. NULL for requests of
      * local clients. */
     void (*return_to_sender)(struct pending *p);
@@ -80,16 +80,17 @@ struct pending {
     uint32_t response_offset, json_len, message_len, hint_len, fields_len, facts_len;
 
     uint8_t state, resends;
-    bool answered;
-    bool wrote;            /* FLIGHT: its transaction is in the group's log entry. */
-    bool may_be_in_log;    /* An earlier attempt may already be in a log. */
-    bool is_read;          /* The command never writes. */
-    bool is_admin;         /* It is a local request whose command needs admin access. */
-    bool confirmed;        /* It is a linearizable read and leadership has been confirmed. */
-    bool sent;             /* FORWARDED: it was included in a frame that was sent. */
-    bool waits_for_others; /* INDEX: the index was returned to another client, not to this one. */
-    bool waited_for_others;
-    bool reached; /* The index that it waited for has been reached. */
+    bool responded;         /* It has its response, or was cancelled. */
+    bool wrote;             /* FLIGHT: its transaction is in the group's log entry. */
+    bool may_be_in_log;     /* An earlier attempt may already be in a log. */
+    bool is_read;           /* The command never writes. */
+    bool is_admin;          /* It is a local request whose command needs admin access. */
+    bool confirmed;         /* It is a linearizable read and leadership has been confirmed. */
+    bool sent;              /* FORWARDED: it was included in a frame that was sent. */
+    bool waits_for_others;  /* INDEX: the index was returned to another client, not to this one. */
+    bool waited_for_others; /* It has waited for an index once, and ignores other clients from now
+                               on. */
+    bool reached;           /* The index that it waited for has been reached. */
 
     uint64_t parsed; /* The value of registry_changes() when `call` was parsed, or 0. */
     char id_text[32];

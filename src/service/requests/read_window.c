@@ -31,7 +31,7 @@
 
 struct read_windows {
     struct response_groups confirming; /* GROUP_READS groups that wait for a leadership check. */
-    struct policy_response answer;     /* Response to the read being evaluated. */
+    struct policy_response response;   /* Response to the read being evaluated. */
 };
 
 /* The state of the current read window. */
@@ -48,7 +48,7 @@ void read_windows_free(struct read_windows *w)
 {
     if (w != NULL) {
         response_groups_free(&w->confirming);
-        policy_response_free(&w->answer);
+        policy_response_free(&w->response);
         mem_free(w);
     }
 }
@@ -75,7 +75,7 @@ static void on_index_reached(void *arg, int status)
     struct pending *p = arg;
     struct service *s = p->service;
     struct error e;
-    if ((status == 0 || p->waits_for_others) && !p->answered) {
+    if ((status == 0 || p->waits_for_others) && !p->responded) {
         p->reached = status == 0;
         p->waited_for_others = true;
         pending_set_state(p, PENDING_READ);
@@ -134,13 +134,13 @@ static void evaluate_read(struct service *s, struct window *w, struct pending *p
 {
     open_window(w);
     policy_evaluate(s->policy, w->store, &p->call, &p->user, store_time_ms(w->store),
-                    store_index(w->store), &s->windows->answer);
-    if (s->windows->answer.code == ERR_NOTFOUND && !p->confirmed && !p->call.any_age) {
+                    store_index(w->store), &s->windows->response);
+    if (s->windows->response.code == ERR_NOTFOUND && !p->confirmed && !p->call.any_age) {
         confirm_missing(s, w, p);
         return;
     }
     pending_set_state(p, PENDING_FLIGHT);
-    response_group_add(w->responses, p, &s->windows->answer);
+    response_group_add(w->responses, p, &s->windows->response);
 }
 
 /* Returns the lowest log index that the read may be served from: the greater of --min-index and the
@@ -222,7 +222,7 @@ static void on_reads_confirmed(void *group, int status)
     g->confirming = false;
     response_groups_remove(&s->windows->confirming, g);
     while ((p = pending_pop(&g->requests)) != NULL) {
-        if (p->answered) {
+        if (p->responded) {
             pending_free(p);
         } else if (status == 0) {
             p->confirmed = true;
@@ -274,7 +274,7 @@ void read_window_run(struct service *s)
     uint64_t stop_ns = s->env->ops->mono_ns(s->env) + READS_TIME_NS;
     struct pending *p;
     while ((p = pending_pop(&s->reads)) != NULL) {
-        if (p->answered) {
+        if (p->responded) {
             pending_free(p);
         } else {
             run_read(s, &w, p);

@@ -35,7 +35,7 @@ void batch_undone(struct service *s, uint64_t first);
 /* The batch being filled. It owns none of the objects that it points to. */
 struct batch {
     uint64_t index, time_ms, stop_ns;
-    struct policy_response *answer; /* Response to the request being evaluated. */
+    struct policy_response *response; /* Response to the request being evaluated. */
     struct buf *entry;
     struct response_group *evaluated;
     struct response_group *immediate; /* Rejections that are sent without waiting for a commit. */

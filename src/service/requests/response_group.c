@@ -106,7 +106,7 @@ void response_group_reject(struct response_group *g, struct pending *p, const st
 
 static void send_response(struct response_group *g, struct pending *p)
 {
-    if (p->answered) {
+    if (p->responded) {
         return;
     }
     if (g->text.failed) {

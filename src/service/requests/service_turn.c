@@ -21,7 +21,7 @@ static void forward_queue(struct service *s)
     struct pending *p;
     s->queue = (struct pending_list){ 0 };
     while ((p = pending_pop(&all)) != NULL) {
-        if (p->answered) {
+        if (p->responded) {
             pending_free(p);
         } else if (pending_return_to_sender(p)) {
             continue;

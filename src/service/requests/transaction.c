@@ -85,7 +85,7 @@ static void finish_part(struct transaction *t)
     if (--t->open > 0) {
         return;
     }
-    if (t->lost && p->peer == NULL && !p->answered) {
+    if (t->lost && p->peer == NULL && !p->responded) {
         p->may_be_in_log = true;
         p->wrote = false;
         pending_route(p);
