@@ -101,7 +101,7 @@ static int check_hello(struct cluster *c, struct cluster_peer *p, uint64_t *node
                     p->address, p->version / 1000000, p->version / 1000 % 1000, p->version % 1000);
         return ERR_CONFLICT;
     }
-    if (p->hello_state == HELLO_PROMISED) {
+    if (p->hello_state == HELLO_PROMISED && p->hello_cluster != c->identity.cluster_id) {
         change_fail(
             st, ERR_CONFLICT,
             "stop that node, remove its data directory, start it again and repeat this command",

@@ -339,6 +339,26 @@ static void test_learner_without_operation(void **state)
     world_free(w);
 }
 
+/* Shortly after bootstrapping, the leader's latest hello from a node may still say that the node
+ * has promised to join. That prevents add-node only if the promise was to another cluster. */
+static void test_promise_to_this_cluster_allows_add(void **state)
+{
+    (void)state;
+    struct world *w = house(600, 3, 3);
+    struct node *l = world_leader(w), *n = follower(w);
+    assert_int_equal(change_member(l, CHANGE_REMOVE, n->address, ""), 0);
+    struct cluster_peer *p = peer_find(l->c, n->address);
+    p->hello_state = HELLO_PROMISED;
+    p->hello_ms = now_ms(l->c);
+    p->hello_cluster = node_status(l).cluster_id + 1;
+    assert_int_equal(change_member(l, CHANGE_ADD, n->address, ""), ERR_CONFLICT);
+    p->hello_cluster = node_status(l).cluster_id;
+    assert_int_equal(change_member(l, CHANGE_ADD, n->address, ""), 0);
+    assert_int_equal(voters(w), 3);
+    world_check(w);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -354,6 +374,7 @@ int main(void)
         cmocka_unit_test(test_learner_never_catches_up),
         cmocka_unit_test(test_learner_while_time_stands),
         cmocka_unit_test(test_cancel),
+        cmocka_unit_test(test_promise_to_this_cluster_allows_add),
         cmocka_unit_test(test_learner_without_operation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
