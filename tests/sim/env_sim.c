@@ -1,13 +1,14 @@
-/* The simulated world: event queue, clock, randomness, timers, jobs, nodes.
+/* Implements the core of the simulation: the event queue, clocks, randomness, timers, jobs and
+ * processes.
  *
- * One binary heap of events ordered by (time, sequence). Dispatching an event sets
- * the clock and calls into the code under test, which posts further events. Nothing
- * runs outside an event, so the order of everything follows from the seed.
+ * Events are kept in a heap, ordered by time and then by sequence number. Running an event advances
+ * the clock and calls the code under test, which posts further events. The order of everything
+ * therefore follows from the seed.
  *
- * Invariants
- *   S1 time never goes back, and events of one instant run in the order posted
- *   S2 a paused node runs nothing; what came for it runs on resume in the same order
- *   S3 nothing depends on addresses of memory, on real time or on real randomness */
+ * Invariants:
+ * S1: Time never goes backward, and simultaneous events run in the order in which they were posted.
+ * S2: A paused process runs nothing. Its events run in their original order when it resumes.
+ * S3: Nothing depends on memory addresses, real time or real randomness. */
 #include "env_sim.h"
 
 #include <stdio.h>
@@ -127,7 +128,7 @@ struct event *sim_post(struct sim *sim, struct node *node, uint64_t after_ns, co
     return e;
 }
 
-/* ---- The end of a turn: one event is one turn of the node's loop --------------- */
+/* ---- Deferred callbacks: each event is one iteration of a process's event loop --------------- */
 
 static void node_undefer(struct env *env, struct env_defer *d)
 {
@@ -353,7 +354,7 @@ static void node_stay_awake(struct env *env, uint64_t until_ns)
 
 bool sim_is_awake(struct env *env) { return node_mono_ns(env) < node_of(env)->awake_until_ns; }
 
-/* Nothing runs beside it here. */
+/* A job never needs to yield, because nothing runs concurrently in the simulation. */
 static void node_rest(struct env *env, struct env_job *job) { (void)env, (void)job; }
 
 /* ---- Nodes ------------------------------------------------------------------------ */

@@ -1,39 +1,29 @@
-/* A simulated world for whole clusters in one thread: virtual clock, disks that
- * lose what was not synced, a network that delays, splits, stalls and resets, and
- * faults on request. Everything is drawn from one seed; the same seed and the same
- * calls give the same run, which sim_trace_hash() proves.
+/* A deterministic simulation of clocks, disks and networks, which runs whole clusters in one
+ * thread. All randomness comes from one seed. The same seed and the same calls produce the same
+ * run, which sim_trace_hash() verifies.
  *
- * A node is a `struct env` made by sim_env(). Its disk belongs to the address and
- * outlives it. Typical use:
+ * sim_env() creates the `struct env` of a simulated process. Its disk belongs to its address and
+ * outlives it. A test typically calls sim_new(), sim_env() and sim_listen(), starts the node's code
+ * on that env, and advances time with sim_run_until(). To restart a node, it calls sim_crash(),
+ * stops the node's code, and calls sim_env() again with the same address.
  *
- *     struct sim *sim = sim_new(seed);
- *     struct env *a = sim_env(sim, "a:1");
- *     sim_listen(a, on_accept, node);
- *     ... start the node's code on `a` ...
- *     sim_run_until(sim, 5000, is_elected, node);
- *     sim_crash(a, SIM_POWER_LOSS);
- *     ... stop the dead node's code (frees its memory), see below ...
- *     a = sim_env(sim, "a:1");            // the next life on the same disk
+ * After sim_crash(), the old env is a "ghost". Its timers, jobs and callbacks still run, so that
+ * its code can shut down and free its memory, but it no longer affects the simulation. Its writes
+ * and syncs succeed without effect, its opens and reads fail with ERR_IO, and its connections close
+ * or fail. Tests must ignore events from a ghost (see sim_is_ghost()).
  *
- * After sim_crash() the old env is a ghost: its code may wind down in the ordinary
- * way (timers and jobs run, callbacks come), so that tests can free memory, but
- * nothing of it reaches the world: file writes and syncs report success without
- * effect, opens and reads fail with ERR_IO, streams close, connects fail. Whoever
- * watches events must ignore those of a ghost (sim_is_ghost).
+ * Killing a process (SIM_KILL) loses no written data. A power loss has these effects:
  *
- * Durability (what a power loss leaves):
- *  - bytes: everything before the file's last successful sync, plus of each later
- *    write nothing, all, or a part cut at any byte;
- *  - names: everything up to the directory's last sync_dir, plus a prefix of the later
- *    changes. make_dir is durable at once (it happens only at first start);
- *  - after a failed sync the unsynced bytes are never made durable by a later one, as
- *    Linux does it, though reads still show them.
- * A kill (SIM_KILL) loses nothing that was written.
+ * - File contents survive up to the last successful sync. Each later write is kept, lost or cut at
+ *   any byte.
+ * - Directory entries survive up to the last sync_dir, plus a prefix of the later changes. make_dir
+ *   is durable immediately.
+ * - As on Linux, data whose sync has failed is still readable, but no later sync makes it durable.
  *
- * Network: order holds per direction; data comes in pieces. A blocked direction holds
- * bytes back and delivers them when it opens (as TCP retransmits); connecting through
- * it times out. A peer learns of a killed process at once (reset), of a power loss
- * only when it sends something after the machine is back. */
+ * The network preserves order in each direction and delivers data in arbitrary pieces. A blocked
+ * direction holds data until it is unblocked, like TCP retransmission, and new connections time
+ * out. A peer gets a reset immediately when a process is killed. It notices a power loss only if it
+ * sends something after the machine is back. */
 #ifndef USHER_TESTS_SIM_ENV_SIM_H
 #define USHER_TESTS_SIM_ENV_SIM_H
 
@@ -42,45 +32,48 @@
 struct sim;
 
 struct sim *sim_new(uint64_t seed);
-void sim_free(struct sim *sim); /* and all that is left in it */
+void sim_free(struct sim *sim); /* Frees the simulation and everything that is still in it. */
 
 /* ---- Time ----------------------------------------------------------------- */
 
-uint64_t sim_now(const struct sim *sim); /* virtual milliseconds since sim_new */
-/* Dispatches the next event; false when there is none. */
+uint64_t sim_now(const struct sim *sim); /* Returns the simulated milliseconds since sim_new(). */
+/* Runs the next event. Returns false if there is none. */
 bool sim_step(struct sim *sim);
-/* Steps until pred(arg) holds (true; pred may be NULL: never) or `ms` virtual
- * milliseconds have passed (false; then the clock stands exactly there). */
+/* Runs events until pred(arg) is true, and returns true. Returns false once exactly `ms` simulated
+ * milliseconds have passed. If `pred` is NULL, it runs for the whole time. */
 bool sim_run_until(struct sim *sim, uint64_t ms, bool (*pred)(void *arg), void *arg);
 void sim_run(struct sim *sim, uint64_t ms);
 
-/* Folded over every event, write and byte delivered so far. SIM_TRACE=1 in the
- * environment prints the trace to stderr. */
+/* Returns a hash over all events, writes and delivered bytes so far. Set SIM_TRACE=1 to print that
+ * trace to stderr. */
 uint64_t sim_trace_hash(const struct sim *sim);
-/* Called at the end of every event of a node; NULL: nobody. */
+/* Sets a callback that runs after every event. NULL removes it. */
 void sim_on_turn(struct sim *sim, void (*cb)(void *arg), void *arg);
-/* For a test's own choices: from the world's stream, 0 <= result < n. */
+/* Returns a number from 0 to n - 1 from the simulation's seeded generator. */
 uint64_t sim_rand(struct sim *sim, uint64_t n);
 
 /* ---- Nodes ----------------------------------------------------------------- */
 
-/* A new life at this address; the previous one must have crashed or been retired. */
+/* Starts a simulated process at `address`. Any previous process at that address must have
+ * crashed. */
 struct env *sim_env(struct sim *sim, const char *address);
 struct sim *sim_of(struct env *env);
 
 enum sim_crash { SIM_KILL, SIM_POWER_LOSS };
 void sim_crash(struct env *env, enum sim_crash how);
 bool sim_is_ghost(const struct env *env);
-bool sim_is_awake(struct env *env); /* by env_ops.stay_awake, which changes nothing here */
+/* Returns true while a request from env_ops.stay_awake is in effect. The request has no other
+ * effect in the simulation. */
+bool sim_is_awake(struct env *env);
 
-/* SIGSTOP: nothing of this node runs until sim_resume; the clock goes on. */
+/* Suspends a process like SIGSTOP until sim_resume(). The clock keeps running. */
 void sim_pause(struct env *env);
 void sim_resume(struct env *env);
 
-/* Added to the wall clock of this address, kept over lives. */
+/* Sets the offset of this address's wall clock. It persists across restarts. */
 void sim_set_wall_offset(struct env *env, int64_t ms);
 
-/* ---- What was done to them ------------------------------------------------------- */
+/* ---- Fault counters -------------------------------------------------------------------------- */
 
 #define SIM_COUNT_MAP(X)                                                                           \
     X(SIM_N_KILL, "process killed")                                                                \
@@ -128,8 +121,10 @@ const char *sim_count_text(enum sim_count what);
 void sim_count(struct sim *sim, enum sim_count what);
 uint64_t sim_counted(const struct sim *sim, enum sim_count what);
 
-/* ---- Crash points: before, in the middle of, or after an operation on a kind of file;
- * before or after a kind of message is sent or received. ------------------------------ */
+/* ---- Crash points ----
+ *
+ * A crash point is a moment before, during or after an operation on a kind of file, or before or
+ * after a kind of message is sent or received. */
 
 enum sim_file {
     FILE_LOCK,
@@ -153,23 +148,24 @@ enum sim_act {
 };
 enum sim_phase { PHASE_BEFORE, PHASE_TORN, PHASE_AFTER, SIM_PHASES };
 #define SIM_FILE_POINTS  (SIM_FILES * SIM_ACTS * SIM_PHASES)
-/* Messages: kinds are numbered by who taps them (sim_frames.c). */
+/* Limit on the kinds of messages that have crash points. sim_frames.c numbers them. */
 #define SIM_MESSAGES_MAX 48
 #define SIM_POINTS       (SIM_FILE_POINTS + SIM_MESSAGES_MAX * 4)
 
 unsigned sim_file_point(enum sim_file file, enum sim_act act, enum sim_phase phase);
-/* The other way, for points below SIM_FILE_POINTS. */
+/* These two functions decode a crash point below SIM_FILE_POINTS. */
 enum sim_file sim_point_file(unsigned point);
 enum sim_act sim_point_act(unsigned point);
 unsigned sim_message_point(unsigned message, bool receive, bool after);
 const char *sim_file_point_name(unsigned point, char out[64]);
-/* The n-th time from now that this node comes by the point it crashes there; n 0: never. */
+/* Makes the node crash the n-th time from now that it reaches `point`. An `n` of 0 cancels the
+ * crash. */
 void sim_crash_at(struct env *env, unsigned point, uint64_t n, enum sim_crash how);
-/* Whether one is still to come. */
+/* Returns true if a crash from sim_crash_at() is still pending. */
 bool sim_crash_armed(const struct env *env);
-/* What the world itself does to a disk is no point of the code. */
+/* Disables or enables all crash points, so that the simulator itself can manipulate a disk. */
 void sim_points_off(struct sim *sim, bool off);
-/* The node comes by: true when it has crashed. */
+/* Records that the node has reached a crash point. Returns true if it crashed there. */
 bool sim_point(struct env *env, unsigned point);
 uint64_t sim_point_passed(const struct sim *sim, unsigned point);
 uint64_t sim_point_crashed(const struct sim *sim, unsigned point);
@@ -179,64 +175,74 @@ uint64_t sim_point_crashed(const struct sim *sim, unsigned point);
 enum sim_op { SIM_WRITE = 1, SIM_SYNC = 2, SIM_SYNC_DIR = 4, SIM_RENAME = 8, SIM_OPEN = 16 };
 #define SIM_ANY_OP (SIM_WRITE | SIM_SYNC | SIM_SYNC_DIR | SIM_RENAME | SIM_OPEN)
 enum sim_fault { SIM_FAIL_IO, SIM_FAIL_NOSPACE, SIM_FAIL_KILL, SIM_FAIL_POWER };
-/* The n-th operation from now (1 = next) of the kinds in `ops` fails so, once. A
- * crash comes before that operation takes effect, or, for a write that is cut by
- * power loss, in the middle of it. Replaces an earlier request; n 0 cancels it. */
+/* Injects `fault` once, at the n-th next operation of the kinds in `ops`, where 1 is the next one.
+ * A crash happens before the operation takes effect, or during it for a write. This replaces any
+ * earlier request, and an `n` of 0 cancels it. */
 void sim_fail_at(struct env *env, unsigned ops, uint64_t n, enum sim_fault fault);
-uint64_t sim_op_count(const struct env *env, unsigned ops); /* of this address so far */
-/* Capacity of the disk; growing a file past it fails with ERR_NOSPACE after what fits. */
+/* Returns how many operations of the kinds in `ops` this address has performed. */
+uint64_t sim_op_count(const struct env *env, unsigned ops);
+/* Sets the disk's capacity. A write beyond it stores what fits and fails with ERR_NOSPACE. */
 void sim_set_disk_bytes(struct env *env, uint64_t bytes);
-uint64_t sim_disk_used(struct env *env); /* of this address, in bytes */
-/* Latency of one job: run() after min..max, done() the same again. */
+uint64_t sim_disk_used(struct env *env); /* Returns the bytes in use on this address's disk. */
+/* Sets the latency range of background jobs. It applies once before run() and again before
+ * done(). */
 void sim_set_job_latency(struct sim *sim, uint64_t min_us, uint64_t max_us);
-/* Damages a file as rot would, in the cache and on the platter; false when absent. */
+/* Flips one bit in both the cached and the durable contents of a file. Returns false if that byte
+ * does not exist. */
 bool sim_flip_bit(struct env *env, const char *path, uint64_t byte, unsigned bit);
-/* A random bit of a random file of this kind, where the journal owes to notice it: in a
- * log only in front of its last synced write (docs/formats.md, "Torn or damaged"). */
+/* Describes a bit that sim_rot() has flipped in a random file of the given kind. It chooses only
+ * bits whose damage the journal must detect. In a log, those are before the last synced write (see
+ * docs/internals/storage-formats.md). */
 struct sim_rot {
     char path[160];
     uint64_t byte;
     unsigned bit;
-    uint8_t flipped; /* the byte as it was left */
+    uint8_t flipped; /* Value of the byte after the flip. */
 };
 bool sim_rot(struct env *env, enum sim_file kind, struct sim_rot *out);
-/* The damage as long as nothing has written over it: flips the bit back. */
+/* Repairs a bit that sim_rot() flipped, unless it has been overwritten since. */
 void sim_unrot(struct sim *sim, const char *address, const struct sim_rot *rot);
-/* Chances per million that an operation of this address fails from now on. */
+/* Failure probabilities of an address's disk operations, in parts per million. */
 struct sim_disk_rates {
     unsigned open_ppm, read_ppm, write_ppm, sync_ppm;
-    unsigned garble_ppm; /* a read returns one flipped bit, where the journal owes to notice */
-    bool marked; /* the durable mark vouches for the whole log: it owes to notice at its end, too */
+    /* Probability that a read returns a flipped bit that the journal must detect. */
+    unsigned garble_ppm;
+    /* The durable mark covers the whole log, so bits in the last write may be flipped too. */
+    bool marked;
 };
 void sim_set_disk_rates(struct env *env, const struct sim_disk_rates *r);
-/* Disk faults that this address has met in all its lives: a node that met none since it
- * was started has no reason to give up. */
+/* Returns the number of disk faults at this address across all restarts. A node that has had none
+ * since it started must not fail. */
 uint64_t sim_disk_faults(const struct env *env);
 
 /* ---- Network ------------------------------------------------------------------ */
 
 typedef void (*sim_accept_cb)(void *arg, struct env_stream *stream);
-void sim_listen(struct env *env, sim_accept_cb cb, void *arg); /* cb NULL: stop */
+/* Accepts connections to this process. A NULL callback stops listening. */
+void sim_listen(struct env *env, sim_accept_cb cb, void *arg);
 
 struct sim_network {
-    uint64_t delay_min_us, delay_max_us; /* one way */
-    unsigned reset_ppm;                  /* connection resets per million writes */
-    unsigned split_percent;              /* pieces that are split further */
+    uint64_t delay_min_us, delay_max_us; /* Range of the one-way delay. */
+    unsigned reset_ppm;                  /* Connection resets per million writes. */
+    unsigned split_percent; /* Percentage of deliveries that are split into smaller pieces. */
 };
 void sim_set_network(struct sim *sim, const struct sim_network *n);
-/* What happens to bytes and, where somebody taps the links (sim_frames.c), to messages. */
+/* Rates of corrupted, lost, replayed and delayed messages. All except corruption need the
+ * interception in sim_frames.c. */
 struct sim_messages {
-    unsigned flip_ppm; /* writes of which one bit is flipped on the way */
+    unsigned flip_ppm; /* Writes per million that get one bit flipped in transit. */
     unsigned loss_percent, replay_percent, delay_percent;
-    uint64_t delay_max_ms; /* of replayed and delayed messages */
+    uint64_t delay_max_ms; /* Maximum delay of a replayed or delayed message. */
 };
 void sim_set_messages(struct sim *sim, const struct sim_messages *m);
-/* One direction between two addresses; "*" stands for every address. */
+/* Blocks or unblocks traffic in one direction. "*" matches every address. */
 void sim_block(struct sim *sim, const char *from, const char *to, bool blocked);
-void sim_cut(struct sim *sim, const char *a, const char *b); /* both directions */
-void sim_isolate(struct sim *sim, const char *address);      /* from everybody */
-void sim_heal(struct sim *sim);                              /* all directions open */
-/* Resets every connection between the two now. */
+/* Blocks both directions between two addresses. */
+void sim_cut(struct sim *sim, const char *a, const char *b);
+/* Blocks all traffic to and from an address. */
+void sim_isolate(struct sim *sim, const char *address);
+void sim_heal(struct sim *sim); /* Unblocks all traffic. */
+/* Resets every connection between two addresses. */
 void sim_reset(struct sim *sim, const char *a, const char *b);
 
 #endif

@@ -1,4 +1,5 @@
-/* See env_sim_bytes.h. Invariant: bytes of the last page behind `size` are zero. */
+/* Stores the sparse contents of a simulated file. Invariant: The bytes of the last page beyond
+ * `size` are zero. */
 #include "env_sim_bytes.h"
 
 #include <stdlib.h>

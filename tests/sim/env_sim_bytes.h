@@ -1,5 +1,5 @@
-/* Sparse contents of a simulated file: pages of 4 KiB, absent ones read as zero, so
- * that preallocated segments cost nothing. */
+/* The sparse contents of a simulated file, stored in 4 KiB pages. Missing pages read as zeros, so
+ * preallocated segments use no memory. */
 #ifndef USHER_TESTS_SIM_ENV_SIM_BYTES_H
 #define USHER_TESTS_SIM_ENV_SIM_BYTES_H
 
@@ -17,7 +17,8 @@ struct bytes {
 void bytes_free(struct bytes *b);
 void bytes_resize(struct bytes *b, uint64_t size);
 void bytes_copy(struct bytes *to, const struct bytes *from);
-/* data NULL writes zeros; grows when needed. */
+/* Writes `len` bytes at offset `at`, growing the contents if needed. If `data` is NULL, it writes
+ * zeros. */
 void bytes_write(struct bytes *b, uint64_t at, const uint8_t *data, uint64_t len);
 size_t bytes_read(const struct bytes *b, uint64_t at, uint8_t *out, size_t len);
 

@@ -1,15 +1,14 @@
-/* The simulated disk of one address.
+/* Simulates the directories and the durability of one machine's disk.
  *
- * Each file has a cache (what reads see) and a durable content (what the platter
- * holds); writes go to the cache and into a list of pending writes, which a sync
- * applies to the durable content. Names work alike: changes of the directory are
- * pending until sync_dir. A power loss applies a seeded choice of what is pending,
- * then makes the cache equal to the platter.
+ * Each file has cached contents, which reads see, and durable contents. A write changes the cache
+ * and joins a list of pending writes, which a sync applies to the durable contents. Directory
+ * changes are likewise pending until sync_dir. A power loss applies a random selection of the
+ * pending changes, and then resets the cache to the durable state.
  *
- * Invariants
- *   D1 what was synced successfully is never lost, unless a test flips a bit
- *   D2 a write cut by power loss is a prefix of it, cut at any byte
- *   D3 a failed sync empties the pending list: no later sync makes those bytes durable */
+ * Invariants:
+ * D1: Successfully synced data is never lost, unless a test flips a bit.
+ * D2: A power loss cuts a write to a prefix of any length.
+ * D3: A failed sync empties the pending list, so no later sync makes those bytes durable. */
 #include "env_sim_disk.h"
 
 #include <stdlib.h>
@@ -45,7 +44,6 @@ bool path_parent_is(const char *path, const char *dir)
     return strlen(dir) == len && memcmp(path, dir, len) == 0;
 }
 
-/* Takes the path. */
 struct name *name_get(struct disk *d, char *path)
 {
     for (size_t i = 0; i < d->names_count; i++) {
@@ -119,7 +117,6 @@ void change_apply(const struct change *c)
     }
 }
 
-/* Frees the contents of files that no name, change or handle can reach any more. */
 void disk_collect(struct disk *d, const struct node *nodes)
 {
     for (struct inode **at = &d->inodes; *at != NULL;) {
@@ -183,7 +180,8 @@ void disk_free(struct disk *d)
 
 /* ---- Durability ------------------------------------------------------------------ */
 
-/* Applies a pending write to the durable content: all of it, or the first `len` bytes. */
+/* Applies a pending resize, or the first `len` bytes of a pending write, to the durable
+ * contents. */
 static void pending_apply(struct inode *i, const struct pending *p, uint64_t len)
 {
     if (p->resize) {
@@ -244,7 +242,8 @@ void disk_power_loss(struct disk *d, struct sim *sim)
     }
     d->used = 0;
     for (struct inode *i = d->inodes; i != NULL; i = i->next) {
-        if (i->pending != NULL) { /* else cache and platter are equal, D1 */
+        /* Otherwise the cache already equals the durable contents, unless a sync failed. */
+        if (i->pending != NULL) {
             inode_tear(i, sim);
             bytes_copy(&i->cache, &i->durable);
         } else if (i->failed) {
@@ -255,8 +254,8 @@ void disk_power_loss(struct disk *d, struct sim *sim)
     }
 }
 
-/* Whether anything but zeros is written: cut tails are overwritten with zeros, and those
- * are no evidence of anything. */
+/* Returns true if a write contains a nonzero byte. The journal overwrites a discarded tail with
+ * zeros, and such a write does not help it detect earlier damage. */
 static bool is_data(const uint8_t *data, uint64_t len)
 {
     for (uint64_t i = 0; data != NULL && i < len; i++) {

@@ -1,5 +1,5 @@
-/* The simulated disk's inside, shared by env_sim_disk.c (names and durability) and
- * env_sim_file.c (the file functions, faults). */
+/* Internals of the simulated disk, shared by env_sim_disk.c (directories and durability) and
+ * env_sim_file.c (file operations and faults). */
 #ifndef USHER_TESTS_SIM_ENV_SIM_DISK_H
 #define USHER_TESTS_SIM_ENV_SIM_DISK_H
 
@@ -7,9 +7,9 @@
 #include "env_sim_internal.h"
 
 struct pending {
-    bool resize; /* to `at` bytes */
+    bool resize; /* This change resizes the file to `at` bytes instead of writing. */
     uint64_t at, len;
-    uint8_t *data; /* NULL: zeros */
+    uint8_t *data; /* The bytes to write, or NULL for zeros. */
     struct pending *next;
 };
 
@@ -17,9 +17,10 @@ struct inode {
     struct bytes cache, durable;
     struct pending *pending, **tail;
     struct env_file *locked_by;
-    bool dir, failed; /* failed: a sync did, so the cache may hold what the platter does not */
-    /* Where the newest synced write of data began, and the newest write at all: damage in
-     * front of the former is provable. */
+    /* `failed` means that a sync has failed, so the cache may differ from the durable contents. */
+    bool dir, failed;
+    /* Start offsets of the newest synced data write and of the newest data write. The journal can
+     * detect damage before proof_at. */
     uint64_t proof_at, write_at;
     struct inode *next;
 };
@@ -29,7 +30,7 @@ struct name {
     struct inode *cache, *durable;
 };
 
-/* A change of one directory entry, or of two at once (rename). */
+/* An unsynced change of one directory entry, or of two for a rename. */
 struct change {
     struct name *names[2];
     struct inode *inodes[2];
@@ -42,33 +43,38 @@ struct disk {
     struct inode *inodes;
     struct change *changes, **tail;
     uint64_t capacity;
-    uint64_t used; /* sum of the cached sizes */
+    uint64_t used; /* Total size of the cached contents of all files. */
 };
 
 struct env_file {
     struct node *node;
-    struct inode *inode; /* NULL after a crash */
+    struct inode *inode; /* NULL after the process has crashed. */
     int flags;
     char *path;
     struct env_file *prev, *next;
 };
 
-char *path_clean(const char *path); /* a copy without trailing slashes */
+/* Returns an allocated copy of `path` without trailing slashes. */
+char *path_clean(const char *path);
 size_t path_parent_len(const char *path);
 bool path_parent_is(const char *path, const char *dir);
-struct name *name_get(struct disk *d, char *path); /* takes the path; made when absent */
+/* Returns the directory entry for `path`, creating it if needed. Takes ownership of `path`. */
+struct name *name_get(struct disk *d, char *path);
 bool dir_exists(struct disk *d, const char *path, size_t len);
 struct inode *inode_new(struct disk *d, bool dir);
-/* A change of one name, or of two at once (b may be NULL); at once in the cache. */
+/* Points entry `a` at inode `ai`, and entry `b` at `bi` unless `b` is NULL. The change is visible
+ * immediately but is not durable yet. */
 void change_add(struct disk *d, struct name *a, struct inode *ai, struct name *b, struct inode *bi);
-void change_apply(const struct change *c); /* makes it durable */
-/* Frees files that no name, change or handle of these nodes can reach any more. */
+void change_apply(const struct change *c); /* Makes a directory change durable. */
+/* Frees the files that no directory entry, pending change or open handle of `nodes` refers to. */
 void disk_collect(struct disk *d, const struct node *nodes);
-/* A write (data NULL: zeros) or a resize to `at`: in the cache now, pending for the platter. */
+/* Writes to a file, or resizes it to `at` bytes. The change is visible immediately and stays
+ * pending until a sync. If `data` is NULL, it writes zeros. */
 void inode_change(struct disk *d, struct inode *i, bool resize, uint64_t at, const void *data,
                   uint64_t len);
 void inode_sync(struct inode *i);
-/* What is left of the pending writes when they fail or the power does. */
+/* Randomly keeps, cuts or drops each pending write, as happens after a failed sync or a power
+ * loss. */
 void inode_tear(struct inode *i, struct sim *sim);
 uint64_t disk_used_bytes(const struct disk *d);
 enum sim_file file_kind(const char *path);

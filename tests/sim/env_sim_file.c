@@ -1,6 +1,5 @@
-/* The file functions of the simulated env, and the faults that tests ask for: every
- * operation is counted, and may fail or crash its node instead of taking effect. What a
- * write or a sync means for durability is in env_sim_disk.c. */
+/* Implements the file operations of the simulated environment and injects faults into them. Each
+ * operation is counted, and may fail or crash its process. env_sim_disk.c models durability. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,7 +20,8 @@ static unsigned op_slot(unsigned op)
     return slot;
 }
 
-/* Counts the operation; true when it must fail now, with *fault saying how. */
+/* Counts an operation. Returns true and sets *fault if sim_fail_at() has scheduled a fault for
+ * it. */
 static bool faulted(struct node *n, unsigned op, enum sim_fault *fault)
 {
     struct host *h = n->host;
@@ -35,7 +35,7 @@ static bool faulted(struct node *n, unsigned op, enum sim_fault *fault)
     return true;
 }
 
-/* By chance, at the rates that were set for this address. */
+/* Returns true with a probability of `ppm` parts per million, and counts that as a disk fault. */
 static bool unlucky(struct node *n, unsigned ppm, enum sim_count what)
 {
     if (ppm == 0 || rand_below(&n->sim->random, 1000000) >= ppm) {
@@ -57,7 +57,8 @@ static bool passes(struct node *n, enum sim_file file, enum sim_act act, enum si
     return sim_point(&n->env, sim_file_point(file, act, phase));
 }
 
-/* For operations that fail or crash as a whole. -1: go on. */
+/* Injects any scheduled fault into an operation that cannot partly succeed. Returns -1 if there is
+ * no fault, 0 if the process crashed, or an error code. */
 static int fault_whole(struct node *n, unsigned op, const char *path, struct error *e)
 {
     enum sim_fault fault;
@@ -233,7 +234,8 @@ static int disk_read(struct env_file *f, uint64_t at, void *out, size_t len, siz
     return 0;
 }
 
-/* What of a growing write still fits on the disk. */
+/* Returns true if a write or resize fits on the disk. Otherwise it reduces *len to the part that
+ * fits. */
 static bool fits(struct node *n, const struct env_file *f, bool resize, uint64_t at, uint64_t *len)
 {
     struct disk *d = n->host->disk;
@@ -250,8 +252,8 @@ static bool fits(struct node *n, const struct env_file *f, bool resize, uint64_t
     return false;
 }
 
-/* The kernel keeps nothing of such a file: to write a part of a block it reads the rest, and
- * what it reads may be wrong this once and is written back. */
+/* May corrupt the bytes before `at` in the same block. With direct I/O, writing part of a block
+ * means reading the rest and writing it back, so a bad read becomes permanent. */
 static void garble_around(struct env_file *f, uint64_t at)
 {
     uint64_t from = at - at % ENV_BLOCK_BYTES, limit = garble_limit(f);
@@ -262,13 +264,13 @@ static void garble_around(struct env_file *f, uint64_t at)
     }
 }
 
-/* One change of a file's content with everything that may go wrong: `data` NULL for
- * zeros; `resize` sets the size to `at`. */
+/* Writes to a file or resizes it to `at` bytes, with all crash points and faults. If `data` is
+ * NULL, it writes zeros. */
 static int file_change(struct env_file *f, bool resize, uint64_t at, const void *data, uint64_t len,
                        struct error *e)
 {
     if (f->inode == NULL) {
-        return 0; /* a ghost writes into the void */
+        return 0; /* Writes of a crashed process have no effect. */
     }
     ASSERT((f->flags & ENV_WRITE) != 0);
     struct node *n = f->node;
@@ -282,7 +284,7 @@ static int file_change(struct env_file *f, bool resize, uint64_t at, const void 
     struct inode *inode = f->inode;
     uint64_t part = rand_below(&n->sim->random, len + 1);
     if (!resize && passes(n, kind, act, PHASE_TORN)) {
-        /* The crash has closed the file; the kernel takes the part all the same. */
+        /* The process has crashed, but part of the write still reaches the disk. */
         inode_change(n->host->disk, inode, false, at, data, part);
         inode_sync(inode);
         return 0;
@@ -291,7 +293,7 @@ static int file_change(struct env_file *f, bool resize, uint64_t at, const void 
     bool fails =
         faulted(n, SIM_WRITE, &fault) || unlucky(n, n->host->rates.write_ppm, SIM_N_WRITE_EIO);
     if (fails && fault != SIM_FAIL_POWER && !resize) {
-        len = part; /* some of it got through */
+        len = part; /* Only part of the failed write takes effect. */
     }
     if (!resize && (f->flags & ENV_DIRECT) != 0) {
         garble_around(f, at);
@@ -460,7 +462,8 @@ static int disk_sync_dir(struct env *env, const char *path, struct error *e)
     if (unlucky(n, n->host->rates.sync_ppm, SIM_N_SYNC_EIO)) {
         return no_luck(path, e);
     }
-    /* Of the newest change: that is why it is synced. */
+    /* The crash point is named after the most recently changed file, which is the reason for this
+     * sync. */
     enum sim_file kind = FILE_LOCK;
     for (const struct change *c = d->changes; c != NULL; c = c->next) {
         kind = file_kind(c->names[c->names[1] != NULL ? 1 : 0]->path);

@@ -1,4 +1,4 @@
-/* Shared by the parts of the simulated env; nobody else includes this. */
+/* Internal structures of the simulated environment. */
 #ifndef USHER_TESTS_SIM_ENV_SIM_INTERNAL_H
 #define USHER_TESTS_SIM_ENV_SIM_INTERNAL_H
 
@@ -7,26 +7,26 @@
 #define NODES_MAX  64
 #define MS_NS      UINT64_C(1000000)
 #define US_NS      UINT64_C(1000)
-#define WALL_START UINT64_C(1767225600000) /* 2026-01-01 */
+#define WALL_START UINT64_C(1767225600000) /* The wall clock starts at 2026-01-01 00:00 UTC. */
 
 struct node;
 struct event;
 
-/* What outlives a node: kept per address. */
+/* A simulated machine. It has one address and outlives the processes that run on it. */
 struct host {
     struct sim *sim;
     char *address;
     unsigned index;
-    struct node *node; /* the living one, or NULL */
+    struct node *node; /* The running process, or NULL. */
     struct disk *disk;
     int64_t wall_offset_ms;
     unsigned lives;
-    bool powered; /* the machine's kernel answers (refuses, resets) */
+    bool powered; /* The machine has power, so its kernel rejects and resets connections. */
     unsigned fault_ops;
-    uint64_t fault_in; /* 0: none */
+    uint64_t fault_in; /* Operations until the injected fault, or 0 if there is none. */
     enum sim_fault fault;
     uint64_t op_counts[5];
-    uint64_t point_in; /* crash point asked for; 0: none */
+    uint64_t point_in; /* Passes of `point` until the crash, or 0 if there is none. */
     unsigned point;
     enum sim_crash point_how;
     struct sim_disk_rates rates;
@@ -34,11 +34,12 @@ struct host {
 };
 
 struct node {
-    struct env env; /* first: struct env * and struct node * are the same pointer */
+    /* This must be the first member, so that an env pointer can be cast to a node pointer. */
+    struct env env;
     struct host *host;
     struct sim *sim;
     bool ghost, paused;
-    struct event *deferred, **deferred_tail; /* while paused */
+    struct event *deferred, **deferred_tail; /* Events that arrived while the process was paused. */
     struct env_defer *defer, **defer_tail;
     uint64_t random;
     uint64_t awake_until_ns;
@@ -55,12 +56,14 @@ typedef void (*event_cb)(struct node *node, void *a, uint64_t b);
 struct event {
     uint64_t at_ns, sequence;
     const char *what;
-    struct node *node; /* runs there: deferred while it is paused; NULL: the world's */
+    /* The process that runs the event, whose pause delays it. NULL if the event belongs to no
+     * process. */
+    struct node *node;
     event_cb cb;
     void *a;
     uint64_t b;
     bool canceled;
-    struct event *next; /* in node->deferred */
+    struct event *next; /* Link in node->deferred. */
 };
 
 struct sim {
@@ -70,8 +73,8 @@ struct sim {
     size_t heap_len, heap_cap;
     struct host *hosts[NODES_MAX];
     unsigned hosts_count;
-    struct node *nodes; /* newest first, ghosts included */
-    struct node *turn;  /* whose event is being dispatched */
+    struct node *nodes; /* All processes including crashed ones, newest first. */
+    struct node *turn;  /* The process whose event is running. */
     bool blocked[NODES_MAX][NODES_MAX];
     struct sim_network network;
     struct sim_messages messages;
@@ -85,8 +88,9 @@ struct sim {
     uint64_t points_passed[SIM_POINTS], points_crashed[SIM_POINTS];
 };
 
-void *sim_alloc(size_t bytes); /* zeroed, never NULL; plain malloc, so that a test's
-                                  injected allocation failures hit only real code */
+/* Allocates zeroed memory, and aborts on failure. It bypasses base/mem.h, so that injected
+ * allocation failures affect only the code under test. */
+void *sim_alloc(size_t bytes);
 uint64_t rand_next(uint64_t *state);
 uint64_t rand_below(uint64_t *state, uint64_t n);
 uint64_t rand_between(uint64_t *state, uint64_t lo, uint64_t hi);
@@ -94,15 +98,17 @@ uint64_t rand_between(uint64_t *state, uint64_t lo, uint64_t hi);
 struct event *sim_post(struct sim *sim, struct node *node, uint64_t after_ns, const char *what,
                        event_cb cb, void *a, uint64_t b);
 void sim_trace(struct sim *sim, const struct node *node, const char *what, uint64_t a, uint64_t b);
-struct host *sim_host(struct sim *sim, const char *address); /* made when absent */
+/* Returns the machine with this address, creating it if needed. */
+struct host *sim_host(struct sim *sim, const char *address);
 
 /* env_sim_disk.c */
 struct disk *disk_new(void);
 void disk_free(struct disk *d);
 void disk_power_loss(struct disk *d, struct sim *sim);
-void disk_close_files(struct node *n); /* crash: handles go dead, locks are released */
+/* Invalidates a crashed process's file handles and releases its locks. */
+void disk_close_files(struct node *n);
 void disk_free_files(struct node *n);
-extern const struct env_ops disk_ops; /* only the file functions are filled */
+extern const struct env_ops disk_ops; /* Only the file functions are set. */
 
 /* env_sim_net.c */
 void net_connect(struct env *env, const char *address, env_connect_cb cb, void *arg);

@@ -1,15 +1,15 @@
-/* The simulated network: connections between addresses.
+/* Simulates TCP connections between addresses.
  *
- * A write becomes a chunk in the receiver's FIFO plus an "arrive" event; an arrive
- * event takes the front chunk into the receiver's inbox (the kernel's buffer), and
- * "flush" events hand the inbox to the code in pieces. Since arrivals take whatever
- * is in front, order holds however they are delayed. Arrivals that may not happen
- * now (direction blocked, inbox full) are counted in `stalled` and posted again later.
+ * A write adds a chunk to the receiver's queue and posts an "arrive" event. That event moves the
+ * first queued chunk to the receiver's inbox, which represents the kernel's buffer. "flush" events
+ * then deliver the inbox in pieces. An arrival always takes the first chunk, so delays cannot
+ * reorder data. If the direction is blocked or the inbox is full, the arrival is counted in
+ * `stalled` and posted again later.
  *
- * Invariants
- *   N1 bytes arrive in order, without gaps, until the stream ends
- *   N2 `closed` comes exactly once and last; after net_close no data comes
- *   N3 a stream's memory lives as long as its node, so late events are harmless */
+ * Invariants:
+ * N1: Bytes arrive in order and without gaps until the stream ends.
+ * N2: The `closed` callback runs exactly once and last. No data is delivered after net_close().
+ * N3: A stream's memory lives as long as its node, so late events are harmless. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,7 +33,7 @@ struct env_stream {
     const struct env_stream_events *events;
     void *arg;
     bool started, closing, dead, eof, flush_posted;
-    bool paused, finished /* writes no more */, told_end;
+    bool paused, finished /* The write side is shut down. */, told_end;
     int eof_status;
     struct chunk *incoming, **incoming_tail;
     uint64_t last_arrival_ns;
@@ -117,7 +117,7 @@ static size_t piece_bytes(struct sim *sim, size_t available)
     return n;
 }
 
-/* The other side has finished, and still reads. */
+/* Returns true if the peer has shut down its write side but is still reading. */
 static bool half_open(const struct env_stream *s)
 {
     return s->eof_status == 0 && s->peer->finished && !s->peer->closing && !s->peer->dead;
@@ -175,7 +175,7 @@ static void tell_drained(struct node *node, void *a, uint64_t b)
     }
 }
 
-/* The other kernel says that there is no such connection (any more). */
+/* Delivers a connection reset to a stream. */
 static void reset(struct node *world, void *a, uint64_t b)
 {
     (void)world;
@@ -207,8 +207,8 @@ static void arrive(struct node *world, void *a, uint64_t b)
         return;
     }
     if (gone) {
-        /* Nobody here: a living kernel answers with a reset, a machine without
-         * power does not. */
+        /* The receiver is closed. Its kernel responds with a reset, unless the machine has no
+         * power. */
         if (s->node->host->powered) {
             post_reset(from);
         }
@@ -277,7 +277,7 @@ void net_write(struct env_stream *s, struct buf *b)
 
 size_t net_queued(struct env_stream *s) { return s->queued; }
 
-/* No work takes time here: what is written is on its way already. */
+/* There is nothing to flush, because simulated writes are sent immediately. */
 void net_push(struct env_stream *s) { (void)s; }
 
 void net_pause(struct env_stream *s, bool paused)
@@ -318,7 +318,7 @@ void net_close(struct env_stream *s)
         return;
     }
     if (s->queued > 0 && sim_rand(sim, 2) == 0) {
-        drop_incoming(s->peer); /* what had not left this machine never will */
+        drop_incoming(s->peer); /* Closing may discard data that has not been sent yet. */
     }
     send_chunk(s, (struct buf)BUF_INIT, true);
 }
@@ -429,7 +429,7 @@ void net_connect(struct env *env, const char *address, env_connect_cb cb, void *
     sim_post(n->sim, NULL, delay_ns(n->sim), "connect", connect_arrives, c, 0);
 }
 
-/* ---- Crashes and cuts -------------------------------------------------------------- */
+/* ---- Crashes and partitions ------------------------------------------------------------------ */
 
 void net_crashed(struct node *n, enum sim_crash how)
 {

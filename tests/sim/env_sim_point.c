@@ -1,9 +1,9 @@
-/* What was done to the nodes, counted, and the named places where they can be made to
- * crash. A file point's name says what the code was about to do, e.g. "log write torn",
- * "vote sync before", "snapshot rename after": the kind of file follows from its name in
- * the data directory, a directory's sync counts for the kind whose name it makes durable.
- * The names stand at the env's boundary, so that release builds carry nothing of it and a
- * point can neither be forgotten nor drift from the code. */
+/* Implements fault counters, crash points and the corruption of stored bits.
+ *
+ * A file crash point is named after the operation in progress, as in "log write torn" or "snapshot
+ * rename after". The kind of file is derived from its name, and a directory sync counts for the
+ * file whose name it makes durable. The points are defined at the env's boundary, so release builds
+ * contain no test hooks and the points always match the code. */
 #include <stdio.h>
 #include <string.h>
 
@@ -114,9 +114,9 @@ uint64_t sim_point_crashed(const struct sim *sim, unsigned point)
     return sim->points_crashed[point];
 }
 
-/* ---- Rot -------------------------------------------------------------------------------- */
+/* ---- Corrupting stored bits ------------------------------------------------------------------ */
 
-/* The end of what may be damaged so that the journal owes to notice it. */
+/* Returns the file offset below which the journal must detect any damage. */
 uint64_t rot_limit(const struct inode *i, enum sim_file kind)
 {
     return kind == FILE_LOG ? i->proof_at : i->cache.size;
@@ -164,7 +164,7 @@ bool sim_rot(struct env *env, enum sim_file kind, struct sim_rot *out)
     out->byte = rand_below(&sim->random, rot_limit(chosen->cache, kind));
     out->bit = (unsigned)rand_below(&sim->random, 8);
     if (is_being_written(chosen->cache, out->byte)) {
-        return false; /* it is about to be put right */
+        return false; /* A pending write would overwrite the damage anyway. */
     }
     (void)snprintf(out->path, sizeof out->path, "%s", chosen->path);
     flip_both(chosen->cache, out->byte, out->bit);
@@ -182,8 +182,8 @@ void sim_unrot(struct sim *sim, const char *address, const struct sim_rot *rot)
     if (name->cache == NULL) {
         return;
     }
-    /* The log's last block is written again with the right bytes: then it has been mended, or
-     * its cached copy, already. */
+    /* Check both copies separately. Rewriting the log's last block may already have repaired one or
+     * both. */
     struct bytes *both[2] = { &name->cache->cache, &name->cache->durable };
     for (int k = 0; k < 2; k++) {
         uint8_t now = 0;

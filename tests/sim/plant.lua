@@ -1,7 +1,8 @@
---- `./dev mutate --sim [--head] [NAME...]`: plants one bug at a time (tests/sim/planted.lua) and lets
---- the simulator look for it, seed after seed. Prints how many seeds each took and what was seen.
---- Works on a copy of the tree below build/planted (--head: of what is committed), which a later run
---- brings up to date.
+--- Implements `./dev mutate --sim [--head] [NAME...]`. It introduces one bug at a time from tests/sim/planted.lua, runs
+--- the simulator until it finds the bug, and prints the number of seeds and the violation.
+---
+--- It works on a copy of the source tree in build/planted, which later runs update. With --head, it copies the last
+--- commit instead of the working tree.
 package.path = "./?.lua;" .. package.path
 local process = require "spec.support.process"
 
@@ -21,7 +22,7 @@ local function bash(script)
     if status ~= 0 then error(script .. "\n" .. out .. err, 2) end
 end
 
---- Copies what differs, so that what did not change is not built again, and removes what is gone.
+--- Updates the copy of the source tree. Unchanged files are left alone so that they are not rebuilt.
 local function copy_tree()
     local files = head and "git archive HEAD | tar -x -C $copy.new"
         or [[git ls-files -z --cached --others --exclude-standard |
@@ -48,7 +49,8 @@ local function build()
     return status == 0, out .. err
 end
 
---- Runs seeds until one fails. Returns the number of seeds it took and the first complaint, or nil.
+--- Runs seeds until one fails. Returns the number of seeds and the first violation, or nil and the output if none
+--- fails.
 local function search(seeds, seconds)
     local ok, status, text = pcall(process.run, { "/bin/bash", "-c",
         ("exec build/sim/usher-sim --until-failed --no-table --seeds %d --seconds %d 2>&1"):format(seeds, seconds) },
@@ -69,7 +71,7 @@ local function replace_once(text, bug)
     return text:sub(1, at - 1) .. bug.to .. text:sub(stop + 1)
 end
 
---- Seeds needed, or nil, and what was seen or went wrong.
+--- Introduces one bug and searches for it. Returns the number of seeds needed and the violation, or nil and the reason.
 local function try(bug)
     local path = COPY .. "/" .. bug.file
     local original = read(path)

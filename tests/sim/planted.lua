@@ -1,9 +1,8 @@
---- What `./dev mutate --sim` plants in the code for the simulator to find: mutants of
---- tests/mutants.lua by their names, and some of its own in the same form (name, breaks, file,
---- from, to).
+--- The bugs that `./dev mutate --sim` introduces for the simulator to find. `known` names entries of tests/mutants.lua.
+--- The other entries have the same format as those.
 return {
     known = {
-        -- docs/engine.md, traps 1, 2, 3 and 15
+        -- Workarounds 1, 2, 3 and 15 in docs/internals/raft.md
         "change-not-first", "sole-voter-keeps-term", "rejection-in-transfer", "late-rejection-believed",
         -- journal
         "log-not-synced", "direct-write-not-synced", "block-read-again", "part-of-block-written",

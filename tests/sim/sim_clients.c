@@ -1,10 +1,9 @@
-/* See sim_clients.h.
+/* Generates the simulated clients' requests and records the responses.
  *
- * A client does one thing at a time: book or hold seats, of one event or of several, confirm,
- * extend, move, give away or give back what it has, read a seat map or its order. Each request has
- * an id and is sent again, to any node, with the same id until its outcome is known, sometimes
- * through two nodes at once; so in the end every request is either granted or refused,
- * whatever happened to the nodes it was sent to. */
+ * Each client has one request at a time. It books or holds seats of one or several events, modifies
+ * or releases its order, or reads a seat map or its order. It retries the request with the same ID
+ * on random nodes, sometimes on two at once, until it knows the outcome. Every request is therefore
+ * eventually granted or rejected, whatever happens to the nodes. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +17,7 @@
 static const char *const verbs[] = { "add-event", "book", "hold",  "confirm", "extend", "move",
                                      "release",   "give", "chart", "seats",   "seats",  "order" };
 
-/* ---- Answers --------------------------------------------------------------------------- */
+/* ---- Responses ------------------------------------------------------------------------------- */
 
 static void field(const char *json, const char *name, char *out, size_t cap)
 {
@@ -42,7 +41,8 @@ static int status_of(const char *word)
     return -1;
 }
 
-/* {"index":17,...,"taken":{"A1":"booked"}}: every seat that is not named is free. */
+/* Parses a seat map such as {"index":17,...,"taken":{"A1":"booked"}}. Seats that are not listed are
+ * free. */
 static void read_map(struct op *o, const char *json)
 {
     const char *index = strstr(json, "\"index\":"), *taken = strstr(json, "\"taken\":");
@@ -148,7 +148,7 @@ static void outcome(struct op *o, int code, const struct error *e, const char *j
     }
 }
 
-/* The other sending of a request whose outcome is known already. */
+/* Checks that the response to a request's second attempt matches its known outcome. */
 static void second_answer(const struct op *o, int code, const char *json)
 {
     char id[40] = "";
@@ -172,7 +172,9 @@ static void on_answer(struct request *r, const struct answer *a)
     s->service = NULL;
     o->again_ms = sim_now(o->all->w->sim) + 20 + sim_rand(o->all->w->sim, 200);
     if (ghost || !is_outcome(code)) {
-        return; /* nobody got this answer, or it says that nothing is known */
+        /* The response came from a crashed node or leaves the outcome unknown, so the client
+         * retries. */
+        return;
     }
     char *text = a->json.len > 0 && code == 0 ? mem_strndup(a->json.data, a->json.len) : NULL;
     if (o->known_ms == NEVER) {
@@ -183,14 +185,14 @@ static void on_answer(struct request *r, const struct answer *a)
     mem_free(text);
 }
 
-/* ---- Asking --------------------------------------------------------------------------------- */
+/* ---- Requests -------------------------------------------------------------------------------- */
 
 static void send_op(struct op *o, struct sending *s)
 {
     struct sim_clients *c = o->all;
     struct sim_node *n = world_random(c->w);
     if (!n->running || n->fatal || sim_is_ghost(n->env)) {
-        o->again_ms = sim_now(c->w->sim) + 50; /* refused connection */
+        o->again_ms = sim_now(c->w->sim) + 50; /* The node is down, so try again later. */
         return;
     }
     s->op = o;
@@ -237,7 +239,7 @@ static void put_seat(struct op *o, unsigned seat)
     put_word(o, word);
 }
 
-/* Splits the words in place, so the last look at o->words as a whole was before. */
+/* Adds the request ID, splits o->command into arguments in place, and sends the request. */
 static struct op *op_send(struct op *o)
 {
     char word[32];
@@ -255,8 +257,8 @@ static struct op *op_send(struct op *o)
     return o;
 }
 
-/* A customer does not ask for what may be its own already: that would be answered with the
- * order it has. */
+/* Returns true if the seat may already belong to this customer. Clients avoid such seats, because
+ * the response would be the existing order. */
 static bool is_own(const struct sim_clients *c, const char *customer, unsigned seat)
 {
     const struct oracle_order *order = oracle_holder(c->oracle, seat);
@@ -305,7 +307,8 @@ static struct op *ask_seats(struct sim_clients *c, unsigned who)
         }
     }
     if (o->seats_count == 0) {
-        unsigned seat = 0; /* refused as one's own, or granted: either is judged */
+        /* No suitable seat was found. Any outcome for seat 0 is checked as usual. */
+        unsigned seat = 0;
         o->seats[o->seats_count++] = seat;
         put_seat(o, seat);
     }
@@ -363,7 +366,7 @@ static struct op *ask_map(struct sim_clients *c)
     return op_send(o);
 }
 
-/* The rows of a house, the last one first when it is turned. */
+/* Appends the rows of the test chart as JSON, in reverse order if `reversed` is true. */
 static void put_rows(struct op *o, bool turned)
 {
     char rows[128] = "[";
@@ -377,14 +380,14 @@ static void put_rows(struct op *o, bool turned)
     put_word(o, rows);
 }
 
-/* The first event gets a chart whose rows stand the other way round, and its own again: every seat
- * has another number then, and who has it keeps it. Then that chart is removed, and all begins
- * anew. */
+/* Requests the next step of a cycle: add a chart with reversed rows, switch event 1 to it, switch
+ * back, and remove it. Switching renumbers the seats, and every order must keep its seats. */
 static struct op *ask_chart(struct sim_clients *c)
 {
     struct op *o = op_new(c, OP_CHART);
     if (c->charts_set % 4 == 3 && oracle_level(c->oracle) < 2) {
-        c->charts_set += 2; /* it cannot be removed yet */
+        /* Removing a chart needs feature level 2, so skip removing and adding it. */
+        c->charts_set += 2;
     }
     unsigned step = c->charts_set % 4;
     if (step == 3) {
@@ -401,7 +404,7 @@ static struct op *ask_chart(struct sim_clients *c)
     return op_send(o);
 }
 
-/* The houses, first of all: two requests of the first client. */
+/* Requests the creation of the next test event. The first client does this before anything else. */
 static struct op *ask_event(struct sim_clients *c)
 {
     struct op *o = op_new(c, OP_ADD_EVENT);
@@ -411,8 +414,7 @@ static struct op *ask_event(struct sim_clients *c)
     return op_send(o);
 }
 
-/* ---- Turns ------------------------------------------------------------------------------------
- */
+/* ---- Driving the clients --------------------------------------------------------------------- */
 
 static void wait_for(struct sim_clients *c, struct op *o)
 {
@@ -433,7 +435,7 @@ static void wait_for(struct sim_clients *c, struct op *o)
     } else if (o->sendings[1].node == NULL && !is_read(o) && now - o->sendings[0].sent_ms > 50 &&
                sim_rand(c->w->sim, 40) == 0) {
         c->n.twins++;
-        send_op(o, &o->sendings[1]); /* the same request, through another node */
+        send_op(o, &o->sendings[1]); /* Send the same request a second time, in parallel. */
     }
 }
 
@@ -472,7 +474,7 @@ static void client_turn(struct sim_clients *c, unsigned i)
     } else if (who->mine != NULL && dice < 8) {
         who->op = ask_change(c, who->mine);
     } else {
-        who->op = ask_seats(c, i); /* what it had, it keeps */
+        who->op = ask_seats(c, i); /* The client keeps any order that it already has. */
     }
 }
 
@@ -515,8 +517,7 @@ uint64_t clients_heard_ms(const struct sim_clients *c, uint64_t ms)
     return first;
 }
 
-/* ---- Life --------------------------------------------------------------------------------------
- */
+/* ---- Setup and teardown ---------------------------------------------------------------------- */
 
 struct clients_numbers clients_numbers(const struct sim_clients *c)
 {

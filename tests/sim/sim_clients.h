@@ -1,7 +1,8 @@
-/* Clients of a simulated cluster, and what they know: every request with when it was asked
- * and answered. What they are told is held against the log at once (sim_history.c), and the
- * whole history at the end: no seat sold twice, no answer lost, no effect twice, no refusal
- * and no read that the log does not bear out, and a linearizable whole. */
+/* Simulated clients, which record every request with its start and response times.
+ *
+ * sim_history.c checks each response against the log immediately, and the whole history at the end.
+ * No seat may be sold twice, and no acknowledged write may be lost or applied twice. The log must
+ * justify every rejection and read, and the history must be linearizable. */
 #ifndef USHER_TESTS_SIM_SIM_CLIENTS_H
 #define USHER_TESTS_SIM_SIM_CLIENTS_H
 
@@ -11,17 +12,21 @@ struct sim_clients;
 
 struct sim_clients *clients_new(struct sim_world *w, unsigned clients, uint64_t think_ms);
 void clients_free(struct sim_clients *c);
-/* Sends, sends again, and looks at answers; call between steps of the world. */
+/* Lets each client send, retry or finish a request. Call this between simulation steps. */
 void clients_turn(struct sim_clients *c);
-/* No new requests from now on; true once all have their answer. */
+/* Stops the clients from starting new requests. Returns true once all requests have an outcome. */
 bool clients_finish(struct sim_clients *c);
-void clients_go_on(struct sim_clients *c); /* after clients_finish: new requests again */
-/* Whether a request that was asked at this time or later has been granted or refused. */
+/* Lets the clients start new requests again after clients_finish(). */
+void clients_go_on(struct sim_clients *c);
+/* Returns true if a request that started at time `ms` or later has been granted or rejected. */
 bool clients_served_since(const struct sim_clients *c, uint64_t ms);
-/* When the first such request was sent to a node that was not paused; UINT64_MAX: none was. */
+/* Returns when a request that started at `ms` or later first reached a node that was not paused, or
+ * UINT64_MAX if none has. */
 uint64_t clients_heard_ms(const struct sim_clients *c, uint64_t ms);
-bool clients_full(const struct sim_clients *c); /* no number left for another request */
-/* The world has settled, on all nodes the same state: is it the one the clients know? */
+/* Returns true if the clients have used up their request numbers. */
+bool clients_full(const struct sim_clients *c);
+/* Checks that all nodes have the state that the clients expect. Call this after the cluster has
+ * settled. */
 void clients_check(struct sim_clients *c);
 
 struct clients_numbers {

@@ -1,4 +1,5 @@
-/* Shared by sim_clients.c (asking) and sim_history.c (judging). */
+/* Structures shared by sim_clients.c, which sends requests, and sim_history.c, which checks the
+ * responses. */
 #ifndef USHER_TESTS_SIM_SIM_CLIENTS_IMPL_H
 #define USHER_TESTS_SIM_SIM_CLIENTS_IMPL_H
 
@@ -18,18 +19,18 @@ enum op_kind {
     OP_EXTEND,
     OP_MOVE,
     OP_GIVE_BACK,
-    OP_GIVE,  /* to a customer who has nothing yet */
-    OP_CHART, /* adds or removes the second chart, or gives event 1 the one or the other */
-    OP_SEATS, /* linearizable seat map of one event */
-    OP_LOCAL, /* the same of the node that is asked */
-    OP_ORDER  /* one order, linearizable */
+    OP_GIVE,  /* Gives an order to a new customer. */
+    OP_CHART, /* Adds or removes the second chart, or switches event 1 between the two charts. */
+    OP_SEATS, /* Reads an event's seat map linearizably. */
+    OP_LOCAL, /* Reads an event's seat map from a node's local state. */
+    OP_ORDER  /* Reads one order linearizably. */
 };
 
-/* One sending of a request; a request may be on its way through two nodes at once. */
+/* One attempt to send a request. A request can have attempts on two nodes at once. */
 struct sending {
     struct op *op;
     struct request r;
-    struct sim_node *node; /* where it is now, NULL between tries */
+    struct sim_node *node; /* The node that is handling the attempt, or NULL between attempts. */
     struct service *service;
     uint64_t sent_ms;
 };
@@ -37,26 +38,28 @@ struct sending {
 struct op {
     struct sim_clients *all;
     enum op_kind kind;
-    uint64_t number; /* of its request: "rNUMBER" */
-    unsigned event;  /* of a seat map */
+    uint64_t number; /* The request ID is "r" followed by this number. */
+    unsigned event;  /* The event of a seat map request. */
     unsigned seats[OP_SEATS_MAX], seats_count;
-    unsigned from; /* move: this seat of the order is left for seats[0] */
+    /* For OP_MOVE, the position in the order of the seat that is exchanged for seats[0]. */
+    unsigned from;
     char customer[24];
-    struct op *order; /* confirm, extend, move, give back, give, order: what was granted */
+    struct op *order; /* For a request on an existing order, the request that created that order. */
 
-    uint64_t hello_requested_ms, known_ms; /* of the outcome; NEVER while unknown */
-    uint64_t asked_index;                  /* newest committed index when it was asked */
-    int code;                              /* of the outcome */
-    bool judged;                           /* sim_history.c has seen the outcome */
+    /* Times at which the request started and got its outcome. known_ms is NEVER until then. */
+    uint64_t hello_requested_ms, known_ms;
+    uint64_t asked_index; /* The newest committed index when the request started. */
+    int code;             /* The outcome's error code, or 0. */
+    bool judged;          /* sim_history.c has checked the outcome. */
 
-    /* Answers. */
-    char id[40];                /* of a granted order */
-    char status[16];            /* of an order that was asked for */
-    int refused_seat;           /* the seat that a refusal names, -1 none */
-    uint64_t index;             /* of a seat map */
-    uint8_t shown[EVENT_SEATS]; /* its seats, enum seat_status */
+    /* Contents of the response. */
+    char id[40];                /* ID of the granted order. */
+    char status[16];            /* Status of the order that was read. */
+    int refused_seat;           /* The seat that a rejection names, or -1 if none. */
+    uint64_t index;             /* Log index of the seat map. */
+    uint8_t shown[EVENT_SEATS]; /* The enum seat_status of each seat in the map. */
 
-    /* A granted order, as its client believes it to be. */
+    /* The state of a granted order according to its client. */
     unsigned has[OP_SEATS_MAX];
     bool booked, given_back, lapsed;
 
@@ -66,13 +69,13 @@ struct op {
     char words[240];
     uint64_t again_ms;
     unsigned tries;
-    uint64_t heard_ms; /* when it was first sent to a node that was awake; NEVER */
+    uint64_t heard_ms; /* Time of the first attempt on a node that was not paused, or NEVER. */
     struct op *next, *next_told;
 };
 
 struct client {
-    struct op *op;   /* under way */
-    struct op *mine; /* an order to do something with, may be NULL */
+    struct op *op;   /* The request in progress, or NULL. */
+    struct op *mine; /* The order that this client modifies next, or NULL. */
     uint64_t idle_until_ms;
 };
 
@@ -84,11 +87,12 @@ struct sim_clients {
     uint64_t think_ms;
     struct op *ops, **ops_tail;
     struct op *by_number[REQUESTS_MAX];
-    struct op *told;         /* answered in this turn, not judged yet */
-    uint64_t number;         /* of requests: ids and customers */
-    uint64_t last_served_ms; /* asking time of the newest request with an outcome */
+    /* Requests that completed in the current event and have not been checked yet. */
+    struct op *told;
+    uint64_t number;         /* Number of requests so far, from which request IDs are derived. */
+    uint64_t last_served_ms; /* Start time of the newest request that has an outcome. */
     unsigned events_made;
-    unsigned charts_set; /* steps of ask_chart() that were granted */
+    unsigned charts_set; /* Number of completed steps of request_chart_change(). */
     bool finishing;
     struct clients_numbers n;
 };
@@ -102,6 +106,6 @@ static inline bool is_read(const struct op *o) { return o->kind >= OP_SEATS; }
 
 /* sim_history.c */
 void history_on_tx(void *arg, const struct oracle_tx *tx);
-void history_turn(void *arg); /* judges what was answered in this turn */
+void history_turn(void *arg); /* Checks the responses that arrived during the last event. */
 
 #endif

@@ -1,25 +1,27 @@
-/* See sim_drill.h. White box: one drill looks at how often the core has asked, which no client can
- * see; what the others bring about is judged by the run's end. */
+/* Implements the drills. The slow snapshot drill inspects the leader's internal counters, and the
+ * others rely on the checks at the end of the run. */
 
 #include "sim_drill.h"
 #include "cluster/snapshot/snapshot_state.h"
 
-#define CUT_MS_MAX     60000 /* until the log is cut behind the follower: else there is no drill */
+/* The drill is skipped if the log is not compacted past the follower within this time. */
+#define CUT_MS_MAX     60000
 #define BACK_MS_MAX    60000
 #define SLOW_MIN_US    100000
 #define SLOW_MAX_US    200000
 #define FAST_MIN_US    30
 #define FAST_MAX_US    800
-/* The core asks once; again after a late answer, or when it takes the follower for gone. Without
- * the remedy it asks at every heartbeat of a transfer of a second: some twenty times. */
+/* Limit on repeated snapshot requests. A late response or a timeout may cause a few, whereas
+ * without the workaround there would be about twenty. */
 #define ASKED_MORE_MAX 8
-/* The sole voter's power failures, and what a change of members may take. */
+/* Number of power losses of the sole voter, and time limit for a membership change. */
 #define POWER_LOSSES   6
 #define CHANGE_MS_MAX  90000
 #define MARKED_MS      3000
 #define FLAKY_STARTS   4
 #define GARBLE_PPM     100000
-/* Several times as long as a leader takes to probe a silent follower. */
+/* Maximum delay of replayed rejections. It is several times as long as a leader takes to start
+ * probing a silent follower. */
 #define LATE_MS_MAX    8000
 
 static bool is_cut(const struct sim_world *w, uint64_t index)
@@ -58,7 +60,8 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
     uint64_t sent = l != NULL ? l->cluster->snapshot_state->transfers : 0;
     sim_set_job_latency(w->sim, SLOW_MIN_US, SLOW_MAX_US);
     world_start(away);
-    (void)sim_run_until(w->sim, BACK_MS_MAX, world_settled, w); /* the run's end judges it */
+    /* The final checks report it if the cluster does not settle. */
+    (void)sim_run_until(w->sim, BACK_MS_MAX, world_settled, w);
     sim_set_job_latency(w->sim, FAST_MIN_US, FAST_MAX_US);
     if (!cut || l == NULL || world_leader(w) != l || l->cluster->raft.current_term != term) {
         return;
@@ -71,7 +74,8 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
     }
 }
 
-/* The leader's members, and whether all of them vote; 0 without a leader. */
+/* Returns the number of members that the leader knows, or 0 without a leader. Sets *all_vote to
+ * whether all are voters. */
 static size_t members_of(struct sim_world *w, bool *all_vote)
 {
     struct cluster_status s;
@@ -87,7 +91,7 @@ static size_t members_of(struct sim_world *w, bool *all_vote)
     return s.members_count;
 }
 
-/* The members leave one by one. False: they do not, for now. */
+/* Removes members until one is left. Returns false if that takes too long. */
 static bool shrink_to_one(struct sim_world *w, struct members *m)
 {
     uint64_t since = sim_now(w->sim);
@@ -105,7 +109,7 @@ static bool shrink_to_one(struct sim_world *w, struct members *m)
     return true;
 }
 
-/* The second member is there, and no voter yet. False: it did not come, or votes already. */
+/* Waits until the cluster has a second member, and returns true if it is still a learner. */
 static bool joins(struct sim_world *w, struct members *m)
 {
     uint64_t since = sim_now(w->sim);
@@ -150,7 +154,8 @@ static void run_clients(struct sim_world *w, struct sim_clients *clients, unsign
     }
 }
 
-/* Until the node has written no entry for so long that its durable mark is at its log's end. */
+/* Waits until the node has been idle long enough for its durable mark to reach the end of its
+ * log. */
 static void wait_for_mark(struct sim_world *w, const struct sim_node *n)
 {
     uint64_t last;
@@ -183,7 +188,7 @@ void drill_late_rejection(struct sim_world *w, struct sim_clients *clients)
     sim_set_messages(w->sim,
                      &(struct sim_messages){ .replay_percent = 100, .delay_max_ms = LATE_MS_MAX });
     (void)sim_run_until(w->sim, BACK_MS_MAX, world_settled, w);
-    sim_run(w->sim, 20); /* its acknowledgement arrives */
+    sim_run(w->sim, 20); /* Let the follower's acknowledgement arrive. */
     sim_set_messages(w->sim, &(struct sim_messages){ 0 });
     world_crash(away, SIM_KILL);
     sim_run(w->sim, LATE_MS_MAX);

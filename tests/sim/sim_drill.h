@@ -1,27 +1,30 @@
-/* What chance brings about too rarely in a simulated cluster, done on purpose once all is well. */
+/* ---- Drills: situations that random faults rarely produce (sim_drill.c) ----
+ *
+ * A drill starts on a healthy cluster. The caller must repair the cluster and check it
+ * afterward. */
 #ifndef USHER_TESTS_SIM_SIM_DRILL_H
 #define USHER_TESTS_SIM_SIM_DRILL_H
 
 #include "sim_clients.h"
 #include "sim_members.h"
 
-/* A follower is away until the leader's log no longer reaches back to it, and comes back while
- * every disk is slow: the snapshot travels through many heartbeats. ENGINE trap 3: the core asks
- * for it now and then, not at every heartbeat. To be followed by the run's own end. */
+/* Keeps a follower down until it needs a snapshot, then restarts it while all disks are slow.
+ * libraft must not request the transfer again at every heartbeat (workaround 3 in
+ * docs/internals/raft.md). */
 void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients);
 
-/* All members leave but one, another joins, and while it is not a voter yet the power of the only
- * one fails again and again with entries sent and not written. ENGINE trap 2: its next life must
- * not put others in their place under the same term. Followed by the run's own end likewise. */
+/* Shrinks the cluster to one voter and adds a learner. The voter then repeatedly loses power after
+ * it has sent entries but before it has written them. It must not create different entries in the
+ * same term (workaround 2 in docs/internals/raft.md). */
 void drill_sole_voter(struct sim_world *w, struct sim_clients *clients, struct members *m);
 
-/* A node starts and writes while reads return flipped bits, and is left down. What
- * it has read wrongly must not have reached its disk: the run's end starts it. */
+/* Starts a node while its reads return flipped bits, lets it write, and kills it. Its next start
+ * shows whether corrupted reads were written back to its disk. */
 void drill_flaky_reads(struct sim_world *w, struct sim_clients *clients);
 
-/* A follower misses entries, rejects what follows and catches up; then it falls silent, and copies
- * of its rejections reach the leader. ENGINE trap 15: it must get entries again at the run's end.
- */
+/* Lets a follower reject entries and catch up, then kills it while copies of its rejections reach
+ * the leader. It must still receive entries after it restarts (workaround 15 in
+ * docs/internals/raft.md). */
 void drill_late_rejection(struct sim_world *w, struct sim_clients *clients);
 
 #endif

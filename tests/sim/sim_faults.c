@@ -1,6 +1,6 @@
-/* See sim_faults.h. A node that was stopped, damaged or filled comes back by chance; when
- * everything is to heal, damaged bits are flipped back, as if the disk had been mended: what
- * the node refused to trust was still there. */
+/* Chooses and injects random faults. Crashed nodes restart and full disks are emptied at random.
+ * The final repair also restores flipped bits, so a node that refused to start on damaged data can
+ * start again. */
 #include "sim_faults.h"
 
 #include <raft.h>
@@ -17,7 +17,7 @@ static void on_nothing(void *arg, int status) { (void)arg, (void)status; }
 
 static unsigned pick(uint64_t *random, const unsigned *from, unsigned n)
 {
-    /* splitmix64, as the world's own */
+    /* This is splitmix64, the same generator that env_sim.c uses. */
     uint64_t z = (*random += UINT64_C(0x9e3779b97f4a7c15));
     z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
     z = (z ^ (z >> 27)) * UINT64_C(0x94d049bb133111eb);
@@ -43,7 +43,8 @@ struct plan plan_of(uint64_t seed)
     p.messages.delay_max_ms = PICK(5, 50, 1000);
     p.messages.flip_ppm = PICK(0, 0, 0, 50, 2000);
     p.bad_disks = PICK(0, 0, 1) != 0;
-    unsigned ppm = PICK(500, 5000, 100000, 100000); /* VOPR: up to a tenth of all */
+    /* Up to a tenth of all operations fail, as in TigerBeetle's simulator. */
+    unsigned ppm = PICK(500, 5000, 100000, 100000);
     p.disk = (struct sim_disk_rates){ ppm, ppm, ppm, ppm, ppm, false };
     p.rot = PICK(0, 0, 1) != 0;
     p.clocks = PICK(0, 1) != 0;
@@ -56,10 +57,10 @@ struct plan plan_of(uint64_t seed)
     return p;
 }
 
-/* ---- Crash points -------------------------------------------------------------------------------
- */
+/* ---- Crash points ---------------------------------------------------------------------------- */
 
-/* What happens once in a node's life is rarely met by chance: the first lives look for it. */
+/* Returns a crash point from a node's first start or from bootstrapping. These occur only once, so
+ * a random choice would rarely hit them. */
 static unsigned early_point(struct sim *sim)
 {
     static const enum sim_file files[] = { FILE_LOCK, FILE_IDENTITY, FILE_IDENTITY,
@@ -72,7 +73,7 @@ static unsigned early_point(struct sim *sim)
                           (enum sim_phase)sim_rand(sim, SIM_PHASES));
 }
 
-/* What few lives come by is looked for on purpose, also before the code has come by it. */
+/* Returns a crash point that few runs reach, even if this run has not reached it yet. */
 static unsigned rare_point(struct sim *sim)
 {
     static const unsigned messages[] = { FRAME_OF_RAFT(RAFT_TIMEOUT_NOW), FRAME_OF(WIRE_SNAP_BEGIN),
@@ -85,7 +86,7 @@ static unsigned rare_point(struct sim *sim)
                              sim_rand(sim, 2) == 0);
 }
 
-/* A crash while the identity was being made may have left its part file, which the next start
+/* Returns true if the node's last crash may have left a partial identity file, which its next start
  * removes. */
 static bool may_have_part(const struct sim_node *n)
 {
@@ -99,8 +100,8 @@ static unsigned after_identity_point(struct sim *sim)
                           sim_rand(sim, 2) == 0 ? PHASE_BEFORE : PHASE_AFTER);
 }
 
-/* Of some that the code has come by in this run the one that it came by least: what is done
- * all the time is met often enough. */
+/* Samples a few crash points that this run has reached, and returns the least frequent one. Returns
+ * SIM_POINTS if it finds none. */
 static unsigned late_point(struct sim *sim)
 {
     unsigned best = SIM_POINTS;
@@ -112,13 +113,13 @@ static unsigned late_point(struct sim *sim)
             best = point;
         }
         if (i == 1 && sim_rand(sim, 2) == 0) {
-            break; /* and half of the time any */
+            break; /* Half of the time, use the first sample regardless of its frequency. */
         }
     }
     return best;
 }
 
-/* For the life that begins, or for the one that is running. */
+/* Chooses a crash point for a running node, or for the next start of a stopped one. */
 static void arm_point(struct sim_node *n, bool early)
 {
     struct sim *sim = n->w->sim;
@@ -142,7 +143,7 @@ void faults_start(struct faults *f, struct sim_node *n)
 {
     bool first = n->env == NULL;
     if (n->rotten && n->unwell && sim_rand(f->w->sim, 2) == 0) {
-        sim_unrot(f->w->sim, n->address, &n->rot); /* its disk has been mended */
+        sim_unrot(f->w->sim, n->address, &n->rot); /* Repair the disk. */
         n->rotten = f->rotten = false;
     }
     if (f->p->points && sim_rand(f->w->sim, 2) == 0) {
@@ -151,8 +152,7 @@ void faults_start(struct faults *f, struct sim_node *n)
     world_start(n);
 }
 
-/* ---- Kinds of faults
- * ------------------------------------------------------------------------------ */
+/* ---- Kinds of faults ------------------------------------------------------------------------- */
 
 static void process_fault(struct faults *f, struct sim_node *n)
 {
@@ -169,7 +169,7 @@ static void process_fault(struct faults *f, struct sim_node *n)
         }
         break;
     default:
-        /* Who is to be added is started when it is. */
+        /* A spare node is not started until it is added. */
         if (!n->running && n->env != NULL) {
             faults_start(f, n);
         }
@@ -177,7 +177,8 @@ static void process_fault(struct faults *f, struct sim_node *n)
     }
 }
 
-/* The two halves see each other through one node only, or not at all. */
+/* Splits the network into two random halves. If `bridge` is true, one node stays connected to
+ * both. */
 static void cut_halves(struct faults *f, bool bridge)
 {
     struct sim_world *w = f->w;
@@ -237,7 +238,8 @@ static void network_fault(struct faults *f, struct sim_node *n, struct sim_node 
     }
 }
 
-/* Nearly full, which is refused early; or so full that the next segment or snapshot meets it. */
+/* Fills or empties a node's disk. A filled disk either triggers the early space check, or is so
+ * full that the next segment or snapshot fails. */
 static void set_full(struct sim_node *n, bool full)
 {
     uint64_t bytes = full ? 1u << 20 : ROOMY;
@@ -287,7 +289,8 @@ static void clock_fault(const struct faults *f, struct sim_node *n)
     }
 }
 
-/* Somebody crashes in what the operator has begun. */
+/* Sets rare crash points on random nodes, so that they crash during the snapshot or leadership
+ * transfer that follows. */
 static void arm_rare(const struct faults *f)
 {
     struct sim *sim = f->w->sim;
@@ -319,7 +322,7 @@ static void one_fault(struct faults *f)
 {
     struct sim_node *n = world_random(f->w), *m = world_random(f->w);
     if (n->env == NULL) {
-        return; /* never started yet: its time comes when it is added */
+        return; /* This is a spare node that has not been added yet. */
     }
     switch (sim_rand(f->w->sim, 9)) {
     case 0:
@@ -338,8 +341,7 @@ static void one_fault(struct faults *f)
     }
 }
 
-/* ---- Turns
- * --------------------------------------------------------------------------------------- */
+/* ---- Driving the faults ---------------------------------------------------------------------- */
 
 void faults_begin(struct faults *f, struct sim_world *w, const struct plan *p)
 {
@@ -359,7 +361,7 @@ void faults_turn(struct faults *f)
         !sim_crash_armed(n->env) && sim_rand(w->sim, 8) == 0) {
         arm_point(n, false);
     } else if (f->p->points && !n->running && n->env != NULL && sim_rand(w->sim, 20) == 0) {
-        faults_start(f, n); /* who crashes often has to rise often */
+        faults_start(f, n); /* Crash points stop nodes often, so restart them often too. */
     }
     if (f->flap[0] != NULL && sim_rand(w->sim, 3) == 0) {
         f->flap_open = !f->flap_open;
@@ -382,8 +384,7 @@ void faults_turn(struct faults *f)
     }
 }
 
-/* ---- Healing
- * --------------------------------------------------------------------------------------- */
+/* ---- Repairing ------------------------------------------------------------------------------- */
 
 static void mend(struct faults *f, struct sim_node *n)
 {

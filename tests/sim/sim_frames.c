@@ -1,15 +1,13 @@
-/* See sim_frames.h.
+/* Intercepts frames between the transport and the cluster to drop, replay and delay them, and to
+ * provide crash points for messages.
  *
- * TCP keeps order and our links refuse what was altered or sent twice, so below the
- * transport a lost or repeated message can only be a dead connection. What the cluster owes
- * is more: it must stand any message being lost, late or there twice, as happens around
- * reconnects and as any other transport would do it. So the tap sits between transport and
- * cluster. It is put in by the linker (--wrap), and nothing of it is in src/.
+ * The transport closes a connection whose frames were altered or repeated, so faults below it would
+ * only cause reconnects. The cluster must still tolerate lost, late and duplicate messages, which
+ * occur around reconnects. The interception uses the linker's --wrap option, so src/ contains no
+ * test hooks.
  *
- *   cluster -> __wrap_transport_send -> transport ... link ... transport -> on_frame -> cluster
- *
- * A replayed or delayed frame is a copy, given to the cluster by an event of its own; when
- * the transport has been closed meanwhile it is dropped. */
+ * A replayed or delayed frame is a copy that a separate event delivers. It is dropped if the
+ * transport has closed by then. */
 #include "sim_frames.h"
 
 #include <stdio.h>
@@ -23,9 +21,9 @@
 
 struct tap {
     struct env *env;
-    struct transport *transport; /* NULL once closed */
+    struct transport *transport; /* NULL once the transport is closed. */
     struct transport_options o;
-    struct held *held; /* on their way */
+    struct held *held; /* Frames that are waiting for a delayed delivery. */
     struct tap *next;
 };
 
@@ -115,7 +113,7 @@ struct held {
     uint8_t data[];
 };
 
-/* With SIM_TRACE: who gets what, and its first bytes. */
+/* Prints a frame's receiver, sender, kind and first bytes, for SIM_TRACE. */
 static void show(const struct tap *t, const struct transport_peer *peer, unsigned message,
                  const uint8_t *data, size_t len)
 {

@@ -1,19 +1,20 @@
-/* A tap on every link of the simulated nodes: messages are lost, replayed and delayed past
- * later ones, and nodes crash before or after a message is sent or received. */
+/* ---- Intercepting messages between nodes (sim_frames.c) -------------------------------------- */
 #ifndef USHER_TESTS_SIM_SIM_FRAMES_H
 #define USHER_TESTS_SIM_SIM_FRAMES_H
 
 #include "env_sim.h"
 
-/* Kinds of messages: 0 service, 1..6 raft's (enum raft_message_type), 7.. the cluster's. */
+/* Numbers the kinds of messages: 0 is a service frame, 1 to 6 are an enum raft_message_type, and
+ * higher numbers are cluster frames. */
 #define FRAME_OF_RAFT(type) ((unsigned)(type))
 #define FRAME_OF(wire)      (6u + (unsigned)(wire))
 
-/* Of the messages, as the crash points' names have it: "raft append"; NULL: no such kind. */
+/* Returns the name that crash points use for a kind of message, such as "raft append", or NULL if
+ * there is no such kind. */
 const char *frames_message_name(unsigned message);
-/* Name of any crash point; NULL when nothing has it. */
+/* Returns the name of a crash point, or NULL if the number is unused. */
 const char *frames_point_name(unsigned point, char out[64]);
-/* Forgets the taps of this world; before sim_free(). */
+/* Frees all interception state. Call this before sim_free(). */
 void frames_free(void);
 
 #endif

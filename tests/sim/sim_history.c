@@ -1,16 +1,15 @@
-/* Judges what the clients were told.
+/* Checks the responses that the clients received.
  *
- *   H1 an answer to a request that changes something is what the log has for its request id,
- *      and was in the log, committed, before it was given
- *   H2 a refusal is borne out by the log at the place where it stands: TAKEN by a seat that
- *      was taken, LIMIT by what the customer had, and who confirms, extends, moves or gives
- *      back is refused only when the order had lapsed (or the other seat was taken)
- *   H3 a seat map is the state at the index that it names; a linearizable one is no older
- *      than what anybody had seen committed when it was asked for; on one node, the index of
- *      local maps never goes back
- *   H4 in the end all nodes hold the same state, the log's, and every granted order is as its
- *      client believes it to be
- *   H5 each seat's history is linearizable (sim_linear.c) */
+ * Invariants:
+ * H1: The response to a write matches the log's result for its request ID, which was committed
+ *     before the response was sent.
+ * H2: The state at its position in the log justifies each rejection. TAKEN needs a taken seat, and
+ *     LIMIT needs a customer at the limit. A change to an order is rejected only if the order has
+ *     ended or the new seat is taken.
+ * H3: A seat map equals the state at the index that it reports. For a linearizable read, that index
+ *     is at least the newest commit at the start of the request.
+ * H4: At the end, all nodes have the log's state, and every order is as its client expects.
+ * H5: The history of each seat is linearizable (see sim_linear.c). */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +19,7 @@
 #include "sim_clients_impl.h"
 #include "sim_linear.h"
 
-/* ---- H2, before the transaction's own effects are in the model ------------------------------ */
+/* ---- H2: checked before a transaction is applied to the model -------------------------------- */
 
 static bool any_taken(const struct sim_clients *c, const struct op *o)
 {
@@ -79,8 +78,7 @@ void history_on_tx(void *arg, const struct oracle_tx *tx)
     }
 }
 
-/* ---- H1, H3: at the end of the turn in which the answer came ----------------------------------
- */
+/* ---- H1 and H3: checked after the event that delivered a response ---------------------------- */
 
 static void judge_change(struct sim_clients *c, const struct op *o)
 {
@@ -148,7 +146,7 @@ void history_turn(void *arg)
         if (!is_read(o)) {
             judge_change(c, o);
         } else if (o->kind == OP_LOCAL && o->code == ERR_NOTFOUND) {
-            continue; /* that node is not so far yet */
+            continue; /* The node has not applied the creation of the event yet. */
         } else if (o->code != 0) {
             world_violation(c->w, "a read (%s) is refused: %s", o->words, error_wire(o->code));
         } else if (o->kind == OP_ORDER) {
@@ -159,8 +157,7 @@ void history_turn(void *arg)
     }
 }
 
-/* ---- H4 -----------------------------------------------------------------------------------------
- */
+/* ---- H4: the final state --------------------------------------------------------------------- */
 
 struct live_count {
     const struct sim_clients *c;
@@ -235,8 +232,7 @@ static void check_beliefs(struct sim_clients *c)
     }
 }
 
-/* ---- H5 -----------------------------------------------------------------------------------------
- */
+/* ---- H5: linearizability --------------------------------------------------------------------- */
 
 struct seat_history {
     struct linear_op *ops;
@@ -254,7 +250,8 @@ static void put(struct seat_history *h, const struct op *o, enum linear_kind kin
     h->ops[h->n++] = (struct linear_op){ o->hello_requested_ms, o->known_ms, kind, order, status };
 }
 
-/* An expiry has no client: it was asked for when the hold was, and done when the log showed it. */
+/* Adds an expiry to a seat's history. It has no request, so it counts as lasting from the start of
+ * the hold until its commit. */
 static void put_expiry(struct seat_history *h, const struct op *o, uint64_t ended_ms)
 {
     put(h, o, LINEAR_END, (unsigned)o->number, 0);
@@ -275,7 +272,7 @@ static void put_op(const struct sim_clients *c, struct seat_history *seats, cons
     if (!is_granted_order(o)) {
         return;
     }
-    /* The order's whole life, from its client's later requests: seats and when they changed. */
+    /* Follow the order through its client's later requests, and record each change to its seats. */
     unsigned has[OP_SEATS_MAX], order = (unsigned)o->number;
     bool booked = o->kind == OP_BOOK;
     memcpy(has, o->seats, sizeof has);

@@ -1,14 +1,15 @@
-/* See sim_linear.h.
+/* Searches for a linearization of one seat's history.
  *
- * The history is a list of calls and returns in order of time. Walking it from the front,
- * an operation whose call is met and whose precondition holds is done: both its entries are
- * taken out, and the walk starts again. Meeting a return means that everything called before
- * it has been tried: the last operation done is undone and the walk goes on behind it. The
- * list is empty: linearizable. Nothing left to undo: not.
+ * The history is a list of calls and returns in time order. The search walks it from the front. At
+ * a call whose precondition holds, it applies the operation, removes its call and return from the
+ * list, and starts again. At a return, all candidates have been tried, so it undoes the last
+ * operation and continues after it. The history is linearizable if the list becomes empty, and is
+ * not if there is nothing left to undo.
  *
- * Invariants
- *   L1 an operation is done only before the first return in the list (real-time order)
- *   L2 a pair (set of operations done, state) is entered once */
+ * Invariants:
+ * L1: An operation is applied only if its call precedes the first return in the list, which
+ *     preserves real-time order.
+ * L2: Each combination of applied operations and seat state is explored only once. */
 #include "sim_linear.h"
 
 #include <stdlib.h>
@@ -18,19 +19,19 @@
 #include "base/hash.h"
 #include "store/store.h"
 
-/* Configurations kept; a history that needs more is reported, not judged. */
+/* Limit on the cached search states. The search gives up on a history that needs more. */
 #define CACHE_MAX (1u << 20)
 
 struct item {
     uint64_t at;
     size_t op;
     bool is_return;
-    struct item *match; /* of a call: its return */
+    struct item *match; /* For a call, the matching return. */
     struct item *prev, *next;
 };
 
 struct slot {
-    uint64_t key; /* 0: empty */
+    uint64_t key; /* 0 marks an empty slot. */
 };
 
 struct frame {
@@ -44,12 +45,13 @@ struct search {
     struct item *items, head;
     struct frame *stack;
     size_t depth;
-    uint64_t done_hash; /* of the set of operations done: xor of a word each */
+    /* Hash of the set of applied operations: the XOR of their individual hashes. */
+    uint64_t done_hash;
     struct slot *cache;
     size_t cache_cap, cache_len;
 };
 
-/* ---- The object: 0 free, else order * 2 + booked ------------------------------------------ */
+/* ---- The seat's state: 0 if it is free, otherwise order * 2, plus 1 if it is booked ---------- */
 
 static bool step(const struct linear_op *op, uint32_t state, uint32_t *next)
 {
@@ -121,8 +123,7 @@ static void build(struct search *s)
     free(calls);
 }
 
-/* ---- The cache ---------------------------------------------------------------------------------
- */
+/* ---- The cache ------------------------------------------------------------------------------- */
 
 static uint64_t word_of(size_t op)
 {
@@ -148,7 +149,7 @@ static void cache_grow(struct search *s)
     free(old);
 }
 
-/* False when it was there. */
+/* Adds a key to the cache. Returns false if it was already there. */
 static bool cache_put(struct search *s, uint64_t key)
 {
     if (s->cache_len * 2 >= s->cache_cap) {
@@ -166,15 +167,16 @@ static bool cache_put(struct search *s, uint64_t key)
     return true;
 }
 
-/* L2. The set is represented by 64 bits of hash: a collision could only hide a path. */
+/* Returns true if applying `op` leads to a search state that has not been explored yet (invariant
+ * L2). States are compared by a 64-bit hash, so a collision could hide a valid order but never
+ * accept an invalid one. */
 static bool enter(struct search *s, size_t op, uint32_t state)
 {
     uint64_t key = hash64_seed(&state, sizeof state, s->done_hash ^ word_of(op));
     return cache_put(s, key != 0 ? key : 1);
 }
 
-/* ---- The search --------------------------------------------------------------------------------
- */
+/* ---- The search ------------------------------------------------------------------------------ */
 
 static enum linear_verdict search(struct search *s, size_t *stuck)
 {

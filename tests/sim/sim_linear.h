@@ -1,8 +1,9 @@
-/* Is the history of one seat linearizable? The search of Wing and Gong ("Testing and
- * verifying concurrent objects", 1993) with Lowe's cache of configurations ("Testing for
- * linearizability", 2017), on a list of calls and returns as Porcupine has it (Athalye,
- * 2017). One seat is one object, so by locality (Herlihy and Wing, 1990) each is searched
- * alone. */
+/* Checks whether the history of one seat is linearizable.
+ *
+ * It uses the search of Wing and Gong ("Testing and verifying concurrent objects", 1993) with
+ * Lowe's cache ("Testing for linearizability", 2017), on a list of calls and returns as in
+ * Porcupine (Athalye, 2017). Linearizability is a local property (Herlihy and Wing, 1990), so each
+ * seat can be checked separately. */
 #ifndef USHER_TESTS_SIM_SIM_LINEAR_H
 #define USHER_TESTS_SIM_SIM_LINEAR_H
 
@@ -11,24 +12,26 @@
 #include <stdint.h>
 
 enum linear_kind {
-    LINEAR_HOLD,    /* free -> held by `order` */
-    LINEAR_BOOK,    /* free -> booked by `order` */
-    LINEAR_CONFIRM, /* held by `order` -> booked by it */
-    LINEAR_END,     /* held or booked by `order` -> free */
-    LINEAR_REFUSED, /* was not free */
-    LINEAR_READ,    /* was `status` (enum seat_status) */
+    LINEAR_HOLD,    /* `order` holds the free seat. */
+    LINEAR_BOOK,    /* `order` books the free seat. */
+    LINEAR_CONFIRM, /* `order` books the seat that it holds. */
+    LINEAR_END,     /* `order` releases its held or booked seat. */
+    LINEAR_REFUSED, /* A request was rejected because the seat was taken. */
+    LINEAR_READ,    /* A read returned `status`, an enum seat_status. */
 };
 
 struct linear_op {
-    uint64_t called, returned; /* any clock; equal times count as overlapping */
+    /* Start and end times in any unit. Equal times count as overlapping. */
+    uint64_t called, returned;
     enum linear_kind kind;
-    unsigned order; /* from 1 */
+    unsigned order; /* Orders are numbered from 1. */
     int status;
 };
 
 enum linear_verdict { LINEAR_YES, LINEAR_NO, LINEAR_GAVE_UP };
 
-/* On LINEAR_NO *stuck is the operation that fits nowhere. Sorts nothing in place. */
+/* Searches for a valid sequential order of `ops`. If the result is LINEAR_NO, *stuck is the index
+ * of the operation that could not be placed. */
 enum linear_verdict linear_check(const struct linear_op *ops, size_t n, size_t *stuck);
 
 #endif

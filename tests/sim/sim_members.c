@@ -1,5 +1,6 @@
-/* See sim_members.h. Who belongs to the cluster is read off its leader: a change whose end
- * nobody saw may have happened or not. */
+/* Simulates an operator who makes one membership change at a time through random nodes. The
+ * operator reads the members from the leader, because a change whose result was never seen may or
+ * may not have happened. */
 
 #include <stdio.h>
 #include <string.h>
@@ -13,8 +14,7 @@
 #define VOTERS_MAX     7
 #define FILE_NAMES_MAX 64
 
-/* ---- An emptied disk ---------------------------------------------------------------------------
- */
+/* ---- Erasing a disk -------------------------------------------------------------------------- */
 
 struct names {
     char name[FILE_NAMES_MAX][64];
@@ -29,7 +29,7 @@ static void on_name(void *arg, const char *name)
     }
 }
 
-/* A new machine at the old address: nothing on its disk, nothing wrong with it. */
+/* Kills a node and gives it an empty, healthy disk. */
 static void wipe(struct sim_node *n)
 {
     char dir[16], path[128];
@@ -54,14 +54,14 @@ static void wipe(struct sim_node *n)
     mem_free(names);
     sim_crash(n->env, SIM_KILL);
     sim_points_off(n->w->sim, false);
-    /* Its profile names the whole cluster: an empty node must not found one of its own. */
+    /* List all addresses in its profile, so that the empty node does not bootstrap its own
+     * cluster. */
     for (unsigned i = 0; i < n->w->count; i++) {
         n->list[i] = n->w->nodes[i].address;
     }
 }
 
-/* ---- Asking
- * --------------------------------------------------------------------------------------- */
+/* ---- Requesting changes ---------------------------------------------------------------------- */
 
 static void ask(struct members *m, int kind, const char *address, const char *other)
 {
@@ -103,7 +103,8 @@ static struct sim_node *random_of(struct sim_world *w, const struct cluster_stat
     return chosen;
 }
 
-/* Nobody asks a machine that has just been set up, or one that was told to leave. */
+/* Returns true if the node is an active member, and therefore one to which an operator would send a
+ * command. */
 static bool serves(struct sim_node *n)
 {
     struct cluster_status s;
@@ -111,7 +112,8 @@ static bool serves(struct sim_node *n)
     return s.role == ROLE_LEADER || s.role == ROLE_FOLLOWER || s.role == ROLE_CANDIDATE;
 }
 
-/* While a member's disk is empty nothing else is changed, and no other disk is emptied. */
+/* Requests replace-node for a member whose disk was erased, and returns true if there is one. No
+ * other change is made until it has been replaced. */
 static bool ask_for_emptied(struct members *m)
 {
     const struct sim_node *l = world_leader(m->w);
@@ -119,7 +121,7 @@ static bool ask_for_emptied(struct members *m)
     for (unsigned i = 0; i < m->w->count && l != NULL; i++) {
         struct sim_node *n = &m->w->nodes[i];
         cluster_status(l->cluster, &s);
-        /* An earlier asking may have done it, unseen: then it has a cluster again. */
+        /* The node may have rejoined through an earlier request whose result was not seen. */
         bool joined = n->running && !n->fatal && !sim_is_ghost(n->env) && serves(n);
         if (n->emptied && !joined && is_member(&s, n->address)) {
             ask(m, CHANGE_REPLACE, n->address, n->address);
@@ -139,8 +141,8 @@ static unsigned voters_of(const struct cluster_status *s)
     return n;
 }
 
-/* An operator who empties a disk must know who is a member. While a change is under way, even
- * when its asker has given up, the leader may show what is not committed. */
+/* Returns true if no membership change is running. During a change, the leader may show uncommitted
+ * members, so it is not safe to erase a disk. */
 static bool is_settled(const struct sim_node *leader)
 {
     struct member_op op;
@@ -148,7 +150,7 @@ static bool is_settled(const struct sim_node *leader)
     return op.step == MEMBER_IDLE;
 }
 
-/* One that is a member for nobody. */
+/* Returns true if no running node lists `n` as a member. */
 static bool is_stranger(struct sim_world *w, const struct sim_node *n)
 {
     for (unsigned i = 0; i < w->count; i++) {
@@ -176,7 +178,7 @@ bool members_ask_add(struct members *m)
     for (unsigned i = 0; i < m->w->count && out != NULL; i++) {
         if (!is_member(&s, m->w->nodes[i].address)) {
             m->w->nodes[i].touched = true;
-            wipe(&m->w->nodes[i]); /* one that has left may still count another as a member */
+            wipe(&m->w->nodes[i]); /* A removed node may still list another one as a member. */
         }
     }
     if (out != NULL) {
@@ -239,7 +241,8 @@ static void begin_change(struct members *m)
         }
         break;
     default:
-        if (in != NULL && is_settled(l) && voters_of(&s) > 2) { /* the others are a majority */
+        /* The other voters must form a majority without it. */
+        if (in != NULL && is_settled(l) && voters_of(&s) > 2) {
             in->touched = in->emptied = true;
             wipe(in);
             ask(m, CHANGE_REPLACE, in->address, in->address);
@@ -277,7 +280,7 @@ void members_turn(struct members *m, bool begin)
 {
     if (m->asking) {
         poll_change(m);
-        /* Now and then the operator's terminal dies. */
+        /* Occasionally stop polling, as if the operator's terminal had closed. */
         m->asking = m->asking && (!begin || sim_rand(m->w->sim, 2000) != 0);
     } else if (begin) {
         begin_change(m);

@@ -1,6 +1,4 @@
-/* An operator who changes the members of a simulated cluster: adds, removes, replaces, also
- * at the same address after its disk was emptied, one change after the other, asking through
- * whichever node is up. */
+/* ---- A simulated operator who adds, removes and replaces nodes (sim_members.c) --------------- */
 #ifndef USHER_TESTS_SIM_SIM_MEMBERS_H
 #define USHER_TESTS_SIM_SIM_MEMBERS_H
 
@@ -15,13 +13,16 @@ struct members {
     unsigned asked_again;
 };
 
-/* Between steps: goes on with the change that is asked for, or begins one (begin: may it?). */
+/* Polls the running membership change. If there is none and `begin` is true, it may start a random
+ * one. Call this between simulation steps. */
 void members_turn(struct members *m, bool begin);
-/* Asks for one change, for a drill; false: there is no node for it, or none to ask. Before one is
- * added, the machines of all who are not members are emptied. */
+/* Erases the disks of all non-members and starts adding one of them. Returns false if that is not
+ * possible now. */
 bool members_ask_add(struct members *m);
-bool members_ask_remove(struct members *m); /* one that does not lead */
-/* All is well: nothing is open any more, and no member has lost its disk. */
+/* Starts removing a member other than the leader. Returns false if that is not possible now. */
+bool members_ask_remove(struct members *m);
+/* Advances any remaining change. Returns true once none is running and no member has an erased
+ * disk. */
 bool members_finished(struct members *m);
 
 #endif

@@ -1,4 +1,5 @@
-/* See sim_oracle.h. */
+/* Compares the entries that nodes commit, and replays them into a model of seats and orders.
+ * sim_oracle.h lists the invariants. */
 #include "sim_oracle.h"
 
 #include <stdio.h>
@@ -34,9 +35,10 @@ struct oracle {
     struct seen *entries;
     size_t entries_cap;
     uint64_t last, replayed, time_ms, index;
-    uint32_t event_numbers[ORACLE_EVENTS]; /* number + 1 by event, 0: not made yet */
-    uint32_t level;                        /* feature level of the cluster */
-    bool turned;                           /* event 1 has the chart ORACLE_TURNED now */
+    /* Each event's number in the store plus 1, or 0 if it does not exist yet. */
+    uint32_t event_numbers[ORACLE_EVENTS];
+    uint32_t level; /* The cluster's feature level. */
+    bool turned;    /* Event 1 currently uses the chart ORACLE_REVERSED. */
     struct seat seats[ORACLE_SEATS];
     struct oracle_order *orders;
     struct oracle_result *results;
@@ -92,7 +94,7 @@ static unsigned seat_of(const struct oracle *o, const struct place *p)
     return ORACLE_SEATS;
 }
 
-/* O3 */
+/* Assigns a seat to an order, and reports a violation if the seat was taken (invariant O3). */
 static void occupy(struct oracle *o, struct oracle_order *order, unsigned seat)
 {
     if (o->seats[seat].order != NULL) {
@@ -141,7 +143,8 @@ static bool set_seats(struct oracle *o, struct oracle_order *order, const struct
     return true;
 }
 
-/* O6 */
+/* Reports a violation if the order's customer has more seats than the policy allows (invariant
+ * O6). */
 static void check_limit(const struct oracle *o, const struct oracle_order *order)
 {
     for (unsigned event = 0; event < ORACLE_EVENTS; event++) {
@@ -208,7 +211,7 @@ static void do_reseat(struct oracle *o, struct oracle_order *order, const struct
     }
 }
 
-/* Effects on an order that is there. */
+/* Applies an effect that changes an existing order. */
 static void do_order(struct oracle *o, const struct effect *f)
 {
     struct oracle_order *order = find(o, f->id);
@@ -218,7 +221,7 @@ static void do_order(struct oracle *o, const struct effect *f)
         return;
     }
     bool late = order->status == ORDER_HELD && o->time_ms >= order->expires_ms;
-    if (late && f->kind != EFFECT_FINISH) { /* O4 */
+    if (late && f->kind != EFFECT_FINISH) { /* Invariant O4. */
         world_violation(o->w, "entry %llu: order %s is confirmed or changed %llu ms past its time",
                         (unsigned long long)o->index, order->id,
                         (unsigned long long)(o->time_ms - order->expires_ms));
@@ -253,7 +256,7 @@ static void do_effect(struct oracle *o, const struct effect *f)
         }
         break;
     case EFFECT_EVENT_SET:
-    case EFFECT_EVENT_RECHART: /* seats here are counted by label, so orders stay as they are */
+    case EFFECT_EVENT_RECHART: /* The model identifies seats by label, so orders are unaffected. */
         if (f->id2.len > 0) {
             o->turned = span_is(f->id2, ORACLE_TURNED);
         }
@@ -269,12 +272,11 @@ static void do_effect(struct oracle *o, const struct effect *f)
             o->level = (uint8_t)f->text.data[0];
         }
         break;
-    default: break; /* charts, results, policies: nothing of seats */
+    default: break; /* Other effects do not change seats. */
     }
 }
 
-/* ---- Entries ----------------------------------------------------------------------------------
- */
+/* ---- Replaying entries ----------------------------------------------------------------------- */
 
 static void one_tx(struct oracle *o, const struct entry_tx *tx, struct buf *scratch)
 {
@@ -288,7 +290,7 @@ static void one_tx(struct oracle *o, const struct entry_tx *tx, struct buf *scra
     if (told.request != 0) {
         ASSERT(told.request < RESULTS_CAP);
         result = &o->results[told.request];
-        if (result->index != 0) { /* O5 */
+        if (result->index != 0) { /* Invariant O5. */
             world_violation(o->w, "request r%llu has two effects, in entries %llu and %llu",
                             (unsigned long long)told.request, (unsigned long long)result->index,
                             (unsigned long long)o->index);
@@ -322,7 +324,7 @@ static void replay(struct oracle *o, struct span entry)
     struct error e = { 0 };
     struct buf scratch = BUF_INIT;
     int rv = entry_open(&r, entry.data, entry.len, &head, &e);
-    if (rv == 0 && head.time_ms < o->time_ms) { /* O2 */
+    if (rv == 0 && head.time_ms < o->time_ms) { /* Invariant O2. */
         world_violation(o->w, "entry %llu: time goes back", (unsigned long long)o->index);
     }
     o->time_ms = rv == 0 ? head.time_ms : o->time_ms;
@@ -346,7 +348,7 @@ void oracle_committed(struct oracle *o, const char *node, uint64_t index, uint64
     o->entries = grow(o->entries, (size_t)index, &o->entries_cap, sizeof *o->entries);
     struct seen *s = &o->entries[index];
     uint64_t hash = hash64(entry.len > 0 ? entry.data : "", entry.len);
-    if (s->seen) { /* O1 */
+    if (s->seen) { /* Invariant O1. */
         if (s->term != term || s->hash != hash) {
             world_violation(o->w, "%s commits another entry %llu, of term %llu not %llu", node,
                             (unsigned long long)index, (unsigned long long)term,
@@ -366,14 +368,13 @@ void oracle_committed(struct oracle *o, const char *node, uint64_t index, uint64
     }
     *s = (struct seen){ term, hash, digest, true };
     o->last = index;
-    if (entry.len > 0) { /* a barrier leaves the state, and the index it is named by, alone */
+    if (entry.len > 0) { /* A barrier changes neither the state nor the index that reads report. */
         o->index = index;
         replay(o, entry);
     }
 }
 
-/* ---- Asked --------------------------------------------------------------------------------------
- */
+/* ---- Queries --------------------------------------------------------------------------------- */
 
 uint64_t oracle_index(const struct oracle *o) { return o->index; }
 uint64_t oracle_entries(const struct oracle *o) { return o->replayed; }

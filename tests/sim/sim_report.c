@@ -1,4 +1,4 @@
-/* The sums of a run, as text: what was run, what was done to it, where it was crashed. */
+/* Adds up and prints the simulator's statistics on requests, faults and crash points. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,7 +6,7 @@
 #include "sim_frames.h"
 #include "sim_run.h"
 
-/* Every total but the maximum and the first failed seed is a sum of words. */
+/* All fields are 64-bit counters that are summed, except for heal_ms_max and first_failed. */
 void totals_add(struct totals *to, const struct totals *from)
 {
     uint64_t max = to->heal_ms_max > from->heal_ms_max ? to->heal_ms_max : from->heal_ms_max;

@@ -1,12 +1,15 @@
-/* See sim_run.h.
+/* Runs the phases of one seed:
  *
- *   found, under faults -> clients and faults for some hundred steps -> in half of the seeds
- *   only a majority is made well: it must serve new requests -> all are made well: every
- *   request gets its outcome, all nodes come to agree -> in some seeds a drill, and all come to
- *   agree again -> the history is judged
+ * 1. The nodes bootstrap a cluster, and clients send requests for several hundred steps, all under
+ *    faults.
+ * 2. For half of the seeds, only a majority is repaired, and it must serve new requests.
+ * 3. All nodes are repaired. Every request must get an outcome, and all nodes must reach the same
+ *    state.
+ * 4. Some seeds run drills, after which step 3 is repeated.
+ * 5. The history is checked.
  *
- * The second half is the liveness check: its bounds are simulated time, after which being
- * merely slow is a violation. They hold for the default election timeout and grow with it. */
+ * Steps 2 and 3 check liveness, so exceeding their limits in simulated time is a violation. The
+ * limits grow with the election timeout. */
 #include "sim_run.h"
 
 #include <stdio.h>
@@ -15,15 +18,16 @@
 #include "base/mem.h"
 #include "sim_drill.h"
 
-/* A core must serve so soon after the faults end: three lost elections, a link that
- * backs off, a hold that waits for the clocks to be compared. */
+/* A majority must serve requests this soon after the faults end. The limit allows for three failed
+ * elections, a reconnect with backoff and the comparison of clocks. */
 #define SERVE_MS_MAX         30000
-/* The same for the answers to all that is open, and for agreeing. */
+/* Time limits for all open requests to finish, and for the nodes to reach the same state. */
 #define FINISH_MS_MAX        120000
 #define AGREE_MS_MAX         60000
-/* Changes of members, each with a minute of its own. */
+/* Time limit for the remaining membership changes, each of which may take a minute. */
 #define MEMBERS_MS_MAX       300000
-/* Of log between snapshots: small enough for a follower to need one after a few requests. */
+/* The smallest snapshot threshold in log bytes. With it, a follower needs a snapshot after missing
+ * a few requests. */
 #define SNAPSHOT_BYTES_LEAST 8000
 
 struct run {
@@ -50,7 +54,8 @@ static void run_faults(struct run *r)
     }
 }
 
-/* What falls from an error it met just before all was well is started again. */
+/* Cleans up nodes that failed from a fault just before the repair, and restarts them unless
+ * only_majority is true. */
 static void start_fallen(struct run *r, bool only_core)
 {
     world_bury_failed(&r->w);
@@ -61,14 +66,16 @@ static void start_fallen(struct run *r, bool only_core)
     }
 }
 
-/* New requests are served again. */
+/* Runs until a new request is served. Reports a violation and returns false if that takes too
+ * long. */
 static bool run_until_served(struct run *r, bool only_core)
 {
     uint64_t since = sim_now(r->w.sim), most = bound_ms(r, SERVE_MS_MAX);
     clients_go_on(r->clients);
     while (!clients_served_since(r->clients, since)) {
         uint64_t now = sim_now(r->w.sim), waited = now - since;
-        /* In a life of 30,000 the only client happens to ask nobody but a node that is paused. */
+        /* Allow more time if no request has reached a running node. About once in 30,000 seeds, the
+         * clients happen to contact only a paused node. */
         if (waited > most * 4 ||
             (waited > most && clients_heard_ms(r->clients, since) < now - most)) {
             world_violation(&r->w, "%s is well since %u s and does not serve",
@@ -109,7 +116,7 @@ static bool run_to_the_end(struct run *r)
         start_fallen(r, false);
         sim_run(r->w.sim, 50);
     }
-    sim_run(r->w.sim, 5000); /* brief holds expire */
+    sim_run(r->w.sim, 5000); /* Let the short holds expire. */
     if (!sim_run_until(r->w.sim, bound_ms(r, AGREE_MS_MAX), world_settled, &r->w)) {
         world_violation(&r->w, "the nodes do not come to agree");
         return false;
@@ -117,7 +124,7 @@ static bool run_to_the_end(struct run *r)
     return true;
 }
 
-/* Those that fit the seed's cluster. False: it did not recover from one. */
+/* Runs the drills that suit this seed. Returns false if the cluster does not recover from one. */
 static bool run_drills(struct run *r)
 {
     bool well = true, several = r->w.count > 2 && !r->plan.members;
@@ -140,14 +147,15 @@ static bool run_drills(struct run *r)
     return well;
 }
 
-/* What idles grows with the pairs of nodes: larger clusters get less, or they would get all of
- * the CPU time. */
+/* Shortens the idle period for larger clusters. Its CPU cost grows with the number of node pairs,
+ * and would otherwise dominate. */
 static uint64_t quiet_ms_of(uint64_t ms, unsigned nodes)
 {
     return nodes > 3 ? ms * 6 / (nodes * (nodes - 1)) : ms;
 }
 
-/* Hours in which next to nothing happens: leases, keep-alives, idle marks, expiries. */
+/* Runs the idle period, which exercises keepalives, durable marks and expiries, with occasional
+ * requests and crashes. */
 static void run_quiet(struct run *r)
 {
     uint64_t end = sim_now(r->w.sim) + r->plan.quiet_ms;
@@ -189,7 +197,7 @@ uint64_t run_seed(uint64_t seed, const struct run_options *o, struct totals *t,
 {
     struct run r = { .plan = plan_of(seed), .t = t };
     int64_t live = mem_test_live();
-    if (o->calm) { /* and nobody joins or leaves */
+    if (o->calm) { /* Disable all faults and membership changes. */
         r.plan = (struct plan){ .nodes = r.plan.nodes,
                                 .clients = r.plan.clients,
                                 .steps = r.plan.steps,
@@ -207,7 +215,7 @@ uint64_t run_seed(uint64_t seed, const struct run_options *o, struct totals *t,
     r.clients = clients_new(&r.w, r.plan.clients, r.plan.think_ms);
     faults_begin(&r.faults, &r.w, &r.plan);
     run_faults(&r);
-    /* Before it is founded a cluster waits for all its nodes. */
+    /* A majority is enough only after bootstrapping, which needs all nodes. */
     bool core = seed % 2 == 0 && r.w.commits > 0 && !r.plan.members && !clients_full(r.clients);
     bool well = true;
     if (core) {

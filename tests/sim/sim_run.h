@@ -1,4 +1,4 @@
-/* One seed from founding to the last check, and the sums over many. */
+/* Runs one seed from bootstrapping to the final checks, and adds up statistics across seeds. */
 #ifndef USHER_TESTS_SIM_SIM_RUN_H
 #define USHER_TESTS_SIM_SIM_RUN_H
 
@@ -6,16 +6,19 @@
 #include "sim_faults.h"
 
 struct run_options {
-    unsigned nodes;       /* 0: by seed */
-    uint64_t steps;       /* 0: by seed */
-    uint64_t quiet_ms;    /* at the end, with three nodes; fewer with more of them; 0: by seed */
-    unsigned election_ms; /* of all nodes; 0: the default */
+    unsigned nodes; /* If this is 0, the seed chooses the number of nodes. */
+    uint64_t steps; /* If this is 0, the seed chooses the number of steps. */
+    /* Length of the final idle period, which is shortened for more than three nodes. If this is 0,
+     * the seed chooses it. */
+    uint64_t quiet_ms;
+    unsigned election_ms; /* The election timeout of all nodes, or 0 for the default. */
     bool verbose, calm, silent;
 };
 
 struct totals {
     uint64_t seeds, failed, twice, first_failed, by_nodes[WORLD_NODES_MAX + 1];
-    uint64_t ms_by_nodes[WORLD_NODES_MAX + 1]; /* simulated, by the number of founders */
+    /* Simulated time, indexed by the initial number of nodes. */
+    uint64_t ms_by_nodes[WORLD_NODES_MAX + 1];
     uint64_t simulated_ms, quiet_ms, commits, heals, heal_ms_sum, heal_ms_max;
     struct clients_numbers clients;
     uint64_t counts[SIM_COUNTS];
@@ -24,7 +27,8 @@ struct totals {
 };
 void totals_add(struct totals *to, const struct totals *from);
 
-/* Runs it, adds to the totals, and returns the trace's hash; *violations says how it went. */
+/* Runs one seed, adds its statistics to `t` and returns its trace hash. Stores the number of
+ * violations in *violations. */
 uint64_t run_seed(uint64_t seed, const struct run_options *o, struct totals *t,
                   unsigned *violations);
 

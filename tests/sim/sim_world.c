@@ -1,4 +1,4 @@
-/* See sim_world.h. */
+/* Starts, crashes and inspects the simulator's nodes, and passes their commits to the oracle. */
 #include "sim_world.h"
 
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 #include "sim_frames.h"
 #include "sim_oracle.h"
 
-/* More of one seed say nothing new. */
+/* Further violations of the same seed are counted but not printed. */
 #define VIOLATIONS_SHOWN 10
 
 void world_violation(struct sim_world *w, const char *fmt, ...)
@@ -37,7 +37,8 @@ static void on_log(void *arg, enum log_level level, const char *module, const ch
     }
 }
 
-/* Something was wrong with its disk in this life. */
+/* Returns true if the node has had a disk problem since it started, which makes a failure
+ * acceptable. */
 static bool excused(const struct sim_node *n)
 {
     return n->full || n->rotten || sim_disk_faults(n->env) != n->faults_before;
@@ -65,7 +66,7 @@ static void on_committed(void *arg, uint64_t index, uint64_t term, struct span e
         return;
     }
     n->w->commits++;
-    /* With later groups in flight the store is ahead of this entry. */
+    /* The digest is comparable only if the store has no later speculative batches. */
     struct store *s = cluster_store(n->cluster);
     unsigned ahead = entry.len > 0 ? 1 : 0;
     uint64_t digest = store_groups_in_flight(s) == ahead ? store_digest(s) : 0;
@@ -181,7 +182,7 @@ void world_start(struct sim_node *n)
                                          .fatal = on_fatal };
     service_listen(n->service, &n->events, n);
     if (start_cluster(n, &e) != 0) {
-        /* A fault asked for earlier may strike in the middle of the recovery. */
+        /* A disk fault or a crash point may interrupt the startup. */
         if (!excused(n) && !sim_is_ghost(n->env)) {
             world_violation(n->w, "%s does not start: %s", n->address, e.message);
         }
@@ -227,7 +228,7 @@ void world_crash(struct sim_node *n, enum sim_crash how)
     cluster_stop(n->cluster, on_stopped, n);
     if (!sim_run_until(n->w->sim, 30000, is_stopped, n)) {
         world_violation(n->w, "the ghost of %s does not come to rest", n->address);
-        return; /* its memory is lost, which the leak check will say */
+        return; /* The node's memory is leaked. */
     }
     free_service(n);
 }
@@ -237,8 +238,8 @@ void world_bury_failed(struct sim_world *w)
     for (unsigned i = 0; i < w->count; i++) {
         struct sim_node *n = &w->nodes[i];
         if (n->running && (n->fatal || sim_is_ghost(n->env))) {
-            /* The kernel that reported the error is not to be trusted either: after a failed
-             * sync the page cache holds what the disk does not. */
+            /* Simulate a power loss, because after a failed sync the page cache holds data that the
+             * disk does not. */
             world_crash(n, SIM_POWER_LOSS);
         }
     }

@@ -1,12 +1,12 @@
-/* Whole nodes (service, policy VM, store, cluster, journal, transport) on the simulated
- * env, for the simulator program. One world per seed. */
+/* Runs complete nodes (service, policy, store, cluster, journal and transport) on the simulated
+ * environment. The simulator creates one world per seed. */
 #ifndef USHER_TESTS_SIM_SIM_WORLD_H
 #define USHER_TESTS_SIM_SIM_WORLD_H
 
 #include "env_sim.h"
 #include "service/service.h"
 
-#define WORLD_NODES_MAX 9 /* seven voters, and two addresses to grow to */
+#define WORLD_NODES_MAX 9 /* Up to seven voters, plus two spare addresses that can be added. */
 
 struct sim_world;
 struct oracle;
@@ -22,18 +22,22 @@ struct sim_node {
     struct cluster *cluster;
     struct service_events events;
     bool running, paused, stopped;
-    uint64_t faults_before; /* disk faults before this life: with none since, no excuse */
-    bool full;              /* its disk is being kept full */
+    /* Number of disk faults before the node last started. Without a newer fault, it must not
+     * fail. */
+    uint64_t faults_before;
+    bool full; /* The node's disk is being kept full. */
     bool fatal;
-    bool touched; /* asked to join, leave or be replaced: it may find itself removed */
-    bool emptied; /* its disk was: its old identity is to be replaced */
-    bool unwell;  /* did not start for want of a good disk */
-    bool rotten;  /* a bit of its disk is flipped */
+    /* The node was part of a membership change, so it may report that it was removed. */
+    bool touched;
+    bool emptied; /* The node's disk was erased, so its old identity must be replaced. */
+    bool unwell;  /* The node's last start failed. */
+    bool rotten;  /* A bit on the node's disk is flipped. */
     struct sim_rot rot;
-    unsigned arm_point; /* where its next life crashes, the arm_nth time */
+    /* After its next start, the node crashes the arm_nth time that it reaches this point. */
+    unsigned arm_point;
     uint64_t arm_nth;
     enum sim_crash arm_how;
-    uint64_t installed; /* index of the snapshot that this life has installed last */
+    uint64_t installed; /* Index of the last snapshot that the node installed since it started. */
     struct error why;
 };
 
@@ -41,17 +45,18 @@ struct sim_world {
     struct sim *sim;
     uint64_t seed;
     struct sim_node nodes[WORLD_NODES_MAX];
-    unsigned count, founders; /* the others, behind them, are to be added */
+    /* The first `founders` nodes bootstrap the cluster, and the rest can be added later. */
+    unsigned count, founders;
     uint64_t snapshot_bytes, segment_bytes;
     unsigned election_ms;
     struct buf policy;
-    struct oracle *oracle; /* the clients'; told about every commit */
-    uint64_t commits;      /* groups seen committed, over all nodes */
+    struct oracle *oracle; /* Receives every commit. The clients own it. */
+    uint64_t commits;      /* Number of commits seen, summed over all nodes. */
     bool verbose, quiet;
     unsigned violations;
 };
 
-/* Says what must never happen; the run goes on so that all of it is seen. */
+/* Reports a violated invariant. The run continues, so that further violations are reported too. */
 void world_violation(struct sim_world *w, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
@@ -59,21 +64,23 @@ void world_init(struct sim_world *w, uint64_t seed, unsigned founders, unsigned 
                 bool verbose);
 void world_free(struct sim_world *w);
 void world_start(struct sim_node *n);
-/* A crash, and the burial of what the process held in memory. */
+/* Crashes a node and frees its memory. */
 void world_crash(struct sim_node *n, enum sim_crash how);
 void world_pause(struct sim_node *n);
 void world_resume(struct sim_node *n);
-/* Nodes that gave up after a disk fault end as their process would. */
+/* Frees the nodes that have had a fatal error or have reached a crash point. */
 void world_bury_failed(struct sim_world *w);
 
 struct sim_node *world_random(struct sim_world *w);
-struct sim_node *world_leader(struct sim_world *w); /* ready; NULL when there is none */
-unsigned world_running(const struct sim_world *w);  /* neither down nor paused */
-/* One line a node, to stderr: what a failed seed looked like at its end. */
+/* Returns the ready leader, or NULL if there is none. */
+struct sim_node *world_leader(struct sim_world *w);
+/* Returns the number of nodes that are running and not paused. */
+unsigned world_running(const struct sim_world *w);
+/* Prints the state of each node to stderr, for diagnosing a failed seed. */
 void world_describe(struct sim_world *w);
-/* Whether the leader has it among its members; everybody, while there is none. */
+/* Returns true if the leader lists the node as a member, or if there is no leader. */
 bool world_belongs(struct sim_world *w, const struct sim_node *n);
-/* All members run and have applied the leader's whole log. */
+/* Returns true if all members are running and have applied the leader's whole log. */
 bool world_settled(void *w);
 
 #endif

@@ -1,16 +1,15 @@
-/* The simulator: whole clusters in one thread, on simulated disks and networks, under
- * random faults, from a seed. What went wrong with a seed goes wrong again with it.
+/* The simulator's main program. It runs whole clusters in one thread under random faults, and a
+ * seed reproduces any failure. For example:
  *
- *     usher-sim --seed 42            one seed, with its log and its trace hash
- *     usher-sim --seconds 60         seeds from 1 until the time is over
- *     usher-sim --minutes 10 --jobs 2
- *     usher-sim --first 1000 --seeds 50
- *     usher-sim --quiet-hours 24     each seed ends with a quiet day (fewer hours beyond 3 nodes)
- *     usher-sim --election-ms 30000  slow timers for all nodes, so that quiet days cost less
+ * - `usher-sim --seed 42` runs one seed, and prints its log and trace hash.
+ * - `usher-sim --minutes 10 --jobs 2` runs seeds from 1 in two processes for ten minutes.
+ * - `usher-sim --first 1000 --seeds 50` runs a range of seeds.
+ * - `usher-sim --quiet-hours 24` ends each seed with an idle day, or less with over 3 nodes.
+ * - `usher-sim --election-ms 30000` uses slow timers, which makes idle time cheaper.
  *
- * A run is sim_run.c, what is done to it sim_faults.c, who judges it sim_oracle.c,
- * sim_history.c and sim_linear.c. Every tenth seed runs twice and must leave the same trace.
- * Exit status 1 when anything was violated. docs/testing.md has the figures. */
+ * sim_run.c runs a seed and sim_faults.c injects the faults. sim_oracle.c, sim_history.c and
+ * sim_linear.c check the results. Every tenth seed runs twice and must produce the same trace. The
+ * exit status is 1 after any violation. See docs/internals/testing.md. */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -37,7 +36,7 @@ static uint64_t clock_us(clockid_t which)
     return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
 }
 
-/* A turn that never ends looks like a long run: say which seed it was. */
+/* A seed that runs longer than this in real time is reported as hanging. */
 #define SEED_SECONDS_MAX 300
 
 static char hang_text[64], crash_text[64];
@@ -49,7 +48,7 @@ static void on_alarm(int number)
     _exit(n > 0 ? 1 : 3);
 }
 
-/* A failed assertion, or worse, in the code under test. */
+/* Prints the current seed after a failed assertion or a segmentation fault. */
 static void on_crash(int number)
 {
     ssize_t n = write(STDERR_FILENO, crash_text, strlen(crash_text));
@@ -64,7 +63,7 @@ static void watch_seed(uint64_t seed)
     (void)snprintf(crash_text, sizeof crash_text, "seed %" PRIu64 ": crashes\n", seed);
     (void)signal(SIGALRM, on_alarm);
     (void)signal(SIGABRT, on_crash);
-#if !defined(__SANITIZE_ADDRESS__) /* it tells more by itself */
+#if !defined(__SANITIZE_ADDRESS__) /* AddressSanitizer's own report is more useful. */
     (void)signal(SIGSEGV, on_crash);
 #endif
     (void)alarm(SEED_SECONDS_MAX);
@@ -92,7 +91,7 @@ static void one_seed(uint64_t seed, const struct options *o, struct totals *t)
     }
 }
 
-/* Seeds first + job, + job + jobs, ... */
+/* Runs this job's share of the seeds: first + job, first + job + jobs, and so on. */
 static void run_job(const struct options *o, uint64_t job, struct totals *t)
 {
     uint64_t start = clock_us(CLOCK_MONOTONIC);
@@ -108,7 +107,8 @@ static void run_job(const struct options *o, uint64_t job, struct totals *t)
     t->cpu_us = clock_us(CLOCK_PROCESS_CPUTIME_ID);
 }
 
-/* A child's totals come back through a pipe; one that died was in the middle of a seed. */
+/* Runs the jobs in child processes, and adds up the totals that they return through pipes. Returns
+ * false if a child died. */
 static bool run_jobs(const struct options *o, struct totals *t)
 {
     int pipes[JOBS_MAX][2];
