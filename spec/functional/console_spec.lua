@@ -1,9 +1,9 @@
---- The client programs against a running node: console -c, piped console, run, demo.
+--- Tests the client programs against a running node: `console -c`, a piped console, `run` and `demo`.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local silent = require "spec.support.silent"
 
-describe("the programs of a client", function()
+describe("the console and `usher run`", function()
     local c
     setup(function()
         c = cluster.new()
@@ -22,7 +22,7 @@ describe("the programs of a client", function()
         return path
     end
 
-    it("refuses a line with a zero byte, which would end its word", function()
+    it("rejects a line with a zero byte, which would truncate an argument", function()
         local status, _, err = usher({ "console" }, 'set zero "a\0b"\n')
         assert.equal(1, status)
         assert.equal("BADARG the line contains a zero byte; remove it; arguments cannot contain zero bytes\n", err)
@@ -40,7 +40,7 @@ describe("the programs of a client", function()
         assert.truthy(err:find("^TAKEN seat A1 of event 1 is held"), err)
     end)
 
-    it("takes --help behind a command for `help` before it", function()
+    it("treats `COMMAND --help` as `help COMMAND`", function()
         local _, wanted = usher { "help", "hold" }
         for _, word in ipairs { "--help", "-h" } do
             local status, out = usher { "hold", word }
@@ -49,7 +49,7 @@ describe("the programs of a client", function()
         assert.truthy(wanted:find("Hold seats for a customer", 1, true), wanted)
     end)
 
-    it("tells in help what every command of the kind takes, who may call it and what may be chosen", function()
+    it("shows common options, the access level and allowed values in a command's help", function()
         local _, hold = usher { "help", "hold" }
         assert.truthy(hold:find("\nEvery write also accepts %-%-request ID .*%-%-dry%-run"), hold)
         assert.truthy(hold:find("\naccess: client\n", 1, true), hold)
@@ -72,7 +72,7 @@ describe("the programs of a client", function()
         assert.truthy(out:find('"booked"\n$'), out)
     end)
 
-    it("ends with what exit(n) says, whatever n is, and runs nothing behind it", function()
+    it("exits with the status given to exit(n) and runs nothing after it", function()
         for _, n in ipairs { 0, 2, 3 } do
             local line = ("exit(%d)"):format(n)
             local status, out, err = usher { "console", "-c", "= 1", "-c", line, "-c", "= 2" }
@@ -83,12 +83,12 @@ describe("the programs of a client", function()
         assert.equal(1, (usher({ "console" }, "error('x')\nexit")))
     end)
 
-    it("shows what an expression came to, nil as well, and nothing for a statement", function()
+    it("prints the value of an expression, even nil, and nothing for a statement", function()
         local _, out = usher({ "console" }, "= nil\nx = 1\n= x, nil\nprint('p')\njson.decode('null')\n")
         assert.equal("nil\n1\np\nnil\n", out)
     end)
 
-    it("says how a command is called in Lua, and shows only the user's own frames", function()
+    it("explains how to call a command from Lua, and shows only the user's stack frames", function()
         local _, _, err = usher { "console", "-c", "hold(1)" }
         assert.truthy(err:find("it is a command: write usher.hold{...} in Lua, or `hold ...`", 1, true), err)
         assert.truthy(err:find("\n\tconsole:1: in main chunk\n$"), err)
@@ -97,7 +97,7 @@ describe("the programs of a client", function()
         assert.truthy(err:find("\n\tconsole:1: in global 'f'\n\tconsole:1: in main chunk\n$"), err)
     end)
 
-    it("names the user's line for a mistake that one of our functions finds", function()
+    it("reports the user's line when a built-in function rejects its arguments", function()
         for _, line in ipairs { "usher.boook{}", "usher.hold{ evnt = 1 }", "sleep 'x'", "return date '%F'",
             "every('1s', print)", "on('commit', print)", "check('x', print)" } do
             assert.matches("^BADARG console:1: ", (select(3, usher { "console", "-c", line })))
@@ -105,12 +105,12 @@ describe("the programs of a client", function()
         assert.matches("^BADARG stdin:2: ", (select(3, usher({ "run", "-" }, "\nreturn usher.boook{}"))))
     end)
 
-    it("says why a table is not shown, and what `run` lacks", function()
+    it("explains why a table cannot be printed, and that `run` needs a script", function()
         assert.matches("^table %(.*function", (select(2, usher { "console", "-c", "= { f = print }" })))
         assert.matches("run SCRIPT", (select(3, usher { "console", "-c", "run" })))
     end)
 
-    it("writes a chart as a file that add-chart takes, and says where a limited list goes on", function()
+    it("prints a chart that add-chart accepts, and shows how to continue a limited list", function()
         c:must(1, "add-event", "pit", "A 1-3")
         local file = c.dir .. "/pit.json"
         cluster.write(file, (select(2, usher { "chart", "pit" })))
@@ -121,19 +121,19 @@ describe("the programs of a client", function()
         assert.matches("A1[^\n]*\nmore: orders %-%-event pit %-%-limit 1 %-%-after %w+\n$", out)
     end)
 
-    it("says that the input ended inside a statement", function()
+    it("reports input that ends inside a statement", function()
         local status, _, err = usher({ "console" }, "for i = 1, 3 do\n")
         assert.equal(1, status)
         assert.truthy(err:find("ends inside a statement", 1, true), err)
     end)
 
-    it("says where a line belongs that is meant for the shell", function()
+    it("points to the shell for a line that is a shell command", function()
         assert.matches("in the shell: usher plan", (select(3, usher({ "console" }, "plan check hall.csv\n"))))
         assert.matches("usher console %-%-user NAME", (select(3, usher({ "console" }, "AUTH ops pw\n"))))
         assert.not_matches("shell", (select(3, usher({ "console" }, "plan = = 1\n"))))
     end)
 
-    it("runs a script with arguments, files as their text, and its exit status", function()
+    it("passes arguments and @file contents to a script, and returns its exit status", function()
         local data = c.dir .. "/data.txt"
         cluster.write(data, "from a file")
         local status, out = usher { "run", script('print(arg[1], arg[2]) exit(7)'), "one", "@" .. data }
@@ -141,7 +141,7 @@ describe("the programs of a client", function()
         assert.equal("one\tfrom a file\n", out)
     end)
 
-    it("runs a script from standard input and ends at its end", function()
+    it("runs a script from standard input and exits when it finishes", function()
         local status, out = usher({ "run", "-" }, "print(usher.event('1').counts.free >= 0)")
         assert.equal(0, status)
         assert.equal("true\n", out)
@@ -154,20 +154,20 @@ describe("the programs of a client", function()
         assert.truthy(err:find("script.lua:3:", 1, true), err)
     end)
 
-    it("gives a refusal to a script as nil, message, code", function()
+    it("returns a rejection to a script as nil, message, code", function()
         c:must(1, "book", "1", "ann", "A9")
         local _, out = usher { "run", script('print(usher.book{"1", "bob", "A9"})') }
         assert.truthy(out:find("^nil\tseat A9 of event 1 is booked.*\tTAKEN"), out)
         c:must(1, "add-chart", "hall", '[{"row":"A","seats":4}]')
         local again = script('print(usher.call("add-chart", "hall", json.encode { { row = "A", seats = 4 } }))')
         _, out = usher { "run", again }
-        assert.truthy(out:find("^nil\tchart 'hall' already exists.*\tCONFLICT\n$"), out) -- a refusal without a hint
+        assert.truthy(out:find("^nil\tchart 'hall' already exists.*\tCONFLICT\n$"), out) -- This rejection has no hint.
     end)
 
-    it("lets others work while a script loops for ever, and ends it with kill", function()
+    it("serves other clients while a script loops forever, and stops it with `kill`", function()
         local path = script("while true do end")
         local loop = process.start({ cluster.usher, "run", path }, { env = { USHER_ADDR = c.nodes[1].address } })
-        local id = process.wait_for("the loop is at work", 10, function()
+        local id = process.wait_for("the script is running", 10, function()
             for _, task in ipairs(c:must(1, "ps")) do
                 if task.name:find("script.lua", 1, true) then return math.tointeger(task.id) end
             end
@@ -177,7 +177,7 @@ describe("the programs of a client", function()
         assert.equal(1, loop:wait(10))
     end)
 
-    it("bounds what a script may do", function()
+    it("limits a script's memory and blocks unsafe functions", function()
         local status, _, err = usher { "run", script('local t = "x" while true do t = t .. t end') }
         assert.equal(1, status)
         assert.truthy(err:find("memory", 1, true) or err:find("too long", 1, true) or err:find("LIMIT", 1, true), err)
@@ -188,7 +188,7 @@ describe("the programs of a client", function()
         assert.equal(0, (usher { "status" }))
     end)
 
-    it("says UNKNOWN, and how to ask again, when nobody tells what became of a command", function()
+    it("reports UNKNOWN and how to retry when the outcome of a command is not known", function()
         local lone = cluster.new { n = 1 }
         local taken = 0
         local peer = silent.listen(function() taken = taken + 1 end)
@@ -203,7 +203,7 @@ describe("the programs of a client", function()
                 { out = out, env = { USHER_ADDR = peer.address } })
         end
         local named, unnamed = book("A1", "--request", "mine"), book("A2")
-        process.wait_for("both requests are there", 20, function() return taken == 2 end)
+        process.wait_for("both requests arrive", 20, function() return taken == 2 end)
         peer.close()
         for _, one in ipairs { named, unnamed } do
             assert.equal(1, one:wait(50))
@@ -216,7 +216,7 @@ describe("the programs of a client", function()
         assert.equal(0, again[1], again[3])
     end)
 
-    it("prints the same answer as JSON, Lua, CSV and a table", function()
+    it("prints the same response as JSON, Lua, CSV and a table", function()
         local _, json = usher { "events", "-w", "json" }
         assert.truthy(json:find('^%[{"event":"1"'), json)
         local _, lua = usher { "events", "-w", "lua" }
@@ -232,7 +232,7 @@ describe("the programs of a client", function()
 end)
 
 describe("the demo", function()
-    it("starts three nodes, imports the cinema, runs piped input and ends cleanly", function()
+    it("starts three nodes, imports the cinema, runs piped input and exits cleanly", function()
         local dir = cluster.directory()
         local ports = { cluster.free_port(), cluster.free_port(), cluster.free_port() }
         local nodes = ('"localhost:%d", "localhost:%d", "localhost:%d"'):format(table.unpack(ports))

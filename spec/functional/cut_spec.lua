@@ -1,11 +1,11 @@
---- Cuts that work one way only, between real processes: who is not heard, or hears nobody, does
---- not stop the others, acknowledges nothing that is lost and answers no read from the past; when the
---- cut heals the next change is taken.
+--- Tests one-way network partitions between real processes. A node that cannot send or cannot receive must not block
+--- the others, acknowledge a write that is then lost, or serve a stale read. After the partition heals, the cluster
+--- must accept the next membership change.
 local members = require "spec.support.members"
 local process = require "spec.support.process"
 local shim = require "spec.support.shim"
 
-describe("a cut one way", function()
+describe("a one-way network partition", function()
     local c, booked
     setup(function()
         c = shim.new()
@@ -16,7 +16,7 @@ describe("a cut one way", function()
 
     local function others(i) return i % 3 + 1, (i + 1) % 3 + 1 end
 
-    --- Books the next seat through node i, retried with its id; what is acknowledged is noted.
+    --- Books the next seat through node i, retrying with the same request ID, and records it as acknowledged.
     local function book(i, seconds)
         local seat = "A" .. #booked + 1
         process.wait_for("a booking through " .. c.nodes[i].address, seconds or 20, function()
@@ -26,7 +26,8 @@ describe("a cut one way", function()
         booked[#booked + 1] = seat
     end
 
-    --- A linearizable read at node i has all of it, or is refused, and soon.
+    --- Asserts that a linearizable read at node i promptly returns every acknowledged booking or fails. Returns whether
+    --- it succeeded.
     local function read(i)
         local began = process.now()
         local reply, why = c:json(i, "seats", "1", "--linearizable")
@@ -47,11 +48,11 @@ describe("a cut one way", function()
         for i = 1, 3 do c:cut(i) end
         c:ready()
         for i = 1, 3 do assert.is_true(read(i)) end
-        local to = c.nodes[c:follower()].address -- and the next change is taken
+        local to = c.nodes[c:follower()].address -- A leadership transfer must work again too.
         assert.equal(to, members.must(c, c:leader(), "transfer-leader", to).leader)
     end
 
-    it("of a leader that nobody hears: the others go on without it", function()
+    it("that stops the leader from sending: the other nodes continue without it", function()
         local old = c:leader()
         local a, b = others(old)
         c:cut(old, { a, b })
@@ -60,7 +61,7 @@ describe("a cut one way", function()
             book(b)
             read(old)
         end
-        process.wait_for("doctor there says so", 10, function()
+        process.wait_for("doctor on the old leader reports it", 10, function()
             for _, row in ipairs(c:must(old, "doctor")) do
                 if row.text:find("does not receive from it", 1, true) then return true end
             end
@@ -69,7 +70,7 @@ describe("a cut one way", function()
         healed()
     end)
 
-    it("of a leader that hears nobody: it gives up, and the others go on", function()
+    it("that stops the leader from receiving: it steps down and the other nodes continue", function()
         local old = c:leader()
         local a, b = others(old)
         c:cut(a, { old })
@@ -82,7 +83,7 @@ describe("a cut one way", function()
         healed()
     end)
 
-    it("between the leader and one follower: nobody notices", function()
+    it("between the leader and one follower: clients are not affected", function()
         local leader = c:leader()
         local a, b = others(leader)
         c:cut(a, { leader })
@@ -102,7 +103,7 @@ describe("a cut one way", function()
         healed()
     end)
 
-    it("during add-node and remove-node: they end in their time, one way or the other", function()
+    it("during add-node and remove-node: each succeeds or fails within its timeout", function()
         local four = members.another(c)
         c:cut(four)
         c:start(four)
@@ -116,7 +117,7 @@ describe("a cut one way", function()
         c:cut(leader)
         c:ready()
         if not reply then
-            assert.truthy(why:find(";", 1, true), why) -- and a way on
+            assert.truthy(why:find(";", 1, true), why) -- The error must include a hint.
             reply = members.must(c, b, "add-node", c.nodes[four].address)
         end
         assert.truthy(reply)

@@ -1,4 +1,4 @@
---- The program alone, as it is right after the installation: no config.lua, no checkout, no node.
+--- Tests the binary as it is right after installation: without a config.lua, a source tree or a running node.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local socket = require "socket"
@@ -6,7 +6,7 @@ local uv = require "luv"
 
 local program = cluster.usher:sub(1, 1) == "/" and cluster.usher or uv.cwd() .. "/" .. cluster.usher
 
-describe("the program in an empty folder", function()
+describe("the binary in an empty directory", function()
     local dir
     before_each(function() dir = cluster.directory() end)
     after_each(function() os.execute("rm -rf '" .. dir .. "'") end)
@@ -17,7 +17,7 @@ describe("the program in an empty folder", function()
             { cwd = dir, env = options.env, input = options.input, seconds = options.seconds or 60 })
     end
 
-    it("helps without a node, a config.lua or a topic that is right", function()
+    it("prints help without a node or a valid config.lua, and suggests a topic for a typo", function()
         local nobody = { env = { USHER_ADDR = "localhost:" .. cluster.free_port() } }
         local status, out, err = usher({ "help" }, nobody)
         assert.same({ 0, "" }, { status, err })
@@ -42,7 +42,7 @@ describe("the program in an empty folder", function()
         assert.equal("NOTFOUND there is no command or group `hlod`; did you mean `hold`?\n", err)
     end)
 
-    it("completes lines for shells and writes its manual page", function()
+    it("provides shell completion and prints its man page", function()
         local nobody = { env = { USHER_ADDR = "localhost:" .. cluster.free_port() } }
         local function complete(line)
             local status, out, err = usher({ "--complete", line }, nobody)
@@ -64,7 +64,7 @@ describe("the program in an empty folder", function()
         assert.equal("", warnings)
     end)
 
-    it("has three nodes on localhost for its profile", function()
+    it("defaults to a profile of three nodes on localhost", function()
         local status, out = usher { "config", "show", "-w", "json" }
         assert.equal(0, status)
         assert.truthy(out:find('"nodes":["localhost:6000","localhost:6001","localhost:6002"]', 1, true), out)
@@ -76,7 +76,7 @@ describe("the program in an empty folder", function()
         assert.truthy(err:find("+ 60000 is more than 65535", 1, true), err)
     end)
 
-    it("finds its own scripts, data and policies, and says what it does not find", function()
+    it("finds its bundled scripts, data and policies, and reports missing ones", function()
         local c = cluster.new { n = 1 }
         finally(function() c:close() end)
         local at = { env = { USHER_ADDR = c.nodes[1].address } }
@@ -113,7 +113,7 @@ describe("a demo", function()
         return process.run({ program, "demo", ... }, { cwd = dir, input = input, seconds = 90 })
     end
 
-    it("takes other ports where its own are taken, and finds its data there again", function()
+    it("uses other ports if its own are in use, and finds its data again on the next run", function()
         local stranger = assert(socket.bind("127.0.0.1", port + 1))
         for round = 1, 2 do
             local status, out, err = demo(("hold 1 ann C%d\nseats 1\n"):format(round))
@@ -125,7 +125,7 @@ describe("a demo", function()
         stranger:close()
     end)
 
-    it("runs beside another one, begun at the same moment in the same folder", function()
+    it("runs alongside another demo started at the same time in the same directory", function()
         local list = {}
         for i = 1, 2 do
             cluster.write(dir .. "/input", "hold 1 ann C1\n")
@@ -142,7 +142,7 @@ describe("a demo", function()
         assert.same({ tostring(port), tostring(port + 10) }, ports)
     end)
 
-    it("runs any profile, and says why a node does not start instead of greeting", function()
+    it("runs any profile, and reports a node's startup error instead of the greeting", function()
         local status, out, err, _
         status, out, err = demo("whoami\n", "--config", "small")
         assert.equal(0, status, out .. err)

@@ -1,4 +1,4 @@
--- A policy's life on a cluster: tested, deployed, refused, rolled back; what breaks on the way.
+-- Tests the life cycle of a policy on a cluster: testing, deploying and rolling back, and failures along the way.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
@@ -25,7 +25,7 @@ describe("policy deploy", function()
         return status and status.policy
     end
 
-    -- Every node judges by this version; its hash on all of them.
+    -- Waits until this policy version is active on every node with the same hash, and returns the hash.
     local function everywhere(version)
         local hash
         process.wait_for("version " .. version .. " is active on every node", 20, function()
@@ -51,14 +51,15 @@ describe("policy deploy", function()
 
     local started = 0
 
-    -- The program beside the spec, with its output kept.
+    -- Starts the binary in the background with its output in a file.
     local function start(addresses, ...)
         started = started + 1
         return process.start({ cluster.usher, ... },
             { env = { USHER_ADDR = addresses }, out = ("%s/started-%d.log"):format(c.dir, started) })
     end
 
-    -- The journey of the README: write, test, one fails, mend, rehearse, deploy, refused, back.
+    -- Follows a policy author's workflow: write a rule, see its spec fail, fix it, rehearse, deploy, see a request
+    -- rejected, and roll back.
     it("takes a new author from the first rule to the rollback", function()
         cluster.write(dir .. "/policy.lua", LIMIT:format(5))
         cluster.write(dir .. "/policy_spec.lua", [[
@@ -72,7 +73,7 @@ describe("policy deploy", function()
         local status, out = c:run("policy", "test", dir)
         assert.equal(1, status)
         has(out, "would succeed with B1, but should be rejected")
-        -- Untested means undeployed.
+        -- A policy whose specs fail is not deployed.
         local err
         status, out, err = c:run("policy", "deploy", dir)
         assert.equal(1, status, out)
@@ -113,7 +114,7 @@ describe("policy deploy", function()
         has(err, "`book 1 max B1..B4`: sold to nobody")
         everywhere(2)
         has(select(3, c:run("book", "1", "nina", "B5")), "sold to nobody")
-        c:must(3, "confirm", held) -- by then another policy is active: a bare function judges no confirm
+        c:must(3, "confirm", held) -- The new policy is active now, but a plain function rule does not apply to confirm.
         why = c:must(1, "explain", held)
         assert.same({ 1, 2, 2 }, { why.policy.version, why.changed_policy, why.current_policy })
         status, out, err = c:run("policy", "rollback", "-w", "json")
@@ -124,7 +125,7 @@ describe("policy deploy", function()
         assert.equal(0, (c:run("book", "1", "nina", "B5", "B6")))
     end)
 
-    it("lists, shows and compares what is kept", function()
+    it("lists, shows and compares stored versions", function()
         local list = c:must(1, "policy", "list")
         assert.equal(3, list[1].version)
         assert.is_true(list[1].active)
@@ -139,13 +140,13 @@ describe("policy deploy", function()
         _, out = c:run("policy", "diff", dir)
         has(out, "no difference")
         has(c:call(3, "policy", "diff", "1", "3"), "no difference")
-        -- What is active already makes no version.
+        -- Deploying the active policy again creates no new version.
         _, out = c:run("policy", "deploy", dir, "-w", "json")
         assert.is_true(json.decode(out).already)
         assert.equal(3, newest())
     end)
 
-    it("takes a word for a path wherever files are read, and says which is not there", function()
+    it("treats the argument as a path wherever it reads files, and reports a missing one", function()
         for _, verb in ipairs { "check", "diff", "rehearse", "deploy" } do
             local status, _, err = c:run("policy", verb, "nosuch")
             assert.equal(2, status, verb)
@@ -158,7 +159,7 @@ describe("policy deploy", function()
         has(select(2, c:run("console", "-c", 'policy diff "return policy {}"')), "+ return policy {}")
     end)
 
-    it("checks words and options before any spec is run, and calls itself by its own name", function()
+    it("validates arguments before running specs, and uses its own name in errors", function()
         local before = newest()
         for wrong, said in pairs {
             ["deploy " .. dir .. " mine"] = "BADARG policy deploy takes one path",
@@ -183,12 +184,12 @@ describe("policy deploy", function()
         assert.is_true(json.decode(out).already)
     end)
 
-    it("counts the bytes of the files, in a check as in the list", function()
+    it("reports the same size in `policy check` and `policy list`", function()
         has(select(2, c:run("policy", "check", dir)), ("is valid: 1 file, %d bytes"):format(#LIMIT:format(4)))
         assert.equal(#LIMIT:format(4), c:must(1, "policy", "list")[1].bytes)
     end)
 
-    it("says what is compared and what is not kept", function()
+    it("names the versions that it compares, and reports a version that is not stored", function()
         local reply, why = c:call(1, "policy", "diff")
         assert.is_nil(reply)
         has(why, "BADARG policy diff takes a bundle or one or two versions")
@@ -202,7 +203,7 @@ describe("policy deploy", function()
         has(select(2, c:run("help", "policy")), "--no-test")
     end)
 
-    it("refuses broken bundles with file and line, and goes on serving", function()
+    it("rejects broken bundles with file and line, and keeps serving", function()
         local before = newest()
         for text, wanted in pairs {
             ["return policy {"] = "BADARG policy.lua:1: ",
@@ -225,7 +226,7 @@ describe("policy deploy", function()
         assert.equal(0, (c:run("hold", "1", "otto", "B7", "B8")))
     end)
 
-    it("keeps serving and lets itself be replaced when the active policy loops or fails", function()
+    it("keeps serving and can roll back when the active policy loops or fails", function()
         for text, wanted in pairs {
             ["return policy { rules = { function() while true do end end } }"] = "ran over its budget",
             ["return policy { rules = { function() return nil + 1 end } }"] =
@@ -233,8 +234,8 @@ describe("policy deploy", function()
         } do
             c:must(1, "policy", "deploy", text)
             everywhere(newest())
-            for _ = 1, 3 do -- a slow machine may hold an election meanwhile: then it is asked again
-                process.wait_for("the refusal of " .. text, 30, function()
+            for _ = 1, 3 do -- Each attempt retries, because a slow machine may hold an election.
+                process.wait_for("the rejection by " .. text, 30, function()
                     local reply, why = c:call(1, "book", "1", "pia", "B9", "B10")
                     assert.is_nil(reply)
                     return tostring(why):find(wanted, 1, true) ~= nil, why
@@ -270,12 +271,13 @@ describe("policy deploy", function()
         c:must(1, "policy", "rollback", tostring(seen))
     end)
 
-    it("shows the default behaviour to copy from, and goes back to it from the first version", function()
+    it("shows the default policy's source, and rolls back to it from the first version", function()
         local d = cluster.new { n = 1 }
         finally(function() d:close() end)
         has(d:must(1, "policy", "show"), 'name = "default"')
         has(d:must(1, "policy", "show", "0", "--only", "book.lua"), 'name = "hold"')
-        has(d:must(1, "policy", "show", "0", "--only", "take.lua"), 'name = "hold"') -- its former name
+        -- take.lua is the former name of book.lua.
+        has(d:must(1, "policy", "show", "0", "--only", "take.lua"), 'name = "hold"')
         d:must(1, "add-event", "1", '[{"row":"A","seats":10}]')
         d:must(1, "policy", "deploy", LIMIT:format(4))
         assert.is_nil((d:call(1, "book", "1", "ann", "A1..A5")))
@@ -286,12 +288,12 @@ describe("policy deploy", function()
         has(d:must(1, "policy", "diff", "0", "2"), "no difference")
     end)
 
-    it("is for administrators", function()
+    it("needs admin access", function()
         local d = cluster.new { n = 1, profile = [[users = { app = { password = "x", access = "client" },
             boss = { password = "y", access = "admin" } }]], start = false }
         d:start(1)
         finally(function() d:close() end)
-        local client = process.wait_for("it serves", 20, function()
+        local client = process.wait_for("the node is ready", 20, function()
             local one = d:connect(1)
             if one and one:call("AUTH", "boss", "y") and one:call("policies") then return one end
         end)
@@ -314,8 +316,8 @@ describe("policy deploy", function()
         end
     end)
 
-    -- Bookings go on through the two others while the leader dies in the middle of a deploy.
-    it("is one version everywhere although the leader dies in the middle, under load", function()
+    -- Bookings continue through the two followers while the leader is killed during a deployment.
+    it("ends with one version on all nodes if the leader is killed during it, under load", function()
         c:must(1, "add-event", "load", '[{"row":"L","seats":2000}]')
         local before = newest()
         local leader = c:leader()
@@ -342,7 +344,7 @@ describe("policy deploy", function()
         everywhere(before + 1)
         assert.equal(before + 1, newest())
         assert.equal(before + 1, c:must(leader, "policies")[1].version)
-        -- Orders behind the deploy's entry were judged by it, those before it were not.
+        -- Every order under the new policy comes after every order under the old one in the log.
         local at = 0
         for _, order in ipairs(c:must(1, "orders", "--event", "load", "--linearizable")) do
             local why = c:must(1, "explain", order.order)
@@ -355,9 +357,9 @@ describe("policy deploy", function()
         end
     end)
 
-    -- The kill comes after 0/4, 1/4 ... of the time that a deploy takes here: before it is sent, while it is
-    -- judged, committed, loaded, or answered.
-    it("is one version everywhere wherever in a deploy the leader dies, and no booking fails", function()
+    -- The leader is killed after 0/4, 1/4, ... of the measured duration of a deployment. This aims at each phase:
+    -- before the request is sent, and while it is evaluated, committed, loaded and acknowledged.
+    it("ends with one version and no failed booking at whichever step the leader is killed", function()
         local function deploy(k, before)
             cluster.write(c.dir .. "/step.lua", LIMIT:format(20 + k) .. "-- " .. before)
             return start(c:addresses(), "policy", "deploy", c.dir .. "/step.lua", "--expect", tostring(before))
@@ -390,7 +392,7 @@ describe("policy deploy", function()
         end
     end)
 
-    it("comes back after a restart of everything, with its old versions", function()
+    it("keeps the active policy and older versions across a restart of all nodes", function()
         local version, hash = newest(), everywhere(newest())
         for i in ipairs(c.nodes) do assert.equal(0, c:stop(i)) end
         for i in ipairs(c.nodes) do c:start(i) end

@@ -1,4 +1,4 @@
--- Real processes that run out of file descriptors, as a single client can make them.
+-- Tests a real node that runs out of file descriptors, which a single client could cause.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local resp = require "spec.support.resp"
@@ -12,7 +12,7 @@ describe("a node with few file descriptors", function()
     end)
     teardown(function() c:close() end)
 
-    it("refuses connections while there are few, and needs none for its log and snapshots", function()
+    it("rejects new connections, and can still write its log and snapshots", function()
         local first = assert(c:connect(1))
         assert.equal("PONG", first:call("PING"))
         local crowd, refused = {}, nil
@@ -36,7 +36,7 @@ describe("a node with few file descriptors", function()
         first:close()
     end)
 
-    it("lets go of connections that say nothing before those that do", function()
+    it("closes silent connections to make room for active ones", function()
         local crowd = {}
         for i = 1, 120 do crowd[i] = resp.connect(c.nodes[1].port, 5) end
         assert.equal("PONG", c:call(1, "PING"))

@@ -1,4 +1,4 @@
--- Real processes on disks that fail: input/output errors, failed syncs, no space; on one node, on all.
+-- Tests real nodes on failing disks: I/O errors, failed fsyncs and full disks, on one node and on all.
 local shim = require "spec.support.shim"
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
@@ -12,7 +12,7 @@ local function chart()
 end
 
 local next_seat = 0
---- Books the next seat through node i; what was acknowledged is kept for later.
+--- Books the next seat through node i, and records the order if it is acknowledged.
 local function book(i)
     local n = next_seat
     next_seat = n + 1
@@ -30,16 +30,16 @@ local function check_all_booked(i)
     end
 end
 
---- Some running node that is not `i`.
+--- Returns a running node other than `i`.
 local function other(i)
     for k = 1, 3 do
         if k ~= i and c:running(k) then return k end
     end
 end
 
---- Every running node has seen that its disk is well again (it looks once a second).
+--- Waits until every node has logged that disk space is available again. Nodes check once a second.
 local function healed()
-    process.wait_for("the disks are well again", 60, function()
+    process.wait_for("all nodes see free disk space", 60, function()
         for i = 1, 3 do
             local words = c.nodes[i].process:output()
             local full = math.max((words:match(".*()new requests are rejected") or 0),
@@ -60,12 +60,12 @@ describe("a failing disk", function()
     end)
     teardown(function() shim.close(c) end)
 
-    -- {what fails, how the node's last words read}
+    -- Each case is {injected fault, pattern of the node's fatal error}.
     for _, case in ipairs {
         { "sync EIO log-", "cannot [%w ]-sync .*/log%-%x+: Input/output error; this error is fatal" },
         { "write EIO log-", "cannot write[%w ]- .*/log%-%x+: Input/output error; this error is fatal" },
     } do
-        it("ends a node at once, and loses nothing: " .. case[1], function()
+        it("stops the node immediately and loses nothing:" .. case[1], function()
             for _, role in ipairs { "leader", "follower" } do
                 local i = role == "leader" and c:leader() or c:follower()
                 assert(book(other(i)))
@@ -78,7 +78,7 @@ describe("a failing disk", function()
                 assert.equal(1, c.nodes[i].process:wait(10))
                 local words = c.nodes[i].process:output():sub(before + 1)
                 assert.matches(case[2], words)
-                -- Once: a failed write or sync is never tried again.
+                -- The error appears once, because a failed write or fsync is never retried.
                 assert.equal(1, select(2, words:gsub("this error is fatal", "")))
                 soon("the others serve", function() return book(other(i)) end)
                 c:faults(i)
@@ -89,11 +89,11 @@ describe("a failing disk", function()
         end)
     end
 
-    it("ends a node that cannot store its vote", function()
+    it("stops a node that cannot store its vote", function()
         local leader = c:leader()
         local i = c:follower()
         c:faults(i, "sync EIO vote-")
-        c:pause(leader) -- an election: the follower has to vote, or to stand itself
+        c:pause(leader) -- Forces an election, in which the follower must vote or become a candidate.
         soon("the node meets its disk", function() return not c:running(i) end)
         assert.matches("cannot sync .*/vote%-[01]: Input/output error", c.nodes[i].process:output())
         c:resume(leader)
@@ -103,10 +103,10 @@ describe("a failing disk", function()
         check_all_booked(i)
     end)
 
-    it("ends all nodes when all disks fail, and has everything acknowledged after a restart", function()
+    it("stops the nodes when all disks fail, and keeps every acknowledged write", function()
         assert(book(c:leader()))
         for i = 1, 3 do c:faults(i, "sync EIO log-") end
-        -- The last one may have nothing to write any more: without a majority it only asks around.
+        -- The last node may survive: without a majority, it only sends pre-votes and writes nothing.
         soon("a majority meets its disks", function()
             local left = 0
             for i = 1, 3 do
@@ -133,7 +133,7 @@ describe("a failing disk", function()
         end)
         local _, why = book(i)
         assert.matches("^NOSPACE the disks? of [%w ]+ full; reads go on", why)
-        -- Reads go on, of both kinds, on every node.
+        -- Local and linearizable reads still work on every node.
         for k = 1, 3 do
             assert.is_truthy(c:must(k, "seats", "1").counts)
             assert.is_truthy(c:must(k, "seats", "1", "--linearizable").counts)
@@ -141,10 +141,10 @@ describe("a failing disk", function()
         check_all_booked(reader)
     end
 
-    it("refuses early when all disks are nearly full, reads on, and heals by itself", function()
+    it("rejects writes when all disks are nearly full, serves reads, and recovers automatically", function()
         for i = 1, 3 do c:faults(i, "space 1000000 /") end
         refuses(c:leader(), 1)
-        -- Room is kept for what the cluster itself must write: another can be elected.
+        -- Space is reserved for the cluster's own writes, so a new leader can still be elected.
         local old = c:leader()
         c:pause(old)
         soon("another leads", function()
@@ -161,7 +161,7 @@ describe("a failing disk", function()
         check_all_booked(2)
     end)
 
-    it("goes on when a follower's disk is full, and through another leader when the leader's is", function()
+    it("tolerates a full follower, and transfers leadership away from a full leader", function()
         local i = c:follower()
         c:faults(i, "space 1000000 /")
         for _ = 1, 20 do assert(book(c:leader())) end
@@ -176,7 +176,7 @@ describe("a failing disk", function()
         soon("another leads, and takes them", function() return c:leader() ~= full and book(full) end)
         for _ = 1, 20 do assert(book(c:leader())) end
         assert.equal("degraded", c:must(i, "health").status)
-        -- With a second one full nobody passes the office on: all refuse.
+        -- With two full disks, no leadership transfer helps, so every node rejects writes.
         local second = 6 - full - c:leader()
         c:faults(second, "space 1000000 /")
         soon("a full majority refuses", function()
@@ -191,10 +191,10 @@ describe("a failing disk", function()
         check_all_booked(full)
     end)
 
-    it("waits for the next log segment while there is no space for it, and goes on when there is", function()
+    it("rejects writes while there is no space for the next log segment, then resumes", function()
         local leader = c:leader()
         for i = 1, 3 do c:faults(i, "allocate ENOSPC log-") end
-        -- A quarter of a segment of log (16 MiB) makes the nodes want the next one.
+        -- Nodes allocate the next segment once a quarter of the current one (16 MiB) is used.
         local note = '{"note":"' .. ("x"):rep(60000) .. '"}'
         local refused = soon("requests are refused", function()
             local order, why = c:json(leader, "hold", "1", "big", "Z40", "--metadata", note)
@@ -214,7 +214,7 @@ describe("a failing disk", function()
         for i = 1, 3 do check_all_booked(i) end
     end)
 
-    it("without room for a restored directory leaves nothing behind, and the second try works", function()
+    it("leaves nothing behind when a restore runs out of space, and a second attempt works", function()
         local file, target = c.dir .. "/night.usher", c.dir .. "/restored"
         assert.equal(0, (c:run("backup", file)))
         local function restore()
@@ -233,7 +233,7 @@ describe("a failing disk", function()
         assert.equal(0, status, err)
     end)
 
-    it("without hard links takes a backup, and overwrites none", function()
+    it("writes a backup without hard links, and does not overwrite an existing one", function()
         local file = c.dir .. "/stick.usher"
         c:faults(1, "link EPERM stick")
         local function backup()
@@ -248,7 +248,7 @@ describe("a failing disk", function()
         c:faults(1)
     end)
 
-    it("that cannot read its log any more is told of by check, and rebuilt from the others", function()
+    it("with an unreadable log is reported by `usher check`, and the node can be rebuilt", function()
         local i = c:follower()
         local node = c.nodes[i]
         local dir = ("%s/default/%s"):format(c.dir, node.address)

@@ -1,4 +1,4 @@
---- What `doctor` and `health` find that takes days, or a wrong clock, to come about.
+--- Tests the findings of `doctor` and `health` that normally take days or a wrong clock to appear.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local shim = require "spec.support.shim"
@@ -10,7 +10,7 @@ local function finding(c, check)
 end
 
 describe("doctor", function()
-    it("tells of a backup that is old, and of clocks that were all set back", function()
+    it("reports an old backup, and clocks that were all set back", function()
         local c = shim.new { n = 1 }
         finally(function() shim.close(c) end)
         c:must(1, "set", "greeting", "hello")
@@ -23,7 +23,7 @@ describe("doctor", function()
         assert.equal("warn: none from this node for 8 days", finding(c, "backup"))
     end)
 
-    it("takes profiles for the same whatever the order of their users, and not with another user", function()
+    it("ignores the order of users when it compares profiles, but notices a different user", function()
         local c = cluster.new { n = 2, start = false, profile = "users = { USERS }" }
         finally(function() c:close() end)
         local profile = require("spec.support.files").read(c.config)
@@ -31,7 +31,7 @@ describe("doctor", function()
             local users = names:gsub("%a", '%0 = { password = "pw", access = "admin" },')
             cluster.write(c.config, (profile:gsub("USERS", users)))
             c:start(i)
-            process.wait_for("it listens", 20, function() return c:connect(i) end):close()
+            process.wait_for("the node listens", 20, function() return c:connect(i) end):close()
         end
         local function wait_told(pattern)
             process.wait_for(pattern, 30, function()
@@ -50,12 +50,12 @@ describe("doctor", function()
 end)
 
 describe("health", function()
-    it("says why the cluster is degraded", function()
+    it("reports why the cluster is degraded", function()
         local c = cluster.new()
         finally(function() c:close() end)
         local gone = c:follower()
         c:kill(gone)
-        local health = process.wait_for("it is noticed", 20, function()
+        local health = process.wait_for("the cluster is degraded", 20, function()
             local told = c:json(c:leader(), "health")
             return told and told.status == "degraded" and told
         end)

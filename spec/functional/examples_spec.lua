@@ -1,12 +1,12 @@
---- Each example policy on a cluster: deployed as anybody would, and somebody buys.
+--- Deploys each example policy on a cluster and makes a booking under it.
 local cluster = require "spec.support.cluster"
 
 local DAY = 86400000
 local ROWS = [[{"rows":[{"row":"A","seats":8},{"row":"B","seats":8}]}]]
 local HALL = [[{"areas":[{"name":"HALL","capacity":50}]}]]
 
---- Its event's plan, days until that begins, what is asked for, and what it costs. A line before the last one is
---- needed for it.
+--- Each entry has the event's seating plan, the days until it starts, the expected price, and the commands to run. The
+--- last command makes the booking; earlier ones prepare it.
 local EXAMPLES = {
     accessible = { ROWS, 30, 3000, "book E ann A1" },
     airline = { [[{"areas":[{"name":"ECONOMY","category":"economy","capacity":9}]}]], 30, 18900, "book E a ECONOMY*1" },
@@ -42,7 +42,7 @@ describe("an example policy", function()
     table.sort(names)
     for _, name in ipairs(names) do
         local example = EXAMPLES[name]
-        it("sells: " .. name, function()
+        it("sells tickets:" .. name, function()
             c:must(1, "add-event", name, example[1], "--attributes",
                 ('{"start":%d}'):format(os.time() * 1000 + example[2] * DAY))
             local status, out, err = c:run("policy", "deploy", "lua/policy/" .. name, "--no-test")
@@ -54,7 +54,7 @@ describe("an example policy", function()
         end)
     end
 
-    it("is none that this spec leaves out", function()
+    it("is covered by this spec if it is in lua/policy", function()
         for path in io.popen("ls -d lua/policy/*/"):lines() do
             local name = path:match "([^/]+)/$"
             assert.truthy(EXAMPLES[name] or name == "default", name)

@@ -1,12 +1,12 @@
---- Leaders die, clusters restart, nodes stall: nothing acknowledged is lost, nothing is sold
---- twice, no stale linearizable read.
+--- Tests killed leaders, restarted clusters and stalled nodes. No acknowledged booking may be lost, no seat may be sold
+--- twice, and no linearizable read may be stale.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
 local silent = require "spec.support.silent"
 
---- Keeps `lanes` connections booking distinct seats of event "1" with request ids, each lane
---- retrying an unknown outcome with the same id through the next node, until stopped.
+--- Returns a load generator whose `lanes` connections book distinct seats of event "1". If an outcome is unknown, the
+--- lane retries with the same request ID through the next node.
 local function load(c, lanes)
     local self = { acknowledged = {}, refused = {}, lanes = {}, answers = 0, longest = 0 }
     local last = process.now()
@@ -37,7 +37,7 @@ local function load(c, lanes)
         return true
     end
 
-    --- One round over all lanes.
+    --- Sends one request on each lane and waits for the responses.
     function self.step()
         for _, lane in ipairs(self.lanes) do
             if not lane.client then
@@ -85,7 +85,7 @@ local function rows()
     return json.encode(list)
 end
 
---- Every acknowledged booking is in the cluster, by its order; no refusal without a booking.
+--- Asserts that every acknowledged booking exists and that no request was rejected. Returns the number of bookings.
 local function verify(c, work)
     local seats = c:must(c:leader(), "seats", "1", "--linearizable")
     local count = 0
@@ -113,14 +113,14 @@ describe("failover", function()
     end)
     after_each(function() c:close() end)
 
-    it("serves again within 2 s after kill -9 of the leader under load, and loses nothing", function()
+    it("resumes service after kill -9 of the leader under load, and loses nothing", function()
         local work = load(c, 8)
         work.run(1)
         local leader = c:leader()
         local before = work.answers
         c:kill(leader)
         local killed = process.now()
-        process.wait_for("bookings go on", 10, function()
+        process.wait_for("bookings resume", 10, function()
             work.step()
             return work.answers > before + 16
         end)
@@ -134,7 +134,7 @@ describe("failover", function()
         verify(c, work)
     end)
 
-    it("has every acknowledged booking after kill -9 of all three under load", function()
+    it("keeps every acknowledged booking after kill -9 of all three nodes under load", function()
         local work = load(c, 8)
         work.run(1.5)
         for i = 1, 3 do c.nodes[i].process:kill() end
@@ -146,14 +146,14 @@ describe("failover", function()
         verify(c, work)
     end)
 
-    it("gives no stale linearizable read after the leader was stopped for 5 s", function()
+    it("serves no stale linearizable read after the leader was paused for 5 s", function()
         local leader = c:leader()
         local stale = assert(c:connect(leader, 30))
         assert(stale:call("ping"))
         c:pause(leader)
-        assert(stale:send("seats", "1", "--linearizable")) -- waits in the paused node's socket
+        assert(stale:send("seats", "1", "--linearizable")) -- The request waits in the paused node's socket.
         local other = leader % 3 + 1
-        process.wait_for("the others go on", 10, function()
+        process.wait_for("the other nodes accept a booking", 10, function()
             return (c:call(other, "book", "1", "ann", "R1-1", "--request", "pause-1"))
         end)
         local paused = process.now()
@@ -169,7 +169,7 @@ describe("failover", function()
         c:ready()
     end)
 
-    it("asks another node when one takes connections and answers nothing", function()
+    it("tries another node when one accepts connections but never responds", function()
         local paused = c:leader()
         c:pause(paused)
         local at = { c.nodes[paused].address }
@@ -183,9 +183,9 @@ describe("failover", function()
         c:ready()
     end)
 
-    it("asks again, with one effect, when a node falls silent over a command", function()
+    it("retries with only one effect when a node stops responding during a command", function()
         local order
-        local peer = silent.listen(function(bytes) -- the command itself is passed on
+        local peer = silent.listen(function(bytes) -- The fake node forwards the command but never responds.
             local id = bytes:match("%-%-request\r\n%$%d+\r\n(%x+)\r\n")
             order = c:must(1, "book", "1", "ann", "R1-1", "--request", id).order
         end)
@@ -197,7 +197,7 @@ describe("failover", function()
         assert.equal(order, json.decode(out).order)
     end)
 
-    it("restarts node by node without an unacknowledged booking lost", function()
+    it("loses no acknowledged booking in a rolling restart", function()
         local work = load(c, 4)
         for i = 1, 3 do
             work.run(0.3)

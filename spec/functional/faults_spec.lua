@@ -1,5 +1,5 @@
--- What a cluster of real processes survives: every node killed under load, again and again; and a node
--- whose files are damaged, rebuilt from the others with one command.
+-- Tests that a real cluster survives repeated kills of all nodes under load, and that a node with damaged files can be
+-- rebuilt from the others with one command.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
@@ -15,10 +15,10 @@ end
 local function seat_name(n) return ("%s%d"):format(string.char(65 + n // SEATS), n % SEATS + 1) end
 
 local c, next_seat
-local booked = {} -- seat -> order, as acknowledged
+local booked = {} -- Maps each acknowledged seat to its order ID.
 
---- Books seats through node i, `window` in flight on one connection, until `enough(acknowledged)` or
---- the connection breaks; keeps what was acknowledged.
+--- Books seats through node i with `window` requests in flight on one connection, until `enough(count)` is true or the
+--- connection fails. Records the acknowledged bookings and returns their count.
 local function load(i, window, enough)
     local client = assert(c:connect(i, 20))
     local waiting, count = {}, 0
@@ -63,7 +63,7 @@ describe("a cluster", function()
     end)
     teardown(function() c:close() end)
 
-    it("has everything it acknowledged after kill -9 of all nodes under load, three times", function()
+    it("keeps every acknowledged booking after kill -9 of all nodes under load, three times", function()
         for round = 1, 3 do
             local i = round == 1 and c:leader() or c:follower()
             local before = next_seat
@@ -75,7 +75,7 @@ describe("a cluster", function()
             for k = 1, 3 do c:start(k) end
             c:ready()
             for k = 1, 3 do assert.equal(round * 200, check_all_booked(k)) end
-            -- The same request ids again: one effect each, whatever became of them.
+            -- Repeating a request ID returns the original order.
             local seat = next(booked)
             local again = c:must(1, "book", "1", "ann", seat, "--request", "r-" .. seat)
             assert.equal(booked[seat], again.order)
@@ -94,7 +94,7 @@ describe("a cluster", function()
         file:write("damage")
         file:close()
 
-        -- It refuses to run, says what is damaged, and offers the command.
+        -- The node does not start. It reports the damage and suggests the rebuild command.
         c:start(i)
         assert.equal(1, c.nodes[i].process:wait(60))
         local words = c.nodes[i].process:output()
@@ -116,7 +116,7 @@ describe("a cluster", function()
         assert.equal(3, #now)
         for _, member in ipairs(now) do
             for _, before in ipairs(old) do
-                -- Another id in the same place: the old one never votes again.
+                -- The rebuilt node has a new ID at the same address, so the old ID never votes again.
                 if member.address == before.address and member.address == address then
                     assert.not_equal(before.id, member.id)
                 end
@@ -129,10 +129,10 @@ describe("a cluster", function()
         assert.equal(1, status)
         assert.matches("a record is damaged", err)
 
-        -- The cluster stands without another node now: the rebuilt one counts.
+        -- The rebuilt node counts toward the majority, so the cluster survives the loss of another node.
         local gone = i % 3 + 1
         c:kill(gone)
-        process.wait_for("two of three serve", 90, function()
+        process.wait_for("the remaining two nodes accept a booking", 90, function()
             local seat = seat_name(next_seat)
             next_seat = next_seat + 1
             return c:json(i, "book", "1", "bob", seat, "--request", "r-" .. seat)
@@ -141,7 +141,7 @@ describe("a cluster", function()
         c:ready()
     end)
 
-    it("does not rebuild a running node, nor a lonely one", function()
+    it("does not rebuild a running node, or the only node of a cluster", function()
         local status, _, err = process.run { cluster.usher, "node", "--id", "0", "--file", c.config, "--rebuild",
             "--no-console" }
         assert.equal(1, status)

@@ -1,10 +1,10 @@
---- What never ends (watch, log --follow, monitor) goes on at the next node when its own is gone.
+--- Tests that streaming commands (`watch`, `log --follow`, `monitor`) continue on the next node when their node fails.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
 local FOLLOWERS = { { "monitor" }, { "watch" }, { "log", "--follow" } }
 
-describe("commands that follow", function()
+describe("streaming commands", function()
     local c, serial = nil, 0
     setup(function()
         c = cluster.new {}
@@ -12,7 +12,7 @@ describe("commands that follow", function()
     end)
     teardown(function() c:close() end)
 
-    --- Stops node 1 by `how` and expects that each of them shows holds made through another one.
+    --- Starts each streaming command, stops node 1 with `how`, and expects each to show holds made through node 2.
     local function survive(how, seat, seconds)
         local running = {}
         local function shown(text) return running[1]:output():find(text, 1, true) end
@@ -33,41 +33,41 @@ describe("commands that follow", function()
         end
         for i, follower in ipairs(running) do
             process.wait_for(FOLLOWERS[i][1] .. " shows what comes", 10, function()
-                c:call(2, "hold", "1", "ann", seat) -- again and again: `watch` may still be on its way
+                c:call(2, "hold", "1", "ann", seat) -- Repeated, because `watch` may still be reconnecting.
                 c:call(2, "cancel-seat", "1", seat)
                 return follower:output():find(seat, 1, true)
             end)
         end
         local added = select(2, running[3]:output():gsub("add%-event", ""))
-        assert.equal(1, added, running[3]:output()) -- from the next index, not from the beginning
+        assert.equal(1, added, running[3]:output()) -- The log resumed at the next index, not from the start.
         for _, follower in ipairs(running) do
             follower:terminate()
             follower:wait(10)
         end
     end
 
-    it("go on when their node is killed", function()
+    it("continue when their node is killed", function()
         survive(function() c:kill(1) end, "A1", 10)
         c:start(1)
         c:ready()
     end)
 
-    it("go on when their node is silent", function()
+    it("continue when their node stops responding", function()
         survive(function() c:pause(1) end, "A2", 40)
         c:resume(1)
     end)
 
-    it("show what all events have changed behind an index, which is how `watch` misses nothing", function()
+    it("replay changes of all events after an index, so that `watch` misses nothing", function()
         local first = math.tointeger(c:must(2, "hold", "1", "ann", "A5").index)
         c:must(2, "add-event", "2", '[{"row":"B","seats":9}]')
         c:must(2, "book", "1", "bob", "A6")
         local last = c:must(2, "hold", "2", "ann", "B1").index
-        process.wait_for("node 3 has it", 10, function() return c:must(3, "status").applied >= last end)
+        process.wait_for("node 3 catches up", 10, function() return c:must(3, "status").applied >= last end)
         local follower = process.start({ cluster.usher, "watch", "--after", tostring(first) },
             { out = c.dir .. "/after", env = { USHER_ADDR = c.nodes[3].address } })
-        process.wait_for("B1 is told", 10, function() return follower:output():find("B1 held", 1, true) end)
+        process.wait_for("B1 is printed", 10, function() return follower:output():find("B1 held", 1, true) end)
         c:must(2, "hold", "1", "ann", "A9")
-        process.wait_for("A9 is told", 10, function() return follower:output():find("A9 held", 1, true) end)
+        process.wait_for("A9 is printed", 10, function() return follower:output():find("A9 held", 1, true) end)
         local text = follower:output()
         assert.falsy(text:find("A5", 1, true), text)
         for _, seat in ipairs { "A6", "B1", "A9" } do assert.equal(1, select(2, text:gsub(seat, "")), text) end
@@ -75,17 +75,17 @@ describe("commands that follow", function()
         follower:wait(10)
     end)
 
-    it("end when the event that they show is removed", function()
+    it("exit when the watched event is removed", function()
         c:must(2, "add-event", "short", '[{"row":"A","seats":2}]')
         local follower = process.start({ cluster.usher, "watch", "short" },
             { out = c.dir .. "/short", env = { USHER_ADDR = c.nodes[2].address } })
-        process.wait_for("it shows the event", 10, function() return follower:output():find "%S" end)
+        process.wait_for("the event is printed", 10, function() return follower:output():find "%S" end)
         c:must(2, "remove-event", "short")
         assert.equal(1, follower:wait(20), follower:output())
         assert.truthy(follower:output():find("event short has been removed", 1, true), follower:output())
     end)
 
-    it("end with status 1 when no node is left", function()
+    it("exit with status 1 when no node is left", function()
         local one = cluster.new { n = 1 }
         local follower = process.start({ cluster.usher, "watch" },
             { out = one.dir .. "/alone", env = { USHER_ADDR = one:addresses() } })

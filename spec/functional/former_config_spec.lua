@@ -1,4 +1,4 @@
---- The config.json of the older system: profiles as lists of addresses, read as it is.
+--- Tests that the config.json of the predecessor system, whose profiles are lists of addresses, is read unchanged.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
@@ -15,7 +15,7 @@ describe("a config.json", function()
         return status, out ~= "" and status == 0 and json.decode(out) or out, err
     end
 
-    it("is read with --file, and from the folder where the program is started", function()
+    it("is read with --file, and from the working directory", function()
         local status, config, err = show(('"$0" config show prod -w json --file %s/config.json'):format(dir))
         assert.equal(0, status, err)
         assert.same({ "a.example:6000" }, config.nodes)
@@ -24,7 +24,7 @@ describe("a config.json", function()
         assert.same({ "localhost:7301", "localhost:7302" }, config.nodes)
     end)
 
-    it("is found beside the program", function()
+    it("is found next to the binary", function()
         os.execute(("mkdir -p '%s/away'"):format(dir))
         local status, config, err = show(('cp "$0" %s/usher && cd %s/away && ../usher config show -w json')
             :format(dir, dir))
@@ -32,7 +32,7 @@ describe("a config.json", function()
         assert.same({ "localhost:7301", "localhost:7302" }, config.nodes)
     end)
 
-    it("says what is wrong with it, and where", function()
+    it("reports errors with their location", function()
         cluster.write(dir .. "/broken.json", [[{ "default": ["localhost:7301" ]])
         local status, _, err = show(('"$0" config check --file %s/broken.json'):format(dir))
         assert.equal(1, status)

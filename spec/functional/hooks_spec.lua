@@ -1,5 +1,5 @@
---- Node scripts: hooks, timers, append, checks and commands, with real processes, across restarts and
---- failovers. One cluster serves all; its scripts write what they see into files of the nodes.
+--- Tests node scripts (hooks, timers, `append`, checks and commands) with real processes, across restarts and
+--- failovers. The tests share one cluster, whose scripts record what they see in files on each node.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
@@ -12,7 +12,7 @@ local function read(path)
     return text
 end
 
---- The JSON lines of a file that scripts of node i wrote.
+--- Returns the decoded lines of a JSON Lines file that the scripts of node i wrote.
 local function lines(c, i, name)
     local list = {}
     for line in read(("%s/default/%s/files/%s"):format(c.dir, c.nodes[i].address, name)):gmatch("([^\n]+)\n") do
@@ -88,7 +88,7 @@ describe("node scripts", function()
         os.execute("rm -rf '" .. hooks:match("^(.*)/") .. "'")
     end)
 
-    it("show what their client wrote, and their client what they wrote, on a follower too", function()
+    it("and their client see each other's writes, even on a follower", function()
         local client = c:connect(c:follower())
         for i = 1, 20 do
             assert(client:call("set", "own" .. 2 * i, "1"))
@@ -101,7 +101,7 @@ describe("node scripts", function()
 
     local function eventually(what, check) return process.wait_for(what, 20, check) end
 
-    it("reports a script that is broken and goes on without it", function()
+    it("report a broken script, and the node continues without it", function()
         local list = c:must(1, "scripts")
         local good = find(list, function(s) return s.script == hooks end)
         assert.equal("running", good.state)
@@ -113,7 +113,7 @@ describe("node scripts", function()
         assert.truthy(c.nodes[1].process:output():find("extra.lua:", 1, true))
     end)
 
-    it("says file, line, command and key of a wrong command, and goes on without the commands beside it", function()
+    it("report the file, line and key of a bad command, and load no command of that script", function()
         local function script(wrong)
             return ("-- two commands\nlocal good = command {\n    name = 'fine', kind = 'node', summary = 's', " ..
                 "example = 'fine',\n    run = function() return 1 end,\n}\nreturn { good, command {\n    name =" ..
@@ -145,7 +145,7 @@ describe("node scripts", function()
         assert.equal("ann", own:must(1, "greet", "ann").hello)
     end)
 
-    it("runs the commands of a script, and completes their arguments", function()
+    it("provide commands whose arguments are validated", function()
         local answer = c:must(2, "greet", "ann")
         assert.equal("ann", answer.hello)
         assert.equal("admin", answer.by)
@@ -153,7 +153,7 @@ describe("node scripts", function()
         assert.truthy(why:find("^BADARG"), why)
     end)
 
-    it("tells every node each commit with its transactions and changes, and the proposer once", function()
+    it("receive each commit with its transactions and changes; leader hooks run only on the leader", function()
         local order = c:must(1, "hold", "1", "ann", "A1", "A2", "--request", "hooked-1")
         for i = 1, 3 do
             local entry = eventually("node " .. i .. " was told", function()
@@ -195,7 +195,7 @@ describe("node scripts", function()
         end)
     end)
 
-    it("counts and reports a handler that fails, which is called again all the same", function()
+    it("count and report a failing handler, and keep calling it", function()
         c:must(1, "book", "1", "ann", "A9")
         c:must(1, "cancel-seat", "1", "A9")
         local row = eventually("both failures are counted", function()
@@ -207,7 +207,7 @@ describe("node scripts", function()
         assert.equal(0, row.queued)
     end)
 
-    it("runs timers, never over themselves, and on the leader alone where that is asked", function()
+    it("run timers without overlap, and only on the leader if requested", function()
         local leader = c:leader()
         eventually("the leader's timer ran", function() return #lines(c, leader, "led") > 3 end)
         local other = leader % 3 + 1
@@ -218,7 +218,7 @@ describe("node scripts", function()
         assert.truthy(slow.calls > 0)
     end)
 
-    it("tells start, the leader and a snapshot", function()
+    it("receive the start, leader and snapshot hooks", function()
         assert.equal(c.nodes[2].address, lines(c, 2, "start")[1].address)
         local leader = c:leader()
         for i = 1, 3 do
@@ -236,7 +236,7 @@ describe("node scripts", function()
         end)
     end)
 
-    it("tells the policy that becomes active, with who and when", function()
+    it("receive the policy hook with the hash and time of a deployment", function()
         local status, out, err = c:run("policy", "deploy", "lua/policy/upgrade")
         assert.equal(0, status, out .. err)
         for i = 1, 3 do
@@ -249,7 +249,7 @@ describe("node scripts", function()
         end
     end)
 
-    it("gives the doctor its checks, a broken one as an error", function()
+    it("add checks to `doctor`, which shows a broken check as an error", function()
         local list = c:must(1, "doctor")
         local text = json.encode(list)
         assert.truthy(text:find('"mood"', 1, true), text)
@@ -257,7 +257,7 @@ describe("node scripts", function()
         assert.truthy(text:find("cannot tell", 1, true))
     end)
 
-    it("reloads all scripts, or none when one is broken, without a restart", function()
+    it("reload without a restart, and stay unchanged if one is broken", function()
         local _, why = c:json(1, "scripts", "reload")
         assert.truthy(why:find("^BADARG.*extra.lua:%d+:.*keep running unchanged"), why)
         assert.equal(1, c:must(1, "greet", "ann").n)
@@ -265,7 +265,7 @@ describe("node scripts", function()
             return command { name = "extra", kind = "node", args = {}, run = function() return "v1" end }]])
         c:must(1, "scripts", "reload")
         assert.equal("v1", c:must(1, "extra"))
-        assert.equal(1, c:must(1, "greet", "ann").n) -- a new state
+        assert.equal(1, c:must(1, "greet", "ann").n) -- The reload reset the script's variables.
         cluster.write(c.extra, "on('commit', function() end)\nfor i = 1, 1e12 do end\n")
         _, why = c:json(1, "scripts", "reload")
         assert.truthy(why:find("extra.lua:2: exceeded the instruction limit", 1, true), why)
@@ -285,7 +285,7 @@ describe("node scripts", function()
         end)
     end)
 
-    it("leaves out what a slow handler cannot take, and tells it how much", function()
+    it("drop commits that a slow handler cannot keep up with, and pass it the count", function()
         cluster.write(c.extra, [[
             local first = true
             on("commit", function(entry)
@@ -297,7 +297,7 @@ describe("node scripts", function()
             end)]])
         c:must(1, "scripts", "reload")
         local client = c:connect(1, 60)
-        -- one commit each: the answer is awaited before the next request goes
+        -- Waiting for each response gives every request its own commit.
         for i = 1, 1300 do assert(client:call("set", "k", tostring(i))) end
         client:close()
         local row = eventually("the queue ran over", function()
@@ -312,7 +312,7 @@ describe("node scripts", function()
         c:must(1, "scripts", "reload")
     end)
 
-    it("keeps append inside the node's own files, and rotates them", function()
+    it("append only to the node's own files, which are rotated", function()
         cluster.write(c.extra, [[return command { name = "try", kind = "node", args = { { "name", "string" } },
             run = function(_, req) return { pcall(append, req.name, ("x"):rep(600000) .. "\n") } end }]])
         c:must(1, "scripts", "reload")
@@ -330,7 +330,7 @@ describe("node scripts", function()
         c:must(1, "scripts", "reload")
     end)
 
-    it("says what does not belong where", function()
+    it("report functions that are misused or called in the wrong context", function()
         local function fails(text, wanted)
             cluster.write(c.extra, text)
             local _, why = c:json(1, "scripts", "reload")
@@ -349,7 +349,7 @@ describe("node scripts", function()
         assert.truthy(out:find('"hook":"leader"', 1, true), out)
     end)
 
-    it("tells stop at the end, and after a restart nothing that had been told before", function()
+    it("receive the stop hook, and no commit twice after a restart", function()
         local node = c:follower()
         local order = c:must(1, "book", "1", "ann", "A4")
         eventually("all were told", function()
@@ -374,7 +374,7 @@ describe("node scripts", function()
         assert.equal(2, #lines(c, node, "start"))
     end)
 
-    it("tells a node that fell behind that its state was replaced, and up to where", function()
+    it("receive the restore hook with its index when a lagging node installs a snapshot", function()
         local node = c:follower()
         c:stop(node)
         local other = node % 3 + 1
@@ -393,7 +393,7 @@ describe("node scripts", function()
         end
     end)
 
-    it("tells the new leader, which runs the leader's hooks and timers after a failover", function()
+    it("run leader hooks and timers on the new leader after a failover", function()
         local old = c:leader()
         c:kill(old)
         local new = c:leader(20)
@@ -409,7 +409,7 @@ describe("node scripts", function()
         c:start(old)
         c:ready()
         local third = 6 - old - new
-        for _, i in ipairs { old, third } do -- at most once in the cluster, at least once on every node
+        for _, i in ipairs { old, third } do -- A leader hook runs at most once per cluster; others run on every node.
             assert.is_nil(find(lines(c, i, "mine"), function(e) return e.index == order.index end))
             eventually("node " .. i .. " was told", function()
                 return find(lines(c, i, "each"), function(e) return e.index == order.index end)
@@ -417,7 +417,7 @@ describe("node scripts", function()
         end
     end)
 
-    it("tells who joins and leaves", function()
+    it("receive the member hook when a node is removed", function()
         local leader = c:leader()
         local gone = leader % 3 + 1
         local status, out, err = c:run("remove-node", c.nodes[gone].address, "--yes")
@@ -438,12 +438,12 @@ describe("a node that stops while its scripts write", function()
         on("stop", function() append("stopped", "yes") end)
     ]]
 
-    it("finishes what is on its way to the disk, and leaks nothing", function()
+    it("finishes pending writes and leaks nothing", function()
         local dir = cluster.directory()
         cluster.write(dir .. "/busy.lua", APPENDS)
         local c = cluster.new { n = 1, profile = ("scripts = { %q }"):format(dir .. "/busy.lua") }
         finally(function()
-            c:close() -- a sanitizer that spoke fails here
+            c:close() -- Fails if a sanitizer reported an error.
             os.execute("rm -rf '" .. dir .. "'")
         end)
         local files = ("%s/default/%s/files/"):format(c.dir, c.nodes[1].address)

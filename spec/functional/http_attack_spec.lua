@@ -1,5 +1,5 @@
---- docs/engine.md's table of HTTP attacks against a live node: each is answered with its status, quickly; what
---- is ambiguous ends the connection, and the node goes on.
+--- Sends malformed and hostile HTTP requests to a live node. Each must promptly get the expected status, an ambiguous
+--- request must close the connection, and the node must keep serving.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local socket = require "socket"
@@ -14,7 +14,8 @@ end
 
 local function json(body) return post("Content-Length: " .. #body .. "\r\n", body) end
 
---- Name, what is sent, the status; with `ends` nothing behind it may be read.
+--- Each entry has a name, the bytes to send, and the expected status. "ends" means that the node must close the
+--- connection without processing any further bytes.
 local ATTACKS = {
     { "two lengths", post("Content-Length: 0\r\nContent-Length: 2\r\n", "{}" .. SMUGGLED), 400, "ends" },
     { "two lengths in one line", post("Content-Length: 0, 2\r\n", "{}" .. SMUGGLED), 400, "ends" },
@@ -47,7 +48,7 @@ local ATTACKS = {
     { "RESP", "*2\r\n$3\r\nGET\r\n$1\r\na\r\n", 400, "ends" },
 }
 
-describe("an HTTP client that means no good", function()
+describe("a hostile HTTP client", function()
     local c, port
     setup(function()
         port = cluster.free_port()
@@ -55,11 +56,11 @@ describe("an HTTP client that means no good", function()
     end)
     teardown(function() c:close() end)
 
-    --- Status of the first answer, and whether the node ended the connection.
+    --- Sends the bytes. Returns the status of the first response, and whether the node closed the connection.
     local function attack(bytes)
         local tcp = assert(socket.connect("127.0.0.1", port))
         tcp:settimeout(5)
-        tcp:send(bytes) -- may be cut short: it was refused before its end
+        tcp:send(bytes) -- May fail partway if the node rejects the request early.
         local line = tcp:receive("*l") or ""
         tcp:settimeout(0.3)
         local _, why = tcp:receive("*a")
@@ -68,7 +69,7 @@ describe("an HTTP client that means no good", function()
     end
 
     for _, case in ipairs(ATTACKS) do
-        it("gets nowhere with " .. case[1], function()
+        it("is rejected:" .. case[1], function()
             local began = process.now()
             local status, ended = attack(case[2])
             assert.equal(case[3], status)
@@ -78,7 +79,7 @@ describe("an HTTP client that means no good", function()
         end)
     end
 
-    it("holds no memory by beginning many large requests", function()
+    it("cannot exhaust memory by starting many large requests", function()
         local function memory()
             local file = assert(io.open(("/proc/%d/status"):format(c.nodes[1].process.pid)))
             local kilobytes = file:read("a"):match("VmRSS:%s+(%d+)")

@@ -1,4 +1,4 @@
---- What monitoring systems ask: /livez, /readyz with reasons, /metrics by Prometheus' rules.
+--- Tests the monitoring endpoints: /livez, /readyz with its reasons, and /metrics in the Prometheus format.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local curl = require "spec.support.curl"
@@ -7,7 +7,7 @@ local json = require "cjson"
 describe("monitoring", function()
     local c, web
     setup(function()
-        local port = cluster.free_port(3) -- nodes on one machine take the next ones
+        local port = cluster.free_port(3) -- Nodes on one machine use consecutive ports.
         web = curl.new(port)
         c = cluster.new { profile = ('web = { listen = "localhost:%d" }'):format(port) }
         c:must(1, "add-event", 'a"b\\c', '[{"row":"A","seats":8}]')
@@ -17,7 +17,8 @@ describe("monitoring", function()
     end)
     teardown(function() c:close() end)
 
-    --- Families by name: { type, samples = { { name, labels, value } } }; every rule that is broken is an error.
+    --- Parses the metrics into families by name, each { type, samples = { { name, labels, value } } }. Fails on any
+    --- violation of the format.
     local function families(text)
         local found, open = {}, nil
         assert.equal("\n", text:sub(-1))
@@ -42,7 +43,7 @@ describe("monitoring", function()
         return found
     end
 
-    it("keeps Prometheus' rules of names, types and units", function()
+    it("follows the Prometheus conventions for names, types and units", function()
         local status, text, headers = web:get(1, "/metrics")
         assert.equal(200, status)
         assert.equal("text/plain; version=0.0.4; charset=utf-8", headers["content-type"])
@@ -53,7 +54,7 @@ describe("monitoring", function()
             for _, sample in ipairs(family.samples) do
                 assert.is_nil(seen[sample.name .. sample.labels], "twice: " .. sample.name .. sample.labels)
                 seen[sample.name .. sample.labels] = true
-                if sample.name == name .. "_bucket" then -- buckets grow, the last holds all
+                if sample.name == name .. "_bucket" then -- Buckets are cumulative, and the last one is the count.
                     local of = sample.labels:gsub(',?le="[^"]*"', ""):gsub("^{}$", "")
                     assert.truthy(sample.value >= (last[of] or 0), sample.labels)
                     last[of] = sample.value
@@ -64,7 +65,7 @@ describe("monitoring", function()
         end
     end)
 
-    it("counts requests of every surface, seats and holds", function()
+    it("counts requests, seats and holds", function()
         local _, text = web:get(1, "/metrics")
         for _, line in ipairs {
             'usher_requests_total{command="hold",outcome="OK"} 1',
@@ -75,7 +76,7 @@ describe("monitoring", function()
         end
     end)
 
-    it("has all that the dashboard shows", function()
+    it("exports every metric that the Grafana dashboard uses", function()
         c:must(1, "backup", "monday.usher")
         local _, text = web:get(1, "/metrics")
         local file = assert(io.open("contrib/grafana-dashboard.json"))
@@ -92,7 +93,7 @@ describe("monitoring", function()
         assert.truthy(asked > 15)
     end)
 
-    it("says why a node should not be sent requests", function()
+    it("reports why a node is not ready", function()
         local alive, text = web:get(1, "/livez")
         assert.same({ 200, "ok\n" }, { alive, text })
         assert.equal(200, (web:get(1, "/readyz")))

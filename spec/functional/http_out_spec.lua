@@ -6,7 +6,7 @@ local shim = require "spec.support.shim"
 local json = require "cjson"
 
 describe("http in scripts", function()
-    local dir, shop, other, c -- the profile allows all of `shop`, and one path of `other`
+    local dir, shop, other, c -- The profile allows all of `shop` and one path of `other`.
     setup(function()
         other = receiver.start(function() return 200 end)
         shop = receiver.start(function(request)
@@ -140,7 +140,7 @@ end)
 describe("an unresponsive name server", function()
     it("delays only the request that needs it", function()
         local c = shim.new { n = 1, profile = 'outgoing = { "http://shop.invalid" }', start = false }
-        c:faults(1, "resolve SILENT shop.invalid\n") -- the preloaded shim handles the lookup locally
+        c:faults(1, "resolve SILENT shop.invalid\n") -- The preloaded shim handles the lookup locally.
         finally(function()
             c:faults(1, "resolve NONE shop.invalid\n")
             shim.close(c)

@@ -1,10 +1,10 @@
---- The node's HTTP reader beside llhttp: a request that it accepts is read in the same way by the
---- reader that a proxy in front of it may have.
+--- Compares the node's HTTP parser with llhttp. A request that the node accepts must be parsed the same way by a proxy
+--- in front of it.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
-describe("what the HTTP reader accepts", function()
-    it("llhttp reads as well, and alike", function()
+describe("the HTTP parser", function()
+    it("accepts only requests that llhttp parses the same way", function()
         local cases = os.tmpname()
         local seed = tostring(os.time())
         local reader = cluster.usher:gsub("[^/]*$", "") .. "test_http_reader"

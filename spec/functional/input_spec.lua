@@ -1,11 +1,11 @@
---- Bad input of every kind: one clear sentence, exit status 1 or 2, nothing changed.
+--- Tests bad input of every kind. Each must print one clear error, exit with status 1 or 2, and change nothing.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
 
 local function usher(...) return process.run({ cluster.usher, ... }, { seconds = 20 }) end
 
---- One sentence on stderr that holds every one of `words`.
+--- Asserts the exit status, that stdout is empty, and that stderr contains each of the remaining arguments.
 local function refused(status, expected, out, err, ...)
     assert.equal(expected, status, out .. err)
     assert.equal("", out)
@@ -29,25 +29,25 @@ describe("bad options and configuration", function()
         refused(status, 1, out, err, path, ...)
     end
 
-    it("names the nearest profile", function()
+    it("suggests the closest profile name", function()
         local status, out, err = usher("node", "--id", "0", "--config", "stagin", "--file", config)
         refused(status, 2, out, err, "stagin", "staging")
     end)
 
-    it("says how many nodes there are when --id is out of range", function()
+    it("reports the number of nodes when --id is out of range", function()
         local status, out, err = usher("node", "--id", "7", "--file", config, "--data", dir .. "/none")
         refused(status, 2, out, err, "--id 7", "2 nodes", "0 to 1")
         assert.is_nil(io.open(dir .. "/none/lock"))
     end)
 
-    it("refuses an id that is no number, and a missing one", function()
+    it("rejects a missing or non-numeric --id", function()
         local status, out, err = usher("node", "--id", "one", "--file", config)
         refused(status, 2, out, err, "--id one")
         status, out, err = usher("node", "--file", config)
         refused(status, 2, out, err, "--id N")
     end)
 
-    it("says that a config file cannot be read, is no Lua, or loops", function()
+    it("reports a config file that is unreadable, is not valid Lua, or loops", function()
         local status, out, err = usher("config", "check", "--file", dir .. "/none.lua")
         refused(status, 1, out, err, "none.lua")
         check("return {", "bad.lua:1")
@@ -57,7 +57,7 @@ describe("bad options and configuration", function()
         check("os.exit(0)", "os")
     end)
 
-    it("gives the full path of a wrong key, type or address, and the nearest name", function()
+    it("gives the full path of a bad key, type or address, and suggests the closest key", function()
         check('return { default = { nodes = { "localhost:6000" }, elction_timeout_ms = 5 } }',
             "default.elction_timeout_ms", "election_timeout_ms")
         check('return { default = { nodes = { "localhost" } } }', "default.nodes[1]", "host:port")
@@ -76,7 +76,7 @@ describe("bad options and configuration", function()
         check('return { a = { extends = "b" }, default = { "a:1" } }', "a.extends", "there is no profile `b`")
     end)
 
-    it("looks at what the profile names: users' hashes, policy, scripts, the folder of Lua files", function()
+    it("checks the password hashes, policy, scripts and Lua directory of the profile", function()
         local function checked(keys, ...)
             check('return { default = { nodes = { "a:1" }, ' .. keys .. ' } }', ...)
         end
@@ -88,7 +88,7 @@ describe("bad options and configuration", function()
         checked('lua = "no/such"', "default.lua", "no/such")
     end)
 
-    it("shows every key of a profile but what is secret", function()
+    it("shows every key of a profile except secrets", function()
         local path = dir .. "/long.lua"
         cluster.write(path, [[return { default = { nodes = { "a:1" }, data = "d", policy = "p", lua = "l",
             scripts = { "s" }, secret = "hush", users = { app = { password = "hush", access = "admin" } },
@@ -104,7 +104,7 @@ describe("bad options and configuration", function()
               shown.script_instructions, shown.script_file_bytes })
     end)
 
-    it("lets profiles be computed, extended and read the environment", function()
+    it("lets profiles use Lua, extend each other and read the environment", function()
         local path = dir .. "/good.lua"
         cluster.write(path, [[
             local list = {}
@@ -118,7 +118,7 @@ describe("bad options and configuration", function()
         assert.is_nil(out:find(os.getenv("HOME"), 1, true))
     end)
 
-    it("misses a variable of the environment only in the profile in use", function()
+    it("reports an unset environment variable only in the profile in use", function()
         local path = dir .. "/unset.lua"
         for key, value in pairs {
             ["nodes[1]"] = 'nodes = { env "USHER_UNSET" }', ["scripts[2]"] = 'scripts = { "a", env "USHER_UNSET" }',
@@ -139,16 +139,16 @@ describe("bad options and configuration", function()
         assert.equal(0, (usher("config", "check", "--file", path)))
     end)
 
-    it("says that nobody listens, with status 1", function()
+    it("reports that no node is listening, with status 1", function()
         local port = cluster.free_port()
         local status, out, err = usher("status", "--at", "localhost:" .. port)
         refused(status, 1, out, err, "NOTREADY", "localhost:" .. port, "usher node")
-        status, out, err = usher("help", "--at", "localhost:" .. port) -- the program has it
+        status, out, err = usher("help", "--at", "localhost:" .. port) -- Help is built into the binary.
         assert.same({ 0, "" }, { status, err })
         assert.truthy(out:find("\norders ", 1, true), out)
     end)
 
-    it("says in one sentence what a program does not take, and shows its own usage", function()
+    it("reports bad arguments briefly, with the usage of that subcommand", function()
         for _, case in ipairs {
             { "usher node --id N", "node", "--id" }, { "usher node --id N", "node", "now" },
             { "usher node --id N", "node" }, { "usher console [ADDR]", "console", "localhost:1", "x" },
@@ -167,7 +167,7 @@ describe("bad options and configuration", function()
         end
     end)
 
-    it("shows the usage of a program that is asked for it", function()
+    it("shows the usage of a subcommand for --help and -h", function()
         for word, text in pairs {
             run = "usher run SCRIPT.lua", node = "usher node --id N", console = "usher console [ADDR]",
             policy = "usher policy deploy PATH", bench = "usher bench [--mode", config = "usher config check|show",
@@ -186,7 +186,7 @@ describe("bad options and configuration", function()
         assert.truthy(out:find("usher policy test PATH [--customers N]", 1, true), out)
     end)
 
-    it("takes a program's options as one word, too, before and behind the program's name", function()
+    it("accepts --option=value before and after the subcommand", function()
         local port = cluster.free_port()
         local at = "--at=localhost:" .. port
         for _, words in ipairs { { "status", at }, { at, "status" }, { at, "--user=ann", "-w", "json", "status" },
@@ -204,9 +204,9 @@ describe("bad options and configuration", function()
         refused(status, 2, out, err, "expected a command after")
     end)
 
-    it("says that a data directory is a file, or not ours to make", function()
+    it("reports a data directory that is a file or cannot be created", function()
         cluster.write(dir .. "/file", "")
-        local own = dir .. "/free-port.lua" -- a demo may be running
+        local own = dir .. "/free-port.lua" -- A running demo may be using the default ports.
         cluster.write(own, ('return { default = { "localhost:%d" } }'):format(cluster.free_port()))
         for _, path in ipairs { dir .. "/file", dir .. "/file/below" } do
             local status, out, err = usher("node", "--id", "0", "--file", own, "--data", path, "--no-console")
@@ -216,7 +216,7 @@ describe("bad options and configuration", function()
         refused(status, 1, out, err, "/proc/usher")
     end)
 
-    it("shows its usage for nothing and for an unknown option", function()
+    it("shows the usage without arguments and for an unknown option", function()
         local status, out, err = usher()
         refused(status, 2, out, err, "usher node --id N")
         status, out, err = usher("--frobnicate")
@@ -250,17 +250,17 @@ describe("bad requests to a running node", function()
         { { "seats", "none" }, 1, "NOTFOUND", "none" },
     }
     for _, case in ipairs(cases) do
-        it("refuses `" .. table.concat(case[1], " ") .. "` in one sentence", function()
+        it("rejects `" .. table.concat(case[1], " ") .. "` in one sentence", function()
             local before = c:must(1, "status").last
             local status, out, err = c:run(table.unpack(case[1]))
             refused(status, case[2], out, err, table.unpack(case, 3))
             assert.equal(1, select(2, err:gsub("\n", "")))
             assert.same({}, c:must(1, "seats", "1", "--linearizable").taken)
-            assert.truthy(c:must(1, "status").last <= before + 2) -- a remembered refusal at most
+            assert.truthy(c:must(1, "status").last <= before + 2) -- At most, the log stores the rejection.
         end)
     end
 
-    it("says that the port is in use", function()
+    it("reports that the port is in use", function()
         local status, out, err = process.run({ cluster.usher, "node", "--id", "0", "--file", c.config,
             "--data", c.dir .. "/other", "--no-console" })
         assert.equal(1, status)
@@ -268,7 +268,7 @@ describe("bad requests to a running node", function()
         assert.truthy(err:find("port " .. c.nodes[1].port .. " of localhost is in use", 1, true), err)
     end)
 
-    it("says that the data directory is locked, and whose it is when it is another's", function()
+    it("reports a data directory that is locked or belongs to another node", function()
         local other = c.dir .. "/other.lua"
         cluster.write(other, ('return { default = { "localhost:%d" } }'):format(cluster.free_port()))
         local data = c.dir .. "/default/" .. c.nodes[1].address
