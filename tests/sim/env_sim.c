@@ -17,6 +17,8 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/heap.h"
+#include "base/list.h"
 #include "env_sim_internal.h"
 
 void *sim_alloc(size_t bytes)
@@ -66,10 +68,14 @@ uint64_t sim_trace_hash(const struct sim *sim) { return sim->hash; }
 
 /* ---- Event queue ---------------------------------------------------------------- */
 
-static bool earlier(const struct event *a, const struct event *b)
+static bool is_earlier(const void *context, const void *left, const void *right)
 {
+    const struct event *a = *(struct event *const *)left, *b = *(struct event *const *)right;
+    (void)context;
     return a->at_ns != b->at_ns ? a->at_ns < b->at_ns : a->sequence < b->sequence;
 }
+
+static const struct heap_rules by_time = { sizeof(struct event *), is_earlier, NULL };
 
 static void heap_push(struct sim *sim, struct event *e)
 {
@@ -78,12 +84,8 @@ static void heap_push(struct sim *sim, struct event *e)
         sim->heap = realloc(sim->heap, sim->heap_cap * sizeof *sim->heap);
         ASSERT(sim->heap != NULL);
     }
-    size_t i = sim->heap_len++;
-    while (i > 0 && earlier(e, sim->heap[(i - 1) / 2])) {
-        sim->heap[i] = sim->heap[(i - 1) / 2];
-        i = (i - 1) / 2;
-    }
-    sim->heap[i] = e;
+    sim->heap_len++;
+    heap_put(&by_time, NULL, sim->heap, sim->heap_len, sim->heap_len - 1, &e);
 }
 
 static struct event *heap_pop(struct sim *sim)
@@ -93,17 +95,9 @@ static struct event *heap_pop(struct sim *sim)
     }
     struct event *top = sim->heap[0];
     struct event *last = sim->heap[--sim->heap_len];
-    size_t i = 0;
-    for (size_t child; (child = 2 * i + 1) < sim->heap_len; i = child) {
-        if (child + 1 < sim->heap_len && earlier(sim->heap[child + 1], sim->heap[child])) {
-            child++;
-        }
-        if (!earlier(sim->heap[child], last)) {
-            break;
-        }
-        sim->heap[i] = sim->heap[child];
+    if (sim->heap_len > 0) {
+        heap_put(&by_time, NULL, sim->heap, sim->heap_len, 0, &last);
     }
-    sim->heap[i] = last;
     return top;
 }
 
@@ -147,7 +141,7 @@ static void node_undefer(struct env *env, struct env_defer *d)
     d->pending = false;
 }
 
-static void iteration_end(struct node *n)
+static void run_deferred(struct node *n)
 {
     while (n->defer != NULL) {
         struct env_defer *d = n->defer;
@@ -156,7 +150,7 @@ static void iteration_end(struct node *n)
     }
 }
 
-static void empty_turn(struct node *node, void *a, uint64_t b)
+static void empty_event(struct node *node, void *a, uint64_t b)
 {
     (void)node;
     (void)a;
@@ -170,7 +164,7 @@ static void node_defer(struct env *env, struct env_defer *d)
         return;
     }
     if (n->defer == NULL && n->sim->turn != n) {
-        sim_post(n->sim, n, 0, "turn", empty_turn, NULL, 0);
+        sim_post(n->sim, n, 0, "turn", empty_event, NULL, 0);
     }
     d->pending = true;
     d->next = NULL;
@@ -192,21 +186,21 @@ static void dispatch(struct sim *sim, struct event *e)
         sim->turn = e->node;
         e->cb(e->node, e->a, e->b);
         if (e->node != NULL) {
-            iteration_end(e->node);
+            run_deferred(e->node);
         }
         sim->turn = NULL;
-        if (sim->turn_cb != NULL) {
-            sim->turn_cb(sim->turn_arg);
+        if (sim->after_event_cb != NULL) {
+            sim->after_event_cb(sim->after_event_arg);
         }
     }
     e->next = sim->free_events;
     sim->free_events = e;
 }
 
-void sim_on_turn(struct sim *sim, void (*cb)(void *arg), void *arg)
+void sim_after_event(struct sim *sim, void (*cb)(void *arg), void *arg)
 {
-    sim->turn_cb = cb;
-    sim->turn_arg = arg;
+    sim->after_event_cb = cb;
+    sim->after_event_arg = arg;
 }
 
 bool sim_step(struct sim *sim)
@@ -271,11 +265,7 @@ static struct env_timer *node_timer_new(struct env *env, void (*cb)(void *arg), 
     t->node = node_of(env);
     t->cb = cb;
     t->arg = arg;
-    t->next = t->node->timers;
-    if (t->next != NULL) {
-        t->next->prev = t;
-    }
-    t->node->timers = t;
+    LIST_PUSH(&t->node->timers, t);
     return t;
 }
 
@@ -308,14 +298,7 @@ static void node_timer_free(struct env_timer *t)
         return;
     }
     node_timer_stop(t);
-    if (t->prev != NULL) {
-        t->prev->next = t->next;
-    } else {
-        t->node->timers = t->next;
-    }
-    if (t->next != NULL) {
-        t->next->prev = t->prev;
-    }
+    LIST_UNLINK(&t->node->timers, t);
     free(t);
 }
 

@@ -48,7 +48,7 @@ void sim_run(struct sim *sim, uint64_t ms);
  * trace to stderr. */
 uint64_t sim_trace_hash(const struct sim *sim);
 /* Sets a callback that runs after every event. NULL removes it. */
-void sim_on_turn(struct sim *sim, void (*cb)(void *arg), void *arg);
+void sim_after_event(struct sim *sim, void (*cb)(void *arg), void *arg);
 /* Returns a number from 0 to n - 1 from the simulation's seeded generator. */
 uint64_t sim_rand(struct sim *sim, uint64_t n);
 
@@ -89,7 +89,7 @@ void sim_set_wall_offset(struct env *env, int64_t ms);
     X(SIM_N_WRITE_EIO, "write: I/O error")                                                         \
     X(SIM_N_SYNC_EIO, "sync: I/O error")                                                           \
     X(SIM_N_ROT, "bit flipped on disk")                                                            \
-    X(SIM_N_NOSPACE, "write met a full disk")                                                      \
+    X(SIM_N_NOSPACE, "write hit a full disk")                                                      \
     X(SIM_N_FULL, "disk made full")                                                                \
     X(SIM_N_RESET, "connection reset")                                                             \
     X(SIM_N_WIRE_FLIP, "bit flipped on the wire")                                                  \
@@ -106,9 +106,9 @@ void sim_set_wall_offset(struct env *env, int64_t ms);
     X(SIM_N_CLOCK_NEAR, "wall clock moved by seconds")                                             \
     X(SIM_N_CLOCK_HOUR, "wall clock moved by an hour")                                             \
     X(SIM_N_TRANSFER, "leadership moved")                                                          \
-    X(SIM_N_SNAPSHOT, "snapshot asked for")                                                        \
+    X(SIM_N_SNAPSHOT, "snapshot requested")                                                        \
     X(SIM_N_INSTALL, "snapshot installed from a peer")                                             \
-    X(SIM_N_MEMBER, "membership change asked for")                                                 \
+    X(SIM_N_MEMBER, "membership change requested")                                                 \
     X(SIM_N_MEMBER_DONE, "membership change done")
 
 enum sim_count {

@@ -1,6 +1,6 @@
 /* Stores the sparse contents of a simulated file. Invariant: The bytes of the last page beyond
  * `size` are zero. */
-#include "env_sim_bytes.h"
+#include "env_sim_disk.h"
 
 #include <stdlib.h>
 #include <string.h>

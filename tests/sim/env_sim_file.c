@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/list.h"
 #include "env_sim_disk.h"
 
 /* ---- Faults ------------------------------------------------------------------------ */
@@ -22,7 +23,7 @@ static unsigned op_slot(unsigned op)
 
 /* Counts an operation. Returns true and sets *fault if sim_fail_at() has scheduled a fault for
  * it. */
-static bool faulted(struct node *n, unsigned op, enum sim_fault *fault)
+static bool scheduled_fault(struct node *n, unsigned op, enum sim_fault *fault)
 {
     struct host *h = n->host;
     h->op_counts[op_slot(op)]++;
@@ -36,7 +37,7 @@ static bool faulted(struct node *n, unsigned op, enum sim_fault *fault)
 }
 
 /* Returns true with a probability of `ppm` parts per million, and counts that as a disk fault. */
-static bool unlucky(struct node *n, unsigned ppm, enum sim_count what)
+static bool random_fault(struct node *n, unsigned ppm, enum sim_count what)
 {
     if (ppm == 0 || rand_below(&n->sim->random, 1000000) >= ppm) {
         return false;
@@ -47,22 +48,22 @@ static bool unlucky(struct node *n, unsigned ppm, enum sim_count what)
     return true;
 }
 
-static int no_luck(const char *path, struct error *e)
+static int simulated_io_error(const char *path, struct error *e)
 {
     return error_set(e, ERR_IO, "%s: simulated I/O error", path);
 }
 
-static bool passes(struct node *n, enum sim_file file, enum sim_act act, enum sim_phase phase)
+static bool crashes_at(struct node *n, enum sim_file file, enum sim_act act, enum sim_phase phase)
 {
     return sim_point(&n->env, sim_file_point(file, act, phase));
 }
 
 /* Injects any scheduled fault into an operation that cannot partly succeed. Returns -1 if there is
  * no fault, 0 if the process crashed, or an error code. */
-static int fault_whole(struct node *n, unsigned op, const char *path, struct error *e)
+static int inject_whole_fault(struct node *n, unsigned op, const char *path, struct error *e)
 {
     enum sim_fault fault;
-    if (!faulted(n, op, &fault)) {
+    if (!scheduled_fault(n, op, &fault)) {
         return -1;
     }
     switch (fault) {
@@ -119,16 +120,16 @@ static int disk_open(struct env *env, const char *path, int flags, struct env_fi
     struct disk *d = n->host->disk;
     *out = NULL;
     int rv = n->ghost ? error_set(e, ERR_IO, "%s: this node is dead", path)
-                      : fault_whole(n, SIM_OPEN, path, e);
+                      : inject_whole_fault(n, SIM_OPEN, path, e);
     if (rv >= 0) {
         return rv != 0 ? rv : error_set(e, ERR_IO, "%s: this node is dead", path);
     }
-    if (unlucky(n, n->host->rates.open_ppm, SIM_N_OPEN_EIO)) {
-        return no_luck(path, e);
+    if (random_fault(n, n->host->rates.open_ppm, SIM_N_OPEN_EIO)) {
+        return simulated_io_error(path, e);
     }
     struct name *name = name_get(d, path_clean(path));
     bool creates = name->cache == NULL && (flags & ENV_CREATE) != 0;
-    if (creates && passes(n, file_kind(path), ACT_CREATE, PHASE_BEFORE)) {
+    if (creates && crashes_at(n, file_kind(path), ACT_CREATE, PHASE_BEFORE)) {
         return error_set(e, ERR_IO, "%s: this node is dead", path);
     }
     if (name->cache != NULL && (flags & ENV_EXCLUSIVE) != 0) {
@@ -147,17 +148,13 @@ static int disk_open(struct env *env, const char *path, int flags, struct env_fi
     f->inode = name->cache;
     f->flags = flags;
     f->path = path_clean(path);
-    f->next = n->files;
-    if (f->next != NULL) {
-        f->next->prev = f;
-    }
-    n->files = f;
+    LIST_PUSH(&n->files, f);
     if ((flags & ENV_TRUNCATE) != 0) {
         inode_change(d, f->inode, true, 0, NULL, 0);
     }
     *out = f;
     if (creates) {
-        (void)passes(n, file_kind(path), ACT_CREATE, PHASE_AFTER);
+        (void)crashes_at(n, file_kind(path), ACT_CREATE, PHASE_AFTER);
     }
     return 0;
 }
@@ -176,14 +173,7 @@ static void disk_close(struct env_file *f)
         return;
     }
     file_unlock(f);
-    if (f->prev != NULL) {
-        f->prev->next = f->next;
-    } else {
-        f->node->files = f->next;
-    }
-    if (f->next != NULL) {
-        f->next->prev = f->prev;
-    }
+    LIST_UNLINK(&f->node->files, f);
     disk_collect(f->node->host->disk, f->node->sim->nodes);
     free(f->path);
     free(f);
@@ -221,13 +211,13 @@ static int disk_read(struct env_file *f, uint64_t at, void *out, size_t len, siz
     }
     ASSERT((f->flags & ENV_READ) != 0);
     struct node *n = f->node;
-    if (unlucky(n, n->host->rates.read_ppm, SIM_N_READ_EIO)) {
-        return no_luck(f->path, e);
+    if (random_fault(n, n->host->rates.read_ppm, SIM_N_READ_EIO)) {
+        return simulated_io_error(f->path, e);
     }
     *got = bytes_read(&f->inode->cache, at, out, len);
     uint64_t limit = garble_limit(f);
     uint64_t end = at + *got < limit ? at + *got : limit;
-    if (end > at && unlucky(n, n->host->rates.garble_ppm, SIM_N_READ_GARBLED)) {
+    if (end > at && random_fault(n, n->host->rates.garble_ppm, SIM_N_READ_GARBLED)) {
         uint64_t byte = rand_below(&n->sim->random, end - at);
         ((uint8_t *)out)[byte] ^= (uint8_t)(1u << rand_below(&n->sim->random, 8));
     }
@@ -245,8 +235,8 @@ static bool fits(struct node *n, const struct env_file *f, bool resize, uint64_t
     if (end <= size || used + (end - size) <= d->capacity) {
         return true;
     }
-    uint64_t room = d->capacity > used ? d->capacity - used : 0;
-    *len = resize ? 0 : size + room > at ? size + room - at : 0;
+    uint64_t space = d->capacity > used ? d->capacity - used : 0;
+    *len = resize ? 0 : size + space > at ? size + space - at : 0;
     n->host->disk_faults++;
     sim_count(n->sim, SIM_N_NOSPACE);
     return false;
@@ -258,7 +248,7 @@ static void garble_around(struct env_file *f, uint64_t at)
 {
     uint64_t from = at - at % ENV_BLOCK_BYTES, limit = garble_limit(f);
     uint64_t end = at < limit ? at : limit;
-    if (from < end && unlucky(f->node, f->node->host->rates.garble_ppm, SIM_N_READ_GARBLED)) {
+    if (from < end && random_fault(f->node, f->node->host->rates.garble_ppm, SIM_N_READ_GARBLED)) {
         flip_both(f->inode, from + rand_below(&f->node->sim->random, end - from),
                   (unsigned)rand_below(&f->node->sim->random, 8));
     }
@@ -278,20 +268,20 @@ static int file_change(struct env_file *f, bool resize, uint64_t at, const void 
     enum sim_act act = resize ? ACT_TRUNCATE : data == NULL ? ACT_ALLOCATE : ACT_WRITE;
     sim_trace(n->sim, n, resize ? "resize" : "write", at,
               data != NULL ? hash64(data, (size_t)len) : len);
-    if (passes(n, kind, act, PHASE_BEFORE)) {
+    if (crashes_at(n, kind, act, PHASE_BEFORE)) {
         return 0;
     }
     struct inode *inode = f->inode;
     uint64_t part = rand_below(&n->sim->random, len + 1);
-    if (!resize && passes(n, kind, act, PHASE_TORN)) {
+    if (!resize && crashes_at(n, kind, act, PHASE_TORN)) {
         /* The process has crashed, but part of the write still reaches the disk. */
         inode_change(n->host->disk, inode, false, at, data, part);
         inode_sync(inode);
         return 0;
     }
     enum sim_fault fault = SIM_FAIL_IO;
-    bool fails =
-        faulted(n, SIM_WRITE, &fault) || unlucky(n, n->host->rates.write_ppm, SIM_N_WRITE_EIO);
+    bool fails = scheduled_fault(n, SIM_WRITE, &fault) ||
+                 random_fault(n, n->host->rates.write_ppm, SIM_N_WRITE_EIO);
     if (fails && fault != SIM_FAIL_POWER && !resize) {
         len = part; /* Only part of the failed write takes effect. */
     }
@@ -307,12 +297,12 @@ static int file_change(struct env_file *f, bool resize, uint64_t at, const void 
         return 0;
     }
     if (fails && fault == SIM_FAIL_IO) {
-        return no_luck(f->path, e);
+        return simulated_io_error(f->path, e);
     }
     if (fails || full) {
         return error_set(e, ERR_NOSPACE, "%s: no space left on device", f->path);
     }
-    (void)passes(n, kind, act, PHASE_AFTER);
+    (void)crashes_at(n, kind, act, PHASE_AFTER);
     return 0;
 }
 
@@ -340,12 +330,12 @@ static int disk_sync(struct env_file *f, struct error *e)
     struct node *n = f->node;
     sim_trace(n->sim, n, "sync", f->inode->cache.size, 0);
     enum sim_file kind = file_kind(f->path);
-    if (passes(n, kind, ACT_SYNC, PHASE_BEFORE)) {
+    if (crashes_at(n, kind, ACT_SYNC, PHASE_BEFORE)) {
         return 0;
     }
-    int rv = fault_whole(n, SIM_SYNC, f->path, e);
-    if (rv < 0 && unlucky(n, n->host->rates.sync_ppm, SIM_N_SYNC_EIO)) {
-        rv = no_luck(f->path, e);
+    int rv = inject_whole_fault(n, SIM_SYNC, f->path, e);
+    if (rv < 0 && random_fault(n, n->host->rates.sync_ppm, SIM_N_SYNC_EIO)) {
+        rv = simulated_io_error(f->path, e);
     }
     if (rv > 0) {
         f->inode->failed = true;
@@ -354,7 +344,7 @@ static int disk_sync(struct env_file *f, struct error *e)
     }
     if (rv < 0) {
         inode_sync(f->inode);
-        (void)passes(n, kind, ACT_SYNC, PHASE_AFTER);
+        (void)crashes_at(n, kind, ACT_SYNC, PHASE_AFTER);
     }
     return 0;
 }
@@ -385,7 +375,7 @@ static int disk_rename(struct env *env, const char *from, const char *to, struct
 {
     struct node *n = node_of(env);
     struct disk *d = n->host->disk;
-    int rv = n->ghost ? 0 : fault_whole(n, SIM_RENAME, from, e);
+    int rv = n->ghost ? 0 : inject_whole_fault(n, SIM_RENAME, from, e);
     if (rv >= 0) {
         return rv;
     }
@@ -395,9 +385,9 @@ static int disk_rename(struct env *env, const char *from, const char *to, struct
         return error_set(e, ERR_NOTFOUND, "%s: not found", from);
     }
     sim_trace(n->sim, n, "rename", hash64(from, strlen(from)), hash64(to, strlen(to)));
-    if (a != b && !passes(n, file_kind(to), ACT_RENAME, PHASE_BEFORE)) {
+    if (a != b && !crashes_at(n, file_kind(to), ACT_RENAME, PHASE_BEFORE)) {
         change_add(d, a, NULL, b, a->cache);
-        (void)passes(n, file_kind(to), ACT_RENAME, PHASE_AFTER);
+        (void)crashes_at(n, file_kind(to), ACT_RENAME, PHASE_AFTER);
     }
     return 0;
 }
@@ -419,9 +409,9 @@ static int disk_remove(struct env *env, const char *path, struct error *e)
         }
     }
     sim_trace(n->sim, n, "remove", hash64(path, strlen(path)), 0);
-    if (!passes(n, file_kind(path), ACT_REMOVE, PHASE_BEFORE)) {
+    if (!crashes_at(n, file_kind(path), ACT_REMOVE, PHASE_BEFORE)) {
         change_add(d, name, NULL, NULL, NULL);
-        (void)passes(n, file_kind(path), ACT_REMOVE, PHASE_AFTER);
+        (void)crashes_at(n, file_kind(path), ACT_REMOVE, PHASE_AFTER);
     }
     return 0;
 }
@@ -455,12 +445,12 @@ static int disk_sync_dir(struct env *env, const char *path, struct error *e)
 {
     struct node *n = node_of(env);
     struct disk *d = n->host->disk;
-    int rv = n->ghost ? 0 : fault_whole(n, SIM_SYNC_DIR, path, e);
+    int rv = n->ghost ? 0 : inject_whole_fault(n, SIM_SYNC_DIR, path, e);
     if (rv >= 0) {
         return rv;
     }
-    if (unlucky(n, n->host->rates.sync_ppm, SIM_N_SYNC_EIO)) {
-        return no_luck(path, e);
+    if (random_fault(n, n->host->rates.sync_ppm, SIM_N_SYNC_EIO)) {
+        return simulated_io_error(path, e);
     }
     /* The crash point is named after the most recently changed file, which is the reason for this
      * sync. */
@@ -468,7 +458,7 @@ static int disk_sync_dir(struct env *env, const char *path, struct error *e)
     for (const struct change *c = d->changes; c != NULL; c = c->next) {
         kind = file_kind(c->names[c->names[1] != NULL ? 1 : 0]->path);
     }
-    if (passes(n, kind, ACT_SYNC_NAME, PHASE_BEFORE)) {
+    if (crashes_at(n, kind, ACT_SYNC_NAME, PHASE_BEFORE)) {
         return 0;
     }
     char *dir = path_clean(path);
@@ -494,7 +484,7 @@ static int disk_sync_dir(struct env *env, const char *path, struct error *e)
     }
     free(dir);
     disk_collect(d, n->sim->nodes);
-    (void)passes(n, kind, ACT_SYNC_NAME, PHASE_AFTER);
+    (void)crashes_at(n, kind, ACT_SYNC_NAME, PHASE_AFTER);
     return 0;
 }
 

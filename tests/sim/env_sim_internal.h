@@ -81,8 +81,8 @@ struct sim {
     uint64_t job_min_us, job_max_us;
     struct connect *connects;
     struct event *free_events;
-    void (*turn_cb)(void *arg);
-    void *turn_arg;
+    void (*after_event_cb)(void *arg);
+    void *after_event_arg;
     uint64_t counts[SIM_COUNTS];
     bool points_off;
     uint64_t points_passed[SIM_POINTS], points_crashed[SIM_POINTS];

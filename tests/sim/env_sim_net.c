@@ -15,6 +15,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/list.h"
 #include "env_sim_internal.h"
 
 #define CONNECT_TIMEOUT_NS (3000 * MS_NS)
@@ -33,7 +34,7 @@ struct env_stream {
     const struct env_stream_events *events;
     void *arg;
     bool started, closing, dead, eof, flush_posted;
-    bool paused, finished /* The write side is shut down. */, told_end;
+    bool paused, finished /* The write side is shut down. */, end_reported;
     int eof_status;
     struct chunk *incoming, **incoming_tail;
     uint64_t last_arrival_ns;
@@ -151,8 +152,8 @@ static void flush(struct node *node, void *a, uint64_t b)
     if (s->inbox.len > s->inbox_at) {
         post_flush(s, rand_below(&node->sim->random, 20) * US_NS);
     } else if (s->eof && half_open(s) && s->events->ended != NULL) {
-        if (!s->told_end) {
-            s->told_end = true;
+        if (!s->end_reported) {
+            s->end_reported = true;
             s->events->ended(s->arg);
         }
         return;
@@ -165,7 +166,7 @@ static void flush(struct node *node, void *a, uint64_t b)
     }
 }
 
-static void tell_drained(struct node *node, void *a, uint64_t b)
+static void report_drained(struct node *node, void *a, uint64_t b)
 {
     (void)node;
     (void)b;
@@ -228,7 +229,7 @@ static void arrive(struct node *world, void *a, uint64_t b)
         buf_put(&s->inbox, c->bytes.data, c->bytes.len);
         from->queued -= c->bytes.len < from->queued ? c->bytes.len : from->queued;
         if (from->queued == 0) {
-            sim_post(from->node->sim, from->node, 0, "drained", tell_drained, from, 0);
+            sim_post(from->node->sim, from->node, 0, "drained", report_drained, from, 0);
         }
     }
     buf_free(&c->bytes);
@@ -346,15 +347,7 @@ static struct env_stream *stream_new(struct node *n)
 
 static void connect_free(struct connect *c)
 {
-    struct sim *sim = c->node->sim;
-    if (c->prev != NULL) {
-        c->prev->next = c->next;
-    } else {
-        sim->connects = c->next;
-    }
-    if (c->next != NULL) {
-        c->next->prev = c->prev;
-    }
+    LIST_UNLINK(&c->node->sim->connects, c);
     free(c->address);
     free(c);
 }
@@ -421,11 +414,7 @@ void net_connect(struct env *env, const char *address, env_connect_cb cb, void *
     memcpy(c->address, address, len);
     c->cb = cb;
     c->arg = arg;
-    c->next = n->sim->connects;
-    if (c->next != NULL) {
-        c->next->prev = c;
-    }
-    n->sim->connects = c;
+    LIST_PUSH(&n->sim->connects, c);
     sim_post(n->sim, NULL, delay_ns(n->sim), "connect", connect_arrives, c, 0);
 }
 

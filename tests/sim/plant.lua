@@ -59,15 +59,15 @@ local function search(seeds, seconds)
     if status == 0 then return nil, text end
     local taken = text:match("first failed seed: (%d+)") or text:match("seed (%d+): crashes") or
         text:match("seed (%d+): hangs") or text:match("seed (%d+):")
-    local said = text:match("seed %d+[^\n]*") or text
+    local violation = text:match("seed %d+[^\n]*") or text
     local assertion = text:match("[^\n]*ssertion[^\n]*")
-    return tonumber(taken) or 0, assertion and said .. " (" .. assertion .. ")" or said
+    return tonumber(taken) or 0, assertion and violation .. " (" .. assertion .. ")" or violation
 end
 
 local function replace_once(text, bug)
     local at, stop = text:find(bug.from, 1, true)
-    if not at then return nil, "the text to break is gone" end
-    if text:find(bug.from, stop + 1, true) then return nil, "the text to break is there more than once" end
+    if not at then return nil, "the text to replace was not found" end
+    if text:find(bug.from, stop + 1, true) then return nil, "the text to replace occurs more than once" end
     return text:sub(1, at - 1) .. bug.to .. text:sub(stop + 1)
 end
 
@@ -79,12 +79,12 @@ local function try(bug)
     if not broken then return nil, gone end
     write(path, broken)
     local ok, built, why = pcall(build)
-    local seeds, said
-    if ok and built then seeds, said = search(SEEDS, FIND_SECONDS) end
+    local seeds, violation
+    if ok and built then seeds, violation = search(SEEDS, FIND_SECONDS) end
     write(path, original)
     if not ok then error(built, 0) end
     if not built then return nil, "does not build: " .. (why:match("error: [^\n]*") or why) end
-    return seeds, seeds and said or "NOT FOUND"
+    return seeds, seeds and violation or "NOT FOUND"
 end
 
 local planted = dofile("tests/sim/planted.lua")
@@ -98,15 +98,16 @@ for _, bug in ipairs(planted) do bugs[#bugs + 1] = bug end
 copy_tree()
 local built, why = build()
 if not built then error("the tree does not build without any bug:\n" .. why, 0) end
-local sound, text = search(30, 120)
-if sound then error("the simulator complains without any bug: " .. text, 0) end
+local failed, text = search(30, 120)
+if failed then error("the simulator fails without any bug: " .. text, 0) end
 
 local found, missed = 0, 0
 for _, bug in ipairs(bugs) do
     if next(only) == nil or only[bug.name] then
-        local seeds, said = try(bug)
+        local seeds, violation = try(bug)
         if seeds then found = found + 1 else missed = missed + 1 end
-        print(("%-26s %-6s %s\n%34s%s"):format(bug.name, seeds and ("%d"):format(seeds) or "-", bug.breaks, "", said))
+        print(("%-26s %-6s %s\n%34s%s"):format(bug.name, seeds and ("%d"):format(seeds) or "-", bug.breaks, "",
+            violation))
         io.stdout:flush()
     end
 end

@@ -17,7 +17,7 @@ return {
         "results-not-in-snapshot", "snapshot-of-speculation",
     },
     {
-        name = "request-id-forgotten", breaks = "a request id has one effect",
+        name = "request-id-forgotten", breaks = "a request ID takes effect only once",
         file = "src/store/records/results.c",
         from = "    const struct result_entry *r = result_find(s, key);\n    if (r == NULL) {",
         to = "    const struct result_entry *r = result_find(s, key);\n    if (r == NULL || request.len > 2) {",

@@ -12,7 +12,7 @@
 #include "base/mem.h"
 #include "sim_clients_impl.h"
 
-#define PATIENCE_MS 8000
+#define ATTEMPT_TIMEOUT_MS 8000
 
 static const char *const verbs[] = { "add-event", "book", "hold",  "confirm", "extend", "move",
                                      "release",   "give", "chart", "seats",   "seats",  "order" };
@@ -56,16 +56,16 @@ static void read_map(struct op *o, const char *json)
     }
 }
 
-static void read_refusal(struct op *o, const char *message)
+static void read_rejection(struct op *o, const char *message)
 {
     char label[16];
     unsigned event, row, number;
-    o->refused_seat = -1;
+    o->rejected_seat = -1;
     if (o->code == ERR_TAKEN && sscanf(message, "seat %15s of event %u", label, &event) == 2) {
         row = (unsigned)(label[0] - 'A');
         number = (unsigned)strtoul(label + 1, NULL, 10) - 1;
         if (event >= 1 && event <= ORACLE_EVENTS && row < ORACLE_ROWS && number < ORACLE_ROW) {
-            o->refused_seat = (int)((event - 1) * EVENT_SEATS + row * ORACLE_ROW + number);
+            o->rejected_seat = (int)((event - 1) * EVENT_SEATS + row * ORACLE_ROW + number);
         }
     }
 }
@@ -76,7 +76,7 @@ static bool is_outcome(int code)
            code != ERR_BUSY && code != ERR_NOSPACE && code != ERR_NOTLEADER && code != ERR_CANCELED;
 }
 
-static void believe(struct op *o)
+static void update_client_view(struct op *o)
 {
     if (o->code != 0) {
         if (o->order != NULL && !is_read(o)) {
@@ -92,7 +92,7 @@ static void believe(struct op *o)
         break;
     case OP_CONFIRM: o->order->booked = true; break;
     case OP_MOVE: o->order->has[o->from] = o->seats[0]; break;
-    case OP_GIVE_BACK: o->order->given_back = true; break;
+    case OP_RELEASE: o->order->released = true; break;
     case OP_GIVE: memcpy(o->order->customer, o->customer, sizeof o->customer); break;
     case OP_ORDER: o->order->lapsed = strcmp(o->status, "expired") == 0; break;
     case OP_ADD_EVENT: o->all->events_made++; break;
@@ -101,7 +101,7 @@ static void believe(struct op *o)
     }
 }
 
-static void count(struct op *o)
+static void count_outcome(struct op *o)
 {
     struct clients_numbers *n = &o->all->n;
     if (o->kind == OP_LOCAL) {
@@ -111,21 +111,21 @@ static void count(struct op *o)
     } else if (o->code == 0) {
         n->granted++;
     } else {
-        n->refused++;
+        n->rejected++;
         n->expired += o->code == ERR_EXPIRED;
     }
 }
 
-static void outcome(struct op *o, int code, const struct error *e, const char *json)
+static void record_outcome(struct op *o, int code, const struct error *e, const char *json)
 {
     struct sim_clients *c = o->all;
     o->code = code;
     o->known_ms = sim_now(c->w->sim);
-    if (o->hello_requested_ms > c->last_served_ms) {
-        c->last_served_ms = o->hello_requested_ms;
+    if (o->requested_ms > c->last_served_ms) {
+        c->last_served_ms = o->requested_ms;
     }
     if (code != 0) {
-        read_refusal(o, e->message);
+        read_rejection(o, e->message);
     } else if (is_take(o)) {
         field(json, "order", o->id, sizeof o->id);
     } else if (o->kind == OP_ORDER) {
@@ -133,10 +133,10 @@ static void outcome(struct op *o, int code, const struct error *e, const char *j
     } else if (is_read(o)) {
         read_map(o, json);
     }
-    believe(o);
-    count(o);
-    o->next_told = c->told;
-    c->told = o;
+    update_client_view(o);
+    count_outcome(o);
+    o->next_unchecked = c->unchecked;
+    c->unchecked = o;
     if (c->w->verbose) {
         (void)fprintf(stderr, "%8llu r%llu", (unsigned long long)o->known_ms,
                       (unsigned long long)o->number);
@@ -149,7 +149,7 @@ static void outcome(struct op *o, int code, const struct error *e, const char *j
 }
 
 /* Checks that the response to a request's second attempt matches its known outcome. */
-static void second_answer(const struct op *o, int code, const char *json)
+static void check_second_response(const struct op *o, int code, const char *json)
 {
     char id[40] = "";
     if (is_read(o)) {
@@ -157,20 +157,20 @@ static void second_answer(const struct op *o, int code, const char *json)
     }
     field(json, "order", id, sizeof id);
     if (code != o->code || (is_take(o) && code == 0 && strcmp(id, o->id) != 0)) {
-        world_violation(o->all->w, "request r%llu (%s) is answered twice, differently",
-                        (unsigned long long)o->number, o->words);
+        world_violation(o->all->w, "request r%llu (%s) got two different responses",
+                        (unsigned long long)o->number, o->command);
     }
 }
 
-static void on_answer(struct request *r, const struct answer *a)
+static void on_response(struct request *r, const struct answer *a)
 {
-    struct sending *s = r->arg;
+    struct attempt *s = r->arg;
     struct op *o = s->op;
     int code = a->code;
     bool ghost = sim_is_ghost(s->node->env);
     s->node = NULL;
     s->service = NULL;
-    o->again_ms = sim_now(o->all->w->sim) + 20 + sim_rand(o->all->w->sim, 200);
+    o->retry_ms = sim_now(o->all->w->sim) + 20 + sim_rand(o->all->w->sim, 200);
     if (ghost || !is_outcome(code)) {
         /* The response came from a crashed node or leaves the outcome unknown, so the client
          * retries. */
@@ -178,31 +178,31 @@ static void on_answer(struct request *r, const struct answer *a)
     }
     char *text = a->json.len > 0 && code == 0 ? mem_strndup(a->json.data, a->json.len) : NULL;
     if (o->known_ms == NEVER) {
-        outcome(o, code, a->error, text != NULL ? text : "");
+        record_outcome(o, code, a->error, text != NULL ? text : "");
     } else {
-        second_answer(o, code, text != NULL ? text : "");
+        check_second_response(o, code, text != NULL ? text : "");
     }
     mem_free(text);
 }
 
 /* ---- Requests -------------------------------------------------------------------------------- */
 
-static void send_op(struct op *o, struct sending *s)
+static void send_op(struct op *o, struct attempt *s)
 {
     struct sim_clients *c = o->all;
     struct sim_node *n = world_random(c->w);
     if (!n->running || n->fatal || sim_is_ghost(n->env)) {
-        o->again_ms = sim_now(c->w->sim) + 50; /* The node is down, so try again later. */
+        o->retry_ms = sim_now(c->w->sim) + 50; /* The node is down, so try again later. */
         return;
     }
     s->op = o;
-    s->r = (struct request){ .argv = o->argv, .argc = o->argc, .cb = on_answer, .arg = s };
+    s->r = (struct request){ .argv = o->argv, .argc = o->argc, .cb = on_response, .arg = s };
     s->r.user = (struct policy_user){ .name = { "", 0 }, .access = ACCESS_ADMIN };
     s->node = n;
     s->service = n->service;
     s->sent_ms = sim_now(c->w->sim);
     o->tries++;
-    o->heard_ms = o->heard_ms == NEVER && !n->paused ? s->sent_ms : o->heard_ms;
+    o->delivered_ms = o->delivered_ms == NEVER && !n->paused ? s->sent_ms : o->delivered_ms;
     c->n.sends++;
     service_submit(n->service, &s->r);
 }
@@ -213,10 +213,10 @@ static struct op *op_new(struct sim_clients *c, enum op_kind kind)
     ASSERT(o != NULL && c->number + 1 < REQUESTS_MAX);
     o->all = c;
     o->kind = kind;
-    o->hello_requested_ms = sim_now(c->w->sim);
-    o->asked_index = oracle_index(c->oracle);
-    o->known_ms = o->heard_ms = NEVER;
-    o->refused_seat = -1;
+    o->requested_ms = sim_now(c->w->sim);
+    o->start_index = oracle_index(c->oracle);
+    o->known_ms = o->delivered_ms = NEVER;
+    o->rejected_seat = -1;
     *c->ops_tail = o;
     c->ops_tail = &o->next;
     o->number = ++c->number;
@@ -224,11 +224,11 @@ static struct op *op_new(struct sim_clients *c, enum op_kind kind)
     return o;
 }
 
-static void put_word(struct op *o, const char *word)
+static void put_arg(struct op *o, const char *word)
 {
-    size_t at = strlen(o->words);
-    int n = snprintf(o->words + at, sizeof o->words - at, "%s%s", at > 0 ? " " : "", word);
-    ASSERT(n > 0 && at + (size_t)n < sizeof o->words);
+    size_t at = strlen(o->command);
+    int n = snprintf(o->command + at, sizeof o->command - at, "%s%s", at > 0 ? " " : "", word);
+    ASSERT(n > 0 && at + (size_t)n < sizeof o->command);
 }
 
 static void put_seat(struct op *o, unsigned seat)
@@ -236,7 +236,7 @@ static void put_seat(struct op *o, unsigned seat)
     char label[16], word[40];
     oracle_seat_label(seat, label);
     (void)snprintf(word, sizeof word, "%u:%s", seat / EVENT_SEATS + 1, label);
-    put_word(o, word);
+    put_arg(o, word);
 }
 
 /* Adds the request ID, splits o->command into arguments in place, and sends the request. */
@@ -245,15 +245,15 @@ static struct op *op_send(struct op *o)
     char word[32];
     if (!is_read(o)) {
         (void)snprintf(word, sizeof word, "--request r%llu", (unsigned long long)o->number);
-        put_word(o, word);
+        put_arg(o, word);
     }
-    size_t len = strlen(o->words);
-    for (size_t at = 0; at < len; at += strlen(o->words + at) + 1) {
-        ASSERT(o->argc < WORDS_MAX);
-        o->words[at + strcspn(o->words + at, " ")] = 0;
-        o->argv[o->argc++] = span_of(o->words + at);
+    size_t len = strlen(o->command);
+    for (size_t at = 0; at < len; at += strlen(o->command + at) + 1) {
+        ASSERT(o->argc < ARGS_MAX);
+        o->command[at + strcspn(o->command + at, " ")] = 0;
+        o->argv[o->argc++] = span_of(o->command + at);
     }
-    send_op(o, &o->sendings[0]);
+    send_op(o, &o->attempts[0]);
     return o;
 }
 
@@ -266,7 +266,7 @@ static bool is_own(const struct sim_clients *c, const char *customer, unsigned s
         return true;
     }
     for (const struct op *o = c->ops; o != NULL; o = o->next) {
-        if (is_granted_order(o) && !o->given_back && !o->lapsed &&
+        if (is_granted_order(o) && !o->released && !o->lapsed &&
             strcmp(o->customer, customer) == 0) {
             for (unsigned i = 0; i < o->seats_count; i++) {
                 if (o->has[i] == seat) {
@@ -288,14 +288,14 @@ static bool has(const struct op *o, unsigned seat)
     return false;
 }
 
-static struct op *ask_seats(struct sim_clients *c, unsigned who)
+static struct op *request_seats(struct sim_clients *c, unsigned client)
 {
     struct sim *sim = c->w->sim;
     struct op *o = op_new(c, sim_rand(sim, 2) == 0 ? OP_BOOK : OP_HOLD);
-    (void)snprintf(o->customer, sizeof o->customer, "c%u-%u", who, (unsigned)sim_rand(sim, 2));
-    put_word(o, verbs[o->kind]);
-    put_word(o, "1");
-    put_word(o, o->customer);
+    (void)snprintf(o->customer, sizeof o->customer, "c%u-%u", client, (unsigned)sim_rand(sim, 2));
+    put_arg(o, verbs[o->kind]);
+    put_arg(o, "1");
+    put_arg(o, o->customer);
     unsigned want = 1 + (unsigned)sim_rand(sim, OP_SEATS_MAX);
     unsigned event = sim_rand(sim, 3) == 0 ? ORACLE_EVENTS : (unsigned)sim_rand(sim, ORACLE_EVENTS);
     for (int tries = 0; o->seats_count < want && tries < 50; tries++) {
@@ -313,34 +313,34 @@ static struct op *ask_seats(struct sim_clients *c, unsigned who)
         put_seat(o, seat);
     }
     if (o->kind == OP_HOLD) {
-        put_word(o, sim_rand(sim, 3) == 0 ? "--ttl 3s" : "--ttl 10m");
+        put_arg(o, sim_rand(sim, 3) == 0 ? "--ttl 3s" : "--ttl 10m");
     }
     return op_send(o);
 }
 
-static struct op *ask_change(struct sim_clients *c, struct op *order)
+static struct op *request_order_change(struct sim_clients *c, struct op *order)
 {
     struct sim *sim = c->w->sim;
     enum op_kind kind;
     switch (sim_rand(sim, 6)) {
     case 0:
-    case 1: kind = order->booked ? OP_GIVE_BACK : OP_CONFIRM; break;
+    case 1: kind = order->booked ? OP_RELEASE : OP_CONFIRM; break;
     case 2: kind = order->booked ? OP_ORDER : OP_EXTEND; break;
     case 3: kind = sim_rand(sim, 4) == 0 && oracle_level(c->oracle) >= 2 ? OP_GIVE : OP_MOVE; break;
     case 4: kind = OP_ORDER; break;
-    default: kind = OP_GIVE_BACK; break;
+    default: kind = OP_RELEASE; break;
     }
     struct op *o = op_new(c, kind);
     o->order = order;
     memcpy(o->customer, order->customer, sizeof o->customer);
-    put_word(o, kind == OP_GIVE_BACK && (order->booked || sim_rand(sim, 2) == 0) ? "cancel"
-                                                                                 : verbs[kind]);
-    put_word(o, order->id);
+    put_arg(o, kind == OP_RELEASE && (order->booked || sim_rand(sim, 2) == 0) ? "cancel"
+                                                                              : verbs[kind]);
+    put_arg(o, order->id);
     if (kind == OP_GIVE) {
         (void)snprintf(o->customer, sizeof o->customer, "g%llu", (unsigned long long)o->number);
-        put_word(o, o->customer);
+        put_arg(o, o->customer);
     } else if (kind == OP_EXTEND) {
-        put_word(o, "--ttl 10m");
+        put_arg(o, "--ttl 10m");
     } else if (kind == OP_MOVE) {
         o->from = (unsigned)sim_rand(sim, order->seats_count);
         unsigned old = order->has[o->from];
@@ -354,35 +354,35 @@ static struct op *ask_change(struct sim_clients *c, struct op *order)
     return op_send(o);
 }
 
-static struct op *ask_map(struct sim_clients *c)
+static struct op *request_seat_map(struct sim_clients *c)
 {
     struct op *o = op_new(c, sim_rand(c->w->sim, 2) == 0 ? OP_SEATS : OP_LOCAL);
     o->event = (unsigned)sim_rand(c->w->sim, ORACLE_EVENTS);
-    put_word(o, "seats");
-    put_word(o, o->event == 0 ? "1" : "2");
+    put_arg(o, "seats");
+    put_arg(o, o->event == 0 ? "1" : "2");
     if (o->kind == OP_SEATS) {
-        put_word(o, "--linearizable");
+        put_arg(o, "--linearizable");
     }
     return op_send(o);
 }
 
 /* Appends the rows of the test chart as JSON, in reverse order if `reversed` is true. */
-static void put_rows(struct op *o, bool turned)
+static void put_rows(struct op *o, bool reversed)
 {
     char rows[128] = "[";
     for (unsigned i = 0; i < ORACLE_ROWS; i++) {
         size_t at = strlen(rows);
         (void)snprintf(rows + at, sizeof rows - at, "%s{\"row\":\"%c\",\"seats\":%d}",
-                       i > 0 ? "," : "", (char)('A' + (turned ? ORACLE_ROWS - 1 - i : i)),
+                       i > 0 ? "," : "", (char)('A' + (reversed ? ORACLE_ROWS - 1 - i : i)),
                        ORACLE_ROW);
     }
     (void)snprintf(rows + strlen(rows), sizeof rows - strlen(rows), "]");
-    put_word(o, rows);
+    put_arg(o, rows);
 }
 
 /* Requests the next step of a cycle: add a chart with reversed rows, switch event 1 to it, switch
  * back, and remove it. Switching renumbers the seats, and every order must keep its seats. */
-static struct op *ask_chart(struct sim_clients *c)
+static struct op *request_chart_change(struct sim_clients *c)
 {
     struct op *o = op_new(c, OP_CHART);
     if (c->charts_set % 4 == 3 && oracle_level(c->oracle) < 2) {
@@ -391,104 +391,104 @@ static struct op *ask_chart(struct sim_clients *c)
     }
     unsigned step = c->charts_set % 4;
     if (step == 3) {
-        put_word(o, "remove-chart " ORACLE_TURNED);
+        put_arg(o, "remove-chart " ORACLE_REVERSED);
         return op_send(o);
     }
     if (step == 0) {
-        put_word(o, "add-chart " ORACLE_TURNED);
+        put_arg(o, "add-chart " ORACLE_REVERSED);
         put_rows(o, true);
         return op_send(o);
     }
-    put_word(o, "set-event 1 --chart");
-    put_word(o, step == 1 ? ORACLE_TURNED : "1");
+    put_arg(o, "set-event 1 --chart");
+    put_arg(o, step == 1 ? ORACLE_REVERSED : "1");
     return op_send(o);
 }
 
 /* Requests the creation of the next test event. The first client does this before anything else. */
-static struct op *ask_event(struct sim_clients *c)
+static struct op *request_new_event(struct sim_clients *c)
 {
     struct op *o = op_new(c, OP_ADD_EVENT);
-    put_word(o, "add-event");
-    put_word(o, c->events_made == 0 ? "1" : "2");
+    put_arg(o, "add-event");
+    put_arg(o, c->events_made == 0 ? "1" : "2");
     put_rows(o, false);
     return op_send(o);
 }
 
 /* ---- Driving the clients --------------------------------------------------------------------- */
 
-static void wait_for(struct sim_clients *c, struct op *o)
+static void retry_if_due(struct sim_clients *c, struct op *o)
 {
     uint64_t now = sim_now(c->w->sim);
     for (unsigned i = 0; i < 2; i++) {
-        struct sending *s = &o->sendings[i];
-        if (s->node != NULL && now - s->sent_ms > PATIENCE_MS) {
+        struct attempt *s = &o->attempts[i];
+        if (s->node != NULL && now - s->sent_ms > ATTEMPT_TIMEOUT_MS) {
             service_cancel(s->service, &s->r);
             s->node = NULL;
-            o->again_ms = now;
+            o->retry_ms = now;
         }
     }
-    if (now < o->again_ms) {
+    if (now < o->retry_ms) {
         return;
     }
-    if (o->sendings[0].node == NULL) {
-        send_op(o, &o->sendings[0]);
-    } else if (o->sendings[1].node == NULL && !is_read(o) && now - o->sendings[0].sent_ms > 50 &&
+    if (o->attempts[0].node == NULL) {
+        send_op(o, &o->attempts[0]);
+    } else if (o->attempts[1].node == NULL && !is_read(o) && now - o->attempts[0].sent_ms > 50 &&
                sim_rand(c->w->sim, 40) == 0) {
-        c->n.twins++;
-        send_op(o, &o->sendings[1]); /* Send the same request a second time, in parallel. */
+        c->n.duplicates++;
+        send_op(o, &o->attempts[1]); /* Send the same request a second time, in parallel. */
     }
 }
 
-static void look_at(struct sim_clients *c, struct client *who, const struct op *o)
+static void finish_request(struct sim_clients *c, struct client *client, const struct op *o)
 {
-    who->op = NULL;
-    who->idle_until_ms = sim_now(c->w->sim) + sim_rand(c->w->sim, c->think_ms);
+    client->op = NULL;
+    client->idle_until_ms = sim_now(c->w->sim) + sim_rand(c->w->sim, c->think_ms);
     if (is_take(o) && o->code == 0) {
-        who->mine = c->by_number[o->number];
-    } else if (o->order != NULL && (o->order->given_back || o->order->lapsed)) {
-        who->mine = NULL;
+        client->mine = c->by_number[o->number];
+    } else if (o->order != NULL && (o->order->released || o->order->lapsed)) {
+        client->mine = NULL;
     }
 }
 
-static void client_turn(struct sim_clients *c, unsigned i)
+static void client_step(struct sim_clients *c, unsigned i)
 {
-    struct client *who = &c->clients[i];
-    if (who->op != NULL && who->op->known_ms == NEVER) {
-        wait_for(c, who->op);
+    struct client *client = &c->clients[i];
+    if (client->op != NULL && client->op->known_ms == NEVER) {
+        retry_if_due(c, client->op);
         return;
     }
-    if (who->op != NULL) {
-        look_at(c, who, who->op);
+    if (client->op != NULL) {
+        finish_request(c, client, client->op);
         return;
     }
-    if (c->finishing || clients_full(c) || sim_now(c->w->sim) < who->idle_until_ms) {
+    if (c->finishing || clients_full(c) || sim_now(c->w->sim) < client->idle_until_ms) {
         return;
     }
     uint64_t dice = sim_rand(c->w->sim, 10);
     if (c->events_made < ORACLE_EVENTS) {
-        who->op = i == 0 ? ask_event(c) : NULL;
+        client->op = i == 0 ? request_new_event(c) : NULL;
     } else if (i == 0 && sim_rand(c->w->sim, 10) == 0) {
-        who->op = ask_chart(c);
+        client->op = request_chart_change(c);
     } else if (dice < 2) {
-        who->op = ask_map(c);
-    } else if (who->mine != NULL && dice < 8) {
-        who->op = ask_change(c, who->mine);
+        client->op = request_seat_map(c);
+    } else if (client->mine != NULL && dice < 8) {
+        client->op = request_order_change(c, client->mine);
     } else {
-        who->op = ask_seats(c, i); /* The client keeps any order that it already has. */
+        client->op = request_seats(c, i); /* The client keeps any order that it already has. */
     }
 }
 
-void clients_turn(struct sim_clients *c)
+void clients_step(struct sim_clients *c)
 {
     for (unsigned i = 0; i < c->clients_count; i++) {
-        client_turn(c, i);
+        client_step(c, i);
     }
 }
 
 bool clients_finish(struct sim_clients *c)
 {
     c->finishing = true;
-    clients_turn(c);
+    clients_step(c);
     for (unsigned i = 0; i < c->clients_count; i++) {
         const struct op *o = c->clients[i].op;
         if (o != NULL && o->known_ms == NEVER) {
@@ -498,7 +498,7 @@ bool clients_finish(struct sim_clients *c)
     return true;
 }
 
-void clients_go_on(struct sim_clients *c) { c->finishing = false; }
+void clients_resume(struct sim_clients *c) { c->finishing = false; }
 bool clients_full(const struct sim_clients *c) { return c->number + 20 > REQUESTS_MAX; }
 
 bool clients_served_since(const struct sim_clients *c, uint64_t ms)
@@ -506,12 +506,12 @@ bool clients_served_since(const struct sim_clients *c, uint64_t ms)
     return c->last_served_ms >= ms;
 }
 
-uint64_t clients_heard_ms(const struct sim_clients *c, uint64_t ms)
+uint64_t clients_first_delivery_ms(const struct sim_clients *c, uint64_t ms)
 {
     uint64_t first = NEVER;
     for (const struct op *o = c->ops; o != NULL; o = o->next) {
-        if (o->hello_requested_ms >= ms && o->heard_ms < first) {
-            first = o->heard_ms;
+        if (o->requested_ms >= ms && o->delivered_ms < first) {
+            first = o->delivered_ms;
         }
     }
     return first;
@@ -538,7 +538,7 @@ struct sim_clients *clients_new(struct sim_world *w, unsigned clients, uint64_t 
     c->ops_tail = &c->ops;
     c->oracle = oracle_new(w, history_on_tx, c);
     w->oracle = c->oracle;
-    sim_on_turn(w->sim, history_turn, c);
+    sim_after_event(w->sim, history_check_responses, c);
     return c;
 }
 

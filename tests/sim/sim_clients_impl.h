@@ -7,7 +7,7 @@
 #include "sim_oracle.h"
 
 #define OP_SEATS_MAX 3
-#define WORDS_MAX    12
+#define ARGS_MAX     12
 #define NEVER        UINT64_MAX
 #define REQUESTS_MAX 15000
 
@@ -18,7 +18,7 @@ enum op_kind {
     OP_CONFIRM,
     OP_EXTEND,
     OP_MOVE,
-    OP_GIVE_BACK,
+    OP_RELEASE,
     OP_GIVE,  /* Gives an order to a new customer. */
     OP_CHART, /* Adds or removes the second chart, or switches event 1 between the two charts. */
     OP_SEATS, /* Reads an event's seat map linearizably. */
@@ -27,7 +27,7 @@ enum op_kind {
 };
 
 /* One attempt to send a request. A request can have attempts on two nodes at once. */
-struct sending {
+struct attempt {
     struct op *op;
     struct request r;
     struct sim_node *node; /* The node that is handling the attempt, or NULL between attempts. */
@@ -47,30 +47,30 @@ struct op {
     struct op *order; /* For a request on an existing order, the request that created that order. */
 
     /* Times at which the request started and got its outcome. known_ms is NEVER until then. */
-    uint64_t hello_requested_ms, known_ms;
-    uint64_t asked_index; /* The newest committed index when the request started. */
+    uint64_t requested_ms, known_ms;
+    uint64_t start_index; /* The newest committed index when the request started. */
     int code;             /* The outcome's error code, or 0. */
-    bool judged;          /* sim_history.c has checked the outcome. */
+    bool checked;         /* sim_history.c has checked the outcome. */
 
     /* Contents of the response. */
     char id[40];                /* ID of the granted order. */
     char status[16];            /* Status of the order that was read. */
-    int refused_seat;           /* The seat that a rejection names, or -1 if none. */
+    int rejected_seat;          /* The seat that a rejection names, or -1 if none. */
     uint64_t index;             /* Log index of the seat map. */
     uint8_t shown[EVENT_SEATS]; /* The enum seat_status of each seat in the map. */
 
     /* The state of a granted order according to its client. */
     unsigned has[OP_SEATS_MAX];
-    bool booked, given_back, lapsed;
+    bool booked, released, lapsed;
 
-    struct sending sendings[2];
-    struct span argv[WORDS_MAX];
+    struct attempt attempts[2];
+    struct span argv[ARGS_MAX];
     size_t argc;
-    char words[240];
-    uint64_t again_ms;
+    char command[240];
+    uint64_t retry_ms;
     unsigned tries;
-    uint64_t heard_ms; /* Time of the first attempt on a node that was not paused, or NEVER. */
-    struct op *next, *next_told;
+    uint64_t delivered_ms; /* Time of the first attempt on a node that was not paused, or NEVER. */
+    struct op *next, *next_unchecked;
 };
 
 struct client {
@@ -88,7 +88,7 @@ struct sim_clients {
     struct op *ops, **ops_tail;
     struct op *by_number[REQUESTS_MAX];
     /* Requests that completed in the current event and have not been checked yet. */
-    struct op *told;
+    struct op *unchecked;
     uint64_t number;         /* Number of requests so far, from which request IDs are derived. */
     uint64_t last_served_ms; /* Start time of the newest request that has an outcome. */
     unsigned events_made;
@@ -106,6 +106,7 @@ static inline bool is_read(const struct op *o) { return o->kind >= OP_SEATS; }
 
 /* sim_history.c */
 void history_on_tx(void *arg, const struct oracle_tx *tx);
-void history_turn(void *arg); /* Checks the responses that arrived during the last event. */
+void history_check_responses(
+    void *arg); /* Checks the responses that arrived during the last event. */
 
 #endif

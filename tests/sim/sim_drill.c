@@ -1,30 +1,30 @@
 /* Implements the drills. The slow snapshot drill inspects the leader's internal counters, and the
  * others rely on the checks at the end of the run. */
 
-#include "sim_drill.h"
 #include "cluster/snapshot/snapshot_state.h"
+#include "sim_faults.h"
 
 /* The drill is skipped if the log is not compacted past the follower within this time. */
-#define CUT_MS_MAX     60000
-#define BACK_MS_MAX    60000
-#define SLOW_MIN_US    100000
-#define SLOW_MAX_US    200000
-#define FAST_MIN_US    30
-#define FAST_MAX_US    800
+#define CUT_MS_MAX         60000
+#define BACK_MS_MAX        60000
+#define SLOW_MIN_US        100000
+#define SLOW_MAX_US        200000
+#define FAST_MIN_US        30
+#define FAST_MAX_US        800
 /* Limit on repeated snapshot requests. A late response or a timeout may cause a few, whereas
  * without the workaround there would be about twenty. */
-#define ASKED_MORE_MAX 8
+#define EXTRA_REQUESTS_MAX 8
 /* Number of power losses of the sole voter, and time limit for a membership change. */
-#define POWER_LOSSES   6
-#define CHANGE_MS_MAX  90000
-#define MARKED_MS      3000
-#define FLAKY_STARTS   4
-#define GARBLE_PPM     100000
+#define POWER_LOSSES       6
+#define CHANGE_MS_MAX      90000
+#define MARKED_MS          3000
+#define FLAKY_STARTS       4
+#define GARBLE_PPM         100000
 /* Maximum delay of replayed rejections. It is several times as long as a leader takes to start
  * probing a silent follower. */
-#define LATE_MS_MAX    8000
+#define LATE_MS_MAX        8000
 
-static bool is_cut(const struct sim_world *w, uint64_t index)
+static bool is_compacted_past(const struct sim_world *w, uint64_t index)
 {
     const struct sim_node *l = world_leader((struct sim_world *)w);
     return l != NULL && l->cluster->log.first > index + 1;
@@ -33,15 +33,16 @@ static bool is_cut(const struct sim_world *w, uint64_t index)
 static bool push_log_past(struct sim_world *w, struct sim_clients *clients, uint64_t index)
 {
     uint64_t since = sim_now(w->sim);
-    clients_go_on(clients);
-    while (!is_cut(w, index) && !clients_full(clients) && sim_now(w->sim) - since < CUT_MS_MAX) {
-        clients_turn(clients);
+    clients_resume(clients);
+    while (!is_compacted_past(w, index) && !clients_full(clients) &&
+           sim_now(w->sim) - since < CUT_MS_MAX) {
+        clients_step(clients);
         sim_run(w->sim, 20);
     }
     while (!clients_finish(clients) && sim_now(w->sim) - since < 2 * CUT_MS_MAX) {
         sim_run(w->sim, 20);
     }
-    return is_cut(w, index);
+    return is_compacted_past(w, index);
 }
 
 void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
@@ -56,7 +57,7 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
     bool cut = push_log_past(w, clients, index);
     l = world_leader(w);
     uint64_t term = l != NULL ? l->cluster->raft.current_term : 0;
-    uint64_t asked = l != NULL ? l->cluster->snapshot_state->installs_requested : 0;
+    uint64_t requested = l != NULL ? l->cluster->snapshot_state->installs_requested : 0;
     uint64_t sent = l != NULL ? l->cluster->snapshot_state->transfers : 0;
     sim_set_job_latency(w->sim, SLOW_MIN_US, SLOW_MAX_US);
     world_start(away);
@@ -66,11 +67,11 @@ void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients)
     if (!cut || l == NULL || world_leader(w) != l || l->cluster->raft.current_term != term) {
         return;
     }
-    asked = l->cluster->snapshot_state->installs_requested - asked;
+    requested = l->cluster->snapshot_state->installs_requested - requested;
     sent = l->cluster->snapshot_state->transfers - sent;
-    if (sent > 0 && asked > sent + ASKED_MORE_MAX) {
-        world_violation(w, "%s asked %llu times for %llu snapshots", l->address,
-                        (unsigned long long)asked, (unsigned long long)sent);
+    if (sent > 0 && requested > sent + EXTRA_REQUESTS_MAX) {
+        world_violation(w, "libraft on %s made %llu requests for %llu snapshot transfers",
+                        l->address, (unsigned long long)requested, (unsigned long long)sent);
     }
 }
 
@@ -96,29 +97,29 @@ static bool shrink_to_one(struct sim_world *w, struct members *m)
 {
     uint64_t since = sim_now(w->sim);
     bool vote;
-    while (m->asking || members_of(w, &vote) != 1) {
+    while (m->running_change || members_of(w, &vote) != 1) {
         if (sim_now(w->sim) - since > CHANGE_MS_MAX) {
             return false;
         }
-        if (!m->asking) {
-            (void)members_ask_remove(m);
+        if (!m->running_change) {
+            (void)members_request_remove(m);
         }
-        members_turn(m, false);
+        members_step(m, false);
         sim_run(w->sim, 20);
     }
     return true;
 }
 
 /* Waits until the cluster has a second member, and returns true if it is still a learner. */
-static bool joins(struct sim_world *w, struct members *m)
+static bool wait_for_learner(struct sim_world *w, struct members *m)
 {
     uint64_t since = sim_now(w->sim);
     bool vote = true;
-    while (m->asking && sim_now(w->sim) - since < CHANGE_MS_MAX) {
+    while (m->running_change && sim_now(w->sim) - since < CHANGE_MS_MAX) {
         if (members_of(w, &vote) == 2) {
             return !vote;
         }
-        members_turn(m, false);
+        members_step(m, false);
         sim_run(w->sim, 1);
     }
     return false;
@@ -130,13 +131,13 @@ void drill_sole_voter(struct sim_world *w, struct sim_clients *clients, struct m
         return;
     }
     struct sim_node *sole = world_leader(w);
-    clients_go_on(clients);
-    bool asked = members_ask_add(m);
-    for (int i = 0; asked && i < POWER_LOSSES && joins(w, m); i++) {
+    clients_resume(clients);
+    bool requested = members_request_add(m);
+    for (int i = 0; requested && i < POWER_LOSSES && wait_for_learner(w, m); i++) {
         sim_set_job_latency(w->sim, SLOW_MIN_US, SLOW_MAX_US);
         for (uint64_t k = 1 + sim_rand(w->sim, 40); k > 0; k--) {
-            clients_turn(clients);
-            members_turn(m, false);
+            clients_step(clients);
+            members_step(m, false);
             sim_run(w->sim, 10);
         }
         world_crash(sole, SIM_POWER_LOSS);
@@ -147,9 +148,9 @@ void drill_sole_voter(struct sim_world *w, struct sim_clients *clients, struct m
 
 static void run_clients(struct sim_world *w, struct sim_clients *clients, unsigned turns)
 {
-    clients_go_on(clients);
+    clients_resume(clients);
     while (turns-- > 0) {
-        clients_turn(clients);
+        clients_step(clients);
         sim_run(w->sim, 20);
     }
 }

@@ -2,14 +2,14 @@
  * The final repair also restores flipped bits, so a node that refused to start on damaged data can
  * start again. */
 #include "sim_faults.h"
+#include "sim_frames.h"
 
 #include <raft.h>
 #include <string.h>
 
 #include "cluster/wire/peer_frame.h"
-#include "sim_frames.h"
 
-#define ROOMY UINT64_C(1) << 40
+#define LARGE_DISK_BYTES UINT64_C(1) << 40
 
 static void on_nothing(void *arg, int status) { (void)arg, (void)status; }
 
@@ -142,9 +142,9 @@ static void arm_point(struct sim_node *n, bool early)
 void faults_start(struct faults *f, struct sim_node *n)
 {
     bool first = n->env == NULL;
-    if (n->rotten && n->unwell && sim_rand(f->w->sim, 2) == 0) {
+    if (n->corrupted && n->start_failed && sim_rand(f->w->sim, 2) == 0) {
         sim_unrot(f->w->sim, n->address, &n->rot); /* Repair the disk. */
-        n->rotten = f->rotten = false;
+        n->corrupted = f->corrupted = false;
     }
     if (f->p->points && sim_rand(f->w->sim, 2) == 0) {
         arm_point(n, first);
@@ -242,7 +242,7 @@ static void network_fault(struct faults *f, struct sim_node *n, struct sim_node 
  * full that the next segment or snapshot fails. */
 static void set_full(struct sim_node *n, bool full)
 {
-    uint64_t bytes = full ? 1u << 20 : ROOMY;
+    uint64_t bytes = full ? 1u << 20 : LARGE_DISK_BYTES;
     if (full && sim_rand(n->w->sim, 2) == 0) {
         bytes = sim_disk_used(n->env) + sim_rand(n->w->sim, 1u << 13);
     }
@@ -264,8 +264,8 @@ static void disk_fault(struct faults *f, struct sim_node *n)
         break;
     case 1: set_full(n, false); break;
     case 2:
-        if (f->p->rot && !f->rotten && f->w->count >= 3) {
-            n->rotten = f->rotten =
+        if (f->p->rot && !f->corrupted && f->w->count >= 3) {
+            n->corrupted = f->corrupted =
                 sim_rot(n->env, (enum sim_file)sim_rand(sim, SIM_FILES), &n->rot);
         }
         break;
@@ -352,10 +352,10 @@ void faults_begin(struct faults *f, struct sim_world *w, const struct plan *p)
     }
 }
 
-void faults_turn(struct faults *f)
+void faults_step(struct faults *f)
 {
     struct sim_world *w = f->w;
-    world_bury_failed(w);
+    world_reap_failed(w);
     struct sim_node *n = world_random(w);
     if (f->p->points && n->running && !n->paused && !sim_is_ghost(n->env) &&
         !sim_crash_armed(n->env) && sim_rand(w->sim, 8) == 0) {
@@ -370,10 +370,10 @@ void faults_turn(struct faults *f)
     }
     if (f->p->rate != 0 && sim_rand(w->sim, f->p->rate) == 0) {
         one_fault(f);
-        world_bury_failed(w);
+        world_reap_failed(w);
     }
     if (f->p->members && w->commits > 0) {
-        members_turn(&f->members, sim_rand(w->sim, 30) == 0);
+        members_step(&f->members, sim_rand(w->sim, 30) == 0);
     }
     if (world_running(w) == 0) {
         n = &w->nodes[sim_rand(w->sim, w->founders)];
@@ -386,7 +386,7 @@ void faults_turn(struct faults *f)
 
 /* ---- Repairing ------------------------------------------------------------------------------- */
 
-static void mend(struct faults *f, struct sim_node *n)
+static void repair_node(struct faults *f, struct sim_node *n)
 {
     struct sim_disk_rates none = { 0 };
     if (n->env != NULL) {
@@ -396,10 +396,10 @@ static void mend(struct faults *f, struct sim_node *n)
         set_full(n, false);
         sim_set_wall_offset(n->env, 0);
     }
-    if (n->rotten) {
+    if (n->corrupted) {
         sim_unrot(f->w->sim, n->address, &n->rot);
     }
-    n->rotten = false;
+    n->corrupted = false;
     world_resume(n);
     if (!n->running && n->env != NULL) {
         world_start(n);
@@ -416,16 +416,16 @@ static void calm_network(struct faults *f)
     sim_set_messages(f->w->sim, &none);
 }
 
-void faults_heal_core(struct faults *f)
+void faults_heal_majority(struct faults *f)
 {
     struct sim_world *w = f->w;
-    unsigned first = (unsigned)sim_rand(w->sim, w->count), core = w->count / 2 + 1;
+    unsigned first = (unsigned)sim_rand(w->sim, w->count), majority = w->count / 2 + 1;
     calm_network(f);
-    world_bury_failed(w);
+    world_reap_failed(w);
     for (unsigned i = 0; i < w->count; i++) {
         struct sim_node *n = &w->nodes[(first + i) % w->count];
-        if (i < core) {
-            mend(f, n);
+        if (i < majority) {
+            repair_node(f, n);
         } else if (sim_rand(w->sim, 2) == 0) {
             world_crash(n, SIM_POWER_LOSS);
         } else {
@@ -437,9 +437,9 @@ void faults_heal_core(struct faults *f)
 void faults_heal(struct faults *f)
 {
     calm_network(f);
-    world_bury_failed(f->w);
+    world_reap_failed(f->w);
     for (unsigned i = 0; i < f->w->count; i++) {
-        mend(f, &f->w->nodes[i]);
+        repair_node(f, &f->w->nodes[i]);
     }
-    f->rotten = false;
+    f->corrupted = false;
 }

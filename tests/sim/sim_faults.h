@@ -1,8 +1,36 @@
-/* ---- Random faults (sim_faults.c) ------------------------------------------------------------ */
+/* Everything that the simulator does to a cluster: membership changes, random faults and
+ * drills. */
 #ifndef USHER_TESTS_SIM_SIM_FAULTS_H
 #define USHER_TESTS_SIM_SIM_FAULTS_H
 
-#include "sim_members.h"
+#include "env_sim.h"
+#include "sim_clients.h"
+#include "sim_world.h"
+
+/* ---- A simulated operator who adds, removes and replaces nodes (sim_members.c) --------------- */
+
+struct members {
+    struct sim_world *w;
+    struct cluster_change change;
+    struct cluster_change_state state;
+    bool running_change;
+    uint64_t requested_ms, polled_ms, next_id;
+    unsigned retries;
+};
+
+/* Polls the running membership change. If there is none and `begin` is true, it may start a random
+ * one. Call this between simulation steps. */
+void members_step(struct members *m, bool begin);
+/* Erases the disks of all non-members and starts adding one of them. Returns false if that is not
+ * possible now. */
+bool members_request_add(struct members *m);
+/* Starts removing a member other than the leader. Returns false if that is not possible now. */
+bool members_request_remove(struct members *m);
+/* Advances any remaining change. Returns true once none is running and no member has an erased
+ * disk. */
+bool members_finished(struct members *m);
+
+/* ---- Random faults (sim_faults.c) ------------------------------------------------------------ */
 
 /* The cluster size, workload and fault rates of one seed. A zero disables the respective fault. */
 struct plan {
@@ -21,17 +49,41 @@ struct faults {
     struct sim_world *w;
     const struct plan *p;
     struct sim_node *flap[2]; /* The two ends of a flapping connection. */
-    bool flap_open, rotten;
+    bool flap_open, corrupted;
     struct members members;
 };
 void faults_begin(struct faults *f, struct sim_world *w, const struct plan *p);
 /* Randomly injects faults and restarts crashed nodes. Call this after each simulation step. */
-void faults_turn(struct faults *f);
+void faults_step(struct faults *f);
 /* Starts a node, and may set a crash point for it. */
 void faults_start(struct faults *f, struct sim_node *n);
 /* faults_heal_majority() repairs a bare majority and takes the other nodes out of service.
  * faults_heal() repairs everything. */
-void faults_heal_core(struct faults *f);
+void faults_heal_majority(struct faults *f);
 void faults_heal(struct faults *f);
+
+/* ---- Drills: situations that random faults rarely produce (sim_drill.c) ----
+ *
+ * A drill starts on a healthy cluster. The caller must repair the cluster and check it
+ * afterward. */
+
+/* Keeps a follower down until it needs a snapshot, then restarts it while all disks are slow.
+ * libraft must not request the transfer again at every heartbeat (workaround 3 in
+ * docs/internals/raft.md). */
+void drill_slow_snapshot(struct sim_world *w, struct sim_clients *clients);
+
+/* Shrinks the cluster to one voter and adds a learner. The voter then repeatedly loses power after
+ * it has sent entries but before it has written them. It must not create different entries in the
+ * same term (workaround 2 in docs/internals/raft.md). */
+void drill_sole_voter(struct sim_world *w, struct sim_clients *clients, struct members *m);
+
+/* Starts a node while its reads return flipped bits, lets it write, and kills it. Its next start
+ * shows whether corrupted reads were written back to its disk. */
+void drill_flaky_reads(struct sim_world *w, struct sim_clients *clients);
+
+/* Lets a follower reject entries and catch up, then kills it while copies of its rejections reach
+ * the leader. It must still receive entries after it restarts (workaround 15 in
+ * docs/internals/raft.md). */
+void drill_late_rejection(struct sim_world *w, struct sim_clients *clients);
 
 #endif

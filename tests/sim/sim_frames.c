@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/list.h"
 #include "cluster/wire/peer_frame.h"
 #include "env_sim_internal.h"
 #include "raftio/transport/transport.h"
@@ -49,30 +50,30 @@ const char *frames_message_name(unsigned message)
         [FRAME_OF_RAFT(1)] = "raft append",
         [FRAME_OF_RAFT(2)] = "raft append result",
         [FRAME_OF_RAFT(3)] = "raft vote",
-        [FRAME_OF_RAFT(4)] = "raft voted",
+        [FRAME_OF_RAFT(4)] = "raft vote result",
         [FRAME_OF_RAFT(5)] = "raft snapshot",
         [FRAME_OF_RAFT(6)] = "raft timeout now",
         [FRAME_OF(WIRE_HELLO)] = "hello",
-        [FRAME_OF(WIRE_PROMISE_REQUEST)] = "founding ask",
-        [FRAME_OF(WIRE_PROMISE)] = "founding promise",
-        [FRAME_OF(WIRE_CONFIG)] = "founding configuration",
+        [FRAME_OF(WIRE_PROMISE_REQUEST)] = "bootstrap promise request",
+        [FRAME_OF(WIRE_PROMISE)] = "bootstrap promise",
+        [FRAME_OF(WIRE_CONFIG)] = "bootstrap configuration",
         [FRAME_OF(WIRE_CLOCK)] = "clock",
         [FRAME_OF(WIRE_ROUND)] = "round",
         [FRAME_OF(WIRE_ECHO)] = "echo",
-        [FRAME_OF(WIRE_DIGEST_REQUEST)] = "digest ask",
+        [FRAME_OF(WIRE_DIGEST_REQUEST)] = "digest request",
         [FRAME_OF(WIRE_DIGEST)] = "digest",
         [FRAME_OF(WIRE_SNAP_BEGIN)] = "snapshot begin",
         [FRAME_OF(WIRE_SNAP_CHUNK)] = "snapshot chunk",
         [FRAME_OF(WIRE_SNAP_ACK)] = "snapshot ack",
         [FRAME_OF(WIRE_COMMIT)] = "commit",
-        [FRAME_OF(WIRE_CHANGE_REQUEST)] = "member ask",
+        [FRAME_OF(WIRE_CHANGE_REQUEST)] = "member request",
         [FRAME_OF(WIRE_CHANGE_STATE)] = "member state",
         [FRAME_OF(WIRE_REMOVED)] = "member removed",
-        [FRAME_OF(17)] = "vitals",
+        [FRAME_OF(17)] = "status report",
         [FRAME_OF(18)] = "ping",
         [FRAME_OF(19)] = "pong",
         [FRAME_OF(WIRE_LEADING)] = "still leading",
-        [FRAME_OF(WIRE_INDEX_REQUEST)] = "index ask",
+        [FRAME_OF(WIRE_INDEX_REQUEST)] = "index request",
         [FRAME_OF(WIRE_INDEX)] = "index",
     };
     return message < sizeof names / sizeof names[0] ? names[message] : NULL;
@@ -114,8 +115,8 @@ struct held {
 };
 
 /* Prints a frame's receiver, sender, kind and first bytes, for SIM_TRACE. */
-static void show(const struct tap *t, const struct transport_peer *peer, unsigned message,
-                 const uint8_t *data, size_t len)
+static void print_frame(const struct tap *t, const struct transport_peer *peer, unsigned message,
+                        const uint8_t *data, size_t len)
 {
     const struct node *n = (const struct node *)t->env;
     const char *name = frames_message_name(message);
@@ -127,12 +128,12 @@ static void show(const struct tap *t, const struct transport_peer *peer, unsigne
     (void)fputc('\n', stderr);
 }
 
-static void give(struct tap *t, const struct transport_peer *peer, enum transport_channel ch,
-                 const uint8_t *data, size_t len)
+static void deliver(struct tap *t, const struct transport_peer *peer, enum transport_channel ch,
+                    const uint8_t *data, size_t len)
 {
     unsigned message = message_of(ch, data, len);
     if (sim_of(t->env)->print) {
-        show(t, peer, message, data, len);
+        print_frame(t, peer, message, data, len);
     }
     if (sim_point(t->env, sim_message_point(message, true, false))) {
         return;
@@ -141,40 +142,24 @@ static void give(struct tap *t, const struct transport_peer *peer, enum transpor
     (void)sim_point(t->env, sim_message_point(message, true, true));
 }
 
-static void unlink_held(struct held *h)
-{
-    if (h->prev != NULL) {
-        h->prev->next = h->next;
-    } else {
-        h->tap->held = h->next;
-    }
-    if (h->next != NULL) {
-        h->next->prev = h->prev;
-    }
-}
-
-static void give_held(struct node *node, void *a, uint64_t b)
+static void deliver_held(struct node *node, void *a, uint64_t b)
 {
     struct held *h = a;
     (void)b;
-    unlink_held(h);
+    LIST_UNLINK(&h->tap->held, h);
     if (h->tap->transport != NULL && !node->ghost) {
-        give(h->tap, &h->peer, h->ch, h->data, h->len);
+        deliver(h->tap, &h->peer, h->ch, h->data, h->len);
     }
     free(h);
 }
 
-static void hold(struct tap *t, const struct transport_peer *peer, enum transport_channel ch,
-                 const uint8_t *data, size_t len)
+static void deliver_later(struct tap *t, const struct transport_peer *peer,
+                          enum transport_channel ch, const uint8_t *data, size_t len)
 {
     struct node *n = (struct node *)t->env;
     struct held *h = sim_alloc(sizeof *h + len);
     h->tap = t;
-    h->next = t->held;
-    if (h->next != NULL) {
-        h->next->prev = h;
-    }
-    t->held = h;
+    LIST_PUSH(&t->held, h);
     h->peer = *peer;
     h->ch = ch;
     h->len = len;
@@ -182,8 +167,8 @@ static void hold(struct tap *t, const struct transport_peer *peer, enum transpor
         memcpy(h->data, data, len);
     }
     uint64_t most = n->sim->messages.delay_max_ms;
-    sim_post(n->sim, n, rand_below(&n->sim->random, most * MS_NS + 1), "held frame", give_held, h,
-             0);
+    sim_post(n->sim, n, rand_below(&n->sim->random, most * MS_NS + 1), "held frame", deliver_held,
+             h, 0);
 }
 
 static void on_frame(void *arg, const struct transport_peer *peer, enum transport_channel ch,
@@ -198,14 +183,14 @@ static void on_frame(void *arg, const struct transport_peer *peer, enum transpor
     }
     if (m->replay_percent > 0 && sim_rand(sim, 100) < m->replay_percent) {
         sim_count(sim, SIM_N_REPLAYED);
-        hold(t, peer, ch, data, len);
+        deliver_later(t, peer, ch, data, len);
     }
     if (m->delay_percent > 0 && sim_rand(sim, 100) < m->delay_percent) {
         sim_count(sim, SIM_N_DELAYED);
-        hold(t, peer, ch, data, len);
+        deliver_later(t, peer, ch, data, len);
         return;
     }
-    give(t, peer, ch, data, len);
+    deliver(t, peer, ch, data, len);
 }
 
 static uint64_t on_cluster_id(void *arg)
@@ -285,7 +270,7 @@ void frames_free(void)
         taps = t->next;
         while (t->held != NULL) {
             struct held *h = t->held;
-            unlink_held(h);
+            LIST_UNLINK(&t->held, h);
             free(h);
         }
         free(t);

@@ -1,4 +1,4 @@
-/* ---- Intercepting messages between nodes (sim_frames.c) -------------------------------------- */
+/* Intercepts the messages between simulated nodes, to inject message faults and crash points. */
 #ifndef USHER_TESTS_SIM_SIM_FRAMES_H
 #define USHER_TESTS_SIM_SIM_FRAMES_H
 

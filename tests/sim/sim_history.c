@@ -45,21 +45,21 @@ static bool over_limit(const struct sim_clients *c, const struct op *o)
     return false;
 }
 
-static bool has_lapsed(const struct sim_clients *c, const struct op *o, uint64_t time_ms)
+static bool order_has_ended(const struct sim_clients *c, const struct op *o, uint64_t time_ms)
 {
     const struct oracle_order *order = oracle_order(c->oracle, o->order->id);
     return order == NULL || order->status > ORDER_BOOKED ||
            (order->status == ORDER_HELD && order->expires_ms <= time_ms);
 }
 
-static bool is_borne_out(const struct sim_clients *c, const struct op *o,
-                         const struct oracle_tx *tx)
+static bool rejection_is_justified(const struct sim_clients *c, const struct op *o,
+                                   const struct oracle_tx *tx)
 {
     if (is_take(o) || (o->kind == OP_MOVE && tx->code == ERR_TAKEN)) {
         return (tx->code == ERR_TAKEN && any_taken(c, o)) ||
                (tx->code == ERR_LIMIT && over_limit(c, o));
     }
-    return o->order != NULL && has_lapsed(c, o, tx->time_ms);
+    return o->order != NULL && order_has_ended(c, o, tx->time_ms);
 }
 
 void history_on_tx(void *arg, const struct oracle_tx *tx)
@@ -67,28 +67,27 @@ void history_on_tx(void *arg, const struct oracle_tx *tx)
     struct sim_clients *c = arg;
     const struct op *o = tx->request < REQUESTS_MAX ? c->by_number[tx->request] : NULL;
     if (o == NULL) {
-        world_violation(c->w, "entry %llu holds request r%llu, which nobody sent",
+        world_violation(c->w, "entry %llu contains request r%llu, which no client sent",
                         (unsigned long long)tx->index, (unsigned long long)tx->request);
-    } else if (tx->code != 0 && !is_borne_out(c, o, tx)) {
+    } else if (tx->code != 0 && !rejection_is_justified(c, o, tx)) {
         world_violation(c->w,
-                        "entry %llu refuses r%llu (%s) with %s, and the log does not bear "
-                        "that out",
-                        (unsigned long long)tx->index, (unsigned long long)tx->request, o->words,
+                        "entry %llu rejects r%llu (%s) with %s, which the log does not justify",
+                        (unsigned long long)tx->index, (unsigned long long)tx->request, o->command,
                         error_wire(tx->code));
     }
 }
 
 /* ---- H1 and H3: checked after the event that delivered a response ---------------------------- */
 
-static void judge_change(struct sim_clients *c, const struct op *o)
+static void check_write_response(struct sim_clients *c, const struct op *o)
 {
     const struct oracle_result *r = oracle_result(c->oracle, o->number);
     if (r == NULL) {
-        world_violation(c->w, "r%llu (%s) is answered before its entry is committed",
-                        (unsigned long long)o->number, o->words);
+        world_violation(c->w, "r%llu (%s) got a response before its entry was committed",
+                        (unsigned long long)o->number, o->command);
     } else if (r->code != o->code) {
-        world_violation(c->w, "r%llu (%s) is answered with %s, and the log has %s",
-                        (unsigned long long)o->number, o->words, error_wire(o->code),
+        world_violation(c->w, "r%llu (%s) got the response %s, but the log has %s",
+                        (unsigned long long)o->number, o->command, error_wire(o->code),
                         error_wire(r->code));
     } else if (is_take(o) && o->code == 0) {
         const struct oracle_order *order = oracle_order(c->oracle, o->id);
@@ -96,13 +95,13 @@ static void judge_change(struct sim_clients *c, const struct op *o)
                     strcmp(order->customer, o->customer) == 0 &&
                     order->seats_count == o->seats_count;
         if (!same) {
-            world_violation(c->w, "r%llu (%s) was granted order %s, and the log has %s",
-                            (unsigned long long)o->number, o->words, o->id, r->order);
+            world_violation(c->w, "r%llu (%s) was granted order %s, but the log has %s",
+                            (unsigned long long)o->number, o->command, o->id, r->order);
         }
     }
 }
 
-static void judge_map(struct sim_clients *c, const struct op *o)
+static void check_seat_map(struct sim_clients *c, const struct op *o)
 {
     for (unsigned i = 0; i < EVENT_SEATS; i++) {
         unsigned seat = o->event * EVENT_SEATS + i;
@@ -110,49 +109,51 @@ static void judge_map(struct sim_clients *c, const struct op *o)
         if (o->shown[i] != want) {
             char label[16];
             oracle_seat_label(seat, label);
-            world_violation(c->w, "a %s map of event %u at index %llu shows %s %s, it was %s",
+            world_violation(c->w,
+                            "a %s map of event %u at index %llu shows %s as %s, but it was %s",
                             o->kind == OP_LOCAL ? "local" : "linearizable", o->event + 1,
                             (unsigned long long)o->index, label, seat_status_name(o->shown[i]),
                             seat_status_name(want));
         }
     }
     if (o->index > oracle_index(c->oracle)) {
-        world_violation(c->w, "a map shows index %llu, which nobody has committed",
+        world_violation(c->w, "a map shows index %llu, which no node has committed",
                         (unsigned long long)o->index);
     }
-    if (o->kind == OP_SEATS && o->index < o->asked_index) {
-        world_violation(c->w, "stale read: asked when %llu was committed, answered at %llu",
-                        (unsigned long long)o->asked_index, (unsigned long long)o->index);
+    if (o->kind == OP_SEATS && o->index < o->start_index) {
+        world_violation(
+            c->w, "stale read: it started after index %llu was committed, but shows index %llu",
+            (unsigned long long)o->start_index, (unsigned long long)o->index);
     }
 }
 
-static void judge_order(struct sim_clients *c, const struct op *o)
+static void check_order_read(struct sim_clients *c, const struct op *o)
 {
     const struct op *order = o->order;
     const char *want = order->booked ? "booked" : "held";
     bool lapsed = !order->booked && strcmp(o->status, "expired") == 0;
     if (strcmp(o->status, want) != 0 && !lapsed) {
-        world_violation(c->w, "order %s is %s, and its client knows it as %s", order->id, o->status,
+        world_violation(c->w, "order %s is %s, but its client expects %s", order->id, o->status,
                         want);
     }
 }
 
-void history_turn(void *arg)
+void history_check_responses(void *arg)
 {
     struct sim_clients *c = arg;
-    while (c->told != NULL) {
-        struct op *o = c->told;
-        c->told = o->next_told;
+    while (c->unchecked != NULL) {
+        struct op *o = c->unchecked;
+        c->unchecked = o->next_unchecked;
         if (!is_read(o)) {
-            judge_change(c, o);
+            check_write_response(c, o);
         } else if (o->kind == OP_LOCAL && o->code == ERR_NOTFOUND) {
             continue; /* The node has not applied the creation of the event yet. */
         } else if (o->code != 0) {
-            world_violation(c->w, "a read (%s) is refused: %s", o->words, error_wire(o->code));
+            world_violation(c->w, "a read (%s) was rejected: %s", o->command, error_wire(o->code));
         } else if (o->kind == OP_ORDER) {
-            judge_order(c, o);
+            check_order_read(c, o);
         } else {
-            judge_map(c, o);
+            check_seat_map(c, o);
         }
     }
 }
@@ -174,7 +175,7 @@ static bool on_live_order(void *arg, const struct order *order)
     live->n++;
     if (want == NULL || want->status != order->status || want->expires_ms != order->expires_ms ||
         want->seats_count != order->places_count) {
-        world_violation(live->c->w, "%s: order %s is not what the log has", live->where, id);
+        world_violation(live->c->w, "%s: order %s differs from the log", live->where, id);
     }
     return true;
 }
@@ -199,9 +200,9 @@ static void check_store(const struct sim_clients *c, const struct sim_node *n)
     }
 }
 
-static bool is_believable(const struct op *o, const struct oracle_order *order)
+static bool matches_client_view(const struct op *o, const struct oracle_order *order)
 {
-    if (o->given_back) {
+    if (o->released) {
         return order->status == ORDER_RELEASED || order->status == ORDER_CANCELLED;
     }
     if (o->booked) {
@@ -210,17 +211,17 @@ static bool is_believable(const struct op *o, const struct oracle_order *order)
     return order->status == ORDER_EXPIRED || (order->status == ORDER_HELD && !o->lapsed);
 }
 
-static void check_beliefs(struct sim_clients *c)
+static void check_client_views(struct sim_clients *c)
 {
     for (const struct op *o = c->ops; o != NULL; o = o->next) {
         if (!is_granted_order(o)) {
             continue;
         }
         const struct oracle_order *order = oracle_order(c->oracle, o->id);
-        if (order == NULL || !is_believable(o, order)) {
-            world_violation(c->w,
-                            "order %s is %s in the log, which is not what its client was told",
-                            o->id, order == NULL ? "not" : order_status_name(order->status));
+        if (order == NULL || !matches_client_view(o, order)) {
+            world_violation(
+                c->w, "order %s is %s in the log, which contradicts the responses to its client",
+                o->id, order == NULL ? "not" : order_status_name(order->status));
             continue;
         }
         c->n.orders_live += order->status <= ORDER_BOOKED;
@@ -247,7 +248,7 @@ static void put(struct seat_history *h, const struct op *o, enum linear_kind kin
         h->ops = mem_realloc(h->ops, h->cap * sizeof *h->ops);
         ASSERT(h->ops != NULL);
     }
-    h->ops[h->n++] = (struct linear_op){ o->hello_requested_ms, o->known_ms, kind, order, status };
+    h->ops[h->n++] = (struct linear_op){ o->requested_ms, o->known_ms, kind, order, status };
 }
 
 /* Adds an expiry to a seat's history. It has no request, so it counts as lasting from the start of
@@ -263,8 +264,8 @@ static void put_op(const struct sim_clients *c, struct seat_history *seats, cons
     if (o->known_ms == NEVER) {
         return;
     }
-    if (o->refused_seat >= 0) {
-        put(&seats[o->refused_seat], o, LINEAR_REFUSED, 0, 0);
+    if (o->rejected_seat >= 0) {
+        put(&seats[o->rejected_seat], o, LINEAR_REFUSED, 0, 0);
     }
     for (unsigned i = 0; i < EVENT_SEATS && o->kind == OP_SEATS && o->code == 0; i++) {
         put(&seats[o->event * EVENT_SEATS + i], o, LINEAR_READ, 0, o->shown[i]);
@@ -290,7 +291,7 @@ static void put_op(const struct sim_clients *c, struct seat_history *seats, cons
         }
         booked = booked || x->kind == OP_CONFIRM;
         for (unsigned i = 0; i < o->seats_count; i++) {
-            if (x->kind == OP_CONFIRM || x->kind == OP_GIVE_BACK) {
+            if (x->kind == OP_CONFIRM || x->kind == OP_RELEASE) {
                 put(&seats[has[i]], x, x->kind == OP_CONFIRM ? LINEAR_CONFIRM : LINEAR_END, order,
                     0);
             }
@@ -318,7 +319,7 @@ static void check_linear(struct sim_clients *c)
             oracle_seat_label(i, label);
             const struct linear_op *op = &seats[i].ops[stuck];
             world_violation(c->w,
-                            "the history of %s of event %u is not linearizable: nothing fits with "
+                            "the history of %s of event %u is not linearizable: cannot place "
                             "operation %d of order %u, %llu to %llu ms",
                             label, i / EVENT_SEATS + 1, (int)op->kind, op->order,
                             (unsigned long long)op->called, (unsigned long long)op->returned);
@@ -332,7 +333,7 @@ void clients_check(struct sim_clients *c)
     const struct sim_node *first = NULL;
     for (unsigned i = 0; i < c->w->count; i++) {
         const struct sim_node *n = &c->w->nodes[i];
-        if (!n->running || !world_belongs(c->w, n)) {
+        if (!n->running || !world_is_member(c->w, n)) {
             continue;
         }
         check_store(c, n);
@@ -342,6 +343,6 @@ void clients_check(struct sim_clients *c)
             world_violation(c->w, "%s and %s differ", first->address, n->address);
         }
     }
-    check_beliefs(c);
+    check_client_views(c);
     check_linear(c);
 }

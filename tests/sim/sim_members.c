@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "cluster/members/members.h"
-#include "sim_members.h"
+#include "sim_faults.h"
 
 #define POLL_MS        100
 #define VOTERS_MAX     7
@@ -38,7 +38,7 @@ static void wipe(struct sim_node *n)
     struct names *names = mem_zalloc(sizeof *names);
     ASSERT(names != NULL);
     world_crash(n, SIM_KILL);
-    n->rotten = n->full = n->unwell = false;
+    n->corrupted = n->full = n->start_failed = false;
     sim_points_off(n->w->sim, true);
     n->env = sim_env(n->w->sim, n->address);
     sim_set_disk_rates(n->env, &none);
@@ -63,10 +63,10 @@ static void wipe(struct sim_node *n)
 
 /* ---- Requesting changes ---------------------------------------------------------------------- */
 
-static void ask(struct members *m, int kind, const char *address, const char *other)
+static void start_change(struct members *m, int kind, const char *address, const char *other)
 {
-    m->asking = true;
-    m->hello_requested_ms = sim_now(m->w->sim);
+    m->running_change = true;
+    m->requested_ms = sim_now(m->w->sim);
     m->polled_ms = 0;
     m->state = (struct cluster_change_state){ 0 };
     m->change = (struct cluster_change){ .id = m->w->seed * 1000 + ++m->next_id,
@@ -76,8 +76,8 @@ static void ask(struct members *m, int kind, const char *address, const char *ot
                                          .timeout_ms = kind == CHANGE_REMOVE ? 15000 : 60000 };
     sim_count(m->w->sim, SIM_N_MEMBER);
     if (m->w->verbose) {
-        (void)fprintf(stderr, "%8llu member change %d %s %s\n",
-                      (unsigned long long)m->hello_requested_ms, kind, address, other);
+        (void)fprintf(stderr, "%8llu member change %d %s %s\n", (unsigned long long)m->requested_ms,
+                      kind, address, other);
     }
 }
 
@@ -105,7 +105,7 @@ static struct sim_node *random_of(struct sim_world *w, const struct cluster_stat
 
 /* Returns true if the node is an active member, and therefore one to which an operator would send a
  * command. */
-static bool serves(struct sim_node *n)
+static bool is_active_member(struct sim_node *n)
 {
     struct cluster_status s;
     cluster_status(n->cluster, &s);
@@ -114,7 +114,7 @@ static bool serves(struct sim_node *n)
 
 /* Requests replace-node for a member whose disk was erased, and returns true if there is one. No
  * other change is made until it has been replaced. */
-static bool ask_for_emptied(struct members *m)
+static bool replace_erased_member(struct members *m)
 {
     const struct sim_node *l = world_leader(m->w);
     struct cluster_status s;
@@ -122,12 +122,12 @@ static bool ask_for_emptied(struct members *m)
         struct sim_node *n = &m->w->nodes[i];
         cluster_status(l->cluster, &s);
         /* The node may have rejoined through an earlier request whose result was not seen. */
-        bool joined = n->running && !n->fatal && !sim_is_ghost(n->env) && serves(n);
-        if (n->emptied && !joined && is_member(&s, n->address)) {
-            ask(m, CHANGE_REPLACE, n->address, n->address);
+        bool joined = n->running && !n->fatal && !sim_is_ghost(n->env) && is_active_member(n);
+        if (n->erased && !joined && is_member(&s, n->address)) {
+            start_change(m, CHANGE_REPLACE, n->address, n->address);
             return true;
         }
-        n->emptied = false;
+        n->erased = false;
     }
     return false;
 }
@@ -143,7 +143,7 @@ static unsigned voters_of(const struct cluster_status *s)
 
 /* Returns true if no membership change is running. During a change, the leader may show uncommitted
  * members, so it is not safe to erase a disk. */
-static bool is_settled(const struct sim_node *leader)
+static bool no_change_running(const struct sim_node *leader)
 {
     struct member_op op;
     member_load(leader->cluster, &op);
@@ -151,7 +151,7 @@ static bool is_settled(const struct sim_node *leader)
 }
 
 /* Returns true if no running node lists `n` as a member. */
-static bool is_stranger(struct sim_world *w, const struct sim_node *n)
+static bool is_unknown_to_all(struct sim_world *w, const struct sim_node *n)
 {
     for (unsigned i = 0; i < w->count; i++) {
         struct sim_node *other = &w->nodes[i];
@@ -166,41 +166,41 @@ static bool is_stranger(struct sim_world *w, const struct sim_node *n)
     return true;
 }
 
-bool members_ask_add(struct members *m)
+bool members_request_add(struct members *m)
 {
     const struct sim_node *l = world_leader(m->w);
     struct cluster_status s;
-    if (m->asking || l == NULL || !is_settled(l)) {
+    if (m->running_change || l == NULL || !no_change_running(l)) {
         return false;
     }
     cluster_status(l->cluster, &s);
     struct sim_node *out = random_of(m->w, &s, false);
     for (unsigned i = 0; i < m->w->count && out != NULL; i++) {
         if (!is_member(&s, m->w->nodes[i].address)) {
-            m->w->nodes[i].touched = true;
+            m->w->nodes[i].in_member_change = true;
             wipe(&m->w->nodes[i]); /* A removed node may still list another one as a member. */
         }
     }
     if (out != NULL) {
-        ask(m, CHANGE_ADD, out->address, "");
+        start_change(m, CHANGE_ADD, out->address, "");
         world_start(out);
     }
     return out != NULL;
 }
 
-bool members_ask_remove(struct members *m)
+bool members_request_remove(struct members *m)
 {
     const struct sim_node *l = world_leader(m->w);
     struct cluster_status s;
-    if (m->asking || l == NULL) {
+    if (m->running_change || l == NULL) {
         return false;
     }
     cluster_status(l->cluster, &s);
     for (unsigned i = 0; i < m->w->count; i++) {
         struct sim_node *n = &m->w->nodes[i];
         if (n != l && is_member(&s, n->address)) {
-            n->touched = true;
-            ask(m, CHANGE_REMOVE, n->address, "");
+            n->in_member_change = true;
+            start_change(m, CHANGE_REMOVE, n->address, "");
             return true;
         }
     }
@@ -212,40 +212,41 @@ static void begin_change(struct members *m)
     struct sim_world *w = m->w;
     struct sim_node *l = world_leader(w);
     struct cluster_status s;
-    if (l == NULL || ask_for_emptied(m)) {
+    if (l == NULL || replace_erased_member(m)) {
         return;
     }
     cluster_status(l->cluster, &s);
     struct sim_node *in = random_of(w, &s, true), *out = random_of(w, &s, false);
     switch (sim_rand(w->sim, 4)) {
     case 0:
-        if (out != NULL && s.members_count < VOTERS_MAX && is_settled(l) && is_stranger(w, out)) {
-            out->touched = true;
+        if (out != NULL && s.members_count < VOTERS_MAX && no_change_running(l) &&
+            is_unknown_to_all(w, out)) {
+            out->in_member_change = true;
             wipe(out);
-            ask(m, CHANGE_ADD, out->address, "");
+            start_change(m, CHANGE_ADD, out->address, "");
             world_start(out);
         }
         break;
     case 1:
         if (in != NULL && s.members_count > 1) {
-            in->touched = true;
-            ask(m, CHANGE_REMOVE, in->address, "");
+            in->in_member_change = true;
+            start_change(m, CHANGE_REMOVE, in->address, "");
         }
         break;
     case 2:
-        if (in != NULL && out != NULL && is_settled(l) && is_stranger(w, out)) {
-            in->touched = out->touched = true;
+        if (in != NULL && out != NULL && no_change_running(l) && is_unknown_to_all(w, out)) {
+            in->in_member_change = out->in_member_change = true;
             wipe(out);
-            ask(m, CHANGE_REPLACE, in->address, out->address);
+            start_change(m, CHANGE_REPLACE, in->address, out->address);
             world_start(out);
         }
         break;
     default:
         /* The other voters must form a majority without it. */
-        if (in != NULL && is_settled(l) && voters_of(&s) > 2) {
-            in->touched = in->emptied = true;
+        if (in != NULL && no_change_running(l) && voters_of(&s) > 2) {
+            in->in_member_change = in->erased = true;
             wipe(in);
-            ask(m, CHANGE_REPLACE, in->address, in->address);
+            start_change(m, CHANGE_REPLACE, in->address, in->address);
             world_start(in);
         }
         break;
@@ -257,8 +258,8 @@ static void poll_change(struct members *m)
     struct sim_world *w = m->w;
     uint64_t now = sim_now(w->sim);
     struct sim_node *n = world_random(w);
-    if (now - m->polled_ms < POLL_MS || !n->running || n->paused || n->fatal || n->emptied ||
-        sim_is_ghost(n->env) || !serves(n)) {
+    if (now - m->polled_ms < POLL_MS || !n->running || n->paused || n->fatal || n->erased ||
+        sim_is_ghost(n->env) || !is_active_member(n)) {
         return;
     }
     m->polled_ms = now;
@@ -266,7 +267,7 @@ static void poll_change(struct members *m)
     if (m->state.stage != STAGE_DONE) {
         return;
     }
-    m->asking = false;
+    m->running_change = false;
     if (m->state.code == 0) {
         sim_count(w->sim, SIM_N_MEMBER_DONE);
     }
@@ -276,12 +277,12 @@ static void poll_change(struct members *m)
     }
 }
 
-void members_turn(struct members *m, bool begin)
+void members_step(struct members *m, bool begin)
 {
-    if (m->asking) {
+    if (m->running_change) {
         poll_change(m);
         /* Occasionally stop polling, as if the operator's terminal had closed. */
-        m->asking = m->asking && (!begin || sim_rand(m->w->sim, 2000) != 0);
+        m->running_change = m->running_change && (!begin || sim_rand(m->w->sim, 2000) != 0);
     } else if (begin) {
         begin_change(m);
     }
@@ -289,9 +290,9 @@ void members_turn(struct members *m, bool begin)
 
 bool members_finished(struct members *m)
 {
-    members_turn(m, false);
-    if (m->asking || world_leader(m->w) == NULL) {
+    members_step(m, false);
+    if (m->running_change || world_leader(m->w) == NULL) {
         return false;
     }
-    return !ask_for_emptied(m);
+    return !replace_erased_member(m);
 }

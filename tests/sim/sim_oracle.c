@@ -38,7 +38,7 @@ struct oracle {
     /* Each event's number in the store plus 1, or 0 if it does not exist yet. */
     uint32_t event_numbers[ORACLE_EVENTS];
     uint32_t level; /* The cluster's feature level. */
-    bool turned;    /* Event 1 currently uses the chart ORACLE_REVERSED. */
+    bool reversed;  /* Event 1 currently uses the chart ORACLE_REVERSED. */
     struct seat seats[ORACLE_SEATS];
     struct oracle_order *orders;
     struct oracle_result *results;
@@ -57,7 +57,7 @@ static void *grow(void *old, size_t count, size_t *cap, size_t size)
     return grown;
 }
 
-static void keep(char *out, size_t cap, struct span s)
+static void copy_span(char *out, size_t cap, struct span s)
 {
     (void)snprintf(out, cap, "%.*s", (int)s.len, s.len > 0 ? s.data : "");
 }
@@ -72,7 +72,7 @@ void oracle_seat_label(unsigned seat, char out[16])
 
 static bool live(const struct oracle_order *order) { return order->status <= ORDER_BOOKED; }
 
-static void remember(struct oracle *o, unsigned seat)
+static void record_seat_status(struct oracle *o, unsigned seat)
 {
     struct seat *s = &o->seats[seat];
     s->history = grow(s->history, s->history_count, &s->history_cap, sizeof *s->history);
@@ -87,7 +87,7 @@ static unsigned seat_of(const struct oracle *o, const struct place *p)
     for (unsigned i = 0; i < ORACLE_EVENTS; i++) {
         if (o->event_numbers[i] == p->event + 1 && p->number < EVENT_SEATS) {
             unsigned row = p->number / ORACLE_ROW;
-            row = i == 0 && o->turned ? ORACLE_ROWS - 1 - row : row;
+            row = i == 0 && o->reversed ? ORACLE_ROWS - 1 - row : row;
             return i * EVENT_SEATS + row * ORACLE_ROW + p->number % ORACLE_ROW;
         }
     }
@@ -105,18 +105,18 @@ static void occupy(struct oracle *o, struct oracle_order *order, unsigned seat)
                         o->seats[seat].order->id, order->id);
     }
     o->seats[seat].order = order;
-    remember(o, seat);
+    record_seat_status(o, seat);
 }
 
 static void vacate(struct oracle *o, const struct oracle_order *order, unsigned seat)
 {
     if (o->seats[seat].order != order) {
-        world_violation(o->w, "entry %llu: %s gives up a seat that it does not have",
+        world_violation(o->w, "entry %llu: %s releases a seat that it does not have",
                         (unsigned long long)o->index, order->id);
         return;
     }
     o->seats[seat].order = NULL;
-    remember(o, seat);
+    record_seat_status(o, seat);
 }
 
 static struct oracle_order *find(const struct oracle *o, struct span id)
@@ -166,8 +166,8 @@ static void do_take(struct oracle *o, const struct effect *f)
     }
     struct oracle_order *order = mem_zalloc(sizeof *order);
     ASSERT(order != NULL);
-    keep(order->id, sizeof order->id, f->id);
-    keep(order->customer, sizeof order->customer, f->customer);
+    copy_span(order->id, sizeof order->id, f->id);
+    copy_span(order->customer, sizeof order->customer, f->customer);
     order->status = f->until_ms != 0 ? ORDER_HELD : ORDER_BOOKED;
     order->expires_ms = f->until_ms;
     order->next = o->orders;
@@ -183,11 +183,11 @@ static void do_take(struct oracle *o, const struct effect *f)
 static void do_finish(struct oracle *o, struct oracle_order *order, const struct effect *f)
 {
     if (f->places_count > 0 && f->places_count < order->seats_count) {
-        world_violation(o->w, "entry %llu: half an order is ended, nobody asked for that",
+        world_violation(o->w, "entry %llu: part of an order was ended, which no client requests",
                         (unsigned long long)o->index);
     }
     if (f->code == ORDER_EXPIRED && o->time_ms < order->expires_ms) {
-        world_violation(o->w, "entry %llu: order %s expires %llu ms before its time",
+        world_violation(o->w, "entry %llu: order %s expires %llu ms early",
                         (unsigned long long)o->index, order->id,
                         (unsigned long long)(order->expires_ms - o->time_ms));
     }
@@ -216,13 +216,14 @@ static void do_order(struct oracle *o, const struct effect *f)
 {
     struct oracle_order *order = find(o, f->id);
     if (order == NULL || !live(order)) {
-        world_violation(o->w, "entry %llu: effect %d on order %.*s, which is not alive",
+        world_violation(o->w, "entry %llu: effect %d on order %.*s, which is missing or has ended",
                         (unsigned long long)o->index, (int)f->kind, (int)f->id.len, f->id.data);
         return;
     }
     bool late = order->status == ORDER_HELD && o->time_ms >= order->expires_ms;
     if (late && f->kind != EFFECT_FINISH) { /* Invariant O4. */
-        world_violation(o->w, "entry %llu: order %s is confirmed or changed %llu ms past its time",
+        world_violation(o->w,
+                        "entry %llu: order %s is confirmed or changed %llu ms after it expired",
                         (unsigned long long)o->index, order->id,
                         (unsigned long long)(o->time_ms - order->expires_ms));
     }
@@ -230,12 +231,12 @@ static void do_order(struct oracle *o, const struct effect *f)
         order->status = ORDER_BOOKED;
         order->expires_ms = 0;
         for (unsigned i = 0; i < order->seats_count; i++) {
-            remember(o, order->seats[i]);
+            record_seat_status(o, order->seats[i]);
         }
     } else if (f->kind == EFFECT_EXTEND) {
         order->expires_ms = f->until_ms;
     } else if (f->kind == EFFECT_GIVE) {
-        keep(order->customer, sizeof order->customer, f->customer);
+        copy_span(order->customer, sizeof order->customer, f->customer);
         check_limit(o, order);
     } else if (f->kind == EFFECT_FINISH) {
         do_finish(o, order, f);
@@ -258,7 +259,7 @@ static void do_effect(struct oracle *o, const struct effect *f)
     case EFFECT_EVENT_SET:
     case EFFECT_EVENT_RECHART: /* The model identifies seats by label, so orders are unaffected. */
         if (f->id2.len > 0) {
-            o->turned = span_is(f->id2, ORACLE_TURNED);
+            o->reversed = span_is(f->id2, ORACLE_REVERSED);
         }
         break;
     case EFFECT_TAKE: do_take(o, f); break;
@@ -280,24 +281,24 @@ static void do_effect(struct oracle *o, const struct effect *f)
 
 static void one_tx(struct oracle *o, const struct entry_tx *tx, struct buf *scratch)
 {
-    struct oracle_tx told = { o->index, o->time_ms, tx->code, 0 };
+    struct oracle_tx report = { o->index, o->time_ms, tx->code, 0 };
     if (tx->request.len > 1 && tx->request.data[0] == 'r') {
         char number[24];
-        keep(number, sizeof number, span_make(tx->request.data + 1, tx->request.len - 1));
-        told.request = strtoull(number, NULL, 10);
+        copy_span(number, sizeof number, span_make(tx->request.data + 1, tx->request.len - 1));
+        report.request = strtoull(number, NULL, 10);
     }
     struct oracle_result *result = NULL;
-    if (told.request != 0) {
-        ASSERT(told.request < RESULTS_CAP);
-        result = &o->results[told.request];
+    if (report.request != 0) {
+        ASSERT(report.request < RESULTS_CAP);
+        result = &o->results[report.request];
         if (result->index != 0) { /* Invariant O5. */
             world_violation(o->w, "request r%llu has two effects, in entries %llu and %llu",
-                            (unsigned long long)told.request, (unsigned long long)result->index,
+                            (unsigned long long)report.request, (unsigned long long)result->index,
                             (unsigned long long)o->index);
         }
         result->index = o->index;
         result->code = tx->code;
-        o->cb(o->arg, &told);
+        o->cb(o->arg, &report);
     }
     struct reader r;
     struct effect f;
@@ -310,7 +311,7 @@ static void one_tx(struct oracle *o, const struct entry_tx *tx, struct buf *scra
             return;
         }
         if (f.kind == EFFECT_TAKE && result != NULL) {
-            keep(result->order, sizeof result->order, f.id);
+            copy_span(result->order, sizeof result->order, f.id);
         }
         do_effect(o, &f);
     }
@@ -350,20 +351,21 @@ void oracle_committed(struct oracle *o, const char *node, uint64_t index, uint64
     uint64_t hash = hash64(entry.len > 0 ? entry.data : "", entry.len);
     if (s->seen) { /* Invariant O1. */
         if (s->term != term || s->hash != hash) {
-            world_violation(o->w, "%s commits another entry %llu, of term %llu not %llu", node,
-                            (unsigned long long)index, (unsigned long long)term,
+            world_violation(o->w, "%s commits a different entry %llu, of term %llu instead of %llu",
+                            node, (unsigned long long)index, (unsigned long long)term,
                             (unsigned long long)s->term);
         }
         if (digest != 0 && s->digest != 0 && s->digest != digest) {
-            world_violation(o->w, "%s has another digest after entry %llu", node,
+            world_violation(o->w, "%s has a different digest after entry %llu", node,
                             (unsigned long long)index);
         }
         s->digest = s->digest != 0 ? s->digest : digest;
         return;
     }
     if (index <= o->last) {
-        world_violation(o->w, "%s commits entry %llu, which nobody did when %llu was committed",
-                        node, (unsigned long long)index, (unsigned long long)o->last);
+        world_violation(
+            o->w, "%s commits entry %llu, which no node had reported although %llu is committed",
+            node, (unsigned long long)index, (unsigned long long)o->last);
         return;
     }
     *s = (struct seen){ term, hash, digest, true };

@@ -21,13 +21,15 @@
 #define ORACLE_EVENTS 2
 #define ORACLE_ROWS   3
 #define ORACLE_ROW    8
-#define ORACLE_TURNED "turned" /* ID of the second chart, which has the rows in reverse order. */
-#define EVENT_SEATS   (ORACLE_ROWS * ORACLE_ROW)
+#define ORACLE_REVERSED                                                                            \
+    "turned" /* ID of the second chart, which has the rows in reverse order.                       \
+              */
+#define EVENT_SEATS  (ORACLE_ROWS * ORACLE_ROW)
 /* Seats are numbered across events: event * EVENT_SEATS + number. */
-#define ORACLE_SEATS  (ORACLE_EVENTS * EVENT_SEATS)
+#define ORACLE_SEATS (ORACLE_EVENTS * EVENT_SEATS)
 /* The simulator's policy allows each customer this many seats per event. */
-#define ORACLE_LIMIT  6
-#define PLACES_MAX    4
+#define ORACLE_LIMIT 6
+#define PLACES_MAX   4
 
 struct oracle;
 

@@ -26,7 +26,7 @@ void totals_add(struct totals *to, const struct totals *from)
 static void report_points(const struct totals *t)
 {
     unsigned named = 0, often = 0;
-    printf("\n%-36s %12s %8s\n", "crash point", "passed", "crashed");
+    printf("\n%-44s %12s %8s\n", "crash point", "passed", "crashed");
     for (unsigned i = 0; i < SIM_POINTS; i++) {
         char name[64];
         if (frames_point_name(i, name) == NULL || t->passed[i] == 0) {
@@ -34,9 +34,9 @@ static void report_points(const struct totals *t)
         }
         named++;
         often += t->crashed[i] >= 20;
-        printf("%-36s %12" PRIu64 " %8" PRIu64 "\n", name, t->passed[i], t->crashed[i]);
+        printf("%-44s %12" PRIu64 " %8" PRIu64 "\n", name, t->passed[i], t->crashed[i]);
     }
-    printf("%u crash points are on the way of the code, %u were hit 20 times or more\n", named,
+    printf("%u crash points were reached, and %u of them caused at least 20 crashes\n", named,
            often);
 }
 
@@ -60,10 +60,10 @@ void report(const struct totals *t, uint64_t wall_ms, unsigned jobs, bool table)
         printf("\n");
     }
     printf("%" PRIu64 " seeds, %" PRIu64 " run twice with the same trace\n", t->seeds, t->twice);
-    printf("%" PRIu64 " granted, %" PRIu64 " refused (%" PRIu64 " expired), %" PRIu64
-           " linearizable and %" PRIu64 " local reads; %" PRIu64 " sendings, %" PRIu64
-           " of them twins\n",
-           c->granted, c->refused, c->expired, c->reads, c->local_reads, c->sends, c->twins);
+    printf("%" PRIu64 " granted, %" PRIu64 " rejected (%" PRIu64 " expired), %" PRIu64
+           " linearizable and %" PRIu64 " local reads; %" PRIu64 " attempts, %" PRIu64
+           " of them concurrent duplicates\n",
+           c->granted, c->rejected, c->expired, c->reads, c->local_reads, c->sends, c->duplicates);
     printf("%" PRIu64 " entries replayed, %" PRIu64 " commits on nodes; %" PRIu64
            " seat histories searched, %" PRIu64 " undecided\n",
            c->entries, t->commits, c->seats_searched, c->seats_undecided);

@@ -16,7 +16,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "sim_drill.h"
+#include "sim_faults.h"
 
 /* A majority must serve requests this soon after the faults end. The limit allows for three failed
  * elections, a reconnect with backoff and the comparison of clocks. */
@@ -49,17 +49,17 @@ static void run_faults(struct run *r)
 {
     for (uint64_t i = 0; i < r->plan.steps; i++) {
         sim_run(r->w.sim, 1 + sim_rand(r->w.sim, r->plan.step_ms));
-        clients_turn(r->clients);
-        faults_turn(&r->faults);
+        clients_step(r->clients);
+        faults_step(&r->faults);
     }
 }
 
 /* Cleans up nodes that failed from a fault just before the repair, and restarts them unless
  * only_majority is true. */
-static void start_fallen(struct run *r, bool only_core)
+static void restart_failed(struct run *r, bool only_majority)
 {
-    world_bury_failed(&r->w);
-    for (unsigned i = 0; i < r->w.count && !only_core; i++) {
+    world_reap_failed(&r->w);
+    for (unsigned i = 0; i < r->w.count && !only_majority; i++) {
         if (!r->w.nodes[i].running && r->w.nodes[i].env != NULL) {
             world_start(&r->w.nodes[i]);
         }
@@ -68,23 +68,24 @@ static void start_fallen(struct run *r, bool only_core)
 
 /* Runs until a new request is served. Reports a violation and returns false if that takes too
  * long. */
-static bool run_until_served(struct run *r, bool only_core)
+static bool run_until_served(struct run *r, bool only_majority)
 {
     uint64_t since = sim_now(r->w.sim), most = bound_ms(r, SERVE_MS_MAX);
-    clients_go_on(r->clients);
+    clients_resume(r->clients);
     while (!clients_served_since(r->clients, since)) {
         uint64_t now = sim_now(r->w.sim), waited = now - since;
         /* Allow more time if no request has reached a running node. About once in 30,000 seeds, the
          * clients happen to contact only a paused node. */
         if (waited > most * 4 ||
-            (waited > most && clients_heard_ms(r->clients, since) < now - most)) {
-            world_violation(&r->w, "%s is well since %u s and does not serve",
-                            only_core ? "a majority" : "everybody", (unsigned)(most / 1000));
+            (waited > most && clients_first_delivery_ms(r->clients, since) < now - most)) {
+            world_violation(&r->w, "%s has been healthy for %u s but serves no requests",
+                            only_majority ? "a majority" : "the whole cluster",
+                            (unsigned)(most / 1000));
             return false;
         }
-        start_fallen(r, only_core);
+        restart_failed(r, only_majority);
         sim_run(r->w.sim, 20);
-        clients_turn(r->clients);
+        clients_step(r->clients);
     }
     uint64_t took = sim_now(r->w.sim) - since;
     r->t->heals++;
@@ -93,7 +94,7 @@ static bool run_until_served(struct run *r, bool only_core)
     return true;
 }
 
-static bool run_to_the_end(struct run *r)
+static bool heal_and_settle(struct run *r)
 {
     faults_heal(&r->faults);
     if (!clients_full(r->clients) && !run_until_served(r, false)) {
@@ -102,23 +103,25 @@ static bool run_to_the_end(struct run *r)
     uint64_t since = sim_now(r->w.sim);
     while (!clients_finish(r->clients)) {
         if (sim_now(r->w.sim) - since > bound_ms(r, FINISH_MS_MAX)) {
-            world_violation(&r->w, "minutes after all is well, requests are without answer");
+            world_violation(&r->w,
+                            "requests are still open minutes after all faults were repaired");
             return false;
         }
-        start_fallen(r, false);
+        restart_failed(r, false);
         sim_run(r->w.sim, 20);
     }
     while (!members_finished(&r->faults.members)) {
         if (sim_now(r->w.sim) - since > bound_ms(r, MEMBERS_MS_MAX)) {
-            world_violation(&r->w, "long after all is well, a membership change hangs");
+            world_violation(
+                &r->w, "a membership change is still running long after all faults were repaired");
             return false;
         }
-        start_fallen(r, false);
+        restart_failed(r, false);
         sim_run(r->w.sim, 50);
     }
     sim_run(r->w.sim, 5000); /* Let the short holds expire. */
     if (!sim_run_until(r->w.sim, bound_ms(r, AGREE_MS_MAX), world_settled, &r->w)) {
-        world_violation(&r->w, "the nodes do not come to agree");
+        world_violation(&r->w, "the nodes do not reach the same state");
         return false;
     }
     return true;
@@ -127,24 +130,24 @@ static bool run_to_the_end(struct run *r)
 /* Runs the drills that suit this seed. Returns false if the cluster does not recover from one. */
 static bool run_drills(struct run *r)
 {
-    bool well = true, several = r->w.count > 2 && !r->plan.members;
+    bool healthy = true, several = r->w.count > 2 && !r->plan.members;
     if (several && r->w.snapshot_bytes == SNAPSHOT_BYTES_LEAST) {
         drill_slow_snapshot(&r->w, r->clients);
-        well = run_to_the_end(r);
+        healthy = heal_and_settle(r);
     }
-    if (well && r->w.founders <= 2 && r->plan.members) {
+    if (healthy && r->w.founders <= 2 && r->plan.members) {
         drill_sole_voter(&r->w, r->clients, &r->faults.members);
-        well = run_to_the_end(r);
+        healthy = heal_and_settle(r);
     }
-    if (well && several && r->plan.bad_disks) {
+    if (healthy && several && r->plan.bad_disks) {
         drill_flaky_reads(&r->w, r->clients);
-        well = run_to_the_end(r);
+        healthy = heal_and_settle(r);
     }
-    if (well && several && r->plan.messages.replay_percent >= 20) {
+    if (healthy && several && r->plan.messages.replay_percent >= 20) {
         drill_late_rejection(&r->w, r->clients);
-        well = run_to_the_end(r);
+        healthy = heal_and_settle(r);
     }
-    return well;
+    return healthy;
 }
 
 /* Shortens the idle period for larger clusters. Its CPU cost grows with the number of node pairs,
@@ -162,14 +165,14 @@ static void run_quiet(struct run *r)
     r->t->quiet_ms += r->plan.quiet_ms;
     while (sim_now(r->w.sim) < end) {
         sim_run(r->w.sim, 60000 + sim_rand(r->w.sim, 600000));
-        clients_turn(r->clients);
+        clients_step(r->clients);
         sim_run(r->w.sim, 1000);
-        clients_turn(r->clients);
+        clients_step(r->clients);
         if (sim_rand(r->w.sim, 4) == 0) {
             struct sim_node *n = world_random(&r->w);
             world_crash(n, sim_rand(r->w.sim, 2) == 0 ? SIM_KILL : SIM_POWER_LOSS);
         }
-        start_fallen(r, false);
+        restart_failed(r, false);
     }
 }
 
@@ -216,20 +219,21 @@ uint64_t run_seed(uint64_t seed, const struct run_options *o, struct totals *t,
     faults_begin(&r.faults, &r.w, &r.plan);
     run_faults(&r);
     /* A majority is enough only after bootstrapping, which needs all nodes. */
-    bool core = seed % 2 == 0 && r.w.commits > 0 && !r.plan.members && !clients_full(r.clients);
-    bool well = true;
-    if (core) {
-        faults_heal_core(&r.faults);
-        well = run_until_served(&r, true);
+    bool majority_first =
+        seed % 2 == 0 && r.w.commits > 0 && !r.plan.members && !clients_full(r.clients);
+    bool healthy = true;
+    if (majority_first) {
+        faults_heal_majority(&r.faults);
+        healthy = run_until_served(&r, true);
     }
-    if (well && run_to_the_end(&r)) {
-        well = run_drills(&r);
-        if (well && r.plan.quiet_ms > 0) {
-            clients_go_on(r.clients);
+    if (healthy && heal_and_settle(&r)) {
+        healthy = run_drills(&r);
+        if (healthy && r.plan.quiet_ms > 0) {
+            clients_resume(r.clients);
             run_quiet(&r);
-            well = run_to_the_end(&r);
+            healthy = heal_and_settle(&r);
         }
-        if (well) {
+        if (healthy) {
             clients_check(r.clients);
         }
     }
@@ -238,13 +242,13 @@ uint64_t run_seed(uint64_t seed, const struct run_options *o, struct totals *t,
     }
     collect(&r);
     uint64_t hash = sim_trace_hash(r.w.sim);
-    bool whole = r.w.violations == 0;
+    bool passed = r.w.violations == 0;
     world_free(&r.w);
     clients_free(r.clients);
     *violations = r.w.violations;
-    if (whole && mem_test_live() != live) {
-        (void)fprintf(stderr, "seed %llu: %lld blocks of memory are left\n",
-                      (unsigned long long)seed, (long long)(mem_test_live() - live));
+    if (passed && mem_test_live() != live) {
+        (void)fprintf(stderr, "seed %llu: %lld blocks of memory leaked\n", (unsigned long long)seed,
+                      (long long)(mem_test_live() - live));
         t->failed++;
         (*violations)++;
     }

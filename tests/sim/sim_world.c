@@ -39,9 +39,9 @@ static void on_log(void *arg, enum log_level level, const char *module, const ch
 
 /* Returns true if the node has had a disk problem since it started, which makes a failure
  * acceptable. */
-static bool excused(const struct sim_node *n)
+static bool had_disk_fault(const struct sim_node *n)
 {
-    return n->full || n->rotten || sim_disk_faults(n->env) != n->faults_before;
+    return n->full || n->corrupted || sim_disk_faults(n->env) != n->faults_before;
 }
 
 static void on_fatal(void *arg, const struct error *e, bool stop_process)
@@ -50,9 +50,9 @@ static void on_fatal(void *arg, const struct error *e, bool stop_process)
     if (sim_is_ghost(n->env)) {
         return;
     }
-    if (!excused(n) && !(n->touched && e->code == ERR_NOTREADY)) {
-        world_violation(n->w, "%s gives up%s: %s", n->address, stop_process ? "" : " serving",
-                        e->message);
+    if (!had_disk_fault(n) && !(n->in_member_change && e->code == ERR_NOTREADY)) {
+        world_violation(n->w, "%s had a fatal error%s: %s", n->address,
+                        stop_process ? "" : " and stopped serving", e->message);
     }
     n->fatal = true;
     n->why = *e;
@@ -162,7 +162,7 @@ void world_start(struct sim_node *n)
     n->env = sim_env(n->w->sim, n->address);
     sim_crash_at(n->env, n->arm_point, n->arm_nth, n->arm_how);
     n->arm_nth = n->installed = 0;
-    n->stopped = n->paused = n->fatal = n->unwell = false;
+    n->stopped = n->paused = n->fatal = n->start_failed = false;
     n->faults_before = sim_disk_faults(n->env);
     n->registry = registry_new();
     struct policy_options po = { .seed = { sim_rand(n->w->sim, UINT32_MAX),
@@ -183,10 +183,10 @@ void world_start(struct sim_node *n)
     service_listen(n->service, &n->events, n);
     if (start_cluster(n, &e) != 0) {
         /* A disk fault or a crash point may interrupt the startup. */
-        if (!excused(n) && !sim_is_ghost(n->env)) {
+        if (!had_disk_fault(n) && !sim_is_ghost(n->env)) {
             world_violation(n->w, "%s does not start: %s", n->address, e.message);
         }
-        n->unwell = true;
+        n->start_failed = true;
         n->why = e;
         free_service(n);
         sim_crash(n->env, SIM_KILL);
@@ -227,13 +227,13 @@ void world_crash(struct sim_node *n, enum sim_crash how)
     n->running = false;
     cluster_stop(n->cluster, on_stopped, n);
     if (!sim_run_until(n->w->sim, 30000, is_stopped, n)) {
-        world_violation(n->w, "the ghost of %s does not come to rest", n->address);
+        world_violation(n->w, "the crashed node %s does not shut down", n->address);
         return; /* The node's memory is leaked. */
     }
     free_service(n);
 }
 
-void world_bury_failed(struct sim_world *w)
+void world_reap_failed(struct sim_world *w)
 {
     for (unsigned i = 0; i < w->count; i++) {
         struct sim_node *n = &w->nodes[i];
@@ -302,7 +302,7 @@ void world_describe(struct sim_world *w)
                       n->address, cluster_role_name(s.role), s.ready ? " (ready)" : "",
                       (unsigned long long)s.term, s.leader, (unsigned long long)s.commit,
                       (unsigned long long)s.applied, (unsigned long long)s.last, s.members_count,
-                      n->paused ? " paused" : "", n->emptied ? " emptied" : "", s.waiting);
+                      n->paused ? " paused" : "", n->erased ? " emptied" : "", s.waiting);
         for (size_t k = 0; k < s.members_count; k++) {
             (void)fprintf(stderr, "%s%s%s", k == 0 ? "        members " : " ", s.members[k].address,
                           s.members[k].voter ? "" : "(learner)");
@@ -311,7 +311,7 @@ void world_describe(struct sim_world *w)
     }
 }
 
-bool world_belongs(struct sim_world *w, const struct sim_node *n)
+bool world_is_member(struct sim_world *w, const struct sim_node *n)
 {
     const struct sim_node *l = world_leader(w);
     struct cluster_status s;
@@ -341,7 +341,7 @@ bool world_settled(void *arg)
     }
     for (unsigned i = 0; i < w->count; i++) {
         struct sim_node *n = &w->nodes[i];
-        if (!world_belongs(w, n)) {
+        if (!world_is_member(w, n)) {
             continue;
         }
         if (!n->running || n->paused) {

@@ -28,10 +28,10 @@ struct sim_node {
     bool full; /* The node's disk is being kept full. */
     bool fatal;
     /* The node was part of a membership change, so it may report that it was removed. */
-    bool touched;
-    bool emptied; /* The node's disk was erased, so its old identity must be replaced. */
-    bool unwell;  /* The node's last start failed. */
-    bool rotten;  /* A bit on the node's disk is flipped. */
+    bool in_member_change;
+    bool erased;       /* The node's disk was erased, so its old identity must be replaced. */
+    bool start_failed; /* The node's last start failed. */
+    bool corrupted;    /* A bit on the node's disk is flipped. */
     struct sim_rot rot;
     /* After its next start, the node crashes the arm_nth time that it reaches this point. */
     unsigned arm_point;
@@ -69,7 +69,7 @@ void world_crash(struct sim_node *n, enum sim_crash how);
 void world_pause(struct sim_node *n);
 void world_resume(struct sim_node *n);
 /* Frees the nodes that have had a fatal error or have reached a crash point. */
-void world_bury_failed(struct sim_world *w);
+void world_reap_failed(struct sim_world *w);
 
 struct sim_node *world_random(struct sim_world *w);
 /* Returns the ready leader, or NULL if there is none. */
@@ -79,7 +79,7 @@ unsigned world_running(const struct sim_world *w);
 /* Prints the state of each node to stderr, for diagnosing a failed seed. */
 void world_describe(struct sim_world *w);
 /* Returns true if the leader lists the node as a member, or if there is no leader. */
-bool world_belongs(struct sim_world *w, const struct sim_node *n);
+bool world_is_member(struct sim_world *w, const struct sim_node *n);
 /* Returns true if all members are running and have applied the leader's whole log. */
 bool world_settled(void *w);
 

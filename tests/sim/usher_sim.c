@@ -113,7 +113,7 @@ static bool run_jobs(const struct options *o, struct totals *t)
 {
     int pipes[JOBS_MAX][2];
     pid_t children[JOBS_MAX];
-    bool whole = true;
+    bool all_finished = true;
     for (uint64_t i = 0; i < o->jobs; i++) {
         if (pipe(pipes[i]) != 0 || (children[i] = fork()) < 0) {
             perror("usher-sim");
@@ -127,22 +127,23 @@ static bool run_jobs(const struct options *o, struct totals *t)
         (void)close(pipes[i][1]);
     }
     for (uint64_t i = 0; i < o->jobs; i++) {
-        struct totals his = { 0 };
+        struct totals child_totals = { 0 };
         size_t got = 0;
         ssize_t n;
-        while ((n = read(pipes[i][0], (char *)&his + got, sizeof his - got)) > 0) {
+        while ((n = read(pipes[i][0], (char *)&child_totals + got, sizeof child_totals - got)) >
+               0) {
             got += (size_t)n;
         }
         int status = 0;
         (void)waitpid(children[i], &status, 0);
-        if (got == sizeof his && status == 0) {
-            totals_add(t, &his);
+        if (got == sizeof child_totals && status == 0) {
+            totals_add(t, &child_totals);
         } else {
             (void)fprintf(stderr, "usher-sim: job %" PRIu64 " died (status %d)\n", i, status);
-            whole = false;
+            all_finished = false;
         }
     }
-    return whole;
+    return all_finished;
 }
 
 /* ---- The command line ------------------------------------------------------------------ */
@@ -230,11 +231,11 @@ int main(int argc, char **argv)
         o.seeds = o.seconds > 0 ? UINT64_MAX - o.first : 20;
     }
     uint64_t start = clock_us(CLOCK_MONOTONIC);
-    bool whole = true;
+    bool all_finished = true;
     if (o.jobs == 1) {
         run_job(&o, 0, &t);
     } else {
-        whole = run_jobs(&o, &t);
+        all_finished = run_jobs(&o, &t);
     }
     report(&t, (clock_us(CLOCK_MONOTONIC) - start) / 1000, (unsigned)o.jobs,
            o.table && o.seeds > 1);
@@ -242,5 +243,5 @@ int main(int argc, char **argv)
         printf("first failed seed: %" PRIu64 ", after %" PRIu64 " seeds\n", t.first_failed,
                t.seeds);
     }
-    return t.failed > 0 || !whole ? 1 : 0;
+    return t.failed > 0 || !all_finished ? 1 : 0;
 }
