@@ -302,7 +302,7 @@ include(contrib/package/package.cmake)
 # Unit tests. Each tests/unit/MODULE/test_*.c links that module and the other sources in its folder.
 enable_testing()
 # Only ./dev proof runs these tests. Each takes over a minute, or half a minute of CPU time.
-set(SLOW_TESTS test_founding test_store_size spec/functional/embed_build spec/functional/churn
+set(SLOW_TESTS test_bootstrap test_store_size spec/functional/embed_build spec/functional/churn
     spec/functional/quorum spec/functional/disk spec/functional/follow spec/functional/clients_table
     spec/functional/webhooks_failover spec/functional/webhooks_manual spec/page/embed spec/page/proxy
     spec/page/large

@@ -148,27 +148,27 @@ return {
         name = "cut-append-vouches", breaks = "an append that was cut off vouches for no newer entry (D3)",
         file = "src/cluster/raft/raft_append.c",
         from = "        cut_appends(c, index);\n", to = "        (void)cut_appends;\n",
-        test = "test_cluster_cut", case = "test_late_write",
+        test = "test_cluster_slow_writes", case = "test_truncated_write_confirms_nothing",
     },
     {
         name = "sole-voter-keeps-term", breaks = "a sole voter starts in a new term (engine, trap 2)",
         file = "src/cluster/raft/raft_start.c",
         from = "    *term += 1;\n", to = "",
-        test = "test_founding", case = "test_single", seconds = 600,
+        test = "test_bootstrap", case = "test_single_node", seconds = 600,
     },
     {
         name = "left-alone-keeps-term", breaks = "a follower left as sole voter leads in a new term (trap 2)",
         file = "src/cluster/raft/raft_timer.c",
         from = "m.request_vote.term = raft_current_term(&c->raft) + 1;",
         to = "m.request_vote.term = raft_current_term(&c->raft);",
-        test = "test_cluster_change", case = "test_left_alone",
+        test = "test_cluster_change", case = "test_new_sole_voter_starts_new_term",
     },
     {
         name = "change-not-first", breaks = "a CHANGE is the first entry the core is given (engine, trap 1)",
         file = "src/cluster/wire/raft_message.c",
         from = "while (k < a->n_entries && a->entries[k].type != RAFT_CHANGE) {",
         to = "while (k < a->n_entries) {",
-        test = "test_cluster_change", case = "test_change_behind_commands",
+        test = "test_cluster_change", case = "test_change_after_commands",
     },
     {
         name = "read-without-round", breaks = "a linearizable read proves leadership by a majority's echoes",
@@ -208,19 +208,19 @@ return {
         file = "src/cluster/members/bootstrap.c",
         from = "return c->o.found && others + 1 > c->nodes_count / 2 &&",
         to = "return others + 1 > c->nodes_count / 2 &&",
-        test = "test_founding", case = "test_late_third_node", seconds = 600,
+        test = "test_bootstrap", case = "test_late_third_node", seconds = 600,
     },
     {
         name = "needed-follower-paced", breaks = "no commit waits for a follower that is paced",
         file = "src/cluster/raft/pacing.c",
         from = "votes <= voters_count(c) / 2", to = "votes < voters_count(c) / 2",
-        test = "test_cluster_pacing", case = "test_majority_alone_syncs_each",
+        test = "test_cluster_pacing", case = "test_only_majority_syncs_each_entry",
     },
     {
         name = "held-entries-stay", breaks = "what is held leaves without a further entry",
         file = "src/cluster/raft/pacing.c",
         from = "at > now ? at - now : 0", to = "at + now",
-        test = "test_cluster_pacing", case = "test_held_entries_leave",
+        test = "test_cluster_pacing", case = "test_held_entries_are_sent_after_burst",
     },
     {
         name = "rejection-in-transfer", breaks = "a snapshot under way is asked for once, not at every heartbeat",
@@ -244,7 +244,7 @@ return {
         name = "founder-without-log-mute", breaks = "a founder that has nothing yet votes",
         file = "src/cluster/raft/raft_receive.c",
         from = "conf->n > 0 || log_cache_last", to = "conf->n == 0 || log_cache_last",
-        test = "test_founding", case = "test_promised_node_meets_a_changed_cluster",
+        test = "test_bootstrap", case = "test_promised_node_returns_after_membership_change",
     },
     {
         name = "failure-not-told", breaks = "what waits for space is told when the journal fails",
@@ -276,7 +276,7 @@ return {
         from = "if (strcmp(s->address, peer->address) == 0 && s->id != peer->node_id &&\n" ..
             "            peer->cluster_id == 0) {",
         to = "if (s->id == 0) {",
-        test = "test_founding", case = "test_wiped_disk", seconds = 600,
+        test = "test_bootstrap", case = "test_wiped_disk", seconds = 600,
     },
 
     -- ---- Service ------------------------------------------------------------------------
@@ -409,20 +409,20 @@ return {
         name = "vote-waits-for-space", breaks = "a vote does not wait behind an append that waits for space",
         file = "src/raftio/journal/journal.c",
         from = "        return dequeue_votes(j);", to = "        return dequeue_votes(j) && false;",
-        test = "test_cluster", case = "test_full_follower",
+        test = "test_cluster", case = "test_follower_with_full_disk_votes",
     },
     {
         name = "stuck-follower-keeps-leader", breaks = "who cannot campaign forgets a silent leader all the same",
         file = "src/cluster/raft/raft_receive.c",
         from = "(learner || founder || append_pending)", to = "(learner || founder)",
-        test = "test_cluster", case = "test_full_follower",
+        test = "test_cluster", case = "test_follower_with_full_disk_votes",
     },
     {
         name = "clock-of-the-sample", breaks = "a clock that was set a moment ago stamps nothing",
         file = "src/cluster/core/clock.c",
         from = "(int64_t)now_ms(c) - (int64_t)c->env->ops->wall_ms(c->env);",
         to = "(int64_t)p->clock_ms - (int64_t)c->env->ops->wall_ms(c->env) * 0 - p->clock_base_ms;",
-        test = "test_cluster", case = "test_clock",
+        test = "test_cluster", case = "test_leader_with_wrong_clock_steps_down",
     },
     {
         name = "replay-in-one-turn", breaks = "a long log is replayed in slices, with heartbeats between",
@@ -508,7 +508,7 @@ return {
         file = "src/cluster/members/member_response.c",
         from = "rv = rv != 0 ? rv : candidate_check(c, address, &op->node_id, st);",
         to = "rv = rv != 0 ? rv : (candidate_check(c, address, &op->node_id, st), 0);",
-        test = "test_member_join", case = "test_add_nobody",
+        test = "test_member_join", case = "test_add_unreachable_node",
     },
     {
         name = "no-deadline", breaks = "a learner that never catches up is dropped when its time is over",
@@ -520,7 +520,7 @@ return {
         name = "deadline-by-cluster-time", breaks = "an operation ends though cluster time stands still",
         file = "src/cluster/members/member_operation.c",
         from = " || now > state->timeout_at_ms;", to = " || now == 0;",
-        test = "test_member_join", case = "test_learner_while_time_stands",
+        test = "test_member_join", case = "test_learner_times_out_with_clocks_set_back",
     },
     {
         name = "learner-kept", breaks = "a learner that no operation is about is dropped",
@@ -545,7 +545,7 @@ return {
         file = "src/cluster/members/member_response.c",
         from = "    if (op.step != MEMBER_IDLE) {\n        report_other_change(&op, st);\n        return;\n    }\n",
         to = "",
-        test = "test_member", case = "test_two_at_once",
+        test = "test_member", case = "test_concurrent_changes",
     },
     {
         name = "newer-identity-refused", breaks = "who was away hears members that were replaced meanwhile",
@@ -577,7 +577,7 @@ return {
         file = "src/cluster/raft/caught_up.c",
         from = "log_cache_term(&c->log, state->leader_commit_index) == state->leader_commit_term",
         to = "state->leader_commit_index > 0",
-        test = "test_cluster", case = "test_local_after_restart",
+        test = "test_cluster", case = "test_local_reads_wait_after_restart",
     },
     {
         name = "nothing-written-names-the-next", breaks = "an answer names an entry that is there",
@@ -595,14 +595,14 @@ return {
         name = "slow-timers-tell-as-often", breaks = "housekeeping keeps pace with the heartbeat",
         file = "src/cluster/loop/cluster_start.c",
         from = "clamp_ms(REPORT_MS_MIN, c->heartbeat_ms, REPORT_MS_MAX)", to = "REPORT_MS_MIN",
-        test = "test_cluster", case = "test_slow_timers",
+        test = "test_cluster", case = "test_report_interval_follows_heartbeat",
     },
     {
         name = "stop-waits-for-a-slow-election", breaks = "a node stops within seconds",
         file = "src/cluster/loop/cluster_stop.c",
         from = "(c->election_ms < TRANSFER_MS_MAX ? c->election_ms : TRANSFER_MS_MAX)",
         to = "c->election_ms",
-        test = "test_cluster", case = "test_slow_stop",
+        test = "test_cluster", case = "test_stop_is_prompt_with_slow_timers",
     },
     {
         name = "index-of-the-future", breaks = "no answer names an index that has not come",
@@ -620,13 +620,13 @@ return {
         name = "refused-snapshot-sent-at-once", breaks = "a snapshot that was refused is sent again after a pause",
         file = "src/cluster/snapshot/snapshot_send.c",
         from = "now_ms(c) < p->send_retry_ms", to = "p->send_retry_ms == UINT64_MAX",
-        test = "test_cluster_order", case = "test_refused_snapshot_is_sent_after_a_pause",
+        test = "test_cluster_order", case = "test_rejected_snapshot_is_resent_with_backoff",
     },
     {
         name = "new-link-waits-for-a-snapshot", breaks = "a follower's new life need not wait for its snapshot",
         file = "src/cluster/loop/dispatch.c",
         from = "    snapshot_send_reset_backoff(p);\n", to = "",
-        test = "test_cluster_order", case = "test_refused_snapshot_is_sent_after_a_pause",
+        test = "test_cluster_order", case = "test_rejected_snapshot_is_resent_with_backoff",
     },
     {
         name = "failed-snapshot-forgotten", breaks = "a snapshot that a full disk failed is tried again",
@@ -645,7 +645,7 @@ return {
         file = "src/cluster/loop/cluster_stop.c",
         from = "if (c->jobs == 0 && !c->loop_state->journal_closing)",
         to = "if (c->jobs == 0 && appends_oldest(c) == 0 && !c->loop_state->journal_closing)",
-        test = "test_cluster_cut", case = "test_stop_without_space",
+        test = "test_cluster_slow_writes", case = "test_stop_without_space",
     },
     {
         name = "impossible-clock-taken", breaks = "a peer's clock overflows nothing",
@@ -669,7 +669,7 @@ return {
         name = "full-one-chosen", breaks = "hand-over picks a voter whose disk is well",
         file = "src/cluster/log/leader_transfer.c",
         from = "(p->vitals.disk != 0 ? 2u : 0u) + ", to = "",
-        test = "test_cluster_disk", case = "test_hands_over_to_one_with_room",
+        test = "test_cluster_disk", case = "test_transfer_avoids_full_disk",
     },
     {
         name = "hung-together-hand-over", breaks = "who shares a hanging disk keeps the office where it is",
@@ -759,7 +759,7 @@ return {
         name = "lull-ignored", breaks = "a commit does not wait a whole pace for the spare follower",
         file = "src/cluster/raft/pacing.c",
         from = "        at = now + PACE_LULL_MS < at ? now + PACE_LULL_MS : at;\n", to = "",
-        test = "test_cluster_pacing", case = "test_held_entries_leave",
+        test = "test_cluster_pacing", case = "test_held_entries_are_sent_after_burst",
     },
     {
         name = "direct-take-ignores-policy", breaks = "a policy's own `book` runs in place of ours",

@@ -1,6 +1,6 @@
 #include "unit/cluster/member_fixture.h"
 
-struct world *house(uint64_t seed, unsigned members, unsigned all)
+struct world *start_members(uint64_t seed, unsigned members, unsigned all)
 {
     struct world *w = world_new(seed, all);
     for (unsigned i = 0; i < all; i++) {
@@ -18,19 +18,21 @@ struct world *house(uint64_t seed, unsigned members, unsigned all)
 
 static uint64_t next_id = 1;
 
-struct asking want(struct node *by, int kind, const char *address, const char *other)
+struct change_attempt change_attempt_new(struct node *by, int kind, const char *address,
+                                         const char *other)
 {
-    return (struct asking){ .by = by,
-                            .change = { .id = next_id++,
-                                        .kind = kind,
-                                        .address = address,
-                                        .other = other,
-                                        .timeout_ms = kind == CHANGE_REMOVE ? 15000 : 60000 } };
+    return (
+        struct change_attempt){ .by = by,
+                                .change = { .id = next_id++,
+                                            .kind = kind,
+                                            .address = address,
+                                            .other = other,
+                                            .timeout_ms = kind == CHANGE_REMOVE ? 15000 : 60000 } };
 }
 
 bool poll_done(void *arg)
 {
-    struct asking *a = arg;
+    struct change_attempt *a = arg;
     uint64_t now = sim_now(a->by->w->sim);
     if (a->st.stage == STAGE_DONE || (a->polled_ms != 0 && now - a->polled_ms < 100)) {
         return a->st.stage == STAGE_DONE;
@@ -43,7 +45,7 @@ bool poll_done(void *arg)
     return a->st.stage == STAGE_DONE;
 }
 
-int finish(struct asking *a)
+int finish_change(struct change_attempt *a)
 {
     if (!sim_run_until(a->by->w->sim, a->change.timeout_ms + 15000, poll_done, a)) {
         fail_msg("%s of %s hangs in stage %s: %s", a->by->address, a->change.address,
@@ -54,8 +56,8 @@ int finish(struct asking *a)
 
 int change_member(struct node *by, int kind, const char *address, const char *other)
 {
-    struct asking a = want(by, kind, address, other);
-    int code = finish(&a);
+    struct change_attempt a = change_attempt_new(by, kind, address, other);
+    int code = finish_change(&a);
     if (getenv("WORLD_LOG") != NULL) {
         print_message("-> %d %s; %s\n", code, a.st.text, a.st.hint);
     }

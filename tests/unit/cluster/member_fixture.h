@@ -7,9 +7,9 @@
 
 /* Creates `all` nodes and starts a cluster of the first `members`. Those list only each other,
  * whereas the remaining nodes list all nodes and are not started. */
-struct world *house(uint64_t seed, unsigned members, unsigned all);
+struct world *start_members(uint64_t seed, unsigned members, unsigned all);
 
-struct asking {
+struct change_attempt {
     struct node *by;
     struct cluster_change change;
     struct cluster_change_state st;
@@ -17,12 +17,13 @@ struct asking {
     int seen; /* One bit for each enum change_stage that a poll has returned. */
 };
 
-struct asking want(struct node *by, int kind, const char *address, const char *other);
+struct change_attempt change_attempt_new(struct node *by, int kind, const char *address,
+                                         const char *other);
 bool poll_done(void *arg);
 
 /* Polls a change until it is done and returns its error code. Fails the test if the change
  * hangs. */
-int finish(struct asking *a);
+int finish_change(struct change_attempt *a);
 int change_member(struct node *by, int kind, const char *address, const char *other);
 unsigned voters(struct world *w);
 struct node *follower(struct world *w);

@@ -6,7 +6,7 @@
 
 /* ---- Backups --------------------------------------------------------------------------------- */
 
-struct taken {
+struct backup_result {
     struct cluster_backup *b;
     struct buf file;
     struct backup_head head;
@@ -18,7 +18,7 @@ struct taken {
 
 static void on_piece(void *arg, int status, const struct error *e, struct buf *bytes, bool last)
 {
-    struct taken *t = arg;
+    struct backup_result *t = arg;
     t->status = status;
     t->pieces++;
     if (status == 0) {
@@ -33,9 +33,9 @@ static void on_piece(void *arg, int status, const struct error *e, struct buf *b
     }
 }
 
-static bool has_ended(void *arg) { return ((struct taken *)arg)->ended; }
+static bool has_ended(void *arg) { return ((struct backup_result *)arg)->ended; }
 
-static void take(struct node *n, bool stale, struct taken *t)
+static void take_backup(struct node *n, bool stale, struct backup_result *t)
 {
     memset(t, 0, sizeof *t);
     t->b = cluster_backup_new(n->c, stale);
@@ -63,12 +63,12 @@ static void test_from_every_node(void **state)
     world_start(w);
     world_wait_leader(w);
     for (unsigned k = 0; k < 6; k++) {
-        struct taken t;
+        struct backup_result t;
         struct restore_result r;
         struct error e = { 0 };
         unsigned i = k % 3;
         world_propose(w, 20);
-        take(&w->nodes[i], false, &t);
+        take_backup(&w->nodes[i], false, &t);
         assert_int_equal(t.status, 0);
         assert_true(t.head.index >= node_status(&w->nodes[i]).commit);
         put_file(w->nodes[i].env, "/data/file", t.file.data, t.file.len);
@@ -100,10 +100,10 @@ static void test_from_a_damaged_snapshot(void **state)
     (void)snprintf(path, sizeof path, "/data/a/snapshot-%016llx-%016llx",
                    (unsigned long long)s.snapshot_index, (unsigned long long)s.term);
     assert_true(sim_flip_bit(n->env, path, 300, 3));
-    struct taken t;
+    struct backup_result t;
     struct restore_result r;
     struct error e = { 0 };
-    take(n, false, &t);
+    take_backup(n, false, &t);
     assert_int_equal(t.status, 0);
     put_file(n->env, "/data/file", t.file.data, t.file.len);
     assert_int_equal(restore_verify(n->env, "/data/file", &r, &e), 0);
@@ -124,18 +124,18 @@ static void check_damaged(struct env *env, const uint8_t *data, size_t len)
 }
 
 /* Verification detects a flipped bit in any byte, truncation at any length, and trailing data. */
-static void test_any_damage_is_seen(void **state)
+static void test_any_damage_is_detected(void **state)
 {
     (void)state;
     struct world *w = world_new(2, 1);
     world_start(w);
     world_wait_leader(w);
     world_propose(w, 12);
-    struct taken t;
+    struct backup_result t;
     struct restore_result r;
     struct error e = { 0 };
     struct env *env = w->nodes[0].env;
-    take(&w->nodes[0], false, &t);
+    take_backup(&w->nodes[0], false, &t);
     assert_int_equal(t.status, 0);
     check_damaged(env, t.file.data, 0);
     for (size_t i = 0; i < t.file.len; i++) {
@@ -155,7 +155,7 @@ static void test_any_damage_is_seen(void **state)
 
 /* A backup can be freed at any time without leaking memory, and stopping the node fails a running
  * backup. */
-static void test_given_up(void **state)
+static void test_backup_freed_early(void **state)
 {
     (void)state;
     int64_t live = mem_test_live();
@@ -165,7 +165,7 @@ static void test_given_up(void **state)
     w->value_bytes = 20000;
     world_propose(w, 60);
     for (unsigned pieces = 1; pieces < 4; pieces++) {
-        struct taken t = { .stop_after = pieces };
+        struct backup_result t = { .stop_after = pieces };
         t.b = cluster_backup_new(w->nodes[1].c, false);
         cluster_backup_next(t.b, on_piece, &t);
         assert_true(sim_run_until(w->sim, 20000, has_ended, &t));
@@ -175,7 +175,7 @@ static void test_given_up(void **state)
         buf_free(&t.file);
     }
     for (unsigned ms = 0; ms < 20; ms++) { /* Free the backup while a callback or job is pending. */
-        struct taken t = { 0 };
+        struct backup_result t = { 0 };
         t.b = cluster_backup_new(w->nodes[ms % 3].c, false);
         cluster_backup_next(t.b, on_piece, &t);
         sim_run(w->sim, ms);
@@ -183,7 +183,7 @@ static void test_given_up(void **state)
         t.ended = true;
         buf_free(&t.file);
     }
-    struct taken last = { .stop_after = 1 };
+    struct backup_result last = { .stop_after = 1 };
     last.b = cluster_backup_new(w->nodes[0].c, false);
     cluster_backup_next(last.b, on_piece, &last);
     world_free(w); /* The nodes stop while the backup is waiting for its read index. */
@@ -204,11 +204,11 @@ static void test_without_majority(void **state)
     node_crash(&w->nodes[1], SIM_KILL);
     node_crash(&w->nodes[2], SIM_KILL);
     sim_run(w->sim, 3000);
-    struct taken t;
-    take(&w->nodes[0], false, &t);
+    struct backup_result t;
+    take_backup(&w->nodes[0], false, &t);
     assert_int_equal(t.status, ERR_NOQUORUM);
     assert_int_equal(t.file.len, 0);
-    take(&w->nodes[0], true, &t);
+    take_backup(&w->nodes[0], true, &t);
     assert_int_equal(t.status, 0);
     assert_true(t.head.index >= 5);
     buf_free(&t.file);
@@ -217,7 +217,7 @@ static void test_without_majority(void **state)
 
 /* ---- The read index -------------------------------------------------------------------------- */
 
-struct asked {
+struct index_result {
     bool done;
     int status;
     uint64_t index;
@@ -225,12 +225,12 @@ struct asked {
 
 static void on_index(void *arg, int status, uint64_t index)
 {
-    struct asked *a = arg;
+    struct index_result *a = arg;
     assert_false(a->done);
-    *a = (struct asked){ true, status, index };
+    *a = (struct index_result){ true, status, index };
 }
 
-static bool is_answered(void *arg) { return ((struct asked *)arg)->done; }
+static bool has_index_result(void *arg) { return ((struct index_result *)arg)->done; }
 
 /* A read index from any node covers all acknowledged writes, even while the leader fails. */
 static void test_read_index(void **state)
@@ -243,7 +243,7 @@ static void test_read_index(void **state)
         world_propose(w, 3);
         struct node *leader = world_leader(w);
         uint64_t acknowledged = leader->committed_index;
-        struct asked a[3] = { 0 };
+        struct index_result a[3] = { 0 };
         if (seed % 2 == 0) { /* Isolate the leader. Its followers have not noticed yet. */
             sim_isolate(w->sim, leader->address);
         }
@@ -255,7 +255,7 @@ static void test_read_index(void **state)
             node_crash(leader, SIM_KILL);
         }
         for (unsigned i = 0; i < 3; i++) {
-            assert_true(sim_run_until(w->sim, 20000, is_answered, &a[i]));
+            assert_true(sim_run_until(w->sim, 20000, has_index_result, &a[i]));
             struct node *n = &w->nodes[i];
             if (n == leader) {
                 assert_true(a[i].status != 0 || seed % 2 == 1);
@@ -273,7 +273,7 @@ static void test_read_index(void **state)
 }
 
 /* A delayed response is not mistaken for the response to a later read index request. */
-static void test_old_answer(void **state)
+static void test_late_read_index_response_is_ignored(void **state)
 {
     (void)state;
     for (uint64_t seed = 60; seed < 80; seed++) {
@@ -283,7 +283,7 @@ static void test_old_answer(void **state)
         world_propose(w, 3);
         struct node *leader = world_leader(w);
         struct node *n = leader == &w->nodes[0] ? &w->nodes[1] : &w->nodes[0];
-        struct asked first = { 0 }, second = { 0 };
+        struct index_result first = { 0 }, second = { 0 };
         cluster_read_index(n->c, on_index, &first);
         sim_run(w->sim, seed % 4);
         sim_block(w->sim, leader->address, n->address, true);
@@ -293,8 +293,8 @@ static void test_old_answer(void **state)
         uint64_t acknowledged = leader->committed_index;
         cluster_read_index(n->c, on_index, &second);
         sim_heal(w->sim);
-        assert_true(sim_run_until(w->sim, 20000, is_answered, &second));
-        assert_true(sim_run_until(w->sim, 20000, is_answered, &first));
+        assert_true(sim_run_until(w->sim, 20000, has_index_result, &second));
+        assert_true(sim_run_until(w->sim, 20000, has_index_result, &first));
         assert_int_equal(second.status, 0);
         assert_true(second.index >= acknowledged);
         world_free(w);
@@ -388,7 +388,7 @@ static void test_recover(void **state)
 }
 
 /* Logs are compared as in Raft: by last term, and then by length. */
-static void test_compare(void **state)
+static void test_compare_logs(void **state)
 {
     (void)state;
     struct recover_facts a = { .last_index = 10, .last_term = 3 };
@@ -402,7 +402,7 @@ static void test_compare(void **state)
 
 /* Recovery rejects a directory that never belonged to a cluster, or that changed after it was
  * inspected. */
-static void test_recover_refuses(void **state)
+static void test_recover_rejects_bad_directories(void **state)
 {
     (void)state;
     struct world *w = world_new(50, 3);
@@ -441,14 +441,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_from_every_node),
         cmocka_unit_test(test_from_a_damaged_snapshot),
-        cmocka_unit_test(test_any_damage_is_seen),
-        cmocka_unit_test(test_given_up),
+        cmocka_unit_test(test_any_damage_is_detected),
+        cmocka_unit_test(test_backup_freed_early),
         cmocka_unit_test(test_without_majority),
         cmocka_unit_test(test_read_index),
-        cmocka_unit_test(test_old_answer),
+        cmocka_unit_test(test_late_read_index_response_is_ignored),
         cmocka_unit_test(test_recover),
-        cmocka_unit_test(test_compare),
-        cmocka_unit_test(test_recover_refuses),
+        cmocka_unit_test(test_compare_logs),
+        cmocka_unit_test(test_recover_rejects_bad_directories),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,7 @@
 #include "unit/cluster/world.h"
 
 /* Three empty nodes bootstrap one cluster, elect a leader and agree on the members. */
-static void test_found_and_elect(void **state)
+static void test_bootstrap_and_elect(void **state)
 {
     (void)state;
     struct world *w = world_new(1, 3);
@@ -89,7 +89,7 @@ static void test_restart_of_all(void **state)
 }
 
 /* A follower that missed compacted entries receives exactly one snapshot. */
-static void test_snapshot_for_a_laggard(void **state)
+static void test_lagging_follower_gets_snapshot(void **state)
 {
     (void)state;
     struct world *w = world_new(7, 3);
@@ -153,7 +153,7 @@ static void on_read(void *arg, int status)
 static bool read_done(void *arg) { return ((struct read_result *)arg)->done; }
 
 /* The leader serves linearizable reads, and a follower rejects them with NOTLEADER. */
-static void test_read(void **state)
+static void test_only_leader_serves_linearizable_reads(void **state)
 {
     (void)state;
     for (unsigned n = 1; n <= 3; n += 2) {
@@ -414,7 +414,7 @@ static void test_transfer(void **state)
 }
 
 /* A leader whose clock is far from the majority's creates no entries and transfers leadership. */
-static void test_clock(void **state)
+static void test_leader_with_wrong_clock_steps_down(void **state)
 {
     (void)state;
     struct world *w = world_new(15, 3);
@@ -437,7 +437,7 @@ static void test_clock(void **state)
 
 /* After a power loss on all nodes, no node serves local reads before it has applied all
  * acknowledged writes. A new leader's commit index is too old until its first own entry commits. */
-static void test_local_after_restart(void **state)
+static void test_local_reads_wait_after_restart(void **state)
 {
     (void)state;
     struct world *w = world_new(20, 3);
@@ -465,7 +465,7 @@ static void test_local_after_restart(void **state)
 
 /* A node that catches up through a snapshot serves no local reads until it has also applied the
  * later entries. */
-static void test_local_after_snapshot(void **state)
+static void test_local_reads_wait_after_snapshot(void **state)
 {
     (void)state;
     struct world *w = world_new(22, 3);
@@ -514,7 +514,7 @@ static uint64_t oldest_vitals(struct world *w)
 
 /* The interval of status reports and clock samples follows the heartbeat, up to three seconds. That
  * is still often enough for the leader to keep creating entries. */
-static void test_slow_timers(void **state)
+static void test_report_interval_follows_heartbeat(void **state)
 {
     (void)state;
     struct world *w = world_new(16, 3);
@@ -537,7 +537,7 @@ static void test_slow_timers(void **state)
 }
 
 /* A leader with a long election timeout stops promptly even if no follower is left to take over. */
-static void test_slow_stop(void **state)
+static void test_stop_is_prompt_with_slow_timers(void **state)
 {
     (void)state;
     struct world *w = world_new(19, 3);
@@ -592,7 +592,7 @@ static void test_full_disks(void **state)
 
 /* Returns true if any node is the leader, even if it is not ready. Readiness would need a majority
  * that can write. */
-static bool somebody_leads(void *arg)
+static bool any_node_is_leader(void *arg)
 {
     struct world *w = arg;
     bool leads = false;
@@ -603,7 +603,7 @@ static bool somebody_leads(void *arg)
 }
 
 /* A follower whose append is waiting for disk space still votes when the leader fails. */
-static void test_full_follower(void **state)
+static void test_follower_with_full_disk_votes(void **state)
 {
     (void)state;
     struct world *w = world_new(21, 3);
@@ -615,8 +615,8 @@ static void test_full_follower(void **state)
     w->value_bytes = 60000;
     world_propose(w, 60); /* This is more data than the follower's allocated segments hold. */
     node_crash(l, SIM_KILL);
-    assert_false(somebody_leads(w));
-    assert_true(sim_run_until(w->sim, 5000, somebody_leads, w));
+    assert_false(any_node_is_leader(w));
+    assert_true(sim_run_until(w->sim, 5000, any_node_is_leader, w));
     sim_set_disk_bytes(f->env, UINT64_C(1) << 40);
     node_start(l);
     /* Wait until the follower has noticed the free space and reported it to the leader. */
@@ -702,7 +702,7 @@ static void test_waiting_for_an_index(void **state)
 
 /* Each of many index waits completes when its index is applied, regardless of their order. One more
  * than the limit fails immediately. */
-static void test_many_wait(void **state)
+static void test_many_index_waits(void **state)
 {
     (void)state;
     enum { MANY = INDEX_WAITS_MAX, SOON = 8 };
@@ -722,12 +722,12 @@ static void test_many_wait(void **state)
     for (unsigned k = 1; k <= SOON; k++) {
         world_propose(w, 1);
         sim_run(w->sim, 100);
-        unsigned told = 0;
+        unsigned completed = 0;
         for (unsigned i = 0; i < MANY; i++) {
             assert_int_equal(r[i].status, 0);
-            told += r[i].done;
+            completed += r[i].done;
         }
-        assert_int_equal(told, k);
+        assert_int_equal(completed, k);
     }
     assert_int_equal(r[MANY].status, ERR_BUSY);
     sim_run(w->sim, 61000);
@@ -748,26 +748,26 @@ static void test_stop_before_a_snapshot_begins(void **state)
 {
     (void)state;
     struct world *w = world_new(44, 3);
-    int answers = 0;
+    int callbacks = 0;
     world_start(w);
     world_propose(w, 3);
     struct node *l = world_wait_leader(w), *n = &w->nodes[l == &w->nodes[0]];
-    cluster_snapshot(n->c, on_canceled, &answers);
+    cluster_snapshot(n->c, on_canceled, &callbacks);
     node_stop(n);
-    assert_int_equal(answers, 1);
+    assert_int_equal(callbacks, 1);
     world_free(w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_found_and_elect),
+        cmocka_unit_test(test_bootstrap_and_elect),
         cmocka_unit_test(test_commit_everywhere),
         cmocka_unit_test(test_leader_killed),
         cmocka_unit_test(test_restart_of_all),
-        cmocka_unit_test(test_snapshot_for_a_laggard),
+        cmocka_unit_test(test_lagging_follower_gets_snapshot),
         cmocka_unit_test(test_restart_from_snapshots),
-        cmocka_unit_test(test_read),
+        cmocka_unit_test(test_only_leader_serves_linearizable_reads),
         cmocka_unit_test(test_paused_leader_reads_nothing_stale),
         cmocka_unit_test(test_speculation_undone),
         cmocka_unit_test(test_tampered_follower),
@@ -775,17 +775,17 @@ int main(void)
         cmocka_unit_test(test_quarantined_does_not_vote),
         cmocka_unit_test(test_term_and_vote_are_durable),
         cmocka_unit_test(test_transfer),
-        cmocka_unit_test(test_clock),
-        cmocka_unit_test(test_local_after_restart),
-        cmocka_unit_test(test_local_after_snapshot),
-        cmocka_unit_test(test_slow_timers),
-        cmocka_unit_test(test_slow_stop),
+        cmocka_unit_test(test_leader_with_wrong_clock_steps_down),
+        cmocka_unit_test(test_local_reads_wait_after_restart),
+        cmocka_unit_test(test_local_reads_wait_after_snapshot),
+        cmocka_unit_test(test_report_interval_follows_heartbeat),
+        cmocka_unit_test(test_stop_is_prompt_with_slow_timers),
         cmocka_unit_test(test_full_disks),
-        cmocka_unit_test(test_full_follower),
+        cmocka_unit_test(test_follower_with_full_disk_votes),
         cmocka_unit_test(test_replay_in_slices),
         cmocka_unit_test(test_failed_sync),
         cmocka_unit_test(test_waiting_for_an_index),
-        cmocka_unit_test(test_many_wait),
+        cmocka_unit_test(test_many_index_waits),
         cmocka_unit_test(test_stop_before_a_snapshot_begins),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -55,7 +55,7 @@ static int submit_change(struct world *w, struct node *leader, const int roles[N
     return rv;
 }
 
-static struct node *other(struct world *w, const struct node *not_a, const struct node *not_b)
+static struct node *other_node(struct world *w, const struct node *not_a, const struct node *not_b)
 {
     for (unsigned i = 0; i < w->count; i++) {
         if (&w->nodes[i] != not_a && &w->nodes[i] != not_b) {
@@ -65,7 +65,7 @@ static struct node *other(struct world *w, const struct node *not_a, const struc
     return NULL;
 }
 
-static void voters_but(struct world *w, const struct node *n, int role, int roles[NODES_MAX])
+static void all_voters_except(struct world *w, const struct node *n, int role, int roles[NODES_MAX])
 {
     for (unsigned i = 0; i < w->count; i++) {
         roles[i] = &w->nodes[i] == n ? role : RAFT_VOTER;
@@ -86,7 +86,7 @@ static struct cluster_member member_of(struct node *viewer, const struct node *n
 
 /* A follower that receives commands and a CHANGE in one message records the correct index for the
  * CHANGE (workaround 1 in docs/internals/raft.md). */
-static void test_change_behind_commands(void **state)
+static void test_change_after_commands(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
@@ -94,12 +94,12 @@ static void test_change_behind_commands(void **state)
         int roles[NODES_MAX];
         world_start(w);
         world_propose(w, 3);
-        struct node *l = world_leader(w), *late = other(w, l, NULL);
-        struct node *third = other(w, l, late);
+        struct node *l = world_leader(w), *late = other_node(w, l, NULL);
+        struct node *third = other_node(w, l, late);
         /* The follower will later receive everything that it missed in one message. */
         node_crash(late, SIM_KILL);
         world_propose(w, 5);
-        voters_but(w, third, RAFT_STANDBY, roles);
+        all_voters_except(w, third, RAFT_STANDBY, roles);
         /* The new voters have a majority only with `late`, so the change cannot commit yet. */
         assert_int_equal(submit_change(w, l, roles), 0);
         uint64_t index = log_cache_last(&l->c->log);
@@ -126,8 +126,8 @@ static void test_roles_survive_snapshots(void **state)
     int roles[NODES_MAX];
     world_start(w);
     world_propose(w, 3);
-    struct node *l = world_leader(w), *n = other(w, l, NULL);
-    voters_but(w, n, RAFT_STANDBY, roles);
+    struct node *l = world_leader(w), *n = other_node(w, l, NULL);
+    all_voters_except(w, n, RAFT_STANDBY, roles);
     assert_int_equal(submit_change(w, l, roles), 0);
     uint64_t index = log_cache_last(&l->c->log);
     world_propose(w, 3);
@@ -151,7 +151,7 @@ static void test_roles_survive_snapshots(void **state)
     }
     l = world_leader(w);
     assert_ptr_not_equal(l, n); /* A learner is never elected. */
-    voters_but(w, n, RAFT_VOTER, roles);
+    all_voters_except(w, n, RAFT_VOTER, roles);
     assert_int_equal(submit_change(w, l, roles), 0);
     world_propose(w, 3);
     for (unsigned i = 0; i < 3; i++) {
@@ -163,7 +163,7 @@ static void test_roles_survive_snapshots(void **state)
 
 /* A follower that becomes the only voter leads in a new term with a vote for itself (workaround 2
  * in docs/internals/raft.md). The removed leader reports its removal. */
-static void test_left_alone(void **state)
+static void test_new_sole_voter_starts_new_term(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
@@ -171,9 +171,9 @@ static void test_left_alone(void **state)
         int roles[NODES_MAX];
         world_start(w);
         world_propose(w, 3);
-        struct node *gone = world_leader(w), *left = other(w, gone, NULL);
+        struct node *gone = world_leader(w), *left = other_node(w, gone, NULL);
         uint64_t term = node_status(gone).term;
-        voters_but(w, gone, -1, roles);
+        all_voters_except(w, gone, -1, roles);
         assert_int_equal(submit_change(w, gone, roles), 0);
         sim_run(w->sim, 200);
         gone->outside = true;
@@ -200,9 +200,9 @@ static void test_rollback(void **state)
     int roles[NODES_MAX];
     world_start(w);
     world_propose(w, 3);
-    struct node *l = world_leader(w), *n = other(w, l, NULL);
+    struct node *l = world_leader(w), *n = other_node(w, l, NULL);
     sim_isolate(w->sim, l->address);
-    voters_but(w, n, RAFT_STANDBY, roles);
+    all_voters_except(w, n, RAFT_STANDBY, roles);
     assert_int_equal(submit_change(w, l, roles), 0);
     /* A configuration takes effect as soon as it is in the log. */
     assert_int_equal(member_of(l, n).voter, 0);
@@ -219,9 +219,9 @@ static void test_rollback(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_change_behind_commands),
+        cmocka_unit_test(test_change_after_commands),
         cmocka_unit_test(test_roles_survive_snapshots),
-        cmocka_unit_test(test_left_alone),
+        cmocka_unit_test(test_new_sole_voter_starts_new_term),
         cmocka_unit_test(test_rollback),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,10 +5,10 @@
 #include "cluster/raft/raft_state.h"
 #include "unit/cluster/world.h"
 
-#define ROOMY (UINT64_C(1) << 40)
+#define LARGE_DISK_BYTES (UINT64_C(1) << 40)
 
 /* Proposes an entry whose write takes `seconds` on the leader only. */
-static void hang(struct world *w, struct node *l, uint64_t seconds)
+static void stall_leader_write(struct world *w, struct node *l, uint64_t seconds)
 {
     struct error e = { 0 };
     sim_set_job_latency(w->sim, seconds * 1000000, seconds * 1000000);
@@ -19,7 +19,7 @@ static void hang(struct world *w, struct node *l, uint64_t seconds)
 }
 
 /* Starts a cluster of `n` nodes, commits a few entries and returns the leader. */
-static struct node *led(uint64_t seed, unsigned n)
+static struct node *start_cluster(uint64_t seed, unsigned n)
 {
     struct world *w = world_new(seed, n);
     world_start(w);
@@ -48,7 +48,7 @@ static void write_one(struct world *w)
     assert_true(sim_run_until(w->sim, 1000, all_acked, w));
 }
 
-static const struct cluster_vitals *told_of(struct node *by, const struct node *n)
+static const struct cluster_vitals *reported_status(struct node *by, const struct node *n)
 {
     struct cluster_status s = node_status(by);
     for (size_t i = 0; i < s.members_count; i++) {
@@ -65,10 +65,10 @@ static const struct cluster_vitals *told_of(struct node *by, const struct node *
 static void test_leader_hangs(void **state)
 {
     (void)state;
-    struct node *old = led(41, 3);
+    struct node *old = start_cluster(41, 3);
     struct world *w = old->w;
     uint64_t term = node_status(old).term;
-    hang(w, old, 60);
+    stall_leader_write(w, old, 60);
     sim_run(w->sim, 1000);
     assert_ptr_equal(world_leader(w), old); /* A short delay does not trigger a transfer. */
     sim_run(w->sim, 4000);
@@ -80,12 +80,12 @@ static void test_leader_hangs(void **state)
     write_one(w);
     assert_ptr_equal(world_leader(w), l);
     assert_int_equal(node_status(l).term, term + 1);
-    assert_true(told_of(l, old)->write_us > 20000000);
-    assert_int_equal(told_of(l, old)->disk, DISK_HANGS);
-    assert_int_equal(told_of(l, l)->disk, 0);
-    assert_true(told_of(l, l)->write_us < 1000000);
+    assert_true(reported_status(l, old)->write_us > 20000000);
+    assert_int_equal(reported_status(l, old)->disk, DISK_HANGS);
+    assert_int_equal(reported_status(l, l)->disk, 0);
+    assert_true(reported_status(l, l)->write_us < 1000000);
     sim_run(w->sim, 120000);
-    assert_int_equal(told_of(l, old)->disk, 0);
+    assert_int_equal(reported_status(l, old)->disk, 0);
     world_propose(w, 3);
     world_check(w);
     world_free(w);
@@ -93,7 +93,7 @@ static void test_leader_hangs(void **state)
 
 static void hang_all(uint64_t after_ms)
 {
-    struct node *l = led(42, 3);
+    struct node *l = start_cluster(42, 3);
     struct world *w = l->w;
     struct error e = { 0 };
     uint64_t term = node_status(l).term;
@@ -128,10 +128,10 @@ static void test_all_hang(void **state)
 static void test_one_of_two_hangs(void **state)
 {
     (void)state;
-    struct node *l = led(43, 2);
+    struct node *l = start_cluster(43, 2);
     struct world *w = l->w;
     uint64_t term = node_status(l).term;
-    hang(w, l, 20);
+    stall_leader_write(w, l, 20);
     sim_run(w->sim, 60000);
     assert_ptr_equal(world_leader(w), l);
     assert_int_equal(node_status(l).term, term);
@@ -144,7 +144,7 @@ static void test_one_of_two_hangs(void **state)
 static void test_leader_is_full(void **state)
 {
     (void)state;
-    struct node *old = led(44, 3);
+    struct node *old = start_cluster(44, 3);
     struct world *w = old->w;
     struct error e = { 0 };
     uint64_t term = node_status(old).term;
@@ -155,12 +155,12 @@ static void test_leader_is_full(void **state)
     struct node *l = world_leader(w);
     assert_non_null(l);
     assert_ptr_not_equal(l, old);
-    assert_int_equal(told_of(l, old)->disk, DISK_FULL);
+    assert_int_equal(reported_status(l, old)->disk, DISK_FULL);
     world_propose(w, 20);
     assert_int_equal(node_status(l).term, term + 1);
-    sim_set_disk_bytes(old->env, ROOMY);
+    sim_set_disk_bytes(old->env, LARGE_DISK_BYTES);
     sim_run(w->sim, 3000);
-    assert_int_equal(told_of(l, old)->disk, 0);
+    assert_int_equal(reported_status(l, old)->disk, 0);
     world_check(w);
     world_free(w);
 }
@@ -170,12 +170,12 @@ static void test_leader_is_full(void **state)
 static void test_majority_is_full(void **state)
 {
     (void)state;
-    struct node *l = led(45, 3);
+    struct node *l = start_cluster(45, 3);
     struct world *w = l->w;
     struct error e = { 0 };
     uint64_t term = node_status(l).term;
     for (unsigned i = 0; i < w->count; i++) {
-        sim_set_disk_bytes(w->nodes[i].env, &w->nodes[i] == l ? ROOMY : 1);
+        sim_set_disk_bytes(w->nodes[i].env, &w->nodes[i] == l ? LARGE_DISK_BYTES : 1);
     }
     sim_run(w->sim, 3000);
     assert_int_equal(node_propose(l, &e), ERR_NOSPACE);
@@ -183,7 +183,7 @@ static void test_majority_is_full(void **state)
     sim_run(w->sim, 20000);
     assert_int_equal(node_status(l).term, term);
     unsigned before = l->ready_events;
-    sim_set_disk_bytes(l == &w->nodes[0] ? w->nodes[1].env : w->nodes[0].env, ROOMY);
+    sim_set_disk_bytes(l == &w->nodes[0] ? w->nodes[1].env : w->nodes[0].env, LARGE_DISK_BYTES);
     sim_run(w->sim, 3000);
     assert_true(l->ready_events > before);
     world_propose(w, 3);
@@ -192,7 +192,7 @@ static void test_majority_is_full(void **state)
 }
 
 /* A leadership transfer does not choose a node with a full disk. */
-static void test_hands_over_to_one_with_room(void **state)
+static void test_transfer_avoids_full_disk(void **state)
 {
     (void)state;
     for (unsigned full = 0; full < 3; full++) {
@@ -218,7 +218,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_leader_hangs),     cmocka_unit_test(test_all_hang),
         cmocka_unit_test(test_one_of_two_hangs), cmocka_unit_test(test_leader_is_full),
-        cmocka_unit_test(test_majority_is_full), cmocka_unit_test(test_hands_over_to_one_with_room),
+        cmocka_unit_test(test_majority_is_full), cmocka_unit_test(test_transfer_avoids_full_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

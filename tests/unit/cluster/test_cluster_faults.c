@@ -34,7 +34,7 @@ static void on_read(void *arg, int status)
     }
 }
 
-static void ask_read(struct chaos *x, struct node *n)
+static void start_read(struct chaos *x, struct node *n)
 {
     for (unsigned i = 0; i < READS_MAX; i++) {
         struct read_probe *r = &x->reads[i];
@@ -112,7 +112,7 @@ static void one_fault(struct chaos *x)
     }
 }
 
-static void clients(struct chaos *x)
+static void run_clients(struct chaos *x)
 {
     struct world *w = x->w;
     for (unsigned i = 0; i < w->count; i++) {
@@ -125,7 +125,7 @@ static void clients(struct chaos *x)
             (void)node_propose(n, &e);
         }
         if (sim_rand(w->sim, 3) == 0) {
-            ask_read(x, n);
+            start_read(x, n);
         }
     }
 }
@@ -157,7 +157,7 @@ static uint64_t run_seed(uint64_t seed, unsigned count, uint64_t steps)
     sim_set_network(w->sim, &net);
     for (uint64_t i = 0; i < steps; i++) {
         sim_run(w->sim, 1 + sim_rand(w->sim, 40));
-        clients(&x);
+        run_clients(&x);
         if (sim_rand(w->sim, 12) == 0) {
             one_fault(&x);
         }

@@ -12,9 +12,9 @@ struct stranger {
     bool up, closed;
 };
 
-static uint64_t its_cluster(void *arg) { return ((struct stranger *)arg)->cluster_id; }
+static uint64_t stranger_cluster_id(void *arg) { return ((struct stranger *)arg)->cluster_id; }
 
-static int its_admit(void *arg, const struct transport_peer *peer, struct error *e)
+static int stranger_admit(void *arg, const struct transport_peer *peer, struct error *e)
 {
     (void)arg;
     (void)peer;
@@ -22,8 +22,8 @@ static int its_admit(void *arg, const struct transport_peer *peer, struct error 
     return 0;
 }
 
-static void its_frame(void *arg, const struct transport_peer *peer, enum transport_channel ch,
-                      const uint8_t *data, size_t len)
+static void stranger_on_frame(void *arg, const struct transport_peer *peer,
+                              enum transport_channel ch, const uint8_t *data, size_t len)
 {
     (void)arg;
     (void)peer;
@@ -32,8 +32,8 @@ static void its_frame(void *arg, const struct transport_peer *peer, enum transpo
     (void)len;
 }
 
-static void its_link(void *arg, const char *address, bool up, const struct transport_peer *peer,
-                     const struct error *why)
+static void stranger_on_link(void *arg, const char *address, bool up,
+                             const struct transport_peer *peer, const struct error *why)
 {
     (void)address;
     (void)peer;
@@ -41,7 +41,7 @@ static void its_link(void *arg, const char *address, bool up, const struct trans
     ((struct stranger *)arg)->up = up;
 }
 
-static void its_accept(void *arg, struct env_stream *stream)
+static void stranger_accept(void *arg, struct env_stream *stream)
 {
     transport_accept(((struct stranger *)arg)->t, stream);
 }
@@ -60,13 +60,13 @@ static void stranger_start(struct world *w, struct stranger *s, uint64_t cluster
                                    .address = "z:1",
                                    .version = 1,
                                    .feature_level = FEATURE_LEVEL,
-                                   .cluster_id = its_cluster,
-                                   .admit = its_admit,
-                                   .frame = its_frame,
-                                   .link = its_link,
+                                   .cluster_id = stranger_cluster_id,
+                                   .admit = stranger_admit,
+                                   .frame = stranger_on_frame,
+                                   .link = stranger_on_link,
                                    .arg = s };
     assert_int_equal(transport_new(s->env, &o, &s->t, &e), 0);
-    sim_listen(s->env, its_accept, s);
+    sim_listen(s->env, stranger_accept, s);
     for (unsigned i = 0; i < w->count; i++) {
         transport_connect(s->t, w->nodes[i].address);
     }
@@ -81,7 +81,7 @@ static void stranger_stop(struct world *w, struct stranger *s)
 }
 
 /* Appends a plausible random frame: a known kind followed by small, huge or random values. */
-static void put_nonsense(struct world *w, struct buf *b)
+static void put_random_frame(struct world *w, struct buf *b)
 {
     buf_put_u8(b, (uint8_t)sim_rand(w->sim, 16));
     uint64_t n = sim_rand(w->sim, 12);
@@ -97,7 +97,7 @@ static void put_nonsense(struct world *w, struct buf *b)
 }
 
 /* Random frames on every channel are harmless, whether or not the sender has the cluster's ID. */
-static void test_noise(void **state)
+static void test_random_frames_are_harmless(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 6; seed++) {
@@ -108,7 +108,7 @@ static void test_noise(void **state)
         stranger_start(w, &s, seed % 2 ? node_status(&w->nodes[0]).cluster_id : 0);
         for (int i = 0; i < 3000; i++) {
             struct buf b = BUF_INIT;
-            put_nonsense(w, &b);
+            put_random_frame(w, &b);
             enum transport_channel ch = (enum transport_channel)(1 + sim_rand(w->sim, 3));
             (void)transport_send(s.t, w->nodes[sim_rand(w->sim, 3)].address, ch, &b);
             if (i % 50 == 0) {
@@ -135,7 +135,7 @@ static void send_words(struct stranger *s, const char *to, enum wire_kind kind, 
 
 /* Well-formed frames from a non-member are ignored, including echoes, digests, clock samples,
  * snapshots and bootstrap frames. */
-static void test_lies(void **state)
+static void test_frames_from_non_member_are_ignored(void **state)
 {
     (void)state;
     struct world *w = world_new(31, 3);
@@ -205,8 +205,8 @@ static void test_impossible_clock(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_noise),
-        cmocka_unit_test(test_lies),
+        cmocka_unit_test(test_random_frames_are_harmless),
+        cmocka_unit_test(test_frames_from_non_member_are_ignored),
         cmocka_unit_test(test_impossible_clock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

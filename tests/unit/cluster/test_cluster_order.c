@@ -124,7 +124,7 @@ static void test_pipeline(void **state)
 
 /* A follower accepts a commit notice only from its leader, in the current term, and as far as their
  * logs are known to match. */
-static void test_told_commits(void **state)
+static void test_commit_notice_is_validated(void **state)
 {
     (void)state;
     struct world *w = world_new(43, 3);
@@ -171,7 +171,7 @@ static void check_stored(struct world *w)
 
 /* A new leader replaces entries while a follower is still writing them. The old write must not
  * confirm the new entries when it completes (invariant AP2). */
-static void test_cut_appends_do_not_count(void **state)
+static void test_truncated_appends_do_not_count(void **state)
 {
     (void)state;
     struct world *w = world_new(41, 5);
@@ -243,7 +243,7 @@ static bool leads_now(void *arg)
 static void test_old_echoes_prove_nothing(void **state)
 {
     (void)state;
-    unsigned shown = 0;
+    unsigned reproduced = 0;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct world *w = world_new(seed, 3);
         struct sim_network net = { 5000, 5000, 0, 0 };
@@ -277,16 +277,16 @@ static void test_old_echoes_prove_nothing(void **state)
         sim_block(w->sim, third->address, old->address, false);
         assert_true(sim_run_until(w->sim, 10000, read_done, &second));
         assert_true(!stale || second.status != 0);
-        shown += stale && first.done && first.status == 0;
+        reproduced += stale && first.done && first.status == 0;
         sim_heal(w->sim);
         world_check(w);
         world_free(w);
     }
-    assert_true(shown > 0);
+    assert_true(reproduced > 0);
 }
 
 /* Followers apply the last write of a burst without waiting for a heartbeat. */
-static void test_followers_hear_of_commits(void **state)
+static void test_followers_apply_without_heartbeat(void **state)
 {
     (void)state;
     struct world *w = world_new(25, 3);
@@ -307,7 +307,8 @@ static void test_followers_hear_of_commits(void **state)
 
 /* Starts the cluster, kills a follower and commits `groups` entries without it. Returns that
  * follower. */
-static struct node *start_without(struct world *w, unsigned groups, struct node **leader)
+static struct node *start_with_lagging_follower(struct world *w, unsigned groups,
+                                                struct node **leader)
 {
     world_start(w);
     world_propose(w, 2);
@@ -328,7 +329,7 @@ static void test_slow_snapshot_is_sent_once(void **state)
     struct sim_network net = { 40000, 40000, 0, 0 };
     w->snapshot_bytes = 512 * 1024;
     w->value_bytes = 60000;
-    struct node *l, *away = start_without(w, 200, &l);
+    struct node *l, *away = start_with_lagging_follower(w, 200, &l);
     assert_true(node_status(l).snapshot_index > 10);
     sim_set_network(w->sim, &net);
     node_start(away);
@@ -358,7 +359,7 @@ static void test_newer_snapshot_while_one_is_sent(void **state)
     struct error e = { 0 };
     w->snapshot_bytes = 16 * 1024;
     w->value_bytes = 2000;
-    struct node *l, *away = start_without(w, 60, &l);
+    struct node *l, *away = start_with_lagging_follower(w, 60, &l);
     node_start(away);
     while (away->c->snapshot_state->receiving == NULL) {
         assert_true(sim_step(w->sim));
@@ -386,7 +387,7 @@ static void test_snapshot_on_a_slow_disk(void **state)
     uint64_t sent = 0, total = 0;
     w->snapshot_bytes = 64 * 1024;
     w->value_bytes = 2000;
-    struct node *l, *away = start_without(w, 200, &l);
+    struct node *l, *away = start_with_lagging_follower(w, 200, &l);
     node_start(away);
     while (total == 0 || sent < total) { /* Wait until all data chunks are acknowledged. */
         assert_true(sim_step(w->sim));
@@ -413,7 +414,7 @@ static void count_errors(void *arg, enum log_level level, const char *module, co
 
 /* If the leader's newest snapshot file is damaged, it logs one error and writes a new snapshot for
  * the follower, even without newer entries. */
-static void test_damaged_snapshot_is_written_anew(void **state)
+static void test_damaged_snapshot_is_rewritten(void **state)
 {
     (void)state;
     for (unsigned newer = 0; newer < 2; newer++) {
@@ -421,7 +422,7 @@ static void test_damaged_snapshot_is_written_anew(void **state)
         char path[128];
         w->snapshot_bytes = 64 * 1024;
         w->value_bytes = 2000;
-        struct node *l, *away = start_without(w, 200, &l);
+        struct node *l, *away = start_with_lagging_follower(w, 200, &l);
         cluster_snapshot(l->c, on_nothing, NULL);
         sim_run(w->sim, 1000);
         assert_true(node_status(l).snapshot_index == node_status(l).applied);
@@ -454,14 +455,14 @@ static void count_snapshot_lines(void *arg, enum log_level level, const char *mo
 
 /* A snapshot that a follower rejects because of a full disk is resent with backoff. It arrives soon
  * after there is space, or immediately if the follower restarts. */
-static void test_refused_snapshot_is_sent_after_a_pause(void **state)
+static void test_rejected_snapshot_is_resent_with_backoff(void **state)
 {
     (void)state;
-    for (unsigned anew = 0; anew < 2; anew++) {
-        struct world *w = world_new(47 + anew, 3);
+    for (unsigned restart = 0; restart < 2; restart++) {
+        struct world *w = world_new(47 + restart, 3);
         w->snapshot_bytes = 64 * 1024;
         w->value_bytes = 2000;
-        struct node *l, *away = start_without(w, 200, &l);
+        struct node *l, *away = start_with_lagging_follower(w, 200, &l);
         snapshot_lines = 0;
         log_set_sink(count_snapshot_lines, w);
         node_start(away);
@@ -471,11 +472,11 @@ static void test_refused_snapshot_is_sent_after_a_pause(void **state)
         assert_in_range(l->c->snapshot_state->transfers, 3, 6);
         assert_in_range(snapshot_lines, 2, 6);
         sim_set_disk_bytes(away->env, UINT64_C(1) << 40);
-        if (anew == 1) {
+        if (restart == 1) {
             node_crash(away, SIM_KILL);
             node_start(away);
         }
-        assert_true(sim_run_until(w->sim, anew == 1 ? 2000 : 10000, is_restored, away));
+        assert_true(sim_run_until(w->sim, restart == 1 ? 2000 : 10000, is_restored, away));
         world_check(w);
         world_free(w);
     }
@@ -516,7 +517,7 @@ static void test_failed_snapshot_is_tried_again(void **state)
 }
 
 /* Delivers a Raft message from `from` to `to` immediately, bypassing the simulated network. */
-static void hand(struct node *from, struct node *to, const struct raft_message *m)
+static void inject_message(struct node *from, struct node *to, const struct raft_message *m)
 {
     struct transport_peer peer = { .node_id = from->c->raft.id,
                                    .cluster_id = node_status(from).cluster_id };
@@ -528,14 +529,14 @@ static void hand(struct node *from, struct node *to, const struct raft_message *
     buf_free(&frame);
 }
 
-static void hand_rejection(struct node *from, struct node *to, uint64_t rejected)
+static void inject_rejection(struct node *from, struct node *to, uint64_t rejected)
 {
     struct raft_message m = { .type = RAFT_APPEND_ENTRIES_RESULT };
     m.append_entries_result.version = 1;
     m.append_entries_result.term = node_status(to).term;
     m.append_entries_result.rejected = rejected;
     m.append_entries_result.last_log_index = rejected - 1;
-    hand(from, to, &m);
+    inject_message(from, to, &m);
 }
 
 /* A late rejection of an entry that the follower has since acknowledged does not stop replication
@@ -555,7 +556,7 @@ static void test_late_rejection(void **state)
     away->outside = true;
     /* The leader starts probing the follower, and drops the connection with its queued frames. */
     sim_run(w->sim, 12000);
-    hand_rejection(away, l, match);
+    inject_rejection(away, l, match);
     world_propose(w, 2);
     sim_heal(w->sim);
     away->outside = false;
@@ -564,7 +565,7 @@ static void test_late_rejection(void **state)
 }
 
 /* Delivers a heartbeat whose previous log index is `prev`. */
-static void hand_heartbeat(struct node *from, struct node *to, uint64_t prev)
+static void inject_heartbeat(struct node *from, struct node *to, uint64_t prev)
 {
     struct raft_message m = { .type = RAFT_APPEND_ENTRIES };
     m.append_entries.version = 1;
@@ -572,7 +573,7 @@ static void hand_heartbeat(struct node *from, struct node *to, uint64_t prev)
     m.append_entries.prev_log_index = prev;
     m.append_entries.prev_log_term = log_cache_term(&from->c->log, prev);
     m.append_entries.leader_commit = node_status(from).commit;
-    hand(from, to, &m);
+    inject_message(from, to, &m);
 }
 
 /* A follower accepts an AppendEntries that starts before its compacted log (invariant R4). This
@@ -592,7 +593,7 @@ static void test_append_from_before_the_log(void **state)
     /* The log was compacted, but some entries before the snapshot were kept. */
     assert_in_range(first, 5, f->c->log.snapshot_index - 1);
     for (uint64_t back = 0; back < 4; back++) {
-        hand_heartbeat(l, f, first - back);
+        inject_heartbeat(l, f, first - back);
         assert_false(f->c->driver_state->step_rejected);
     }
     world_propose(w, 2);
@@ -601,7 +602,7 @@ static void test_append_from_before_the_log(void **state)
 }
 
 /* An entry that was not built for the open batch never reaches the log. */
-static void test_wrong_entry(void **state)
+static void test_entry_for_another_batch_is_rejected(void **state)
 {
     (void)state;
     struct world *w = world_new(23, 3);
@@ -674,18 +675,18 @@ int main(void)
         cmocka_unit_test(test_append_and_send_in_parallel),
         cmocka_unit_test(test_pipeline),
         cmocka_unit_test(test_old_echoes_prove_nothing),
-        cmocka_unit_test(test_followers_hear_of_commits),
-        cmocka_unit_test(test_told_commits),
-        cmocka_unit_test(test_cut_appends_do_not_count),
+        cmocka_unit_test(test_followers_apply_without_heartbeat),
+        cmocka_unit_test(test_commit_notice_is_validated),
+        cmocka_unit_test(test_truncated_appends_do_not_count),
         cmocka_unit_test(test_slow_snapshot_is_sent_once),
         cmocka_unit_test(test_newer_snapshot_while_one_is_sent),
-        cmocka_unit_test(test_damaged_snapshot_is_written_anew),
+        cmocka_unit_test(test_damaged_snapshot_is_rewritten),
         cmocka_unit_test(test_snapshot_on_a_slow_disk),
-        cmocka_unit_test(test_refused_snapshot_is_sent_after_a_pause),
+        cmocka_unit_test(test_rejected_snapshot_is_resent_with_backoff),
         cmocka_unit_test(test_failed_snapshot_is_tried_again),
         cmocka_unit_test(test_late_rejection),
         cmocka_unit_test(test_append_from_before_the_log),
-        cmocka_unit_test(test_wrong_entry),
+        cmocka_unit_test(test_entry_for_another_batch_is_rejected),
         cmocka_unit_test(test_older_log_with_higher_term),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

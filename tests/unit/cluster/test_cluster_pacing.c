@@ -55,7 +55,7 @@ static struct node *find_paced(struct node *l)
 }
 
 /* Only a majority syncs every entry. The other nodes sync rarely, and no commit waits for them. */
-static void test_majority_alone_syncs_each(void **state)
+static void test_only_majority_syncs_each_entry(void **state)
 {
     (void)state;
     for (unsigned count = 2; count <= NODES_MAX; count++) {
@@ -69,7 +69,7 @@ static void test_majority_alone_syncs_each(void **state)
 }
 
 /* After the last write of a burst, held-back entries are sent without waiting for a heartbeat. */
-static void test_held_entries_leave(void **state)
+static void test_held_entries_are_sent_after_burst(void **state)
 {
     (void)state;
     struct world *w = quick_world(7, 3);
@@ -85,7 +85,7 @@ static void test_held_entries_leave(void **state)
     world_free(w);
 }
 
-static struct node *silence_quick(struct node *l)
+static struct node *pause_fastest_follower(struct node *l)
 {
     struct node *paced = find_paced(l), *quick = l->w->nodes;
     while (quick == l || quick == paced) {
@@ -96,11 +96,11 @@ static struct node *silence_quick(struct node *l)
 }
 
 /* Under continuous load, a silent follower delays a commit by at most PACE_MS. */
-static void test_silent_follower_without_lull(void **state)
+static void test_silent_follower_under_load(void **state)
 {
     (void)state;
     struct world *w = quick_world(11, 3);
-    struct node *l = world_wait_leader(w), *quick = silence_quick(l);
+    struct node *l = world_wait_leader(w), *quick = pause_fastest_follower(l);
     uint64_t before = node_status(l).applied;
     for (unsigned ms = 0; ms <= PACE_MS; ms += PACE_LULL_MS - 1) {
         struct error e = { 0 };
@@ -114,11 +114,11 @@ static void test_silent_follower_without_lull(void **state)
 }
 
 /* If the fastest follower stops responding, only one commit is delayed. */
-static void test_silent_follower_loses_its_place(void **state)
+static void test_silent_follower_delays_one_commit(void **state)
 {
     (void)state;
     struct world *w = quick_world(8, 3);
-    struct node *l = world_wait_leader(w), *quick = silence_quick(l);
+    struct node *l = world_wait_leader(w), *quick = pause_fastest_follower(l);
     assert_in_range(commit_many(l, 1), 0, PACE_LULL_MS + 1);
     assert_in_range(commit_many(l, COMMITS), 1, COMMITS / 2);
     sim_resume(quick->env);
@@ -158,7 +158,7 @@ static void test_leader_dies_with_held_entries(void **state)
 
 /* Runs a cluster of two until a new entry tells the follower that the previous one has committed,
  * and returns the follower. */
-static struct node *tell_commit_by_entry(struct world *w, uint64_t write_us)
+static struct node *run_until_entry_carries_commit(struct world *w, uint64_t write_us)
 {
     struct error e = { 0 };
     struct node *l = world_wait_leader(w), *f = &w->nodes[l == &w->nodes[0]];
@@ -178,7 +178,7 @@ static void test_follower_writes_before_it_applies(void **state)
 {
     (void)state;
     struct world *w = quick_world(12, 2);
-    struct node *f = tell_commit_by_entry(w, 100);
+    struct node *f = run_until_entry_carries_commit(w, 100);
     uint64_t commit = node_status(f).commit, began = sim_now(w->sim);
     while (node_status(f).applied < commit) {
         assert_true(sim_step(w->sim));
@@ -193,7 +193,7 @@ static void test_slow_write_does_not_hold_up_applying(void **state)
 {
     (void)state;
     struct world *w = quick_world(13, 2);
-    struct node *f = tell_commit_by_entry(w, 100000);
+    struct node *f = run_until_entry_carries_commit(w, 100000);
     sim_run(w->sim, APPLY_WAIT_MS + 1);
     assert_int_equal(node_status(f).applied, node_status(f).commit);
     assert_int_not_equal(appends_oldest(f->c), 0);
@@ -203,10 +203,10 @@ static void test_slow_write_does_not_hold_up_applying(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_majority_alone_syncs_each),
-        cmocka_unit_test(test_held_entries_leave),
-        cmocka_unit_test(test_silent_follower_without_lull),
-        cmocka_unit_test(test_silent_follower_loses_its_place),
+        cmocka_unit_test(test_only_majority_syncs_each_entry),
+        cmocka_unit_test(test_held_entries_are_sent_after_burst),
+        cmocka_unit_test(test_silent_follower_under_load),
+        cmocka_unit_test(test_silent_follower_delays_one_commit),
         cmocka_unit_test(test_follower_with_clients_is_not_paced),
         cmocka_unit_test(test_leader_dies_with_held_entries),
         cmocka_unit_test(test_follower_writes_before_it_applies),

@@ -58,7 +58,7 @@ static void check_entries(struct world *w, uint32_t level)
 }
 
 /* Once all members support a higher level, every node switches to it. */
-static void test_raised(void **state)
+static void test_level_is_raised(void **state)
 {
     (void)state;
     struct world *w = start(1, 3, 3, 3);
@@ -90,7 +90,7 @@ static void test_oldest_member_decides(void **state)
 }
 
 /* The level is not raised while a member is down, because its version is unknown. */
-static void test_absent_member_holds(void **state)
+static void test_absent_member_blocks_raise(void **state)
 {
     (void)state;
     struct world *w = start(3, 1, 1, 1);
@@ -110,7 +110,7 @@ static void test_absent_member_holds(void **state)
 
 /* The level that a member announced before it went down does not count, because it may return as an
  * older version. */
-static void test_gone_member_holds(void **state)
+static void test_earlier_announcement_does_not_count(void **state)
 {
     (void)state;
     struct world *w = start(7, 3, 1, 3);
@@ -129,7 +129,7 @@ static void test_gone_member_holds(void **state)
 
 /* Checks that the level survives restarts and snapshots. An older version must fail to start on
  * such data, suggest an upgrade and leave the data intact. */
-static void check_older_refused(uint64_t seed, uint64_t snapshot_bytes)
+static void check_older_version_rejected(uint64_t seed, uint64_t snapshot_bytes)
 {
     struct world *w = world_new(seed, 3);
     w->snapshot_bytes = snapshot_bytes;
@@ -170,17 +170,17 @@ static void check_older_refused(uint64_t seed, uint64_t snapshot_bytes)
     world_free(w);
 }
 
-static void test_older_program_is_refused(void **state)
+static void test_older_version_does_not_start(void **state)
 {
     (void)state;
-    check_older_refused(4, 0);
-    check_older_refused(5, 1000);
-    check_older_refused(8, 1);
+    check_older_version_rejected(4, 0);
+    check_older_version_rejected(5, 1000);
+    check_older_version_rejected(8, 1);
 }
 
 /* The handshake rejects a node whose level is too low and tells it why. After an upgrade, the node
  * learns how to join. */
-static void test_handshake_refuses_older(void **state)
+static void test_handshake_rejects_older_version(void **state)
 {
     (void)state;
     struct world *w = start(6, 2, 2, 2);
@@ -210,12 +210,12 @@ static void test_handshake_refuses_older(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_raised),
+        cmocka_unit_test(test_level_is_raised),
         cmocka_unit_test(test_oldest_member_decides),
-        cmocka_unit_test(test_absent_member_holds),
-        cmocka_unit_test(test_gone_member_holds),
-        cmocka_unit_test(test_older_program_is_refused),
-        cmocka_unit_test(test_handshake_refuses_older),
+        cmocka_unit_test(test_absent_member_blocks_raise),
+        cmocka_unit_test(test_earlier_announcement_does_not_count),
+        cmocka_unit_test(test_older_version_does_not_start),
+        cmocka_unit_test(test_handshake_rejects_older_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,7 +42,7 @@ static void test_remove(void **state)
 {
     (void)state;
     for (uint64_t seed = 30; seed < 36; seed++) {
-        struct world *w = house(seed, 5, 5);
+        struct world *w = start_members(seed, 5, 5);
         struct node *gone = seed % 2 == 0 ? world_leader(w) : follower(w);
         struct node *by = seed % 3 == 0 ? gone : follower(w);
         uint64_t term = gone == world_leader(w) ? node_status(gone).term : 0;
@@ -75,7 +75,7 @@ static void test_down_to_one(void **state)
 {
     (void)state;
     for (uint64_t seed = 40; seed < 44; seed++) {
-        struct world *w = house(seed, 3, 3);
+        struct world *w = start_members(seed, 3, 3);
         for (unsigned left = 3; left > 1; left--) {
             struct node *gone = seed % 2 == 0 ? world_leader(w) : follower(w);
             assert_int_equal(change_member(follower(w), CHANGE_REMOVE, gone->address, ""), 0);
@@ -84,9 +84,9 @@ static void test_down_to_one(void **state)
             assert_int_equal(voters(w), left - 1);
         }
         struct node *last = world_leader(w);
-        struct asking a = want(last, CHANGE_REMOVE, last->address, "");
+        struct change_attempt a = change_attempt_new(last, CHANGE_REMOVE, last->address, "");
         a.change.force = true;
-        assert_int_equal(finish(&a), ERR_CONFLICT);
+        assert_int_equal(finish_change(&a), ERR_CONFLICT);
         assert_non_null(strstr(a.st.text, "last voter"));
         node_crash(last, SIM_POWER_LOSS);
         node_start(last);
@@ -108,12 +108,13 @@ static void test_down_to_one(void **state)
 static void test_remove_would_lose_quorum(void **state)
 {
     (void)state;
-    struct world *w = house(45, 3, 3);
+    struct world *w = start_members(45, 3, 3);
     struct node *dead = follower(w);
     node_crash(dead, SIM_KILL);
     sim_run(w->sim, 1000);
-    struct asking a = want(follower(w), CHANGE_REMOVE, follower(w)->address, "");
-    assert_int_equal(finish(&a), ERR_CONFLICT);
+    struct change_attempt a =
+        change_attempt_new(follower(w), CHANGE_REMOVE, follower(w)->address, "");
+    assert_int_equal(finish_change(&a), ERR_CONFLICT);
     assert_non_null(strstr(a.st.text, "the cluster would stop"));
     assert_int_equal(change_member(follower(w), CHANGE_REMOVE, dead->address, ""), 0);
     dead->outside = true;
@@ -123,10 +124,10 @@ static void test_remove_would_lose_quorum(void **state)
 }
 
 /* A node can be removed and added repeatedly, with its old data or with an empty disk. */
-static void test_again_and_again(void **state)
+static void test_remove_and_add_repeatedly(void **state)
 {
     (void)state;
-    struct world *w = house(46, 3, 3);
+    struct world *w = start_members(46, 3, 3);
     for (unsigned round = 0; round < 6; round++) {
         struct node *n = round % 3 == 0 ? world_leader(w) : follower(w);
         assert_int_equal(change_member(n, CHANGE_REMOVE, n->address, ""), 0);
@@ -153,7 +154,7 @@ static void test_replace_wiped(void **state)
 {
     (void)state;
     for (uint64_t seed = 50; seed < 55; seed++) {
-        struct world *w = house(seed, 3, 3);
+        struct world *w = start_members(seed, 3, 3);
         struct node *n = seed % 2 == 0 ? world_leader(w) : follower(w);
         node_crash(n, SIM_KILL);
         wipe(n);
@@ -163,8 +164,8 @@ static void test_replace_wiped(void **state)
         sim_run(w->sim, 3000);
         assert_int_equal(node_status(n).role, ROLE_FOUNDING);
         assert_non_null(strstr(node_status(n).waiting, "replace-node"));
-        struct asking a = want(follower(w), CHANGE_ADD, n->address, "");
-        assert_int_equal(finish(&a), ERR_CONFLICT);
+        struct change_attempt a = change_attempt_new(follower(w), CHANGE_ADD, n->address, "");
+        assert_int_equal(finish_change(&a), ERR_CONFLICT);
         assert_non_null(strstr(a.st.hint, "replace-node"));
         assert_int_equal(change_member(follower(w), CHANGE_REPLACE, n->address, n->address), 0);
         n->outside = false;
@@ -177,24 +178,24 @@ static void test_replace_wiped(void **state)
 
 /* If the new node crashes after the old identity at its address was removed, the result says so,
  * and the suggested add-node command works. */
-static void test_replaced_half(void **state)
+static void test_replace_fails_halfway(void **state)
 {
     (void)state;
-    struct world *w = house(57, 3, 3);
+    struct world *w = start_members(57, 3, 3);
     struct node *n = follower(w), *l = world_leader(w);
     node_crash(n, SIM_KILL);
     wipe(n);
     n->outside = true;
     node_start(n);
     sim_run(w->sim, 3000);
-    struct asking a = want(l, CHANGE_REPLACE, n->address, n->address);
+    struct change_attempt a = change_attempt_new(l, CHANGE_REPLACE, n->address, n->address);
     const struct raft_server *s;
     while ((s = member_by_address(l->c, n->address)) != NULL && s->role == RAFT_VOTER) {
         (void)poll_done(&a);
         assert_true(sim_step(w->sim));
     }
     node_crash(n, SIM_KILL);
-    assert_int_equal(finish(&a), ERR_LIMIT);
+    assert_int_equal(finish_change(&a), ERR_LIMIT);
     assert_non_null(strstr(a.st.text, "the old identity was removed"));
     assert_non_null(strstr(a.st.text, "2 voters are left: run add-node"));
     assert_null(strstr(a.st.text, "as they were"));
@@ -214,7 +215,7 @@ static void test_away_while_others_were_replaced(void **state)
 {
     (void)state;
     for (uint64_t seed = 300; seed < 306; seed++) {
-        struct world *w = house(seed, 5, 5);
+        struct world *w = start_members(seed, 5, 5);
         struct node *away = follower(w);
         node_crash(away, SIM_KILL);
         away->outside = true;
@@ -249,11 +250,11 @@ static void test_away_while_others_were_replaced(void **state)
 
 /* A node can be replaced by one at another address, whether it is a follower, the leader or
  * down. */
-static void test_replace_other(void **state)
+static void test_replace_with_another_address(void **state)
 {
     (void)state;
     for (uint64_t seed = 60; seed < 66; seed++) {
-        struct world *w = house(seed, 3, 4);
+        struct world *w = start_members(seed, 3, 4);
         struct node *old = seed % 2 == 0 ? world_leader(w) : follower(w);
         node_start(&w->nodes[3]);
         if (seed % 3 == 0) {
@@ -277,7 +278,7 @@ static void test_leader_dies(void **state)
 {
     (void)state;
     for (uint64_t seed = 100; seed < 148; seed++) {
-        struct world *w = house(seed, 3, 4);
+        struct world *w = start_members(seed, 3, 4);
         struct node *by = follower(w), *leader = world_leader(w), *d = &w->nodes[3];
         int kind = seed % 3 == 0 ? CHANGE_ADD : seed % 3 == 1 ? CHANGE_REMOVE : CHANGE_REPLACE;
         uint64_t wait = (seed - 100) / 3 * 20;
@@ -285,9 +286,10 @@ static void test_leader_dies(void **state)
             node_start(d);
             sim_run(w->sim, 1500);
         }
-        struct asking a = kind == CHANGE_ADD      ? want(by, kind, "d:1", "")
-                          : kind == CHANGE_REMOVE ? want(by, kind, leader->address, "")
-                                                  : want(by, kind, leader->address, "d:1");
+        struct change_attempt a = kind == CHANGE_ADD ? change_attempt_new(by, kind, "d:1", "")
+                                  : kind == CHANGE_REMOVE
+                                      ? change_attempt_new(by, kind, leader->address, "")
+                                      : change_attempt_new(by, kind, leader->address, "d:1");
         sim_run_until(w->sim, wait, poll_done, &a);
         node_crash(leader, SIM_POWER_LOSS);
         bool twice = seed % 2 == 0;
@@ -300,7 +302,7 @@ static void test_leader_dies(void **state)
         } else {
             node_start(leader);
         }
-        int code = finish(&a);
+        int code = finish_change(&a);
         sim_run(w->sim, 3000);
         unsigned n = voters(w);
         if (code == 0) {
@@ -324,16 +326,16 @@ static void test_leader_dies(void **state)
 }
 
 /* Two concurrent changes from different nodes both succeed, one after the other. */
-static void test_two_at_once(void **state)
+static void test_concurrent_changes(void **state)
 {
     (void)state;
     int seen = 0;
     for (uint64_t seed = 70; seed < 75; seed++) {
-        struct world *w = house(seed, 3, 5);
+        struct world *w = start_members(seed, 3, 5);
         node_start(&w->nodes[3]);
         node_start(&w->nodes[4]);
-        struct asking a = want(world_leader(w), CHANGE_ADD, "d:1", "");
-        struct asking b = want(follower(w), CHANGE_ADD, "e:1", "");
+        struct change_attempt a = change_attempt_new(world_leader(w), CHANGE_ADD, "d:1", "");
+        struct change_attempt b = change_attempt_new(follower(w), CHANGE_ADD, "e:1", "");
         for (unsigned i = 0; i < 2000 && (a.st.stage != STAGE_DONE || b.st.stage != STAGE_DONE);
              i++) {
             (void)poll_done(&a);
@@ -356,7 +358,7 @@ static void test_two_at_once(void **state)
 static void test_no_quorum(void **state)
 {
     (void)state;
-    struct world *w = house(80, 3, 4);
+    struct world *w = start_members(80, 3, 4);
     struct node *l = world_leader(w);
     for (unsigned i = 0; i < 3; i++) {
         if (&w->nodes[i] != l) {
@@ -383,11 +385,11 @@ static void test_no_quorum(void **state)
 
 /* If the leader can only send or only receive, no acknowledged write is lost, and a change succeeds
  * after the network is repaired. */
-static void test_one_way_cut(void **state)
+static void test_one_way_partition(void **state)
 {
     (void)state;
     for (uint64_t seed = 400; seed < 408; seed++) {
-        struct world *w = house(seed, 3, 4);
+        struct world *w = start_members(seed, 3, 4);
         struct node *l = world_leader(w);
         sim_block(w->sim, seed % 2 == 0 ? "*" : l->address, seed % 2 == 0 ? l->address : "*", true);
         l->outside = true;
@@ -401,10 +403,10 @@ static void test_one_way_cut(void **state)
         }
         node_start(&w->nodes[3]);
         struct node *by = follower(w);
-        struct asking a = want(by, CHANGE_ADD, "d:1", "");
+        struct change_attempt a = change_attempt_new(by, CHANGE_ADD, "d:1", "");
         (void)sim_run_until(w->sim, 5000, poll_done, &a);
         sim_heal(w->sim);
-        assert_int_equal(finish(&a), 0);
+        assert_int_equal(finish_change(&a), 0);
         l->outside = w->nodes[3].outside = false;
         world_propose(w, 3);
         assert_int_equal(voters(w), 4);
@@ -417,7 +419,7 @@ static void test_one_way_cut(void **state)
 static void test_transfer(void **state)
 {
     (void)state;
-    struct world *w = house(81, 3, 3);
+    struct world *w = start_members(81, 3, 3);
     for (unsigned i = 0; i < 6; i++) {
         struct node *to = &w->nodes[i % 3];
         assert_int_equal(
@@ -474,15 +476,15 @@ static void test_join_by_snapshot(void **state)
 
 /* A sole voter crashes while only its own disk has the promotion of a second node. That node still
  * thinks it is a learner, but its vote is needed (workaround 13 in docs/internals/raft.md). */
-static void test_promoted_unknowingly(void **state)
+static void test_learner_votes_before_it_sees_its_promotion(void **state)
 {
     (void)state;
-    unsigned met = 0;
+    unsigned reproduced = 0;
     for (uint64_t seed = 60; seed < 70; seed++) {
-        struct world *w = house(seed, 1, 2);
+        struct world *w = start_members(seed, 1, 2);
         struct node *a = &w->nodes[0], *b = &w->nodes[1];
         node_start(b);
-        struct asking add = want(a, CHANGE_ADD, "b:1", "");
+        struct change_attempt add = change_attempt_new(a, CHANGE_ADD, "b:1", "");
         while (voters_count(a->c) < 2 && add.st.stage != STAGE_DONE) {
             (void)poll_done(&add);
             assert_true(sim_step(w->sim));
@@ -492,39 +494,39 @@ static void test_promoted_unknowingly(void **state)
         node_crash(a, SIM_KILL);
         sim_heal(w->sim);
         node_start(a);
-        met += voters_count(b->c) == 1;
+        reproduced += voters_count(b->c) == 1;
         b->outside = false;
         world_propose(w, 3);
         assert_int_equal(voters(w), 2);
         world_check(w);
         world_free(w);
     }
-    assert_true(met > 0);
+    assert_true(reproduced > 0);
 }
 
 /* Many concurrent write probes all succeed, and share a few log entries. */
 static void test_many_probes(void **state)
 {
     (void)state;
-    enum { ASKERS = 40 };
-    struct world *w = house(61, 3, 3);
-    struct asking a[ASKERS];
+    enum { PROBES = 40 };
+    struct world *w = start_members(61, 3, 3);
+    struct change_attempt a[PROBES];
     struct node *l = world_wait_leader(w);
     uint64_t last = node_status(l).last;
-    for (unsigned i = 0; i < ASKERS; i++) {
-        a[i] = want(&w->nodes[i % 3], CHANGE_PROBE, "", "");
+    for (unsigned i = 0; i < PROBES; i++) {
+        a[i] = change_attempt_new(&w->nodes[i % 3], CHANGE_PROBE, "", "");
         a[i].change.timeout_ms = 5000;
     }
     unsigned done = 0;
-    for (unsigned turn = 0; done < ASKERS; turn++) {
+    for (unsigned turn = 0; done < PROBES; turn++) {
         assert_in_range(turn, 0, 300);
         sim_run(w->sim, 10);
         done = 0;
-        for (unsigned i = 0; i < ASKERS; i++) {
+        for (unsigned i = 0; i < PROBES; i++) {
             done += poll_done(&a[i]);
         }
     }
-    for (unsigned i = 0; i < ASKERS; i++) {
+    for (unsigned i = 0; i < PROBES; i++) {
         assert_int_equal(a[i].st.code, 0);
         assert_true(a[i].st.last > last && a[i].st.match > 0);
     }
@@ -538,18 +540,18 @@ int main(void)
         cmocka_unit_test(test_remove),
         cmocka_unit_test(test_down_to_one),
         cmocka_unit_test(test_remove_would_lose_quorum),
-        cmocka_unit_test(test_again_and_again),
+        cmocka_unit_test(test_remove_and_add_repeatedly),
         cmocka_unit_test(test_replace_wiped),
-        cmocka_unit_test(test_replaced_half),
+        cmocka_unit_test(test_replace_fails_halfway),
         cmocka_unit_test(test_away_while_others_were_replaced),
-        cmocka_unit_test(test_replace_other),
+        cmocka_unit_test(test_replace_with_another_address),
         cmocka_unit_test(test_leader_dies),
-        cmocka_unit_test(test_two_at_once),
+        cmocka_unit_test(test_concurrent_changes),
         cmocka_unit_test(test_no_quorum),
-        cmocka_unit_test(test_one_way_cut),
+        cmocka_unit_test(test_one_way_partition),
         cmocka_unit_test(test_transfer),
         cmocka_unit_test(test_join_by_snapshot),
-        cmocka_unit_test(test_promoted_unknowingly),
+        cmocka_unit_test(test_learner_votes_before_it_sees_its_promotion),
         cmocka_unit_test(test_many_probes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,13 +16,13 @@ static void test_add_then_start(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
-        struct world *w = house(seed, 3, 4);
-        struct asking a = want(follower(w), CHANGE_ADD, "d:1", "");
+        struct world *w = start_members(seed, 3, 4);
+        struct change_attempt a = change_attempt_new(follower(w), CHANGE_ADD, "d:1", "");
         sim_run_until(w->sim, 3000, poll_done, &a);
         assert_int_equal(a.st.stage, STAGE_REACHING);
         assert_int_equal(voters(w), 3); /* Nothing has been logged yet. */
         node_start(&w->nodes[3]);
-        assert_int_equal(finish(&a), 0);
+        assert_int_equal(finish_change(&a), 0);
         w->nodes[3].outside = false;
         assert_int_equal(voters(w), 4);
         world_propose(w, 5);
@@ -34,11 +34,11 @@ static void test_add_then_start(void **state)
 
 /* A lagging member cannot convince a newly added node that it was removed, whether that node is
  * empty or has old data. */
-static void test_laggard_does_not_drive_away(void **state)
+static void test_lagging_member_does_not_evict_new_node(void **state)
 {
     (void)state;
     for (uint64_t seed = 500; seed < 516; seed++) {
-        struct world *w = house(seed, 3, 4);
+        struct world *w = start_members(seed, 3, 4);
         struct node *d = &w->nodes[3], *lags = follower(w), *leader = world_leader(w);
         bool old_disk = seed % 2 == 0;
         if (old_disk) {
@@ -66,7 +66,8 @@ static void test_laggard_does_not_drive_away(void **state)
 }
 
 /* Returns an original member other than `one` and `other`. */
-static struct node *founder_but(struct world *w, const struct node *one, const struct node *other)
+static struct node *original_member_except(struct world *w, const struct node *one,
+                                           const struct node *other)
 {
     struct node *n = &w->nodes[0];
     while (n == one || n == other) {
@@ -77,10 +78,10 @@ static struct node *founder_but(struct world *w, const struct node *one, const s
 
 /* A node that was down votes for a new member that is in its profile's list but not in its outdated
  * configuration. */
-static void test_vote_for_a_listed_stranger(void **state)
+static void test_vote_for_listed_unknown_member(void **state)
 {
     (void)state;
-    struct world *w = house(540, 3, 4);
+    struct world *w = start_members(540, 3, 4);
     struct node *d = &w->nodes[3], *l = world_leader(w), *away = follower(w);
     node_crash(away, SIM_KILL);
     away->outside = true; /* Ignore the node until it restarts. */
@@ -88,7 +89,8 @@ static void test_vote_for_a_listed_stranger(void **state)
     assert_int_equal(change_member(l, CHANGE_ADD, "d:1", ""), 0);
     d->outside = false;
     l = world_wait_leader(w);
-    struct node *gone = founder_but(w, away, l), *rest = founder_but(w, away, gone);
+    struct node *gone = original_member_except(w, away, l),
+                *rest = original_member_except(w, away, gone);
     assert_int_equal(change_member(l, CHANGE_REMOVE, gone->address, ""), 0);
     gone->outside = true;
     world_propose(w, 3);
@@ -107,12 +109,12 @@ static void test_vote_for_a_listed_stranger(void **state)
 
 /* Pings that a node missed before it became the leader do not mark it as unresponsive, because its
  * disk may have stalled. */
-static void test_new_leader_is_not_deaf(void **state)
+static void test_new_leader_is_not_unresponsive(void **state)
 {
     (void)state;
-    unsigned shown = 0;
+    unsigned reproduced = 0;
     for (uint64_t seed = 530; seed < 536; seed++) {
-        struct world *w = house(seed, 3, 3);
+        struct world *w = start_members(seed, 3, 3);
         struct node *old = world_leader(w), *x = old == &w->nodes[0] ? &w->nodes[1] : &w->nodes[0];
         uint64_t term = node_status(old).term;
         node_crash(old, SIM_KILL);
@@ -125,21 +127,21 @@ static void test_new_leader_is_not_deaf(void **state)
             assert_true(sim_step(w->sim));
         }
         assert_false(cluster_leader_deaf(x->c));
-        shown += node_status(x).role != ROLE_LEADER;
+        reproduced += node_status(x).role != ROLE_LEADER;
         node_start(old);
         world_check(w);
         world_free(w);
     }
-    assert_true(shown > 0);
+    assert_true(reproduced > 0);
 }
 
 /* A node that was connected long before it became a member got no pings. Neither it nor the leader
  * may count the other as unresponsive because of that. */
-static void test_new_member_is_not_deaf(void **state)
+static void test_new_member_is_not_unresponsive(void **state)
 {
     (void)state;
     for (uint64_t seed = 520; seed < 524; seed++) {
-        struct world *w = house(seed, 3, 4);
+        struct world *w = start_members(seed, 3, 4);
         struct node *d = &w->nodes[3], *leader = world_leader(w);
         node_start(d);
         sim_run(w->sim, 6000);
@@ -160,10 +162,10 @@ static void test_new_member_is_not_deaf(void **state)
 
 /* Adding an unreachable address times out without changing anything, and the next change
  * succeeds. */
-static void test_add_nobody(void **state)
+static void test_add_unreachable_node(void **state)
 {
     (void)state;
-    struct world *w = house(7, 3, 4);
+    struct world *w = start_members(7, 3, 4);
     uint64_t last = node_status(world_leader(w)).last;
     assert_int_equal(change_member(follower(w), CHANGE_ADD, "d:1", ""), ERR_NOTFOUND);
     assert_int_equal(node_status(world_leader(w)).last, last);
@@ -176,10 +178,10 @@ static void test_add_nobody(void **state)
 }
 
 /* Invalid changes are rejected immediately and add nothing to the log. */
-static void test_refusals(void **state)
+static void test_invalid_changes_are_rejected(void **state)
 {
     (void)state;
-    struct world *w = house(8, 3, 4);
+    struct world *w = start_members(8, 3, 4);
     uint64_t last = node_status(world_leader(w)).last;
     struct node *f = follower(w);
     assert_int_equal(change_member(f, CHANGE_ADD, "a:1", ""), ERR_CONFLICT);
@@ -198,16 +200,16 @@ static void test_refusals(void **state)
 static void test_add_of_another_cluster(void **state)
 {
     (void)state;
-    struct world *w = house(9, 3, 4);
+    struct world *w = start_members(9, 3, 4);
     w->nodes[3].list[0] = "d:1";
     w->nodes[3].list[1] = NULL;
     node_start(&w->nodes[3]);
     sim_run(w->sim, 2000);
     assert_int_equal(node_status(&w->nodes[3]).role, ROLE_LEADER);
-    struct asking a = want(&w->nodes[0], CHANGE_ADD, "d:1", "");
+    struct change_attempt a = change_attempt_new(&w->nodes[0], CHANGE_ADD, "d:1", "");
     /* Hide the node from world_leader(), because it leads the other cluster. */
     w->nodes[3].paused = true;
-    assert_int_equal(finish(&a), ERR_CONFLICT);
+    assert_int_equal(finish_change(&a), ERR_CONFLICT);
     assert_non_null(strstr(a.st.text, "another cluster"));
     assert_non_null(strstr(a.st.hint, "remove its data directory"));
     assert_int_equal(voters(w), 3);
@@ -217,21 +219,21 @@ static void test_add_of_another_cluster(void **state)
 
 /* If the new node crashes while catching up, the change times out with the voters unchanged, and
  * can be repeated. */
-static void test_joiner_dies(void **state)
+static void test_new_node_crashes(void **state)
 {
     (void)state;
     for (uint64_t seed = 20; seed < 25; seed++) {
-        struct world *w = house(seed, 3, 4);
+        struct world *w = start_members(seed, 3, 4);
         w->value_bytes = 4000;
         world_propose(w, 50);
         node_start(&w->nodes[3]);
-        struct asking a = want(follower(w), CHANGE_ADD, "d:1", "");
+        struct change_attempt a = change_attempt_new(follower(w), CHANGE_ADD, "d:1", "");
         for (unsigned i = 0; i < 400 && a.st.stage < STAGE_LEARNING; i++) {
             (void)poll_done(&a);
             sim_run(w->sim, 5);
         }
         node_crash(&w->nodes[3], SIM_POWER_LOSS);
-        int code = finish(&a);
+        int code = finish_change(&a);
         if (code == 0) { /* The node became a voter before it crashed. */
             node_start(&w->nodes[3]);
             w->nodes[3].outside = false;
@@ -251,7 +253,7 @@ static void test_joiner_dies(void **state)
 }
 
 /* Returns true if d:1 is a learner in the leader's configuration. */
-static bool learns(void *arg)
+static bool is_learner(void *arg)
 {
     struct world *w = arg;
     struct node *l = world_leader(w);
@@ -260,27 +262,27 @@ static bool learns(void *arg)
 }
 
 /* Starts adding d:1, and kills that node as soon as it is a learner. */
-static struct asking dead_learner(struct world *w)
+static struct change_attempt dead_learner(struct world *w)
 {
     struct node *d = &w->nodes[3];
     node_start(d);
     sim_run(w->sim, 1500);
-    struct asking a = want(follower(w), CHANGE_ADD, "d:1", "");
-    for (unsigned i = 0; i < 20000 && !learns(w); i++) {
+    struct change_attempt a = change_attempt_new(follower(w), CHANGE_ADD, "d:1", "");
+    for (unsigned i = 0; i < 20000 && !is_learner(w); i++) {
         (void)poll_done(&a);
         sim_step(w->sim);
     }
-    assert_true(learns(w));
+    assert_true(is_learner(w));
     node_crash(d, SIM_KILL);
     return a;
 }
 
 /* Asserts that the change fails at about its deadline and leaves the voters unchanged. Frees the
  * world. */
-static void dropped_in_time(struct world *w, struct asking *a)
+static void check_learner_removed_at_deadline(struct world *w, struct change_attempt *a)
 {
     uint64_t began = sim_now(w->sim);
-    assert_int_equal(finish(a), ERR_LIMIT);
+    assert_int_equal(finish_change(a), ERR_LIMIT);
     assert_in_range(sim_now(w->sim) - began, 50000, 65000);
     assert_int_equal(voters(w), 3);
     world_propose(w, 3);
@@ -292,29 +294,29 @@ static void dropped_in_time(struct world *w, struct asking *a)
 static void test_learner_never_catches_up(void **state)
 {
     (void)state;
-    struct world *w = house(25, 3, 4);
-    struct asking a = dead_learner(w);
-    dropped_in_time(w, &a);
+    struct world *w = start_members(25, 3, 4);
+    struct change_attempt a = dead_learner(w);
+    check_learner_removed_at_deadline(w, &a);
 }
 
 /* A learner is also removed in time if all clocks are set back by an hour, which stops cluster
  * time. */
-static void test_learner_while_time_stands(void **state)
+static void test_learner_times_out_with_clocks_set_back(void **state)
 {
     (void)state;
-    struct world *w = house(27, 3, 4);
-    struct asking a = dead_learner(w);
+    struct world *w = start_members(27, 3, 4);
+    struct change_attempt a = dead_learner(w);
     for (unsigned i = 0; i < 3; i++) {
         sim_set_wall_offset(w->nodes[i].env, -3600 * 1000);
     }
-    dropped_in_time(w, &a);
+    check_learner_removed_at_deadline(w, &a);
 }
 
 /* If the requester stops polling, the new node is removed again and the next change succeeds. */
 static void test_cancel(void **state)
 {
     (void)state;
-    struct world *w = house(26, 3, 4);
+    struct world *w = start_members(26, 3, 4);
     (void)dead_learner(w);
     sim_run(w->sim, 6000); /* Let time pass without polling. */
     assert_int_equal(voters(w), 3);
@@ -328,12 +330,12 @@ static void test_cancel(void **state)
 static void test_learner_without_operation(void **state)
 {
     (void)state;
-    struct world *w = house(27, 3, 4);
+    struct world *w = start_members(27, 3, 4);
     struct node *l = world_leader(w);
     assert_true(conf_submit(l->c, 4711, "d:1", RAFT_STANDBY));
-    assert_true(learns(w));
+    assert_true(is_learner(w));
     sim_run(w->sim, 2000);
-    assert_false(learns(w));
+    assert_false(is_learner(w));
     assert_int_equal(voters(w), 3);
     world_check(w);
     world_free(w);
@@ -344,7 +346,7 @@ static void test_learner_without_operation(void **state)
 static void test_promise_to_this_cluster_allows_add(void **state)
 {
     (void)state;
-    struct world *w = house(600, 3, 3);
+    struct world *w = start_members(600, 3, 3);
     struct node *l = world_leader(w), *n = follower(w);
     assert_int_equal(change_member(l, CHANGE_REMOVE, n->address, ""), 0);
     struct cluster_peer *p = peer_find(l->c, n->address);
@@ -363,16 +365,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_add_then_start),
-        cmocka_unit_test(test_laggard_does_not_drive_away),
-        cmocka_unit_test(test_new_member_is_not_deaf),
-        cmocka_unit_test(test_new_leader_is_not_deaf),
-        cmocka_unit_test(test_vote_for_a_listed_stranger),
-        cmocka_unit_test(test_add_nobody),
-        cmocka_unit_test(test_refusals),
+        cmocka_unit_test(test_lagging_member_does_not_evict_new_node),
+        cmocka_unit_test(test_new_member_is_not_unresponsive),
+        cmocka_unit_test(test_new_leader_is_not_unresponsive),
+        cmocka_unit_test(test_vote_for_listed_unknown_member),
+        cmocka_unit_test(test_add_unreachable_node),
+        cmocka_unit_test(test_invalid_changes_are_rejected),
         cmocka_unit_test(test_add_of_another_cluster),
-        cmocka_unit_test(test_joiner_dies),
+        cmocka_unit_test(test_new_node_crashes),
         cmocka_unit_test(test_learner_never_catches_up),
-        cmocka_unit_test(test_learner_while_time_stands),
+        cmocka_unit_test(test_learner_times_out_with_clocks_set_back),
         cmocka_unit_test(test_cancel),
         cmocka_unit_test(test_promise_to_this_cluster_allows_add),
         cmocka_unit_test(test_learner_without_operation),

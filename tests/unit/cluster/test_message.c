@@ -39,7 +39,7 @@ static struct raft_message round_trip(const struct raft_message *m)
     return out;
 }
 
-static void refused(const struct raft_message *m)
+static void assert_rejected(const struct raft_message *m)
 {
     struct buf b = encoded(m);
     struct raft_message out;
@@ -61,7 +61,7 @@ static struct raft_message vote_request(void)
 }
 
 /* Fixed-size messages decode with all their fields and with the versions that libraft expects. */
-static void small_messages(void **state)
+static void small_messages_round_trip(void **state)
 {
     (void)state;
     struct raft_message m = vote_request(), out = round_trip(&m);
@@ -100,26 +100,26 @@ static void small_messages(void **state)
 }
 
 /* Terms of 0 or near 2^64, and indices that could overflow, are rejected. */
-static void impossible_numbers(void **state)
+static void invalid_numbers_are_rejected(void **state)
 {
     (void)state;
     static const uint64_t terms[] = { 0, MESSAGE_TERM_MAX + 1, UINT64_MAX - 1, UINT64_MAX };
     for (size_t i = 0; i < 4; i++) {
         struct raft_message m = vote_request();
         m.request_vote.term = terms[i];
-        refused(&m);
+        assert_rejected(&m);
         m = (struct raft_message){ .type = RAFT_REQUEST_VOTE_RESULT };
         m.request_vote_result.term = terms[i];
-        refused(&m);
+        assert_rejected(&m);
         m = (struct raft_message){ .type = RAFT_APPEND_ENTRIES_RESULT };
         m.append_entries_result.term = terms[i];
-        refused(&m);
+        assert_rejected(&m);
         m = (struct raft_message){ .type = RAFT_TIMEOUT_NOW };
         m.timeout_now.term = terms[i];
-        refused(&m);
+        assert_rejected(&m);
         m = (struct raft_message){ .type = RAFT_APPEND_ENTRIES };
         m.append_entries.term = terms[i];
-        refused(&m);
+        assert_rejected(&m);
     }
     struct raft_message m = vote_request();
     m.request_vote.term = MESSAGE_TERM_MAX;
@@ -127,24 +127,24 @@ static void impossible_numbers(void **state)
     assert_true(out.request_vote.term == MESSAGE_TERM_MAX);
     m = vote_request();
     m.request_vote.candidate_id = 0;
-    refused(&m);
+    assert_rejected(&m);
     m = vote_request();
     m.request_vote.last_log_term = 8; /* The last log term is higher than the message's term. */
-    refused(&m);
+    assert_rejected(&m);
     m = vote_request();
     m.request_vote.last_log_index = UINT64_MAX;
-    refused(&m);
+    assert_rejected(&m);
     m = vote_request();
     m.request_vote.last_log_index = 0; /* Index 0 cannot have a term. */
-    refused(&m);
+    assert_rejected(&m);
     m = (struct raft_message){ .type = RAFT_APPEND_ENTRIES_RESULT };
     m.append_entries_result.term = 1;
     m.append_entries_result.last_log_index = UINT64_MAX;
-    refused(&m);
+    assert_rejected(&m);
 }
 
 /* Unknown formats, types and flags are rejected, and an unknown type cannot be encoded. */
-static void unknown_kinds(void **state)
+static void unknown_kinds_are_rejected(void **state)
 {
     (void)state;
     struct raft_message m = vote_request(), out;
@@ -241,45 +241,45 @@ static void entries_share_one_batch(void **state)
 
 /* Entries with misordered terms, an unknown type or an invalid configuration are rejected. So is an
  * impossible previous entry. */
-static void impossible_entries(void **state)
+static void invalid_entries_are_rejected(void **state)
 {
     (void)state;
     struct raft_entry in[2] = { entry(4, RAFT_COMMAND, "a", 1), entry(5, RAFT_COMMAND, "b", 1) };
     struct raft_message m = append(in, 2);
     in[0].term = 2; /* The term is lower than that of the previous entry. */
-    refused(&m);
+    assert_rejected(&m);
     in[0].term = 4;
     in[1].term = 6; /* The term is higher than the message's. */
-    refused(&m);
+    assert_rejected(&m);
     in[1].term = 5;
     in[0].term = 0;
-    refused(&m);
+    assert_rejected(&m);
     in[0].term = 5;
     in[1].term = 4; /* The terms decrease. */
-    refused(&m);
+    assert_rejected(&m);
     in[1].term = 5;
     in[1].type = (enum raft_entry_type)9;
-    refused(&m);
+    assert_rejected(&m);
     in[1].type = RAFT_CHANGE; /* The payload "b" is not a valid configuration. */
-    refused(&m);
+    assert_rejected(&m);
     in[1].type = RAFT_COMMAND;
     m.append_entries.prev_log_index = 0;
-    refused(&m);
+    assert_rejected(&m);
     m.append_entries.prev_log_term = 0;
     struct raft_message out = round_trip(&m);
     message_release(&out);
     m.append_entries.prev_log_index = 100; /* A nonzero index needs a term. */
-    refused(&m);
+    assert_rejected(&m);
     m = append(in, 2);
     m.append_entries.prev_log_index = UINT64_MAX - 1;
-    refused(&m);
+    assert_rejected(&m);
     m = append(in, 2);
     m.append_entries.leader_commit = UINT64_MAX;
-    refused(&m);
+    assert_rejected(&m);
 }
 
 /* Entry counts and lengths that do not match the message's size are rejected. */
-static void lying_lengths(void **state)
+static void wrong_lengths_are_rejected(void **state)
 {
     (void)state;
     struct raft_entry in[1] = { entry(4, RAFT_COMMAND, "abc", 3) };
@@ -329,7 +329,7 @@ static void big_messages_are_cut(void **state)
 
 /* Splitting starts a new message at each CHANGE, with its own memory and the correct previous index
  * and term. No entry is lost or duplicated. */
-static void changes_come_first(void **state)
+static void messages_split_before_changes(void **state)
 {
     (void)state;
     struct raft_buffer conf = configuration();
@@ -401,7 +401,7 @@ static void start(struct buf *b, uint64_t n)
 
 /* A configuration must have known roles, unique nonempty IDs and addresses, a voter, and exactly
  * the stated length. */
-static void configurations(void **state)
+static void configurations_are_validated(void **state)
 {
     (void)state;
     struct buf b = BUF_INIT;
@@ -443,7 +443,7 @@ static void configurations(void **state)
 
 /* Snapshot metadata survives a round trip with its configuration, and impossible metadata is
  * rejected. */
-static void snapshots(void **state)
+static void snapshot_metadata_round_trips(void **state)
 {
     (void)state;
     struct raft_message m = { .type = RAFT_INSTALL_SNAPSHOT };
@@ -462,20 +462,20 @@ static void snapshots(void **state)
     assert_null(out.install_snapshot.data.base);
     message_release(&out);
     s->conf_index = 1001;
-    refused(&m);
+    assert_rejected(&m);
     s->conf_index = 0;
-    refused(&m);
+    assert_rejected(&m);
     s->conf_index = 3;
     s->last_term = 6;
-    refused(&m);
+    assert_rejected(&m);
     s->last_term = 4;
     s->last_index = 0;
-    refused(&m);
+    assert_rejected(&m);
     s->last_index = 1000;
     raft_configuration_close(&s->conf);
     raft_configuration_init(&s->conf);
     assert_int_equal(raft_configuration_add(&s->conf, 11, "localhost:6000", RAFT_STANDBY), 0);
-    refused(&m);
+    assert_rejected(&m);
     raft_configuration_close(&s->conf);
     buf_free(&b);
 }
@@ -483,11 +483,16 @@ static void snapshots(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(small_messages),       cmocka_unit_test(impossible_numbers),
-        cmocka_unit_test(unknown_kinds),        cmocka_unit_test(entries_share_one_batch),
-        cmocka_unit_test(impossible_entries),   cmocka_unit_test(lying_lengths),
-        cmocka_unit_test(big_messages_are_cut), cmocka_unit_test(changes_come_first),
-        cmocka_unit_test(configurations),       cmocka_unit_test(snapshots),
+        cmocka_unit_test(small_messages_round_trip),
+        cmocka_unit_test(invalid_numbers_are_rejected),
+        cmocka_unit_test(unknown_kinds_are_rejected),
+        cmocka_unit_test(entries_share_one_batch),
+        cmocka_unit_test(invalid_entries_are_rejected),
+        cmocka_unit_test(wrong_lengths_are_rejected),
+        cmocka_unit_test(big_messages_are_cut),
+        cmocka_unit_test(messages_split_before_changes),
+        cmocka_unit_test(configurations_are_validated),
+        cmocka_unit_test(snapshot_metadata_round_trips),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,7 +9,7 @@
 #include "unit/cluster/world.h"
 
 /* Asserts that no node counts an entry as durable while its append is pending. */
-static void check_claims(struct world *w)
+static void check_pending_appends_not_counted(struct world *w)
 {
     for (unsigned i = 0; i < w->count; i++) {
         const struct node *n = &w->nodes[i];
@@ -22,7 +22,7 @@ static void check_claims(struct world *w)
 
 /* An isolated leader has a write that takes 20 seconds. When it reconnects, its entries are
  * truncated and replaced while that write is still pending. */
-static void test_late_write(void **state)
+static void test_truncated_write_confirms_nothing(void **state)
 {
     (void)state;
     struct world *w = world_new(31, 3);
@@ -47,7 +47,7 @@ static void test_late_write(void **state)
     sim_heal(w->sim);
     uint64_t until = sim_now(w->sim) + 60000;
     while (sim_now(w->sim) < until && sim_step(w->sim)) {
-        check_claims(w);
+        check_pending_appends_not_counted(w);
     }
     world_check(w);
     world_free(w);
@@ -137,7 +137,7 @@ static void test_stop_without_space(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_late_write),
+        cmocka_unit_test(test_truncated_write_confirms_nothing),
         cmocka_unit_test(test_leader_with_a_hanging_disk),
         cmocka_unit_test(test_stop_without_space),
     };

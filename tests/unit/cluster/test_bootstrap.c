@@ -3,7 +3,7 @@
 #include "cluster/members/members.h"
 #include "unit/cluster/world.h"
 
-static bool nobody_in_a_cluster(struct world *w)
+static bool all_still_bootstrapping(struct world *w)
 {
     for (unsigned i = 0; i < w->count; i++) {
         if (w->nodes[i].running && node_status(&w->nodes[i]).role != ROLE_FOUNDING) {
@@ -19,7 +19,7 @@ static bool waits_for(struct node *n, const char *text)
 }
 
 /* A node whose list has only itself forms a cluster immediately, and leads in a new term. */
-static void test_single(void **state)
+static void test_single_node(void **state)
 {
     (void)state;
     struct world *w = world_new(1, 1);
@@ -40,7 +40,7 @@ static void test_late_third_node(void **state)
     node_start(&w->nodes[0]);
     node_start(&w->nodes[1]);
     sim_run(w->sim, 20000);
-    assert_true(nobody_in_a_cluster(w));
+    assert_true(all_still_bootstrapping(w));
     assert_true(waits_for(&w->nodes[0], "c:1 (no answer)"));
     assert_false(waits_for(&w->nodes[0], "b:1"));
     node_start(&w->nodes[2]);
@@ -59,7 +59,7 @@ static void test_lists_differ(void **state)
     w->nodes[2].list[1] = "x:9";
     world_start(w);
     sim_run(w->sim, 10000);
-    assert_true(nobody_in_a_cluster(w));
+    assert_true(all_still_bootstrapping(w));
     assert_true(
         waits_for(&w->nodes[0], "differ: this node has a:1, b:1, c:1; the peer has a:1, x:9, c:1"));
     node_stop(&w->nodes[2]);
@@ -72,14 +72,14 @@ static void test_lists_differ(void **state)
 
 /* With --found, a majority can bootstrap but a minority cannot. A node that starts later shows the
  * add-node command. */
-static void test_found_with_majority(void **state)
+static void test_bootstrap_with_majority(void **state)
 {
     (void)state;
     struct world *w = world_new(4, 3);
     w->nodes[0].found = true;
     node_start(&w->nodes[0]);
     sim_run(w->sim, 20000);
-    assert_true(nobody_in_a_cluster(w));
+    assert_true(all_still_bootstrapping(w));
     node_start(&w->nodes[1]);
     struct node *l = world_wait_leader(w);
     assert_int_equal(node_status(l).members_count, 2);
@@ -165,7 +165,7 @@ static void test_wiped_disk(void **state)
 static void test_promise_is_kept(void **state)
 {
     (void)state;
-    unsigned shown = 0;
+    unsigned reproduced = 0;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct world *w = world_new(seed, 3);
         struct node *a = &w->nodes[0], *b = &w->nodes[1];
@@ -177,21 +177,21 @@ static void test_promise_is_kept(void **state)
         sim_isolate(w->sim, a->address);
         node_wipe(a);
         sim_heal(w->sim);
-        if (nobody_in_a_cluster(w)) {
+        if (all_still_bootstrapping(w)) {
             node_start(a);
             sim_run(w->sim, 10000);
-            assert_true(nobody_in_a_cluster(w));
+            assert_true(all_still_bootstrapping(w));
             assert_true(node_status(b).cluster_id == promised);
             assert_true(waits_for(a, "agreed to join a different cluster"));
-            shown++;
+            reproduced++;
         }
         world_free(w);
     }
-    assert_true(shown > 0);
+    assert_true(reproduced > 0);
 }
 
 /* Random power losses during bootstrapping still result in one cluster of all three nodes. */
-static void test_power_losses_while_founding(void **state)
+static void test_power_losses_while_bootstrapping(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 60; seed++) {
@@ -243,7 +243,7 @@ static void test_promised_node_comes_back(void **state)
 /* Checks a node that crashes after its promise and returns when entry 1 has been compacted
  * everywhere and the leader is down. It must form a majority with the remaining node. If `changed`
  * is true, the configuration has also changed by then. */
-static void meets_a_short_log(bool changed)
+static void check_return_after_compaction(bool changed)
 {
     unsigned missed = 0;
     for (uint64_t seed = 1; seed <= 40 && missed < 3; seed++) {
@@ -278,18 +278,18 @@ static void meets_a_short_log(bool changed)
     assert_true(missed > 0);
 }
 
-static void test_promised_node_meets_a_short_log(void **state)
+static void test_promised_node_returns_after_compaction(void **state)
 {
     (void)state;
-    meets_a_short_log(false);
+    check_return_after_compaction(false);
 }
 
 /* After a membership change, no node has the initial configuration. The returning node must vote
  * with an empty log before it can receive anything (invariant R5). */
-static void test_promised_node_meets_a_changed_cluster(void **state)
+static void test_promised_node_returns_after_membership_change(void **state)
 {
     (void)state;
-    meets_a_short_log(true);
+    check_return_after_compaction(true);
 }
 
 /* A node does not start on a directory that is in use or that belongs to another address. */
@@ -346,16 +346,16 @@ static void test_two_clusters_do_not_mix(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_single),
+        cmocka_unit_test(test_single_node),
         cmocka_unit_test(test_late_third_node),
         cmocka_unit_test(test_lists_differ),
-        cmocka_unit_test(test_found_with_majority),
+        cmocka_unit_test(test_bootstrap_with_majority),
         cmocka_unit_test(test_wiped_disk),
         cmocka_unit_test(test_promise_is_kept),
-        cmocka_unit_test(test_power_losses_while_founding),
+        cmocka_unit_test(test_power_losses_while_bootstrapping),
         cmocka_unit_test(test_promised_node_comes_back),
-        cmocka_unit_test(test_promised_node_meets_a_short_log),
-        cmocka_unit_test(test_promised_node_meets_a_changed_cluster),
+        cmocka_unit_test(test_promised_node_returns_after_compaction),
+        cmocka_unit_test(test_promised_node_returns_after_membership_change),
         cmocka_unit_test(test_wrong_directory),
         cmocka_unit_test(test_two_clusters_do_not_mix),
     };
