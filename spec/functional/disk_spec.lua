@@ -71,7 +71,7 @@ describe("a failing disk", function()
                 assert(book(other(i)))
                 local before = #c.nodes[i].process:output()
                 c:faults(i, case[1])
-                soon("the node meets its disk", function()
+                soon("the node hits the disk error", function()
                     book(other(i))
                     return not c:running(i)
                 end)
@@ -80,7 +80,7 @@ describe("a failing disk", function()
                 assert.matches(case[2], words)
                 -- The error appears once, because a failed write or fsync is never retried.
                 assert.equal(1, select(2, words:gsub("this error is fatal", "")))
-                soon("the others serve", function() return book(other(i)) end)
+                soon("the other nodes accept a booking", function() return book(other(i)) end)
                 c:faults(i)
                 c:start(i)
                 c:ready()
@@ -94,7 +94,7 @@ describe("a failing disk", function()
         local i = c:follower()
         c:faults(i, "sync EIO vote-")
         c:pause(leader) -- Forces an election, in which the follower must vote or become a candidate.
-        soon("the node meets its disk", function() return not c:running(i) end)
+        soon("the node hits the disk error", function() return not c:running(i) end)
         assert.matches("cannot sync .*/vote%-[01]: Input/output error", c.nodes[i].process:output())
         c:resume(leader)
         c:faults(i)
@@ -107,7 +107,7 @@ describe("a failing disk", function()
         assert(book(c:leader()))
         for i = 1, 3 do c:faults(i, "sync EIO log-") end
         -- The last node may survive: without a majority, it only sends pre-votes and writes nothing.
-        soon("a majority meets its disks", function()
+        soon("a majority hits the disk error", function()
             local left = 0
             for i = 1, 3 do
                 if c:running(i) then
@@ -127,7 +127,7 @@ describe("a failing disk", function()
     end)
 
     local function refuses(i, reader)
-        soon("requests are refused", function()
+        soon("requests are rejected", function()
             local order, why = book(i)
             return not order and why:match("^NOSPACE ")
         end)
@@ -147,7 +147,7 @@ describe("a failing disk", function()
         -- Space is reserved for the cluster's own writes, so a new leader can still be elected.
         local old = c:leader()
         c:pause(old)
-        soon("another leads", function()
+        soon("a new leader is elected", function()
             for i = 1, 3 do
                 local status = i ~= old and c:json(i, "status")
                 if status and status.role == "leader" and status.ready then return true end
@@ -156,7 +156,7 @@ describe("a failing disk", function()
         c:resume(old)
         c:ready()
         for i = 1, 3 do c:faults(i) end
-        soon("it heals", function() return book(c:leader()) end)
+        soon("bookings succeed again", function() return book(c:leader()) end)
         healed()
         check_all_booked(2)
     end)
@@ -169,23 +169,23 @@ describe("a failing disk", function()
         healed()
         local full = c:leader()
         c:faults(full, "space 1000000 /")
-        soon("requests are refused", function()
+        soon("requests are rejected", function()
             local order, why = book(full)
             return not order and why:match("^NOSPACE the leader's disk is full; reads still work")
         end)
-        soon("another leads, and takes them", function() return c:leader() ~= full and book(full) end)
+        soon("a new leader accepts bookings", function() return c:leader() ~= full and book(full) end)
         for _ = 1, 20 do assert(book(c:leader())) end
         assert.equal("degraded", c:must(i, "health").status)
         -- With two full disks, no leadership transfer helps, so every node rejects writes.
         local second = 6 - full - c:leader()
         c:faults(second, "space 1000000 /")
-        soon("a full majority refuses", function()
+        soon("a full majority rejects requests", function()
             local order, why = book(i)
             return not order and why:match("^NOSPACE the disks of too many nodes are full")
         end)
         assert.is_truthy(c:must(second, "seats", "1", "--linearizable").counts)
         c:faults(second)
-        soon("it heals", function() return book(full) end)
+        soon("bookings succeed again", function() return book(full) end)
         c:faults(full)
         healed()
         check_all_booked(full)
@@ -196,7 +196,7 @@ describe("a failing disk", function()
         for i = 1, 3 do c:faults(i, "allocate ENOSPC log-") end
         -- Nodes allocate the next segment once a quarter of the current one (16 MiB) is used.
         local note = '{"note":"' .. ("x"):rep(60000) .. '"}'
-        local refused = soon("requests are refused", function()
+        local refused = soon("requests are rejected", function()
             local order, why = c:json(leader, "hold", "1", "big", "Z40", "--metadata", note)
             if not order then return why end
             local gone
@@ -209,7 +209,7 @@ describe("a failing disk", function()
         for i = 1, 3 do assert.is_true(c:running(i)) end
         check_all_booked(leader)
         for i = 1, 3 do c:faults(i) end
-        soon("it heals", function() return book(leader) end)
+        soon("bookings succeed again", function() return book(leader) end)
         healed()
         for i = 1, 3 do check_all_booked(i) end
     end)

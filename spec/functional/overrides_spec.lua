@@ -1,4 +1,4 @@
--- Files that take the place of compiled-in ones: under today's names, and under those they had before.
+-- Tests Lua files that override the compiled-in ones, under both their current and their former names.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
@@ -15,7 +15,7 @@ describe("a folder of Lua overrides", function()
     before_each(function() dir = cluster.directory() end)
     after_each(function() os.execute("rm -rf '" .. dir .. "'") end)
 
-    -- lua/SOURCE with one text changed becomes DIR/NAME.
+    -- Copies lua/`source` to `name` in the override folder, replacing the pattern `from` with `to`.
     local function override(source, name, from, to)
         local text, n = read("lua/" .. source):gsub(from, to)
         assert.equal(1, n)
@@ -27,7 +27,8 @@ describe("a folder of Lua overrides", function()
         cluster.write(dir .. "/policy.lua", "return policy { name = 'mine' }")
         cluster.write(dir .. "/mine_spec.lua", spec)
         local status, out, err = process.run({ cluster.usher, "policy", "test", dir },
-            { env = { USHER_LUA = ("%s/%s/lua"):format(os.getenv "PWD", dir) } }) -- the tests run in their folder
+            -- The path is absolute because specs run in their own folder.
+            { env = { USHER_LUA = ("%s/%s/lua"):format(os.getenv "PWD", dir) } })
         assert.equal(0, status, out .. err)
     end
 
@@ -35,7 +36,7 @@ describe("a folder of Lua overrides", function()
         local house = require("usher.test").house { policy = "policy.lua", rows = { "A: ...." } }
         it("runs ours", function() house:refuses("best 1 ann 0", { message = "how many are you?" }) end)]]
 
-    it("replaces commands by their present and by their former file name", function()
+    it("replaces commands under their current and their former file names", function()
         override("commands/book.lua", "commands/book.lua", "the count must be at least 1", "how many are you?")
         passes(COUNT)
         os.remove(dir .. "/lua/commands/book.lua")
@@ -55,7 +56,7 @@ describe("a folder of Lua overrides", function()
 end)
 
 describe("usher policy test", function()
-    it("finds our modules before files of a spec's folder with the same names", function()
+    it("uses built-in modules even if the spec's folder has files with the same names", function()
         local dir = cluster.directory()
         finally(function() os.execute("rm -rf '" .. dir .. "'") end)
         os.execute("mkdir -p '" .. dir .. "/engine'")

@@ -51,7 +51,7 @@ describe("a node as a service", function()
         assert(filler:connect(dir .. "/notify"))
         filler:settimeout(0)
         local senders = { filler }
-        while filler:send "filler" do -- a new sender each time, so that the receiver's limit is the one we reach
+        while filler:send "filler" do -- Use a new sender each time, so that the receiver's queue is what fills up.
             filler = unix.dgram()
             assert(filler:connect(dir .. "/notify"))
             filler:settimeout(0)

@@ -1,4 +1,5 @@
--- The peer port of a live node: strangers, hostile members, other clusters and secrets, IPv6 and names.
+-- Tests the peer port of a live node: unauthenticated and hostile peers, other clusters and secrets, IPv6 and host
+-- names.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local socket = require "socket"
@@ -28,9 +29,9 @@ describe("hostile peers", function()
         return c:must(i, "book", "1", "ann", seat(next_seat - 1))
     end
 
-    --- The status of node i, once all that run have applied the same.
+    --- Returns the status of node i once all running nodes have applied the same index.
     local function status_of(i)
-        return process.wait_for("all have applied the same", 60, function()
+        return process.wait_for("all nodes have applied the same index", 60, function()
             local mine = c:must(i, "status")
             for k = 1, 3 do
                 if c:running(k) and c:must(k, "status").applied ~= mine.applied then return nil end
@@ -39,7 +40,7 @@ describe("hostile peers", function()
         end)
     end
 
-    --- Term, state and life of node i are as before, and it serves.
+    --- Asserts that node i is still running with the same term and state, and that it accepts a booking.
     local function unharmed(i, before)
         assert.is_true(c:running(i), c:logs())
         local now = c:must(i, "status")
@@ -49,19 +50,19 @@ describe("hostile peers", function()
         book(i)
     end
 
-    it("come to nothing as strangers: any bytes, in any pieces", function()
+    it("do no harm without authentication, whatever bytes they send and however split", function()
         local hello = MAGIC .. "\1\1"
         local inputs = {
             MAGIC, MAGIC:rep(1000), MAGIC .. ("\255"):rep(5000), MAGIC .. ("\0"):rep(5000),
             hello .. "\0\0", hello .. "\255\255" .. ("a"):rep(70000), hello .. "\57\0" .. ("\0"):rep(57),
             MAGIC .. "\2\1\0\0", MAGIC .. "\1\2\0\0", MAGIC .. "\1\3\64\0" .. ("x"):rep(64), MAGIC .. "\1\4\5\0\3oops",
             "\0USHER2\n" .. ("x"):rep(100), MAGIC .. "GET / HTTP/1.1\r\n\r\n", MAGIC .. "*1\r\n$4\r\nPING\r\n",
-            -- a whole greeting with a member's address, and nothing behind it or nonsense
+            -- A complete handshake greeting with a member's address, followed by nothing or by garbage.
             hello .. "\76\0" .. ("n"):rep(32) .. ("\1"):rep(8) .. ("\2"):rep(8) .. ("\0"):rep(8) .. "\19" ..
                 ("localhost:6000xxxxx"),
             hello .. "\76\0" .. ("n"):rep(32) .. ("\1"):rep(8) .. ("\2"):rep(8) .. ("\0"):rep(8) .. "\19" ..
                 ("localhost:6000xxxxx") .. ("\1\3\200\0" .. ("p"):rep(200)),
-            -- and what RESP must survive, where it may be sent without magic
+            -- Malformed RESP, which reaches the client parser because it has no magic prefix.
             "*-1\r\n", "*2147483648\r\n", "*9999999\r\n", "*1\r\n$-2\r\n", "*1\r\n$536870913\r\n", "*1\r\n$4\r\nPINGxx",
             ("x"):rep(65 * 1024), "*2\r\n$4\r\nECHO\r\n$3\r\na\0b\r\n", "*1\r\n$3\r\na\r\n\r\n",
         }
@@ -75,7 +76,7 @@ describe("hostile peers", function()
                     for at = 1, math.min(#bytes, size == #bytes and #bytes or 300), size do
                         if not tcp:send(bytes:sub(at, at + size - 1)) then break end
                     end
-                    open[#open + 1] = tcp -- left open: it must not be able to hold anybody up
+                    open[#open + 1] = tcp -- Left open on purpose: it must not block other connections.
                 end
             end
             unharmed(i, before)
@@ -84,7 +85,7 @@ describe("hostile peers", function()
         end
     end)
 
-    it("come to nothing with a member's identity and the secret", function()
+    it("do no harm with a member's identity and the secret", function()
         local victim = c:follower()
         assert.equal(0, c:stop(victim))
         local dir = ("%s/default/%s"):format(c.dir, c.nodes[victim].address)
@@ -103,7 +104,7 @@ describe("hostile peers", function()
                 unharmed(i, before)
                 local words = c.nodes[i].process:output()
                 assert.is_nil(words:find("10.255.255.1", 1, true))
-                -- One line in ten seconds says so, not one for each frame.
+                -- The warning is logged at most once in ten seconds, not for each frame.
                 assert.matches("sent an invalid message: ", words)
                 local invalid = select(2, words:gsub("an invalid message", ""))
                 assert.is_true(invalid + select(2, words:gsub("far ahead", "")) < 20)
@@ -115,7 +116,7 @@ describe("hostile peers", function()
     end)
 end)
 
-describe("links that cannot be", function()
+describe("peer connections", function()
     local list = {}
     local function node(config, id, data)
         local dir = cluster.directory()
@@ -140,12 +141,12 @@ describe("links that cannot be", function()
     end
     local function count(p, pattern) return select(2, p:output():gsub(pattern, "")) end
 
-    it("are told once on both sides when the secrets differ", function()
+    it("that fail because the secrets differ are logged on both sides, without repeats", function()
         local a, b = cluster.free_port(), cluster.free_port()
         local text = 'return { default = { nodes = { "localhost:%d", "localhost:%d" }, secret = "%s" } }'
         local one, two = node(text:format(a, b, "red"), 0), node(text:format(a, b, "blue"), 1)
         for _, p in ipairs { one, two } do says(p, "the two nodes have different secrets") end
-        -- They try again several times a second; the log does not.
+        -- The nodes retry several times a second, but must not log each attempt.
         local deadline = process.now() + 2
         process.poll(3, function() return process.now() > deadline end)
         for _, p in ipairs { one, two } do
@@ -154,7 +155,7 @@ describe("links that cannot be", function()
         end
     end)
 
-    it("are told when a data directory was copied", function()
+    it("are not attempted from a copy of another node's data directory", function()
         local a, b = cluster.free_port(), cluster.free_port()
         local text = 'return { default = { "localhost:%d", "localhost:%d" } }'
         local first = node(text:format(a, b), 0)
@@ -165,7 +166,7 @@ describe("links that cannot be", function()
             p:terminate()
             p:wait(60)
         end
-        -- The first one's identity at the second one's address.
+        -- Start the second node with the first node's identity.
         os.execute(("rm -rf '%s/data' && cp -r '%s/data' '%s/data'"):format(second.dir, first.dir, second.dir))
         local third = node(text:format(a, b), 1, second.dir .. "/data")
         local status = third:wait(60)
@@ -173,14 +174,14 @@ describe("links that cannot be", function()
         assert.matches(("belongs to the node localhost:%d, not to localhost:%d"):format(a, b), third:output())
     end)
 
-    it("are told once on both sides when two clusters meet", function()
+    it("between two clusters are rejected and logged on both sides, without repeats", function()
         local a, b = cluster.free_port(), cluster.free_port()
-        -- A cluster of its own at the second address ...
+        -- Create a one-node cluster at the second address.
         local stranger = node(('return { default = { "localhost:%d" } }'):format(b), 0)
         says(stranger, "leader")
         stranger:terminate()
         stranger:wait(60)
-        -- ... and one of two nodes at both; then the stranger takes the second one's place.
+        -- Create a two-node cluster at both addresses, then replace its second node with the foreign one.
         local text = ('return { default = { "localhost:%d", "localhost:%d" } }'):format(a, b)
         local first, second = node(text, 0), node(text, 1)
         says(first, "leader is")
@@ -190,7 +191,7 @@ describe("links that cannot be", function()
         local again = node(text, 1, stranger.dir .. "/data")
         says(first, "belongs to another cluster, not")
         says(again, "belongs to another cluster, not")
-        -- They try again several times a second; the log does not.
+        -- The nodes retry several times a second, but must not log each attempt.
         local deadline = process.now() + 2
         process.poll(3, function() return process.now() > deadline end)
         for _, p in ipairs { first, again } do
@@ -208,7 +209,7 @@ describe("links that cannot be", function()
         local nodes = { node(text, 0), node(text, 1), node(text, 2) }
         says(nodes[1], "leader")
         local status, out, err
-        process.wait_for("a node of each kind answers", 120, function()
+        process.wait_for("every node responds", 120, function()
             for _, at in ipairs { (six and "[::1]:" or "localhost:") .. a, "127.0.0.1:" .. b, "localhost:" .. d } do
                 status, out, err = process.run({ cluster.usher, "nodes", "-w", "json", "--at", at }, { seconds = 60 })
                 if status ~= 0 then return nil, out .. err end

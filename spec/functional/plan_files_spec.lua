@@ -1,4 +1,4 @@
---- Seating plans as files, through `usher plan`, @FILE arguments and exports.
+--- Tests seating plan files through `usher plan`, @FILE arguments and exports.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local workbook = require "spec.support.workbook"
@@ -48,7 +48,7 @@ describe("usher plan", function()
         assert.truthy(lines:find("Stalls:\nA: 1-3, 5-6\nB: 1-1", 1, true), lines)
     end)
 
-    it("ends with the counts and the doubts, and shows the doubts when it imports", function()
+    it("prints counts and doubts after a check, and the doubts after an import", function()
         local file = write("doubts.csv", "row,seat,colour\nA,1-2,red\nTotal,2,\n")
         assert.matches("\n2 seats, 1 row, 1 section\nDoubts:\n%- line 3: .*total.*\n%- line 1: .*colour[^\n]*\n$",
             (select(2, usher("plan", "check", file))))
@@ -61,7 +61,7 @@ describe("usher plan", function()
         assert.matches("\nnotes +line 3: [^\n]*total[^\n]*\n +line 1: ", out .. err)
     end)
 
-    it("reads a workbook with options on every path", function()
+    it("accepts workbook options in every command that reads a plan", function()
         local lines = { { "Site", "Line", "Seats", "Colour" }, { "Big", "A", "1-9" }, { "Small", "A", "1-3", "red" } }
         for _, format in ipairs { "xlsx", "ods" } do
             local xml = workbook[format .. "_data"](lines)
@@ -92,8 +92,8 @@ describe("usher plan", function()
     it("rejects a workbook that unpacks to more than 60 MiB without unpacking it", function()
         local _, gzip = process.run { "sh", "-c", "head -c 70000000 /dev/zero | gzip -c" }
         local crc, size = string.unpack("<I4I4", gzip, #gzip - 7)
-        -- AddressSanitizer reserves terabytes of address space, so the cap applies only to programs that start under
-        -- it.
+        -- AddressSanitizer reserves terabytes of address space, so the memory cap is used only if the binary can start
+        -- under it.
         local capped = 'ulimit -d 49152 && exec "$0" "$@"'
         local script = process.run { "sh", "-c", capped, cluster.usher, "--version" } == 0 and capped
             or 'exec "$0" "$@"'

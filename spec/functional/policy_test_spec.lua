@@ -1,4 +1,4 @@
--- `usher policy test` and `usher policy check`: a policy's author at work, without any cluster.
+-- Tests `usher policy test` and `usher policy check`, which a policy's author runs without a cluster.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
@@ -45,21 +45,21 @@ describe("usher policy test", function()
         assert.truthy(text:find(part, 1, true), ("%q is not in:\n%s"):format(part, text))
     end
 
-    it("runs a folder's specs in process and says how many passed", function()
+    it("runs a folder's specs in process and reports how many passed", function()
         cluster.write(dir .. "/mine_spec.lua", SPEC)
         local status, out, err = run("policy", "test", dir)
         assert.equal(0, status, out .. err)
         has(out, "3 successes / 0 failures / 0 errors")
     end)
 
-    it("stands a policy that means harm (tests/fuzz/policy)", function()
+    it("survives a hostile policy (tests/fuzz/policy)", function()
         local argv = { cluster.usher, "policy", "test", "tests/fuzz/policy" }
         local status, out, err = process.run(argv, { seconds = 120 })
         assert.equal(0, status, out .. err)
         has(out, "2000 storms, ")
     end)
 
-    it("shows the house, the verdict and every rule when an expectation fails", function()
+    it("shows the seat map, the outcome and every rule when an expectation fails", function()
         cluster.write(dir .. "/mine_spec.lua", (SPEC:gsub('house:grants "book 1 bob A2..A4"',
             'house:refuses("book 1 bob A2..A4", "no_orphans")')))
         local status, out = run("policy", "test", dir)
@@ -71,7 +71,7 @@ describe("usher policy test", function()
         has(out, "^ requested")
     end)
 
-    it("tells a mistake in the policy from a refusal", function()
+    it("distinguishes an error in the policy from a rejection", function()
         cluster.write(dir .. "/policy.lua", "return policy { rules = { function() return nil + 1 end } }")
         cluster.write(dir .. "/mine_spec.lua", [[
             local test = require "usher.test"
@@ -83,7 +83,7 @@ describe("usher policy test", function()
         has(out, "the cause is an error in the policy: INTERNAL policy.lua:1: attempt to perform arithmetic")
     end)
 
-    it("plays random customers and shrinks what breaks a property to a few lines", function()
+    it("simulates random customers and shrinks a property violation to a few lines", function()
         cluster.write(dir .. "/mine_spec.lua", [[
             local test = require "usher.test"
             local function most(n)
@@ -113,7 +113,7 @@ describe("usher policy test", function()
         assert.equal(out:match("house:play.-house:"), again:match("house:play.-house:"))
     end)
 
-    it("plays as many customers as the command line says, from its seed, and tells what it played", function()
+    it("honors --customers and --seed, and reports what it simulated", function()
         cluster.write(dir .. "/mine_spec.lua", [[
             local test = require "usher.test"
             it("never sells a customer five", function()
@@ -135,7 +135,7 @@ describe("usher policy test", function()
         has(err, "--customers must be a whole number, 1 or more")
     end)
 
-    it("runs one spec, the specs beside a policy.lua, and busted's own options", function()
+    it("accepts one spec file, a policy.lua with specs next to it, and busted's options", function()
         cluster.write(dir .. "/mine_spec.lua", SPEC)
         cluster.write(dir .. "/other_spec.lua", "it('is another', function() end)")
         local _, out = run("policy", "test", dir .. "/mine_spec.lua")
@@ -146,7 +146,7 @@ describe("usher policy test", function()
         has(out, "1 success /")
     end)
 
-    it("does not take a spec that ends the program for one that held", function()
+    it("does not count a spec that calls os.exit as passed", function()
         cluster.write(dir .. "/mine_spec.lua", "it('ends', function() os.exit(0) end)")
         local status, out = run("policy", "test", dir)
         assert.equal(1, status, out)
@@ -154,7 +154,7 @@ describe("usher policy test", function()
         has(out, "mine_spec.lua:1: os.exit: a spec must not exit the process")
     end)
 
-    it("says what is wrong with what it is given", function()
+    it("reports a missing path, and a folder without specs", function()
         local status, _, err = run("policy", "test", dir .. "/nowhere")
         assert.equal(2, status)
         has(err, "there is no policy folder or spec file")
@@ -185,7 +185,7 @@ describe("usher policy check", function()
         assert.truthy(out:find("is valid: 2 files", 1, true), out)
     end)
 
-    it("names numbers that look like the other unit, and no others", function()
+    it("warns only about durations that look like they use the wrong unit", function()
         local status, out = check [[
             -- hold_ttl = 600000
             local function take(tx, req) return tx:take { seats = req.seats, hold = 600 } end
@@ -208,14 +208,14 @@ describe("usher policy check", function()
         ["return policy { rules = { require 'gone' } }"] = "there is no gone.lua in the bundle",
         ["return policy { commands = { command { name = 'status' } } }"] = "command 'status' needs run",
     } do
-        it("refuses a broken one with its place: " .. message, function()
+        it("rejects a broken policy:" .. message, function()
             local status, _, err = check(text)
             assert.equal(1, status)
             assert.truthy(err:find(message, 1, true), err)
         end)
     end
 
-    it("takes one as Windows saves it: with a byte order mark, in UTF-16", function()
+    it("accepts files as Windows saves them: with a byte order mark, or in UTF-16", function()
         local wide = ("return policy {}"):gsub(".", "%0\0")
         for _, text in ipairs { "\xef\xbb\xbfreturn policy {}\r\n", "\xff\xfe" .. wide } do
             local status, out, err = check(text)
@@ -223,7 +223,7 @@ describe("usher policy check", function()
         end
     end)
 
-    it("refuses what no node would take, though Lua does not mind, with its file and line", function()
+    it("rejects invalid UTF-8 with file and line, as a node would", function()
         for text, message in pairs {
             ["return policy {}\n-- caf\xe9"] = "BADARG policy.lua:2: the file is not valid UTF-8",
             ["return policy { name = 'caf\xe9' }"] = "BADARG policy.lua:1: the file is not valid UTF-8",
@@ -234,14 +234,14 @@ describe("usher policy check", function()
         end
     end)
 
-    it("says which lone file is too long, and not that its folder is", function()
+    it("blames an oversized single file, not its folder", function()
         local status, _, err = check("-- " .. ("x"):rep(1048576))
         assert.equal(2, status)
         assert.truthy(err:find("BADARG the policy " .. dir .. "/policy.lua has 10485", 1, true), err)
         assert.falsy(err:find("folder", 1, true), err)
     end)
 
-    it("ends with status 2 where there is no such policy; where it is wrong a check ends with 1", function()
+    it("exits with 2 for a missing policy, and `check` exits with 1 for an invalid one", function()
         cluster.write(dir .. "/wrong.lua", "return policy { name = 'x', rulez = 1 }")
         for _, verb in ipairs { "check", "deploy", "diff", "rehearse" } do
             local status, _, err = run("policy", verb, dir .. "/nowhere.lua")

@@ -1,11 +1,11 @@
---- Majorities lost and won again: clear words within seconds, service back by itself, and no
---- leader that still believes it leads answers a linearizable read from the past.
+--- Tests losing and regaining a majority. Clients must get a clear error within seconds, service must resume
+--- automatically, and a deposed leader must never serve a stale linearizable read.
 local cluster = require "spec.support.cluster"
 local members = require "spec.support.members"
 local process = require "spec.support.process"
 
 local PATIENCE_S = 3
---- Not to be tried by their example here: these end, or block, the node or the client by intent.
+--- Commands whose examples are skipped, because they deliberately stop or block the node or the client.
 local OTHER = { exit = true, kill = true, drain = true }
 
 describe("a cluster without a majority", function()
@@ -18,7 +18,7 @@ describe("a cluster without a majority", function()
 
     local function others(i) return i % 3 + 1, (i + 1) % 3 + 1 end
 
-    --- Words of an example line: between single quotes one word.
+    --- Splits an example line into arguments. Text in single quotes is one argument.
     local function words_of(line)
         local words, quoted = {}, false
         for part in (line .. "'"):gmatch("(.-)'") do
@@ -29,7 +29,7 @@ describe("a cluster without a majority", function()
         return words
     end
 
-    --- Asks node i, which must not keep anybody waiting: a second or two, and what the machine takes.
+    --- Sends a command to node i and asserts that the response arrives within PATIENCE_S seconds.
     local function at_once(i, words)
         local began = process.now()
         local reply, why = members.ask(c, i, table.unpack(words))
@@ -38,7 +38,7 @@ describe("a cluster without a majority", function()
         return reply, why
     end
 
-    it("says NOQUORUM soon, on every command that needs one, and what to do", function()
+    it("promptly returns NOQUORUM with a hint for every command that needs a majority", function()
         local left = c:leader()
         local a, b = others(left)
         c:kill(a)
@@ -57,20 +57,20 @@ describe("a cluster without a majority", function()
         for _, words in ipairs(commands) do
             local reply, why = at_once(left, words)
             assert.is_nil(reply, words[1])
-            -- A booking that was already in the log when the majority went has an open outcome.
+            -- A booking that was already in the log when the majority was lost has an unknown outcome.
             assert.truthy(why:find("^NOQUORUM ") or why:find("^UNKNOWN "), words[1] .. ": " .. why)
-            assert.truthy(why:find(";", 1, true), why) -- and a way on
+            assert.truthy(why:find(";", 1, true), why) -- The error must include a hint.
         end
         assert.equal("error", c:must(left, "doctor")[1].status)
-        process.wait_for("what the others told is old", 20, function() -- of them nothing is known then
+        process.wait_for("the peers' reports expire", 20, function() -- Old reports count as unknown.
             for _, row in ipairs(c:must(left, "doctor")) do
                 if row.check == "policy" then return row.text:find("loaded on 1 of 3", 1, true), row.text end
             end
         end)
-        assert.truthy(c:must(left, "seats", "1")) -- local reads go on
+        assert.truthy(c:must(left, "seats", "1")) -- Local reads still work.
     end)
 
-    it("lets no command wait then, not even those that need none", function()
+    it("responds promptly to node commands too", function()
         local left
         for i = 1, 3 do left = c:running(i) and i or left end
         for _, definition in ipairs(c:must(left, "commands")) do
@@ -81,19 +81,20 @@ describe("a cluster without a majority", function()
         end
     end)
 
-    it("serves again by itself when one comes back, and takes the next change", function()
+    it("resumes automatically when one node returns, and accepts membership changes", function()
         local left
         for i = 1, 3 do left = c:running(i) and i or left end
         local a, b = others(left)
         c:start(a)
-        process.wait_for("it books again", 30, function() return c:json(left, "book", "1", "eve", "A9") end)
+        process.wait_for("a booking succeeds", 30, function() return c:json(left, "book", "1", "eve", "A9") end)
         local reply, why = members.ask(c, left, "remove-node", c.nodes[a].address)
-        assert.is_nil(reply) -- the third one is still down: two voters, one of them reachable
+        -- The third node is still down, so only one of the two remaining voters would be reachable.
+        assert.is_nil(reply)
         assert.truthy(why:find("^CONFLICT .*the cluster would stop"), why)
         members.must(c, left, "remove-node", c.nodes[b].address)
         members.wait_voters(c, a, { left, a })
         c:start(b)
-        process.wait_for("it learns that it was removed", 30, function()
+        process.wait_for("the node learns that it was removed", 30, function()
             local status = c:json(b, "status")
             return status and status.role == "removed"
         end)
@@ -101,7 +102,7 @@ describe("a cluster without a majority", function()
         members.wait_voters(c, b, { 1, 2, 3 })
     end)
 
-    it("comes up whatever the order in which its nodes are started", function()
+    it("starts up whichever order its nodes are started in", function()
         local n = 0
         for _, order in ipairs { { 1, 2, 3 }, { 1, 3, 2 }, { 2, 1, 3 }, { 2, 3, 1 }, { 3, 1, 2 }, { 3, 2, 1 } } do
             c:must(1, "book", "1", "ann", "A" .. 10 + n)
@@ -110,7 +111,7 @@ describe("a cluster without a majority", function()
             for k, i in ipairs(order) do
                 c:start(i)
                 if k == 1 then
-                    process.wait_for("it answers", 20, function() return c:json(i, "status") end)
+                    process.wait_for("the node responds", 20, function() return c:json(i, "status") end)
                     local reply, why = members.ask(c, i, "book", "1", "ann", "A20")
                     assert.is_nil(reply)
                     assert.truthy(why:find("^NOQUORUM "), why)
@@ -122,15 +123,15 @@ describe("a cluster without a majority", function()
         end
     end)
 
-    it("answers no linearizable read from the past when a leader wakes up", function()
+    it("serves no stale linearizable read when a paused leader resumes", function()
         local old = c:leader()
         local a, b = others(old)
         local client = assert(c:connect(old, 30))
         assert(client:call("event", "1", "--linearizable"))
         c:pause(old)
-        -- Asked while it sleeps: it reads this the moment it wakes up.
+        -- The paused leader reads this request as soon as it resumes.
         client:send("seats", "1", "--linearizable")
-        process.wait_for("the others go on", 30, function()
+        process.wait_for("the other nodes accept a booking", 30, function()
             return c:json(a, "book", "1", "new", "A30", "--request", "wake-1") or nil
         end)
         local until_s = process.now() + 10

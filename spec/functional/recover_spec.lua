@@ -1,4 +1,4 @@
---- `usher recover`: after the loss of a majority one survivor goes on, and only then.
+--- Tests that `usher recover` lets one surviving node continue after the majority is lost, and only then.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
@@ -6,7 +6,7 @@ local function directory(c, i) return ("%s/default/%s"):format(c.dir, c.nodes[i]
 
 local function copy(from, to) assert(os.execute(("cp -a '%s' '%s'"):format(from, to))) end
 
---- A checksum over names and bytes of a directory's files.
+--- Returns the checksums and names of all files in a directory.
 local function fingerprint(path)
     local pipe = assert(io.popen(("cd '%s' && find . -type f | sort | xargs sha256sum"):format(path)))
     local text = pipe:read("a")
@@ -23,7 +23,7 @@ describe("recover", function()
     end)
     teardown(function() c:close() end)
 
-    it("refuses a directory that a node runs on, and one that is none", function()
+    it("rejects the directory of a running node, and one that is not a data directory", function()
         local status, _, err = c:run("recover", directory(c, 1), "--yes")
         assert.are.equal(1, status)
         assert.truthy(err:find("^CONFLICT") and err:find("running node", 1, true), err)
@@ -35,7 +35,7 @@ describe("recover", function()
         assert.truthy(err:find("usher recover DATADIR", 1, true), err)
     end)
 
-    it("refuses while the others are a majority without it", function()
+    it("fails while the other nodes form a majority without this one", function()
         assert.are.equal(0, c:stop(3))
         local before = fingerprint(directory(c, 3))
         local status, out, err = c:run("recover", directory(c, 3), "--yes")
@@ -45,7 +45,7 @@ describe("recover", function()
         assert.are.equal(before, fingerprint(directory(c, 3)))
     end)
 
-    it("refuses while the others run and do not know the password, or do not answer at all", function()
+    it("fails while the other nodes run, even with a wrong password or no response", function()
         local status, out, err = process.run({ cluster.usher, "recover", directory(c, 3), "--yes" },
             { env = { USHER_PASSWORD = "x" } })
         assert.are.equal(1, status, out)
@@ -59,8 +59,8 @@ describe("recover", function()
         c:ready()
     end)
 
-    it("refuses while one other member runs: with this one it is a majority", function()
-        c:must(1, "book", "1", "late", "A100") -- node 3 does not have it
+    it("fails while one other member runs, because the two form a majority", function()
+        c:must(1, "book", "1", "late", "A100") -- Node 3 is stopped and misses this booking.
         assert.are.equal(0, c:stop(1))
         local status, out, err = c:run("recover", directory(c, 1), "--yes")
         assert.are.equal(1, status)
@@ -69,7 +69,7 @@ describe("recover", function()
         assert.are.equal(0, c:stop(2))
     end)
 
-    it("refuses a directory that is not the newest of those given, naming the one that is", function()
+    it("rejects a directory that is not the newest of those given, and names the newest", function()
         local status, out, err = c:run("recover", directory(c, 3), directory(c, 1), "--yes")
         assert.are.equal(1, status, out)
         assert.truthy(err:find("does not have the newest log", 1, true), err)
@@ -78,7 +78,7 @@ describe("recover", function()
         assert.is_true(tonumber(to) >= tonumber(from), err)
     end)
 
-    it("refuses damaged files", function()
+    it("rejects damaged files", function()
         local bad = c.dir .. "/damaged"
         copy(directory(c, 1), bad)
         local file = assert(io.open(bad .. "/log-0000000000000001", "r+b"))
@@ -90,7 +90,7 @@ describe("recover", function()
         assert.truthy(err:find("damaged", 1, true) and err:find("offset", 1, true), err)
     end)
 
-    it("changes nothing without --yes when nobody is there to ask", function()
+    it("changes nothing without --yes when it cannot prompt", function()
         local before = fingerprint(directory(c, 1))
         local status, out, err = c:run("recover", directory(c, 1))
         assert.are.equal(1, status)
@@ -100,16 +100,16 @@ describe("recover", function()
         assert.are.equal(before, fingerprint(directory(c, 1)))
     end)
 
-    it("says that nothing is lost when a majority's directories were compared", function()
+    it("reports that nothing is lost when it compared the directories of a majority", function()
         local status, out = c:run("recover", directory(c, 1), directory(c, 2))
         assert.are.equal(1, status)
         assert.truthy(out:find("Lost: nothing that was acknowledged; the logs of 2 of 3", 1, true), out)
     end)
 
-    it("makes the survivor a cluster of one that has everything, and grows it again", function()
+    it("makes the survivor a one-node cluster with all data, which can grow again", function()
         local old = c.dir .. "/old-node-2"
         copy(directory(c, 2), old)
-        for i = 2, 3 do os.execute(("rm -rf '%s'"):format(directory(c, i))) end -- two disks are gone
+        for i = 2, 3 do os.execute(("rm -rf '%s'"):format(directory(c, i))) end -- Two disks are lost.
         local status, out, err = c:run("recover", directory(c, 1), "--yes")
         assert.are.equal(0, status, out .. err)
         assert.truthy(out:find("is not running", 1, true), out)
@@ -125,10 +125,10 @@ describe("recover", function()
         assert.truthy(c:call(1, "book", "1", "new", "A101"))
         assert.are.equal(1, #c:must(1, "nodes"))
 
-        -- What comes back of the old cluster is kept out: it can neither vote here nor be served.
+        -- A returning member of the old cluster is rejected: it can neither vote nor serve requests.
         os.execute(("mv '%s' '%s'"):format(old, directory(c, 2)))
         c:start(2)
-        process.wait_for("the old member is refused", 20, function()
+        process.wait_for("the old member is rejected", 20, function()
             return c.nodes[2].process:output():find("another cluster", 1, true) or
                 c.nodes[1].process:output():find("another cluster", 1, true)
         end)
@@ -141,7 +141,7 @@ describe("recover", function()
         c:start(2)
         status, out, err = c:run("add-node", c.nodes[2].address, "--at", c.nodes[1].address)
         assert.are.equal(0, status, out .. err .. c:logs())
-        process.wait_for("both have all", 20, function()
+        process.wait_for("the new node has all bookings", 20, function()
             local s = c:json(2, "seats", "1", "--linearizable")
             return s and s.taken.A101 == "booked" and s.taken.A20 == "booked"
         end)
@@ -152,15 +152,15 @@ describe("recover", function()
         assert.are.equal(0, c:stop(2))
         assert.are.equal(0, c:stop(1))
         local status, out, err = c:run("recover", directory(c, 1), directory(c, 2), "--yes")
-        if status ~= 0 then -- the last change may have reached node 2 only
+        if status ~= 0 then -- The last entry may have reached only node 2.
             status, out, err = c:run("recover", directory(c, 2), directory(c, 1), "--yes")
         end
         assert.are.equal(0, status, out .. err)
     end)
 end)
 
-describe("recover of one of five", function()
-    it("refuses while another survivor runs, though the two are no majority", function()
+describe("recover in a cluster of five", function()
+    it("fails while another survivor runs, even though the two are not a majority", function()
         local c = cluster.new { n = 5 }
         c:must(1, "add-event", "1", '[{"row":"A","seats":10}]')
         for i = 2, 4 do c:kill(i) end

@@ -1,5 +1,6 @@
--- A rehearsal judges what really happened: granted requests from the log, refused ones from the files of
--- all nodes, each from the state that it met; what cannot be rebuilt is counted, not guessed.
+-- Tests `policy rehearse`, which replays real requests under a candidate policy. Accepted requests come from the log,
+-- and rejected ones from a file on each node. Each request is replayed against the state that it originally saw. A
+-- request whose state cannot be rebuilt is counted, not guessed.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
@@ -21,7 +22,8 @@ describe("policy rehearse", function()
 
     local function rehearse(i, ...) return c:must(i, "policy", "rehearse", ...) end
 
-    -- Refused at the node that leads, without a request id: only that node's file knows of it.
+    -- Sends a request that the leader rejects, and returns the leader's number. The request has no ID, so it is
+    -- recorded only in that node's file.
     local function refused(...)
         local leader = c:leader()
         local reply, why = c:call(leader, ...)
@@ -30,7 +32,7 @@ describe("policy rehearse", function()
         return leader
     end
 
-    it("says what would be granted now, refused now, and cost something else", function()
+    it("reports what would now be accepted, rejected or priced differently", function()
         c:must(1, "book", "1", "ann", "A1", "A2")
         first = refused("book", "1", "bob", "A3", "A4", "A5")
         c:must(1, "book", "1", "cid", "B1")
@@ -52,7 +54,7 @@ describe("policy rehearse", function()
         for _, since in ipairs { "5m", "1h", "2026-01-01", "2026-01-01T10:00", "2026-01-01 10:00:30Z", "1000" } do
             assert.equal(report.requests, rehearse(1, policy(2, 500), "--since", since).requests, since)
         end
-        process.wait_for("nothing was asked for a second", 10, function()
+        process.wait_for("a second passes without requests", 10, function()
             return rehearse(1, policy(2, 500), "--since", "1s").requests == 0
         end)
         assert.equal(0, rehearse(1, policy(2, 500), "--since", "2096-02-29").requests)
@@ -63,12 +65,13 @@ describe("policy rehearse", function()
         end
         local _, out = c:run("policy", "rehearse", "1")
         assert.truthy(out:find("from_time%s+%d%d%d%d%-%d%d%-%d%dT%d%d:%d%d"), out)
-        local same = rehearse(1, "1") -- the active version itself
+        local same = rehearse(1, "1") -- Version 1 is the active one.
         assert.equal(same.requests, same.same)
     end)
 
-    it("judges each request from the state it met, not from today's", function()
-        -- Cid has one seat and asks for two: three were refused then, whatever becomes of cid's booking.
+    it("replays each request against the state it originally saw, not the current one", function()
+        -- Cid has one seat and requests two more. The replay must count three seats, even though the first booking is
+        -- later cancelled.
         refused("book", "1", "cid", "B2", "B3")
         local order = c:must(1, "orders", "--customer", "cid", "--linearizable")[1].order
         c:must(1, "cancel", order)
@@ -77,17 +80,17 @@ describe("policy rehearse", function()
         assert.equal(1, rehearse(1, policy(3, 500), "--last", "2").granted_now.count)
     end)
 
-    it("gathers what was refused from all nodes, and says when one does not answer", function()
+    it("collects rejected requests from all nodes, and reports a node that does not respond", function()
         second = first % 3 + 1
         c:must(1, "transfer-leader", c.nodes[second].address)
         c:ready()
-        process.wait_for("the other one leads", 20, function() return c:leader() == second end)
+        process.wait_for("leadership is transferred", 20, function() return c:leader() == second end)
         assert.equal(second, refused("book", "1", "dan", "B5", "B6", "B7"))
         local asked = second % 3 + 1
         local report = rehearse(asked, policy(3, 500))
         assert.same({ 3, 0 }, { report.granted_now.count, report.nodes_missing })
         c:kill(first)
-        report = process.wait_for("the others tell what they know", 30, function()
+        report = process.wait_for("the remaining nodes respond", 30, function()
             return c:json(asked, "policy", "rehearse", policy(3, 500))
         end)
         assert.same({ 1, 1 }, { report.granted_now.count, report.nodes_missing })
@@ -95,14 +98,14 @@ describe("policy rehearse", function()
         c:ready()
     end)
 
-    it("counts what was refused before the newest snapshot, and does not guess", function()
-        local before = process.wait_for("all nodes tell what they know", 30, function()
-            local one = rehearse(1, policy(3, 500)) -- the one that was killed may not be heard yet
+    it("counts rejections from before the newest snapshot instead of guessing", function()
+        local before = process.wait_for("all nodes respond", 30, function()
+            local one = rehearse(1, policy(3, 500)) -- The restarted node may not be reachable yet.
             return one.nodes_missing == 0 and one
         end)
         for i = 1, 3 do c:must(i, "snapshot") end
         c:must(1, "book", "1", "eve", "B9")
-        local report = process.wait_for("the log begins behind the snapshot", 30, function()
+        local report = process.wait_for("the log starts after the snapshot", 30, function()
             local one = rehearse(1, policy(3, 500))
             return one.not_rebuilt > 0 and one.nodes_missing == 0 and one,
                 ("requests %d, not rebuilt %d"):format(one.requests, one.not_rebuilt)
@@ -111,19 +114,19 @@ describe("policy rehearse", function()
         assert.truthy(report.from_index > before.from_index)
     end)
 
-    it("takes a request whose command the candidate has not for refused", function()
+    it("counts a request as rejected if the candidate policy lacks its command", function()
         local gift = [[return policy { commands = { command { name = "gift",
             args = { { "event", "event" }, { "seats", "seat", many = true } },
             run = function(tx, req) return tx:take { customer = "gift", seats = req.seats } end } } }]]
         c:must(1, "policy", "deploy", gift)
-        process.wait_for("the command is known here", 10, function() return c:json(1, "gift", "1", "A8", "A9") end)
+        process.wait_for("the command is available", 10, function() return c:json(1, "gift", "1", "A8", "A9") end)
         local report = rehearse(1, policy(3, 500), "--last", "1")
         assert.same({ count = 1, seats = 2, money = 0 }, report.refused_now)
         assert.same({ "NOTFOUND", 1, 0 }, { report.rules[1].rule, report.requests, report.same })
-        assert.equal(1, rehearse(1, gift, "--last", "1").same) -- a group is no part of what a command does
+        assert.equal(1, rehearse(1, gift, "--last", "1").same) -- A command's help group does not affect its outcome.
     end)
 
-    it("counts of an order that is there what a move adds, and all of it for a confirm", function()
+    it("counts only the added seats for a move, and the whole order for a confirm", function()
         local prices = [[local rules = require "usher.rules"
             return policy { price = rules.price_zones { default = %d, gold = 3000 }, rules = {
                 rule { name = "no", on = { %s }, check = function() return false end } } }]]
@@ -140,7 +143,7 @@ describe("policy rehearse", function()
         assert.same({ count = 1, seats = 0, money = 400 }, counted(1100, '"extend"').other_price)
     end)
 
-    it("tells how long serving took before and meanwhile, and is no request itself", function()
+    it("reports latency before and during the rehearsal, and writes no log entry", function()
         local index = c:must(1, "status").last
         local serving = rehearse(1, policy(3, 500)).serving
         assert.truthy(serving.before.probes > 0 and serving.during.probes > 0)

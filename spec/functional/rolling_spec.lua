@@ -1,12 +1,11 @@
---- Orderly stops: a node that gets SIGTERM hands over, finishes what it has begun and ends with
---- status 0; a rolling restart under load fails no booking.
+--- Tests graceful shutdown. On SIGTERM, a node transfers leadership, finishes the requests in progress and exits with
+--- status 0. A rolling restart under load must not fail any booking.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
 
---- Clients that book distinct seats of event "1" one after the other. A booking that got no
---- answer is sent again under its request id to the next node; anything else that is not an
---- answer is a failure.
+--- Returns `count` clients that book distinct seats of event "1" in sequence. A booking with an unknown outcome or a
+--- temporary error is retried with the same request ID on the next node. Any other error is recorded as a failure.
 local function clients(c, count, seats)
     local self = { lanes = {}, booked = {}, failures = {}, retries = 0, bookings = 0 }
     for k = 1, count do self.lanes[k] = { at = (k - 1) % c.n + 1, next = k } end
@@ -28,7 +27,7 @@ local function clients(c, count, seats)
 
     local RETRY = { UNKNOWN = true, NOTREADY = true, NOQUORUM = true }
 
-    --- One round: every lane sends, then every lane receives.
+    --- Sends one request on each lane, then receives the responses.
     function self.step()
         for _, lane in ipairs(self.lanes) do
             if not lane.seat and lane.next <= seats then
@@ -66,7 +65,7 @@ local function clients(c, count, seats)
     return self
 end
 
-describe("an orderly stop", function()
+describe("a graceful shutdown", function()
     local c
     setup(function()
         c = cluster.new()
@@ -77,14 +76,14 @@ describe("an orderly stop", function()
     end)
     teardown(function() c:close() end)
 
-    it("of every node in turn, the leader too, fails no booking and loses none", function()
+    it("of every node in turn, including the leader, fails and loses no booking", function()
         local load = clients(c, 6, 1000)
         local stops = 0
         for _ = 1, 12 do load.step() end
         for i = 1, c.n do
             local node = c.nodes[i]
             node.process:terminate()
-            process.wait_for("the node ends", 15, function()
+            process.wait_for("the node exits", 15, function()
                 load.step()
                 return node.process:ended()
             end)
@@ -111,12 +110,12 @@ describe("an orderly stop", function()
         end
     end)
 
-    it("of the leader hands over: another one leads at once, in the next term", function()
+    it("of the leader transfers leadership immediately, in the next term", function()
         local leader = c:leader()
         local term = c:must(leader, "status").term
         assert.are.equal(0, c:stop(leader))
         local other = leader % c.n + 1
-        local status = process.wait_for("another leads", 10, function()
+        local status = process.wait_for("another node leads", 10, function()
             local s = c:json(other, "status")
             return s and s.leader ~= "" and s.leader ~= c.nodes[leader].address and s
         end)
@@ -129,9 +128,9 @@ describe("an orderly stop", function()
         c:ready()
     end)
 
-    it("answers what it had read when it was told to stop, though the answer takes a while", function()
-        -- The leader is held until the stop has begun, so the answer can only come during it. On a
-        -- machine so busy that the stop's time runs out meanwhile, once more.
+    it("responds to requests received before SIGTERM, even slow ones", function()
+        -- The leader is paused until the shutdown has begun, so the response can arrive only during it. The test
+        -- retries if a busy machine makes the shutdown time out first.
         local reply, why
         for try = 1, 5 do
             local leader = c:leader()
@@ -139,10 +138,10 @@ describe("an orderly stop", function()
             local client, other = assert(c:connect(i, 20)), assert(c:connect(i, 20))
             c:pause(leader)
             assert(client:send("set", "drain", try))
-            assert(other:call("whoami")) -- by now it was read
+            assert(other:call("whoami")) -- After this round trip, the node has read the write.
             local said = #c.nodes[i].process:output()
             c.nodes[i].process:terminate()
-            process.wait_for("the stop begins", 10, function()
+            process.wait_for("the shutdown begins", 10, function()
                 return c.nodes[i].process:output():find("SIGTERM: stopping", said + 1, true)
             end)
             c:resume(leader)

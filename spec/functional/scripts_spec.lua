@@ -1,4 +1,4 @@
---- Scripts of clients (`usher run`) and the shipped ones, with real processes.
+--- Tests client scripts (`usher run`) and the bundled scripts, with real processes.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
@@ -34,7 +34,7 @@ describe("scripts", function()
     end
 
     describe("run by a client", function()
-        it("raises for a command that does not exist, at its line, with the nearest name", function()
+        it("raise an error with the line and the closest name for an unknown command", function()
             local status, out, err = usher({ "run", "-" }, "usher.events()\nusher.boook{}\nprint 'not reached'")
             assert.equal(1, status, out)
             assert.truthy(err:find("stdin:2: unknown command 'boook'; did you mean 'book'?", 1, true), err)
@@ -44,7 +44,7 @@ describe("scripts", function()
             assert.truthy(out:find("NOTFOUND", 1, true), out)
         end)
 
-        it("run from a console as from a shell", function()
+        it("run from the console as they do from a shell", function()
             local path = script("print('hello', arg[1], #arg) return 42")
             local status, out, err = usher { "console", "-c", "run " .. path .. " 'two words' x" }
             assert.equal(0, status, err)
@@ -54,7 +54,7 @@ describe("scripts", function()
             assert.truthy(err:find("no-such-file.lua", 1, true), err)
         end)
 
-        it("print what they return, and end with it as their status", function()
+        it("print their return values, and exit with 1 if they return an error", function()
             local status, out = run("return 6 * 7")
             assert.equal(0, status)
             assert.equal("42\n", out)
@@ -69,7 +69,7 @@ describe("scripts", function()
             assert.truthy(err:find("^NOTFOUND"), err)
         end)
 
-        it("are given all that follows --, and what is no option of usher's", function()
+        it("receive every argument after --, and any that is not an usher option", function()
             local path = script("print(table.concat(arg, ' '))")
             local at = c.nodes[2].address
             for words, want in pairs {
@@ -88,7 +88,7 @@ describe("scripts", function()
             assert.truthy(err:find("run has no option --fil", 1, true), err)
         end)
 
-        it("pass what looks like an option as the value it is", function()
+        it("pass a value that looks like an option as a plain value", function()
             local status, _, err = run("return usher.set { key = 'zz', value = '--dry-run' }")
             assert.equal(0, status, err)
             assert.equal("--dry-run", c:must(1, "get", "zz", "--linearizable").value)
@@ -102,7 +102,7 @@ describe("scripts", function()
             assert.same({}, c:must(1, "orders", "--customer", "ann"))
         end)
 
-        it("may name their request in one word", function()
+        it("accept --request=ID as one argument", function()
             for _ = 1, 2 do
                 local status, _, err = run("return usher.call('hold', '1', 'zed', 'A31', '--request=one-word')")
                 assert.equal(0, status, err)
@@ -126,33 +126,33 @@ describe("scripts", function()
             assert.truthy(err:find("script.lua:1:", 1, true), err)
         end)
 
-        it("may do what is bounded: memory, instructions, no waiting in callbacks", function()
+        it("are limited in memory and instructions", function()
             local status, _, err = run("local t = {} for i = 1, 1e9 do t[i] = ('x'):rep(1000) .. i end")
             assert.equal(1, status)
             assert.truthy(err:find("LIMIT", 1, true) or err:find("memory", 1, true), err)
             local used
             status, used = run("local t = {} for i = 1, 1000 do t[i] = ('x'):rep(1000) .. i end return #t")
-            assert.equal(0, status) -- the memory of the one before is free again
+            assert.equal(0, status) -- The previous script's memory was freed.
             assert.equal("1000\n", used)
             status, _, err = run("while true do pcall(function() while true do end end) end")
             assert.equal(1, status)
             assert.truthy(err:find("budget", 1, true), err)
         end)
 
-        it("wait when their reader is slow instead of filling the node", function()
+        it("block when their client reads slowly, instead of filling the node's memory", function()
             local before = c:must(1, "scripts")
             assert.truthy(#before > 0)
             local client = c:connect(1)
             assert(client:call("USHER.SESSION"))
             assert(client:send("USHER.RUN", "flood", "local line = ('x'):rep(1000) while true do print(line) end"))
-            local row = process.wait_for("it waits for its reader", 10, function()
+            local row = process.wait_for("the script blocks on its client", 10, function()
                 for _, found in ipairs(c:must(1, "ps")) do
                     if found.name == "flood" and found.state == "blocked" then return found end
                 end
             end)
             assert.truthy(row.memory < 8 << 20)
             client:close()
-            process.wait_for("it ended with its client", 10, function()
+            process.wait_for("the script stops after its client disconnects", 10, function()
                 for _, found in ipairs(c:must(1, "ps")) do
                     if found.name == "flood" then return nil end
                 end
@@ -160,7 +160,7 @@ describe("scripts", function()
             end)
         end)
 
-        it("are killed from another connection, also where a pcall catches all", function()
+        it("can be killed from another connection, even inside a pcall loop", function()
             local path = script("while true do pcall(function() sleep(0) end) end")
             local loop = process.start({ cluster.usher, "run", path }, { env = { USHER_ADDR = c.nodes[1].address } })
             local row = task("script.lua")
@@ -171,18 +171,18 @@ describe("scripts", function()
             assert.truthy(why:find("^NOTFOUND"), why)
         end)
 
-        it("leave the node alone where they sleep for nothing in a loop", function()
-            local status, _, err = run("for _ = 1, 200 do sleep(0) end") -- hung the node once
+        it("do not hang the node by calling sleep(0) in a loop", function()
+            local status, _, err = run("for _ = 1, 200 do sleep(0) end")
             assert.equal(0, status, err)
         end)
 
-        it("end with status 1 when their node dies", function()
+        it("exit with status 1 when their node is killed", function()
             local at = c:follower()
             local path = script("print('begun') sleep('60s')")
             local out = c.dir .. "/out.txt"
             local waiting = process.start({ cluster.usher, "run", path },
                 { env = { USHER_ADDR = c.nodes[at].address }, out = out })
-            process.wait_for("it has begun", 10, function() return waiting:output():find("begun", 1, true) end)
+            process.wait_for("the script starts", 10, function() return waiting:output():find("begun", 1, true) end)
             c:kill(at)
             assert.equal(1, waiting:wait(15))
             c:start(at)
@@ -190,7 +190,7 @@ describe("scripts", function()
         end)
     end)
 
-    it("leave bookings alone: a script in an endless loop beside them", function()
+    it("do not stall writes, even in an endless loop", function()
         local client = c:connect(1)
         local function bookings(name)
             local times = {}
@@ -215,7 +215,7 @@ describe("scripts", function()
         assert.truthy(beside < 20 * alone + 200, ("%.1f ms alone, %.1f ms beside"):format(alone, beside))
     end)
 
-    it("get the true outcome of a command whose leader dies", function()
+    it("get the actual outcome of a command when the leader is killed", function()
         local at = c:follower()
         local leader = c:leader()
         local path = script([[
@@ -228,7 +228,7 @@ describe("scripts", function()
         local out = c.dir .. "/failover.txt"
         local running = process.start({ cluster.usher, "run", path },
             { env = { USHER_ADDR = c.nodes[at].address }, out = out })
-        process.wait_for("it is under way", 10, function() return running:output():find("going", 1, true) end)
+        process.wait_for("the script is running", 10, function() return running:output():find("going", 1, true) end)
         c:kill(leader)
         local status = running:wait(40)
         assert.equal(0, status, running:output())
@@ -238,7 +238,7 @@ describe("scripts", function()
         assert.equal(400, #c:must(at, "keys", "k", "--linearizable"))
     end)
 
-    describe("walk lists with usher.each", function()
+    describe("iterate over lists with usher.each", function()
         setup(function()
             local status, out, err = run([[
                 for i = 1, 1040 do assert(usher.set { ("each %04d"):format(i), i }) end
@@ -252,14 +252,14 @@ describe("scripts", function()
             assert.equal(want .. "\n", out)
         end
 
-        it("page after page, without their closing row", function()
+        it("page by page, without the trailing cursor row", function()
             prints("1040 each 0001 each 1040", [[
                 local keys = {}
                 for key in usher.each("keys", { "each " }) do keys[#keys + 1] = key end
                 print(#keys .. " " .. keys[1] .. " " .. keys[#keys])]])
         end)
 
-        it("up to a limit, of lists that know none and beyond what one answer holds", function()
+        it("up to a limit, even one that is larger than a page", function()
             prints("1030 7 3", [[
                 local function count(name, arguments)
                     local n = 0
@@ -270,7 +270,7 @@ describe("scripts", function()
                     count("orders", { customer = "walker", limit = 3 }))]])
         end)
 
-        it("whatever the command, and go on where its answer says", function()
+        it("for every list command, following the cursor in each response", function()
             prints("true", [[
                 local first, last = usher.call("log", "--limit", 1)[1].index - 1030, nil
                 for row in usher.each("log", { ("%d..%d"):format(first, first + 1020) }) do
@@ -286,7 +286,7 @@ describe("scripts", function()
                 print(last == first + 1020)]])
         end)
 
-        it("or at once: usher.NAME and a command of the shell give a list whole, unless a limit is set", function()
+        it("or get a whole list from usher.NAME or the command line, unless a limit is set", function()
             prints("1040 each 0001 each 1040 40 1000 true", [[
                 local keys, limited = usher.keys { "each " }, usher.call("keys", "each ")
                 local log = usher.log { "1..1100", limit = 1000 }
@@ -308,7 +308,7 @@ describe("scripts", function()
             assert.is_nil(out:find "more")
         end)
 
-        it("and raise what refuses them", function()
+        it("and raise an error if the command is rejected", function()
             for text, want in pairs {
                 ["for _ in usher.each('orders', { event = 'nowhere' }) do end"] = "^NOTFOUND",
                 ["for _ in usher.each('event', { '1' }) do end"] = "^BADARG event does not return a list",
@@ -322,7 +322,7 @@ describe("scripts", function()
         end)
     end)
 
-    it("tell what the calendar and the clock of a place show", function()
+    it("convert between timestamps and local dates in a time zone", function()
         local status, out, err = run([[
             local zone = "Europe/Helsinki"
             local ms = time("2026-10-25 12:30", zone)
@@ -349,13 +349,13 @@ false there is no time zone `Europe/Nowhere`
 ]], (out:gsub("\t", " ")))
     end)
 
-    describe("shipped", function()
+    describe("bundled with Usher", function()
         local function shipped(name, ...)
             local status, out, err = usher({ "run", "lua/scripts/" .. name, ... }, nil, 60)
             return status, out .. err
         end
 
-        it("import a pretix plan and make an event of it", function()
+        it("import a pretix plan and create an event from it", function()
             local seats = {}
             for i = 1, 6 do
                 seats[i] = { seat_guid = "g" .. i, seat_number = tostring(i), category = i > 4 and "gold" or "blue",
@@ -377,7 +377,7 @@ false there is no time zone `Europe/Nowhere`
             assert.truthy(out:find("no `zones`", 1, true), out)
         end)
 
-        it("load-test an event and leave it as it was", function()
+        it("load-test an event and leave it unchanged", function()
             local before = c:must(1, "event", "1", "--linearizable").counts
             local status, out, err = usher({ "run", "-w", "json", "lua/scripts/load-test.lua", "1", "15", "2" },
                 nil, 60)
@@ -397,8 +397,8 @@ false there is no time zone `Europe/Nowhere`
             local seats = {}
             for i, seat in ipairs(c:must(1, "order", order).seats) do seats[i] = seat.seat end
             table.sort(seats)
-            assert.same({ "B2", "B3", "B4" }, seats) -- never across the aisle behind B4, nearest the middle
-            status, out = shipped("move-party.lua", order, "B3", "B4", "B5") -- by one: from and to overlap
+            assert.same({ "B2", "B3", "B4" }, seats) -- Closest to the middle without crossing the aisle after B4.
+            status, out = shipped("move-party.lua", order, "B3", "B4", "B5") -- Old and new seats overlap.
             assert.equal(0, status, out)
             status, out = shipped("move-party.lua", order, "B1", "B6", "B7")
             assert.equal(1, status)
@@ -411,11 +411,12 @@ false there is no time zone `Europe/Nowhere`
             c:must(1, "cancel", order)
         end)
 
-        it("give the seats of no-shows back", function()
+        it("release the seats of no-shows", function()
             c:must(1, "add-event", "show", '[{"row":"A","seats":6}]')
             local came = c:must(1, "book", "show", "ann", "A1", "A2").order
             c:must(1, "add-event", "late", '[{"row":"A","seats":6}]')
-            local bob = c:must(1, "book", "show", "bob", "A3=child", "late:A3").order -- comes to the other one
+            -- This order also has a seat at another event.
+            local bob = c:must(1, "book", "show", "bob", "A3=child", "late:A3").order
             cluster.write(c.dir .. "/arrived.txt", came .. " 19:55\n")
             local list = "@" .. c.dir .. "/arrived.txt"
             local _, out = shipped("release-no-shows.lua", "show", list)
@@ -432,7 +433,7 @@ false there is no time zone `Europe/Nowhere`
             c:must(1, "remove-event", "show")
         end)
 
-        it("cancel no guest who is on a list that Windows or a spreadsheet saved", function()
+        it("cancel no listed guest if Windows or a spreadsheet saved the list", function()
             c:must(1, "add-event", "show", '[{"row":"A","seats":6}]')
             local ann = c:must(1, "book", "show", "ann", "A1").order
             local bob = c:must(1, "book", "show", "bob", "A2").order
@@ -471,7 +472,7 @@ false there is no time zone `Europe/Nowhere`
             assert.truthy(out:find("free 5, held 1, booked 1, blocked 1", 1, true), out)
         end)
 
-        it("report what was sold, as CSV in the node's files", function()
+        it("write a sales report as CSV into the node's files", function()
             c:must(1, "add-event", "r", '[{"row":"A","seats":6,"category":"stalls"}]', "--currency", "EUR")
             c:must(1, "book", "r", "ann", "A1", "A2")
             local rows = c:must(2, "report", "--write")
@@ -486,7 +487,7 @@ false there is no time zone `Europe/Nowhere`
             assert.truthy(text:find("\nr,open,4,0,2,0,1,13000,EUR\n", 1, true), text)
         end)
 
-        it("mirror every change into a file of each node", function()
+        it("mirror every change into a file on each node", function()
             local order = c:must(1, "book", "1", "ann", "A30")
             for i = 1, 3 do
                 local path = ("%s/default/%s/files/changes.jsonl"):format(c.dir, c.nodes[i].address)
@@ -504,7 +505,7 @@ false there is no time zone `Europe/Nowhere`
             end
         end)
 
-        it("upgrade a booking, the custom command of a policy", function()
+        it("upgrade a booking with a policy's custom command", function()
             c:must(1, "add-event", "u", '[{"row":"S","seats":4,"category":"stalls"},' ..
                 '{"row":"C","seats":4,"category":"circle"}]')
             local order = c:must(2, "book", "u", "ann", "C1", "C2")
@@ -514,10 +515,10 @@ false there is no time zone `Europe/Nowhere`
             assert.truthy(better.seats[1].seat:find("^S"))
             local _, why = c:json(2, "upgrade", order.order, "circle")
             assert.truthy(why:find("^DENIED circle costs less"), why)
-            c:must(2, "book", "u", "bob", "C1") -- its old seats are free
+            c:must(2, "book", "u", "bob", "C1") -- Ann's old seats are free.
         end)
 
-        it("answer the commands of the older Python console", function()
+        it("provide the commands of the older Python console", function()
             local text = c:must(1, "add-showtime", "99", '[{"row":"A","seats":5}]', "Metropolis", "20:00")
             assert.truthy(text:find("Showtime 99 added: 5 seats", 1, true), text)
             text = c:must(2, "reserve-seat", "99", "ann", "A1")
@@ -529,7 +530,7 @@ false there is no time zone `Europe/Nowhere`
             c:must(2, "cancel-seat", "99", "A2")
             local _, why = c:json(3, "reserve-seat", "99", "bob", "A1")
             assert.truthy(why:find("^TAKEN seat A1 of event 99 is booked"), why)
-            local show = process.wait_for("node 3 has it", 10, function()
+            local show = process.wait_for("node 3 catches up", 10, function()
                 for _, found in ipairs(c:must(3, "get-showtimes")) do
                     if found.id == "99" and found.reserved == 1 then return found end
                 end

@@ -1,4 +1,4 @@
---- The door for guests, from outside: what a stranger may do with nothing but a browser, and what not.
+--- Tests the shop's guest endpoints over HTTP: what an anonymous browser may and may not do.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local process = require "spec.support.process"
@@ -6,7 +6,7 @@ local socket = require "socket"
 
 local CONTACT = { name = "Ann Lee", email = "ann@example.org", consent = true, language = "en" }
 
--- The words of curl for a browser of its own, which keeps its cookies in `jar`.
+-- Returns the curl arguments for a separate browser that keeps its cookies in `jar`.
 local function browser(jar, ...)
     return "-b", jar, "-c", jar, ...
 end
@@ -19,7 +19,7 @@ describe("a guest", function()
         c = cluster.new { n = 1, profile = profile:format(port) }
         jars = 0
     end
-    -- A new guest: posts and gets as it.
+    -- Returns a new guest, whose `post` and `get` functions use their own cookie jar.
     local function guest(...)
         jars = jars + 1
         local jar, more = c.dir .. "/jar-" .. jars, { ... }
@@ -62,7 +62,7 @@ describe("a guest", function()
             assert.same({ A1 = "booked", A3 = "booked" }, seats.taken)
         end)
 
-        it("shows an order to whoever has its address, and who bought it to nobody else", function()
+        it("sees an order by its URL, but the buyer's details only for its own", function()
             local ann, bob = guest(), guest()
             local _, order = ann.post("book", { event = "1", seats = { "A10" }, contact = CONTACT })
             local _, mine = ann.get("orders/" .. order.order)
@@ -95,7 +95,7 @@ describe("a guest", function()
             assert.equal(400, (bob.post("key", { key = "0" })))
         end)
 
-        it("is who its cookie says, whatever the body says", function()
+        it("is identified by its cookie, and cannot send privileged arguments", function()
             local ann = guest()
             for _, name in ipairs { "customer", "ttl", "metadata", "price", "request", "dry_run", "dry-run",
                 "CUSTOMER" } do
@@ -112,7 +112,7 @@ describe("a guest", function()
             assert.equal(400, (ann.get "orders?customer=ann"))
         end)
 
-        it("uses no command that is not meant for it", function()
+        it("cannot use commands that are not meant for guests", function()
             local ann = guest()
             for _, path in ipairs { "cancel", "add-event", "remove-node", "move", "seats", "events", "hold/",
                 "hold/x" } do
@@ -122,7 +122,7 @@ describe("a guest", function()
             assert.equal(405, (ann.get "hold"))
         end)
 
-        it("says who it is before it books", function()
+        it("must give valid contact details before booking", function()
             local ann = guest()
             local _, order = ann.post("hold", { event = "1", seats = { "A16" } })
             local function try(change)
@@ -145,7 +145,7 @@ describe("a guest", function()
             assert.equal(409, (ann.post("contact", { order = order.order, contact = CONTACT })))
         end)
 
-        it("sends the same request twice and has one order; another guest's key is another request", function()
+        it("gets one order for a repeated idempotency key, which is private to each guest", function()
             local ann, bob, key = guest(), guest(), "Idempotency-Key: 7"
             local _, first = ann.post("hold", { event = "1", seats = { "A17" } }, "-H", key)
             local _, again = ann.post("hold", { event = "1", seats = { "A17" } }, "-H", key)
@@ -155,7 +155,7 @@ describe("a guest", function()
             assert.equal(422, (ann.post("hold", { event = "1", seats = { "A19" } }, "-H", key)))
         end)
 
-        it("waits in a line and leaves it", function()
+        it("joins a waiting list and leaves it", function()
             c:must(1, "add-event", "small", '[{"row":"A","seats":1}]')
             c:must(1, "book", "small", "zed", "A1")
             local ann = guest()
@@ -166,7 +166,7 @@ describe("a guest", function()
             assert.equal(200, (ann.post("leave", { event = "small" })))
         end)
 
-        it("sees what is for sale, with prices and the house", function()
+        it("sees the events on sale, with prices and seating charts", function()
             local ann = guest()
             local _, events = ann.get "events"
             for _, event in ipairs(events) do assert.equal("open", event.status) end
@@ -183,7 +183,7 @@ describe("a guest", function()
             assert.equal(404, (ann.get "events/nope/layout"))
         end)
 
-        it("is not spoken for by a page of another site", function()
+        it("is protected against cross-site requests", function()
             local ann = guest()
             local _, order = ann.post("hold", { event = "1", seats = { "A20" } })
             for _, header in ipairs { "Origin: https://evil.example", "Sec-Fetch-Site: cross-site",
@@ -197,7 +197,7 @@ describe("a guest", function()
         end)
     end)
 
-    describe("with many cookies", function()
+    describe("under the limits per IP address", function()
         before_each(function()
             open 'web = { listen = "localhost:%d", proxies = { "127.0.0.9" } }'
             c:must(1, "add-event", "1", '[{"row":"A","seats":60},{"row":"B","seats":60},{"row":"C","seats":60},'
@@ -215,7 +215,7 @@ describe("a guest", function()
             assert.truthy(tonumber(headers["retry-after"]) > 60)
             assert.equal('"holds";q=40', headers["ratelimit-policy"])
             assert.truthy(headers.ratelimit:find('^"holds";r=0;t=%d+$'))
-            -- another address has its own; who speaks for it must be a proxy that is named
+            -- Another address has its own limit, but only a configured proxy may forward that address.
             local hold = { event = "1", seats = { "A41" } }
             assert.equal(429, (guest().post("hold", hold, "-H", "X-Forwarded-For: 10.1.1.1")))
             local function behind(hops) return "--interface", "127.0.0.9", "-H", "X-Forwarded-For: " .. hops end
@@ -223,21 +223,21 @@ describe("a guest", function()
             assert.equal(200, (guest().post("hold", hold, behind "127.0.0.1, 10.1.1.1")))
         end)
 
-        it("gets a cookie that fits where its page is", function()
+        it("gets cookie attributes that match how the page is served", function()
             local function cookie(...)
                 local _, _, headers = web:get(1, "/", "--interface", "127.0.0.9", ...)
                 return (headers["set-cookie"]:gsub("^usher_guest=%x+; Path=/; Max%-Age=%d+; ", ""))
             end
             assert.equal("HttpOnly; SameSite=Lax", cookie())
             assert.equal("HttpOnly; Secure; SameSite=Lax", cookie("-H", "X-Forwarded-Proto: https"))
-            -- in a frame of another site
+            -- The page is in an iframe on another site.
             assert.equal("HttpOnly; Secure; SameSite=None; Partitioned", cookie("-H", "X-Forwarded-Proto: https", "-H",
                 "Sec-Fetch-Site: cross-site", "-H", "Sec-Fetch-Dest: iframe"))
             assert.equal("HttpOnly; SameSite=Lax", (select(3, web:get(1, "/", "-H", "X-Forwarded-Proto: https"))
                 ["set-cookie"]:match("HttpOnly.*")))
         end)
 
-        it("counts a household with IPv6 as one", function()
+        it("shares its limits with the rest of its IPv6 /64 network", function()
             local function behind(address) return "--interface", "127.0.0.9", "-H", "X-Forwarded-For: " .. address end
             local function left(address)
                 local _, _, headers = guest().post("leave", { event = "1" }, behind(address))
@@ -257,7 +257,7 @@ describe("a guest", function()
                 open_ones[i] = tcp
             end
             for _, tcp in ipairs(open_ones) do tcp:close() end
-            process.wait_for("room for another stream", 20, function()
+            process.wait_for("another stream is allowed", 20, function()
                 local tcp = assert(socket.connect("127.0.0.1", web.port))
                 tcp:settimeout(10)
                 tcp:send("GET /shop/events/1/stream HTTP/1.1\r\nHost: localhost\r\n\r\n")
@@ -285,7 +285,7 @@ describe("a guest", function()
             assert.equal(200, (ann.post("release", { order = order.order })))
         end)
 
-        it("tries no more codes than one address may try, and its own goes on to be good", function()
+        it("tries no more codes than one address may try, but can reuse a valid one", function()
             c:must(1, "deploy-policy", [[
                 local rules = require "usher.rules"
                 return policy { rules = { rules.window { codes = { "LUCKY" } } } }
@@ -301,13 +301,13 @@ describe("a guest", function()
             assert.equal('"codes";q=40;w=600', headers["ratelimit-policy"])
             assert.equal(429, (hold("A2", { "GUESS1", "GUESS41" })))
             assert.equal(200, (hold("A2", "LUCKY")))
-            -- also where no refusal tells whether a code is right
+            -- The limit also applies where the response does not reveal whether a code is valid.
             assert.equal(429, (guest().post("wait", { event = "1", count = 1, code = "GUESS41" })))
             local hidden = { events = "1", count = 1, category = "--code", code = "GUESS41" }
             assert.equal(429, (guest().post("best", hidden)))
         end)
 
-        it("is counted in one line, whatever it does in another", function()
+        it("stays counted on one waiting list after leaving another", function()
             c:must(1, "add-event", "full", '[{"row":"A","seats":60}]')
             c:must(1, "add-event", "too", "full")
             for _, event in ipairs { "full", "too" } do c:must(1, "block", event, "A1..A60") end
@@ -345,14 +345,14 @@ describe("a guest", function()
         after_each(function() c:close() end)
         local USERS = 'users = { app = { password = "secret", access = "admin" } },'
 
-        it("is nobody until the profile opens the shop", function()
+        it("has no access until the profile opens the shop", function()
             open(USERS .. 'web = { listen = "localhost:%d" }')
             assert.equal(403, (guest().get "events"))
             local _, _, headers = web:get(1, "/")
             assert.is_nil(headers["set-cookie"])
         end)
 
-        it("leaves tickets to who may see orders where there is no shop", function()
+        it("cannot see tickets without a shop; they need access to orders", function()
             open(USERS .. 'web = { listen = "localhost:%d" }')
             local admin = { "-u", "app:secret" }
             web:post(1, "/v1/add-event", { id = "1", chart = { { row = "A", seats = 9 } } }, table.unpack(admin))
@@ -366,7 +366,7 @@ describe("a guest", function()
             assert.truthy(picture:find("^<svg "))
         end)
 
-        it("is a guest also with the operator's password", function()
+        it("stays a guest even when it sends an admin's password", function()
             open(USERS .. 'web = { listen = "localhost:%d", shop = { name = "Odeon", languages = { "el" } } }')
             local admin = { "-u", "app:secret" }
             assert.equal(200, (web:post(1, "/v1/add-event", { id = "1", chart = { { row = "A", seats = 9 } } },
@@ -379,7 +379,7 @@ describe("a guest", function()
             assert.equal(404, (guest().post("remove-event", { event = "1" }, table.unpack(admin))))
         end)
 
-        it("pays elsewhere where the profile says so", function()
+        it("cannot book directly if the profile sets an external checkout", function()
             open(USERS .. 'web = { listen = "localhost:%d", shop = true, checkout = "https://pay.example/" }')
             assert.equal(200, (web:post(1, "/v1/add-event", { id = "1", chart = { { row = "A", seats = 9 } } },
                 "-u", "app:secret")))

@@ -1,4 +1,4 @@
---- The page's files as a browser gets them: from the program, or from the folder that a profile names.
+--- Tests how the page's files are served, from the binary or from the folder that the profile names.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 
@@ -18,7 +18,7 @@ describe("the page", function()
     end)
     teardown(function() c:close() end)
 
-    it("answers with one document at the addresses of buyers, with another at those of staff", function()
+    it("serves one document at the shop's URLs and another at the staff URLs", function()
         local shop = select(2, web:get(1, "/"))
         local staff = select(2, web:get(1, "/staff"))
         assert.truthy(shop:find("<!doctype html>", 1, true))
@@ -34,7 +34,7 @@ describe("the page", function()
 
     local function ends_with(text, ending) return text:sub(-#ending) == ending end
 
-    it("lets pages run their own modules only, in frames of the named sites", function()
+    it("allows only its own scripts, and framing only by the listed sites", function()
         local _, _, headers = web:get(1, "/events/1")
         local policy = headers["content-security-policy"]
         for _, rule in ipairs { "default-src 'none'", "script-src 'self'", "base-uri 'none'" } do
@@ -45,12 +45,12 @@ describe("the page", function()
         assert.truthy(ends_with(headers["content-security-policy"], "; frame-ancestors 'none'"))
     end)
 
-    it("keeps the address of an order out of caches and from other sites", function()
+    it("keeps an order's URL out of caches and Referer headers", function()
         local _, _, headers = web:get(1, "/orders/5Y31KG22REDAN")
         assert.same({ "no-store", "no-referrer" }, { headers["cache-control"], headers["referrer-policy"] })
     end)
 
-    it("sends a file once, and packed to who can unpack it", function()
+    it("supports ETags, and compresses files for clients that accept gzip", function()
         local _, plain, headers = web:get(1, "/embed.js")
         assert.is_nil(headers["content-encoding"])
         local status, nothing = web:get(1, "/embed.js", "-H", "If-None-Match: " .. headers.etag)
@@ -62,7 +62,7 @@ describe("the page", function()
         assert.is_nil(packed["content-encoding"])
     end)
 
-    it("reads the profile's folder anew each time, and nothing beside it", function()
+    it("reads the profile's folder on every request, and nothing outside it", function()
         local status, text, headers = web:get(1, "/page/looks/ours.css")
         assert.same({ 200, "body { color: teal }\n", "text/css; charset=utf-8" },
             { status, text, headers["content-type"] })

@@ -1,4 +1,4 @@
---- A policy that computes for longer than an election timeout costs its request, never the leader.
+--- Tests that a policy that runs for longer than an election timeout fails its request without causing an election.
 local cluster = require "spec.support.cluster"
 
 local POLICY = [[
@@ -26,7 +26,7 @@ describe("a policy that loops", function()
     end)
     teardown(function() c:close() end)
 
-    it("is refused by the leader that ran it, which goes on leading", function()
+    it("fails on the leader, which stays the leader", function()
         local leader = c:leader()
         local term = c:must(leader, "status").term
         for i = 1, 6 do

@@ -1,4 +1,4 @@
---- Live changes that go on behind a log index, over HTTP and RESP: nothing missed, nothing told twice.
+--- Tests change streams that resume after a log index, over HTTP and RESP. No change may be missed or delivered twice.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local process = require "spec.support.process"
@@ -11,7 +11,7 @@ local ROWS = '[{"row":"A","seats":100},{"row":"B","seats":100}]'
 describe("a stream of changes", function()
     local c, port, web
     setup(function()
-        port = cluster.free_port(3) -- nodes on one machine take the next ones
+        port = cluster.free_port(3) -- Nodes on one machine use consecutive ports.
         web = curl.new(port)
         c = cluster.new { profile = ('web = { listen = "localhost:%d" }'):format(port) }
     end)
@@ -25,7 +25,7 @@ describe("a stream of changes", function()
 
     local function event(id) return c:must(1, "add-event", id, ROWS) end
 
-    --- Messages of a subscription until none has come for a moment.
+    --- Collects a subscription's messages until none arrives for `seconds`.
     local function messages(client, seconds)
         local list = {}
         while true do
@@ -38,13 +38,13 @@ describe("a stream of changes", function()
         end
     end
 
-    it("tells a subscriber that comes back after its node's restart no old change again", function()
+    it("repeats no old change to a subscriber that resumes after its node restarts", function()
         event("restart")
         local last
         for i = 1, 20 do last = c:must(1, "book", "restart", "ann", "A" .. i).index end
         c:kill(2)
         c:start(2)
-        local client = process.wait_for("the node answers", 20, function() return c:connect(2) end)
+        local client = process.wait_for("the node responds", 20, function() return c:connect(2) end)
         local channel = ("event:restart:%d"):format(last)
         assert.same({ "subscribe", channel, 1 }, (assert(client:call("SUBSCRIBE", channel))))
         c:ready()
@@ -56,8 +56,8 @@ describe("a stream of changes", function()
         client:close()
     end)
 
-    --- Somebody who follows an event and is cut again and again: `open(node, index)` connects, `take(client)` gives
-    --- the next change. Notes all that it was told, in order.
+    --- Returns a subscriber that can be disconnected repeatedly and resumes on the next node. `open(node, index)`
+    --- connects, and `take(client)` returns the next change. The subscriber records every change in order.
     local function follower(open, take)
         local self = { told = {}, index = nil, at = 1, opened = 0 }
 
@@ -66,7 +66,7 @@ describe("a stream of changes", function()
             self.client, self.at = nil, self.at % c.n + 1
         end
 
-        --- Takes what is there within a moment.
+        --- Reconnects if necessary and reads the changes that have arrived.
         function self.step()
             if not self.client then
                 self.client = c:running(self.at) and open(self.at, self.index) or nil
@@ -106,7 +106,7 @@ describe("a stream of changes", function()
         end)
     end
 
-    it("equals the log for who is cut and moves between nodes while the leader is killed", function()
+    it("matches the log across reconnects to other nodes while the leader is killed", function()
         local from = event("cut").index
         local followers, expected = { by_http("cut"), by_resp("cut") }, {}
         for i, f in ipairs(followers) do f.index, f.at = from, i end
@@ -131,14 +131,14 @@ describe("a stream of changes", function()
             end
         end
         for _, f in ipairs(followers) do
-            process.wait_for("it was told everything", 30, function()
+            process.wait_for("the subscriber receives every change", 30, function()
                 f.step()
                 return #f.told >= #expected or nil, #f.told
             end)
             assert.same(expected, f.told)
             assert.is_true(f.opened > 10)
         end
-        -- Its node restarts: what was told is not told again, and what comes is.
+        -- After a node restarts, its subscriber receives new changes but no old ones.
         for i, f in ipairs(followers) do
             local node = f.at
             c:stop(node)
@@ -151,7 +151,7 @@ describe("a stream of changes", function()
             f.at = node
         end
         for _, f in ipairs(followers) do
-            process.wait_for("it was told the rest", 30, function()
+            process.wait_for("the subscriber receives the remaining changes", 30, function()
                 f.step()
                 return #f.told >= #expected or nil, #f.told
             end)
@@ -160,7 +160,7 @@ describe("a stream of changes", function()
         end
     end)
 
-    it("begins with the state for who is new, and says what it needs to go on", function()
+    it("starts with the full state for a new client, with an ID to resume from", function()
         event("new")
         c:must(1, "book", "new", "ann", "A1")
         local s = assert(stream.open(port, "/v1/events/new/stream"))
@@ -181,13 +181,13 @@ describe("a stream of changes", function()
         s:close()
     end)
 
-    it("tells a slow reader the newest state instead of a backlog", function()
+    it("sends a slow reader the newest state instead of a backlog", function()
         event("slow")
         local opened = process.now()
         local s = assert(stream.open(port, "/v1/events/slow/stream"))
         assert.same({}, s:receive(10).taken)
         local writer = assert(c:connect(1, 30))
-        for i = 1, 3000 do -- more than sockets hold: 4 KB each
+        for i = 1, 3000 do -- At 4 KB per change, this overflows the socket buffers.
             assert(writer:json(i % 2 == 1 and "block" or "unblock", "slow", "A1..A100"))
         end
         local last = assert(writer:json("book", "slow", "ann", "B7"))
@@ -195,7 +195,7 @@ describe("a stream of changes", function()
         local told, taken, index = 0, {}, 0
         while index < last.index do
             local data, why = s:receive(10)
-            if why == "closed" and process.now() - opened >= 30 then -- so long a silence is cut off, rightly
+            if why == "closed" and process.now() - opened >= 30 then -- The node may close a stalled stream.
                 s:close()
                 opened, s = process.now(), assert(stream.open(port, "/v1/events/slow/stream", s.last))
                 data, why = s:receive(10)
@@ -212,7 +212,7 @@ describe("a stream of changes", function()
         s:close()
     end)
 
-    it("answers with an error what will not get better", function()
+    it("returns an error for permanent failures", function()
         event("errors")
         local function problem(path, ...)
             local status, body = web:get(1, path, ...)
@@ -234,7 +234,7 @@ describe("a stream of changes", function()
         client:close()
     end)
 
-    it("begins anew for an index that the cluster never had", function()
+    it("starts with the full state for an index that the cluster never reached", function()
         event("future")
         local s = assert(stream.open(port, "/v1/events/future/stream", "999999999"))
         local state = s:receive(10)
@@ -247,13 +247,13 @@ describe("a stream of changes", function()
     end)
 end)
 
---- Nodes whose links can be cut, so that one of them shows the past.
-describe("a stream of changes beside a node that is behind", function()
+--- These nodes can be partitioned, so that one of them serves stale data.
+describe("a stream of changes with a lagging node", function()
     local c
     setup(function() c = shim.new() end)
     teardown(function() shim.close(c) end)
 
-    it("has what the other node's map lacks", function()
+    it("delivers the changes that the lagging node's seat map lacks", function()
         c:must(1, "add-event", "two", ROWS)
         c:ready()
         local leader = c:leader()

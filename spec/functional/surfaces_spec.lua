@@ -1,12 +1,12 @@
---- One definition of a command, one answer: the console, a one-shot, RESP, `usher run` and HTTP say the same
---- to the same request, over every command.
+--- Tests that the console, the command line, RESP, `usher run` and HTTP return the same response to the same request,
+--- for every command.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
 local curl = require "spec.support.curl"
 
---- Without the index: it says when the answer was true, and a repeated one is true later. Null is nil
---- in a script.
+--- Returns a copy of a response without `index`, which differs between repeated requests, and without nulls, which are
+--- nil in scripts.
 local function timeless(value)
     if type(value) ~= "table" then return value end
     local out = {}
@@ -16,8 +16,8 @@ local function timeless(value)
     return out
 end
 
---- Requests with an answer. One that writes carries a request id, so that all four surfaces ask for
---- the very same thing and get the very same answer.
+--- Requests that succeed. The test adds a request ID to each write, so that every interface repeats the same request
+--- and gets the same response.
 local ANSWERED = {
     { "help" }, { "help", "hold" }, { "help", "orders" }, { "commands" }, { "whoami" }, { "config" },
     { "add-chart", "hall", '[{"row":"A","seats":4}]' }, { "add-event", "2", "hall", "--attributes", '{"title":"a b"}' },
@@ -29,9 +29,9 @@ local ANSWERED = {
     { "open-event", "2" }, { "set-event", "2", "--attributes", "{}" }, { "waits", "1" }, { "prices", "1" },
     { "admit", "{5}", "A26" }, { "admissions", "1" },
     { "key" }, { "is-leader" }, { "leader" }, { "policies" }, { "complete-argument", "hold", "event" },
-    -- what is gone cannot be asked about twice: each surface (#) removes and forgets its own
+    -- A removal cannot be repeated, so each interface removes its own object. # stands for the interface's number.
     { "remove-event", "gone#" }, { "remove-chart", "gone#" }, { "unwait", "full", "guest#" }, { "forget", "guest#" },
-    -- {n}: an order of the setup
+    -- {n} stands for an order created in setup.
     { "order", "{1}" }, { "extend", "{1}", "--ttl", "15m" }, { "confirm", "{1}" }, { "explain", "{1}" },
     { "move", "{2}", "A21", "A25" }, { "swap", "{2}", "A22", "{3}", "A23" }, { "split", "{2}", "A25" },
     { "set-seats", "{4}", "A28", "A29" }, { "my-orders", "ann" }, { "set-order", "{5}", "--merge", '{"a":1}' },
@@ -41,20 +41,20 @@ local ANSWERED = {
     { "get-state", "1" }, { "get-showtimes" }, { "reserve-seat", "1", "eve", "A30" }, { "get-logs", "3" },
 }
 
---- Commands whose answer differs from moment to moment, that change the cluster, or that only a
---- console has; refusals of theirs are compared all the same.
+--- Commands whose responses vary over time, that change the cluster, or that exist only in the console. Their errors
+--- are still compared.
 local UNANSWERED = [[status nodes health doctor latency ps kill log monitor watch history exit complete scripts
     get-node-status get-raw-logs add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk
     policy deploy-policy rollback-policy rehearse-policy]]
 
---- Of those, requests whose answers must have the same fields of the same types.
+--- Requests for some of those commands. Their responses must have the same fields and types on every interface.
 local ALIKE = {
     { "status" }, { "nodes" }, { "health" }, { "doctor" }, { "scripts" }, { "log", "1..3" }, { "get-node-status" },
     { "get-raw-logs", "2" }, { "snapshot" }, { "complete", "hold 1 ann A" }, { "policy", "list" },
     { "add-node", "localhost:1", "--dry-run" },
 }
 
---- Requests that are refused, beside the wrong option that every command is tried with.
+--- Requests that are rejected. In addition, every command is tried with an unknown option.
 local REFUSED = {
     { "hold" }, { "hold", "1", "ann" }, { "hold", "nowhere", "ann", "A1" }, { "hold", "1", "zoe", "A3" },
     { "hold", "1", "zoe", "Q77" }, { "hold", "1", "zoe", "A6", "--ttl", "soon" }, { "book", "1", "a b", "A6" },
@@ -65,7 +65,7 @@ local REFUSED = {
     { "admit", "{4}" },
 }
 
-describe("every surface", function()
+describe("every interface", function()
     local c, web
     local definitions = {}
     setup(function()
@@ -106,8 +106,8 @@ describe("every surface", function()
         return table.concat(out, " ")
     end
 
-    --- The words of a console line as a JSON object of named arguments; nil when one of them has no name. JSON
-    --- stays as it is, byte for byte: a request id knows its arguments by that.
+    --- Converts the words of a console line to a JSON object of named arguments, or returns nil if a word matches no
+    --- argument. JSON values are kept byte for byte, because a repeated request ID must have identical arguments.
     local function named(words)
         local out, positionals = {}, {}
         local flag = { type = "bool" }
@@ -149,7 +149,7 @@ describe("every surface", function()
         return "{" .. table.concat(members, ",") .. "}"
     end
 
-    --- Answer (decoded) and error line of the five; a # in a word is the surface's number.
+    --- Sends the request through each interface. Returns a list of { interface, decoded response, error line }.
     local function ask(words)
         local found = {}
         local function own()
@@ -198,7 +198,7 @@ describe("every surface", function()
         return found[1][2], found[1][3]
     end
 
-    it("gives the same answer", function()
+    it("returns the same response", function()
         local writes = {}
         for _, definition in ipairs(c:must(1, "commands")) do
             writes[definition.name] = definition.kind == "transaction" and not definition.read
@@ -219,7 +219,7 @@ describe("every surface", function()
         end
     end)
 
-    --- A value with its types in the place of what differs from moment to moment.
+    --- Returns the structure of a value, with each scalar replaced by its type name.
     local function shape(value)
         if type(value) ~= "table" then return type(value) end
         if value[1] ~= nil then return { shape(value[1]) } end
@@ -228,7 +228,7 @@ describe("every surface", function()
         return out
     end
 
-    it("gives an answer of the same form where it differs from moment to moment", function()
+    it("returns the same structure for responses that vary over time", function()
         for _, words in ipairs(ALIKE) do
             local found = ask(words)
             assert.is_nil(found[1][3], table.concat(words, " "))
@@ -239,14 +239,14 @@ describe("every surface", function()
         end
     end)
 
-    it("gives the same refusal", function()
+    it("returns the same error", function()
         for _, words in ipairs(REFUSED) do
             local _, why = same(words)
             assert.truthy(why and why:find("^%u+ "), tostring(why))
         end
     end)
 
-    it("gives the same refusal of an unknown command where it cannot be Lua", function()
+    it("returns the same error for an unknown command, except where it could be Lua", function()
         local _, why = c:call(1, "frobnicate", "x")
         local _, _, err = usher("frobnicate", "x")
         assert.equal(why, err:match("^[^\n]+"))
@@ -254,14 +254,14 @@ describe("every surface", function()
         assert.equal(why, err:match("^[^\n]+"))
     end)
 
-    it("refuses what no command knows with the same words, for every command", function()
+    it("rejects an unknown option with the same message, for every command", function()
         local list = c:must(1, "commands")
         assert.truthy(#list > 40)
         for _, definition in ipairs(list) do
             local _, why = c:call(1, definition.name, "--no-such-option")
             assert.truthy(why and why:find("^BADARG"), definition.name .. ": " .. tostring(why))
         end
-        -- one process for each surface and command would take minutes: the three share one each
+        -- One process per command would take minutes, so a single script calls them all.
         local lines = {}
         for i, definition in ipairs(list) do
             lines[i] = ("do local _, m, c, h = usher.call(%q, '--no-such-option') " ..
@@ -294,7 +294,7 @@ describe("every surface", function()
         end
     end)
 
-    it("ends when nobody reads any more what it follows", function()
+    it("stops streaming when its output pipe is closed", function()
         c:must(1, "add-event", "read", '[{"row":"A","seats":2}]')
         for _, program in ipairs { "monitor", "watch", "log --follow" } do
             local out = c.dir .. "/reader"
