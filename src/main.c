@@ -1,4 +1,5 @@
-/* usher: the program. Chooses which part of it runs. */
+/* The entry point of the `usher` binary. It parses the command line and runs the requested
+ * subcommand. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,11 +19,12 @@
 #include "script/config.h"
 #include "usher_commit.h"
 
-#define COMPLETION_MS 1000 /* whoever pressed Tab does not wait longer for a node */
+#define COMPLETION_MS 1000 /* How long shell completion waits for a node. */
 
-/* ---- Clients ---- */
+/* ---- Subcommands that connect to a node ---- */
 
-/* --at, or $USHER_ADDR where no profile is named. NULL: the nodes of the profile. */
+/* Returns the addresses from --at, or from $USHER_ADDR if --config is not given either. Returns
+ * NULL if the profile's nodes should be used. */
 static const char *given_addresses(const struct program_options *o)
 {
     const char *text = o->at;
@@ -71,7 +73,8 @@ static int run_console(const struct console_options *co, int argc, char **argv)
     return console_main(co);
 }
 
-/* The first `--` is ours: the script's own words that look like our options stand behind it. */
+/* Runs `usher run`. The first `--` is removed: it only protects script arguments that look like
+ * options of `usher`. */
 static int run_script(const struct console_options *co, int argc, char **argv)
 {
     int at = 0;
@@ -79,7 +82,8 @@ static int run_script(const struct console_options *co, int argc, char **argv)
         at++;
     }
     if (at < argc) {
-        memmove(argv + at, argv + at + 1, (size_t)(argc - at) * sizeof *argv); /* with the NULL */
+        /* includes the terminating NULL */
+        memmove(argv + at, argv + at + 1, (size_t)(argc - at) * sizeof *argv);
         argc--;
     }
     if (argc == 0) {
@@ -102,7 +106,7 @@ static int client_program(struct program_options *o, client_main run, int argc, 
     error_clear(&e);
     char **addresses = find_addresses(o, &e);
     if (addresses == NULL || e.code != 0) {
-        /* Help is there for whoever has to mend the configuration, too. */
+        /* `usher help` must work even if the configuration is invalid. */
         bool help = run == oneshot_main && argc <= 2 && strcmp(argv[0], "help") == 0;
         return help && offline_help(argc == 2 ? argv[1] : NULL, &e) == 0 ? EXIT_DONE
                                                                          : program_fail(&e);
@@ -114,7 +118,7 @@ static int client_program(struct program_options *o, client_main run, int argc, 
     }
     const char *profile = o->profile;
     if (profile == NULL && given_addresses(o) == NULL) {
-        profile = "default"; /* else the node says which it is of */
+        profile = "default"; /* With explicit addresses, the node reports its profile. */
     }
     const struct console_options co = {
         .addresses = (const char *const *)addresses,
@@ -130,7 +134,7 @@ static int client_program(struct program_options *o, client_main run, int argc, 
     return status;
 }
 
-/* ---- Stopped nodes ---- */
+/* ---- Subcommands that work on a stopped node's files ---- */
 
 static int recover_program(struct program_options *o)
 {
@@ -167,9 +171,10 @@ static int offline_program(struct program_options *o, const char *word, int argc
     return strcmp(word, "restore") == 0 ? restore_program(o) : recover_program(o);
 }
 
-/* ---- For manual pages and shells ---- */
+/* ---- Manual page and shell completion ---- */
 
-/* What a node says to `complete LINE`, if one answers soon; else nothing. */
+/* Stores a node's response to `complete LINE` in `json`. Leaves `json` empty if no node responds
+ * quickly. */
 static void ask_node(const char *line, struct buf *json)
 {
     const struct program_options o = { 0 };
@@ -205,7 +210,7 @@ static int manual_program(void)
     return offline_manual(&e) == 0 ? EXIT_DONE : program_fail(&e);
 }
 
-/* ---- Which program ---- */
+/* ---- Choosing the subcommand ---- */
 
 static bool is_address(const char *text) { return strchr(text, ':') != NULL; }
 
@@ -247,7 +252,7 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     if (strcmp(word, "config") == 0 && o->argc > 0 && o->argv[0][0] != '-') {
         return config_program(o);
     }
-    /* Any other `tls` may be a command of the cluster. */
+    /* Only `tls ca` is built in. The cluster may define its own command named `tls`. */
     if (strcmp(word, "tls") == 0 && o->argc > 0 && strcmp(o->argv[0], "ca") == 0) {
         return tls_program(o);
     }
@@ -302,7 +307,7 @@ static int choose_program(int argc, char **argv)
         if (argc > 2) {
             return usage_error("version", "version takes no arguments", "");
         }
-        bool known = USHER_COMMIT[0] != 0; /* a source archive knows none */
+        bool known = USHER_COMMIT[0] != 0; /* A build from a source archive has no commit hash. */
         (void)printf("usher %s%s%s%s\n", USHER_VERSION, known ? " (commit " : "", USHER_COMMIT,
                      known ? ")" : "");
         return EXIT_DONE;
@@ -318,7 +323,7 @@ static int choose_program(int argc, char **argv)
         return complete_program(argv[2]);
     }
     if (strcmp(word, "demo") == 0) {
-        output_optional(); /* its nodes have to be stopped */
+        output_optional(); /* The demo must survive an output error to stop its nodes. */
         return demo_main(argc - 2, argv + 2);
     }
     int before = options_move_behind_word(argc, argv);
@@ -338,7 +343,8 @@ static int choose_program(int argc, char **argv)
 
 int main(int argc, char **argv)
 {
-    (void)signal(SIGPIPE, SIG_IGN); /* a peer that goes away is an error code, not our end */
+    /* Writing to a closed connection must fail with EPIPE instead of killing the process. */
+    (void)signal(SIGPIPE, SIG_IGN);
     output_open();
     return output_end(choose_program(argc, argv));
 }

@@ -1,7 +1,8 @@
-/* The programs of a client: one-shot command, script run, console, demo.
+/* Entry points of the client subcommands, such as single commands, scripts, the console and the
+ * demo.
  *
- * Each takes its own arguments (argv after the program's options have been found) and
- * returns the exit status: 0 done, 1 refused or failed, 2 usage. */
+ * Each receives the arguments that remain after the common options were parsed. Each returns an
+ * exit status: 0 for success, 1 if the request was rejected or failed, and 2 for a usage error. */
 #ifndef USHER_CONSOLE_H
 #define USHER_CONSOLE_H
 
@@ -15,34 +16,38 @@
 #define EXIT_USAGE   2
 
 struct console_options {
-    const char *const *addresses;      /* NULL-ended */
-    const char *profile;               /* for the prompt */
-    const char *user, *password;       /* NULL: none */
-    const char *format;                /* -w, NULL: table */
-    const char *const *commands;       /* console -c, NULL-ended, NULL: read standard input */
-    const volatile sig_atomic_t *stop; /* becomes non-zero when the node ends; may be NULL */
-    bool in_node;                      /* the console of `usher node`: Ctrl-D leaves it only */
+    const char *const *addresses; /* NULL-terminated list of node addresses. */
+    const char *profile;          /* Profile name to show in the prompt, or NULL. */
+    const char *user, *password;  /* Credentials, or NULL for none. */
+    const char *format;           /* Output format from -w, or NULL for a table. */
+    /* NULL-terminated lines from -c, or NULL to read standard input. */
+    const char *const *commands;
+    const volatile sig_atomic_t *stop; /* Optional flag that becomes nonzero when the node stops. */
+    bool in_node; /* True in the console of `usher node`, where Ctrl-D closes only the console. */
 };
 
-/* `usher COMMAND ARG...` */
+/* Runs `usher COMMAND ARG...`, which sends one command and prints its response. */
 int oneshot_main(const struct console_options *o, int argc, char **argv);
-/* `usher run SCRIPT ARG...`; SCRIPT `-` is standard input. */
+/* Runs `usher run SCRIPT ARG...`. If SCRIPT is `-`, it is read from standard input. */
 int run_main(const struct console_options *o, int argc, char **argv);
-/* `run SCRIPT ARG...` in a console, on its connection. Returns the script's status, or -1 with e.
- */
+/* Runs the console line `run SCRIPT ARG...` on the console's connection. Returns the script's exit
+ * status, or -1 with `e` set. */
 struct buf;
 struct client;
 struct client_hooks;
 struct error;
 int run_script_here(struct client *client, const struct client_hooks *hooks, int argc, char **argv,
                     struct error *e, struct buf *traceback);
-/* `usher console`: interactive on a terminal, else every line of standard input. */
+/* Runs `usher console`. It is interactive on a terminal, and otherwise runs each line of standard
+ * input. */
 int console_main(const struct console_options *o);
-/* `usher demo`: the nodes of a profile as processes of this program, a cinema, a console. */
+/* Runs `usher demo`, which starts a profile's nodes as child processes, imports a sample cinema and
+ * opens a console. */
 int demo_main(int argc, char **argv);
-/* `usher check DATADIR`: what a stopped node's files hold. 0 fine, 1 damaged or in use. */
+/* Runs `usher check DATADIR`, which verifies a stopped node's files. Returns 0 if they are intact,
+ * and 1 if they are damaged or in use. */
 int check_main(const char *format, int argc, char **argv);
-/* `usher bench ARG...`: load generator. */
+/* Runs `usher bench`, the load generator. */
 int bench_main(const struct console_options *o, int argc, char **argv);
 void bench_usage(FILE *out);
 

@@ -1,10 +1,10 @@
-/* See client.h.
+/* Connects to nodes and runs single commands, with retries.
  *
- * Always true:
- *   1 a command is sent again only with the request id of its first try
- *   2 codes that leave the outcome open or say "not now" (UNKNOWN, NOQUORUM, NOTREADY, BUSY) are
- *     tried again until the deadline, NOQUORUM for CLIENT_QUORUM_MS; all others are final, and a
- *     node command's answer always is */
+ * Invariants:
+ *   1 A command is always resent with the request ID of its first attempt.
+ *   2 Errors that are temporary or leave the outcome unknown (UNKNOWN, NOTREADY, BUSY) are retried
+ *   until the deadline. NOQUORUM is retried for CLIENT_QUORUM_MS. All other errors are final, as is
+ *   every response to a node command. */
 #include "console/client/client.h"
 
 #include <errno.h>
@@ -72,8 +72,8 @@ void client_addresses_free(char **list)
 
 bool client_names_file(const char *arg) { return arg[0] == '@' && arg[1] != 0 && arg[1] != '@'; }
 
-/* Whether the bytes are a spreadsheet program's own format. That includes the compound files of
- * .xls and of encrypted workbooks, which the plan reader rejects with an explanation. */
+/* Returns true if the bytes are a binary spreadsheet file. That includes the compound files of .xls
+ * and of encrypted workbooks, which the plan reader rejects with an explanation. */
 static bool is_workbook(struct span bytes)
 {
     if (bytes.len < 4) {
@@ -135,7 +135,7 @@ void client_disconnect(struct client *c)
 
 void client_next_address(struct client *c) { c->at = (c->at + 1) % c->count; }
 
-/* NULL, or with err set, when the host cannot be reached. */
+/* Opens a TCP connection. If the host is unreachable, the result is NULL or has `err` set. */
 static redisContext *open_connection(const char *host, unsigned port)
 {
     struct timeval limit = { CONNECT_MS / 1000, 0 };
@@ -168,14 +168,14 @@ int client_take_error(const char *line, size_t len, struct error *e)
         word++;
     }
     int code = error_from_wire(line, word);
-    size_t at = 0; /* a line without a code is all message */
+    size_t at = 0; /* Without an error code, the whole line is the message. */
     if (code != 0) {
         at = word < len ? word + 1 : len;
     }
     size_t semicolon = len;
     for (size_t i = at; i + 1 < len; i++) {
         if (line[i] == ';' && line[i + 1] == ' ') {
-            semicolon = i; /* the last one: messages may contain some */
+            semicolon = i; /* Use the last semicolon, because the message may contain others. */
         }
     }
     if (code == 0) {
@@ -206,8 +206,9 @@ static int authenticate(redisContext *redis, const char *address, const char *us
     return code;
 }
 
-/* Checks that the node serves this connection. A node that accepts it but does not respond (it is
- * paused, or its machine is) is as good as none. ERR_NOPERM: the node rejects the connection. */
+/* Sends PING to check that the node serves this connection. Returns ERR_UNREACHABLE if the node
+ * accepted it but does not respond, for example because it is paused. Returns ERR_NOPERM if the
+ * node rejects the connection. */
 static int check_answers(redisContext *redis, const char *address, struct error *e)
 {
     struct timeval limit = { GREET_MS / 1000, 0 }, none = { 0, 0 };
@@ -220,7 +221,8 @@ static int check_answers(redisContext *redis, const char *address, struct error 
         error_hint(e, "check its log, or use another node with --at ADDR");
         return ERR_UNREACHABLE;
     }
-    if (r->type == REDIS_REPLY_ERROR) { /* anyone may PING, so the node is about to close */
+    /* PING needs no access, so an error means that the node is closing the connection. */
+    if (r->type == REDIS_REPLY_ERROR) {
         code = client_take_error(r->str, r->len, e) == ERR_NOPERM ? ERR_NOPERM : ERR_UNREACHABLE;
         e->code = code;
         error_prefix(e, "%s", address);
@@ -230,7 +232,8 @@ static int check_answers(redisContext *redis, const char *address, struct error 
     return code;
 }
 
-/* The same connection with TLS on it; frees the plain one. */
+/* Starts TLS on a connection and replaces *redis with the encrypted context. On error, *redis is
+ * NULL. */
 static int encrypt(redisContext **redis, const char *host, const char *address, struct error *e)
 {
     int fd = redisFreeKeepFd(*redis);
@@ -281,7 +284,8 @@ int client_dial(const char *address, const char *user, const char *password, red
     redisContext *redis;
     int code = dial_host(host, port, tls, address, &redis, e);
     if (code == ERR_NOPERM && !tls && bare == address) {
-        /* The node may require TLS. If it does not speak TLS, its first error stands. */
+        /* The node may require TLS, so try that. If it does not support TLS, report the first
+         * error. */
         struct error plain = *e;
         code = dial_host(host, port, true, address, &redis, e);
         if (code == ERR_UNREACHABLE) {
@@ -404,7 +408,7 @@ void client_hint_again(struct error *e, size_t argc, const char **texts, const s
     }
 }
 
-/* One try on the present connection. ERR_IO: the connection broke. */
+/* Sends a command once on the current connection. Returns ERR_IO if the connection is lost. */
 static int call_once(struct client *c, size_t argc, const char **argv, const size_t *lens,
                      uint64_t deadline, struct buf *json, struct error *e)
 {
@@ -444,7 +448,8 @@ size_t client_words(size_t argc, const struct span *argv, const char *id, const 
     for (size_t i = 0; i < argc; i++) {
         (*texts)[total] = argv[i].data;
         (*lens)[total++] = argv[i].len;
-        if (i == 0 && !has_id) { /* before any `--`, which would end the options */
+        /* The ID goes first, because a later `--` would end the options. */
+        if (i == 0 && !has_id) {
             (*texts)[total] = "--request";
             (*lens)[total++] = strlen("--request");
             (*texts)[total] = id;

@@ -1,8 +1,8 @@
-/* A client of a cluster: any of its nodes, over RESP (hiredis, blocking).
+/* A blocking RESP client, built on hiredis, that connects to any node of a cluster.
  *
- * Every command carries a request id made here, so that a broken connection or a leader
- * change is answered by sending it again, to the next address, until the deadline: it
- * takes effect once. Not for the loop thread: calls block. */
+ * The client adds a request ID to every command. After a lost connection or a leader change, it can
+ * therefore resend the command to the next address until the deadline, and the command takes effect
+ * at most once. Calls block, so they must not be made on an event loop thread. */
 #ifndef USHER_CONSOLE_CLIENT_H
 #define USHER_CONSOLE_CLIENT_H
 
@@ -16,88 +16,101 @@
 struct client;
 
 struct client_options {
-    const char *const *addresses; /* NULL-ended, tried in order */
-    const char *user, *password;  /* NULL: none */
-    unsigned timeout_ms;          /* for one command in all; 0: 30 s */
+    const char *const *addresses; /* NULL-terminated list of addresses, tried in order. */
+    const char *user, *password;  /* Credentials, or NULL for none. */
+    unsigned timeout_ms;          /* Total time for one command with retries; 0 means 30 s. */
 };
 
 int client_open(const struct client_options *o, struct client **out, struct error *e);
 void client_close(struct client *c);
-const char *client_address(const struct client *c); /* the node it talks to */
+const char *client_address(const struct client *c); /* Returns the address of the current node. */
 
-/* True when something takes connections there; it need not answer. Blocks for 3 s at most. */
+/* Returns true if the address accepts TCP connections, even if nothing responds on them. Blocks for
+ * at most 3 s. */
 bool client_listens(const char *address);
 
-/* Runs one command; on 0 `json` is the answer, owned by the caller. Errors of the cluster
- * come back with their code; ERR_UNREACHABLE: no connection could be had, so nothing was sent;
- * ERR_UNKNOWN: it was sent and nobody said what became of it. */
+/* Runs one command and appends its response to `json`. Returns 0 or the cluster's error code.
+ * ERR_UNREACHABLE means that no connection could be opened, so nothing was sent. ERR_UNKNOWN means
+ * that the command was sent but its outcome is unknown. */
 int client_call(struct client *c, size_t argc, const struct span *argv, struct buf *json,
                 struct error *e);
 
-/* ---- Streams (docs/reference/resp.md, "The console protocol") ---- */
+/* ---- Streaming (see the console protocol in docs/reference/resp.md) ---- */
 
 struct client_hooks {
-    /* Called for each piece that comes while something runs. kind: out, value, progress, live,
-     * change, columns. */
+    /* Called for each frame that arrives while a statement runs. `kind` is out, value, progress,
+     * live, change or columns. */
     void (*output)(void *arg, struct span kind, struct span text, struct span columns);
-    /* The user asked to stop for the n-th time, n >= 2, and the end has not come. */
+    /* Called when the user presses Ctrl-C for the n-th time (n >= 2) and the statement is still
+     * running. */
     void (*impatient)(void *arg, unsigned n);
     void *arg;
-    /* Counts how often the user asked to stop. The first time ends the statement on the node, the
-     * third one gives the connection up. NULL: never. */
+    /* Points to the number of times the user pressed Ctrl-C, or is NULL if interrupts are not
+     * handled. The first interrupt cancels the statement on the node, and the third closes the
+     * connection. */
     const volatile sig_atomic_t *interrupts;
-    bool leaves; /* the first one closes the connection, which ends what runs on it */
-    int wake_fd; /* becomes readable when that changes; -1: none */
+    /* If true, the first interrupt closes the connection, which cancels the command. */
+    bool leaves;
+    int wake_fd; /* Descriptor that becomes readable on an interrupt, or -1. */
 };
 
-/* As client_call, but what a node command says while it runs comes through the hook. A node
- * command whose connection broke is not sent again: UNKNOWN. */
+/* Runs a command like client_call(), and passes the output of a running node command to the hooks.
+ * If the connection is lost during a node command, the command is not resent and ERR_UNKNOWN is
+ * returned. */
 int client_stream(struct client *c, size_t argc, const struct span *argv,
                   const struct client_hooks *hooks, struct buf *json, struct error *e);
 
-/* A console session on the node. Its globals are gone when the connection breaks:
- * client_sessions() then grows. */
+/* Opens a console session on the node, unless one is open. A session's Lua globals are lost with
+ * its connection. Callers detect that through client_sessions(), which counts the sessions
+ * opened. */
 int client_session(struct client *c, struct error *e);
 unsigned client_sessions(const struct client *c);
-/* One console line. Returns the status of `done`; traceback may be empty. A command whose
- * connection breaks is sent again to another node, under its request id; Lua is not: UNKNOWN.
- * -1 with e set: no node can be reached, or the user gave up. */
+/* Runs one console line and returns the status from its `done` frame. A Lua error may fill
+ * `traceback`. If the connection is lost, a command is resent to another node with the same request
+ * ID, while Lua code fails with UNKNOWN. Returns -1 and sets `e` if no node is reachable or the
+ * user stops waiting. */
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback);
-/* A whole script; a broken connection ends it (-1). */
+/* Runs a whole script and returns its exit status. Returns -1 if the connection is lost. */
 int client_run(struct client *c, struct span name, struct span text, size_t argc,
                const struct span *argv, const struct client_hooks *hooks, struct error *e,
                struct buf *traceback);
 
-/* ---- While nothing runs ---- */
+/* ---- Between statements ---- */
 
-/* The connection's descriptor, -1 while there is none. */
+/* Returns the connection's file descriptor, or -1 if the client is not connected. */
 int client_fd(const struct client *c);
-/* One try to have a connection and a session; quick when nobody listens. */
+/* Makes one attempt to connect and open a session, and returns whether it succeeded. It fails
+ * quickly if no node is listening. */
 bool client_reconnect(struct client *c, struct error *e);
-/* Takes what came, notices a connection that broke, and with `ask` asks for the prompt anew.
- * Never blocks. Returns whether it is connected. */
+/* Reads pending replies and detects a lost connection, without blocking. If `ask` is true, it also
+ * requests new prompt data. Returns whether the client is connected. */
 bool client_idle(struct client *c, bool ask);
-/* {"node","role","profile","address"} as last heard, "" if not yet. */
+/* Returns the latest prompt data, a JSON object with node, role, profile and address. It is empty
+ * until the first reply arrives. */
 struct span client_prompt(const struct client *c);
-/* Milliseconds that the node owes an answer to client_idle(.., true); 0: none. */
+/* Returns how many milliseconds the prompt request of client_idle() has been waiting for its reply,
+ * or 0 if none is pending. */
 uint64_t client_silent_ms(const struct client *c);
-/* One command of the node that is connected, soon or not at all (`commands`). */
+/* Runs a command without arguments, such as `commands`, on the current node. It uses a short
+ * timeout and does not retry. */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e);
-/* Completion of a line up to its cursor: JSON as docs/reference/resp.md says. ERR_UNKNOWN when the
- * node does not answer soon. */
+/* Requests completions for `line`, the text up to the cursor, and stores them in `json` (see
+ * docs/reference/resp.md). Returns ERR_UNKNOWN if the node does not respond quickly. */
 int client_complete(struct client *c, struct span line, struct buf *json, struct error *e);
 
-/* "a:1,b:2" -> NULL-ended list, freed with client_addresses_free. */
+/* Splits a comma-separated list of addresses into a NULL-terminated array. Free it with
+ * client_addresses_free(). */
 char **client_addresses(const char *text);
 void client_addresses_free(char **list);
-/* Whether it is an `@FILE`. */
+/* Returns true if the argument has the form `@FILE`. */
 bool client_names_file(const char *arg);
 /* Reads a file like text_read(). Command arguments must be UTF-8, so with TEXT_REFUSE_LEGACY a
  * workbook (.xlsx, .ods) becomes a base64 `data:` URL, which the plan reader accepts. */
 int client_read_file(FILE *in, const char *name, enum text_legacy legacy, struct buf *out,
                      struct error *e);
-/* `@FILE` -> the file's text, `@@x` -> "@x", anything else as it is. */
+/* Appends the value of a command-line argument to `out`. `@FILE` stands for the file's text, and
+ * `@@x` stands for "@x". Any other argument is copied unchanged. */
 int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, struct error *e);
 
 #endif

@@ -1,4 +1,4 @@
-/* Inside the client only (client.c, client_stream.c, and what speaks RESP beside them). */
+/* Internals of the client, shared with the console files that use RESP directly. */
 #ifndef USHER_CONSOLE_CLIENT_IMPL_H
 #define USHER_CONSOLE_CLIENT_IMPL_H
 
@@ -6,32 +6,34 @@
 
 #include "console/client/client.h"
 
-/* Without a quorum nothing is decided; an election is over sooner than this. */
+/* How long NOQUORUM is retried. A normal election finishes within this time. */
 #define CLIENT_QUORUM_MS 3000
-/* Pause between two rounds over all addresses. */
+/* The pause before a request is retried. */
 #define CLIENT_RETRY_MS  50
-/* Bytes of an id of client_make_id(), with its NUL. */
+/* The size of a request ID from client_make_id(), including its NUL. */
 #define CLIENT_ID_BYTES  33
 
-/* What never ends (watch, log --follow) tells every 5 s with which words it goes on elsewhere; a
- * node that says nothing for so long has stopped. */
+/* The silence after which a live command (watch, log --follow) considers its node dead. A healthy
+ * node sends a `resume` frame every 5 s. */
 #define CLIENT_FOLLOW_MS 15000
 
 struct client {
     char **addresses;
-    size_t at, count; /* address in use, how many */
+    size_t at, count; /* Index of the current address, and number of addresses. */
     char *user, *password;
     unsigned timeout_ms;
-    redisContext *redis; /* NULL while not connected */
-    bool session;        /* USHER.SESSION was sent on this connection */
-    unsigned sessions;   /* begun so far */
+    redisContext *redis; /* The connection, or NULL while disconnected. */
+    bool session;        /* True if USHER.SESSION succeeded on this connection. */
+    unsigned sessions;   /* Number of sessions opened so far. */
 
-    struct buf prompt;      /* the last answer of USHER.PROMPT */
-    unsigned prompts;       /* answers of it that are still to come */
-    uint64_t prompt_ms;     /* when the oldest of them was asked for */
-    unsigned stale_streams; /* streams nobody waits for any more */
+    struct buf prompt;      /* The latest reply to USHER.PROMPT. */
+    unsigned prompts;       /* Number of USHER.PROMPT replies still expected. */
+    uint64_t prompt_ms;     /* Time when the oldest pending USHER.PROMPT was sent. */
+    unsigned stale_streams; /* Number of abandoned streams whose frames must be skipped. */
 
-    struct buf resume; /* words to go on with, one a line; "": what runs is none of that kind */
+    /* The arguments, one per line, that resume the running live command on another node. Empty if
+     * no live command is running. */
+    struct buf resume;
 };
 
 uint64_t client_now_ms(void);
@@ -39,25 +41,29 @@ void client_pause_ms(unsigned ms);
 void client_make_id(char out[CLIENT_ID_BYTES]);
 void client_disconnect(struct client *c);
 void client_next_address(struct client *c);
-/* A connection that is logged in (password NULL: not needed). On 0 the caller frees it;
- * ERR_BADARG: no address, ERR_UNREACHABLE, or what the node says to the password. */
+/* Opens a connection and logs in, unless `password` is NULL. On success, the caller frees *out with
+ * redisFree(). Returns ERR_BADARG for an invalid address, ERR_UNREACHABLE, or the node's error for
+ * the login. */
 int client_dial(const char *address, const char *user, const char *password, redisContext **out,
                 struct error *e);
-/* Tries every address once, beginning with the one in use. */
+/* Connects to the first reachable node. It tries each address once, starting with the current
+ * one. */
 int client_connect_any(struct client *c, struct error *e);
-/* Moves an error line "CODE message; hint" into e; returns the code. */
+/* Parses an error reply of the form "CODE message; hint" into `e`, and returns the code. */
 int client_take_error(const char *line, size_t len, struct error *e);
-/* No connection could be had, or it broke: what was sent may have happened. */
+/* Returns true if the error means that a connection failed or was lost. A request that was already
+ * sent may have taken effect. */
 static inline bool client_is_cut(int code) { return code == ERR_IO || code == ERR_UNREACHABLE; }
-/* The last word on what was sent and never answered: UNKNOWN; the caller adds what to do. */
+/* Turns `e` into ERR_UNKNOWN, for a request that was sent but got no response, and returns that
+ * code. The caller adds a hint. */
 int client_not_known(struct error *e);
-/* True when a command that began at begun_ms is tried again after this error. */
+/* Returns true if a command that started at `begun_ms` should be retried after this error. */
 bool client_worth_retrying(int code, uint64_t begun_ms);
-/* The words with `--request id` in second place (unless they hold one): freed by the caller,
- * both arrays. */
+/* Builds the arguments for hiredis and returns their count. It inserts `--request id` after the
+ * command name, unless the arguments already have a request ID. The caller frees both arrays. */
 size_t client_words(size_t argc, const struct span *argv, const char *id, const char ***texts,
                     size_t **lens);
-/* As hint: send these words again under their request id. */
+/* Sets a hint that tells the user to retry with the request ID found in these arguments. */
 void client_hint_again(struct error *e, size_t argc, const char **texts, const size_t *lens);
 
 #endif

@@ -1,15 +1,15 @@
-/* The streaming half of the client: console lines, scripts, node commands that tell what they
- * do, and what the prompt needs while nothing runs.
+/* The streaming half of the client. It runs console lines, scripts and node commands that send
+ * output while they run. It also fetches prompt data between statements.
  *
- * Answers come in the order of the questions. Three kinds of them may be on their way: an
- * answer of USHER.PROMPT (c->prompts), streams that nobody waits for any more
- * (c->stale_streams), and the one that is waited for, which is always the last.
+ * Replies arrive in the order of the requests. Three kinds may be pending: a reply to USHER.PROMPT
+ * (c->prompts), abandoned streams (c->stale_streams), and the reply that the caller waits for,
+ * which is always the last.
  *
- * Always true:
- *   1 a statement is sent again only as `again` and with its first request id, so that the
- *      node repeats a command (one effect) and refuses Lua
- *   2 a wait ends when the user has asked to stop three times, whatever the node does
- *   3 a command of the cluster that nobody answers is sent to another node, as `again` */
+ * Invariants:
+ *   1 A statement is resent only with the `again` flag and its original request ID. The node then
+ *   applies a command at most once, and rejects Lua code.
+ *   2 Every wait ends after the third interrupt, whatever the node does.
+ *   3 A cluster command that gets no response is resent to another node, marked as `again`. */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -21,9 +21,11 @@
 
 #define COMPLETE_MS     1500
 #define SESSION_MS      10000
-/* Longer than any answer takes while somebody leads, and than an election. */
+/* The silence after which a request goes to another node. It is longer than an election, and longer
+ * than any response takes while there is a leader. */
 #define SILENCE_MS      10000
-/* An election takes less. */
+/* Retries are reported to the user only after this time, so that a normal election stays
+ * unnoticed. */
 #define TELL_WAITING_MS 1000
 
 /* ---- Writing and reading ---- */
@@ -82,34 +84,38 @@ static bool is_last_reply(const redisReply *r)
     return r->type == REDIS_REPLY_ERROR || span_is(reply_text(r, 0), "done");
 }
 
-/* An answer that nobody here waits for: true when it was one. */
+/* Consumes a reply that belongs to a prompt request or an abandoned stream. Returns false if it
+ * belongs to neither. */
 static bool set_aside(struct client *c, const redisReply *r)
 {
-    if (c->prompts > 0 && r->type == REDIS_REPLY_STRING) { /* streams have no such answers */
+    /* Streams never contain plain strings. */
+    if (c->prompts > 0 && r->type == REDIS_REPLY_STRING) {
         c->prompts--;
         buf_clear(&c->prompt);
         buf_put(&c->prompt, r->str, r->len);
     } else if (c->stale_streams > 0) {
         c->stale_streams -= is_last_reply(r);
     } else if (c->prompts > 0) {
-        c->prompts--; /* an error: the old prompt stays */
+        c->prompts--; /* The prompt request failed, so the old prompt is kept. */
     } else {
         return false;
     }
     return true;
 }
 
-/* A node command: it has waited as long as it wants to, what it says is final. */
+/* The frame kind that announces a node command. Such a command handles its own timeouts, so its
+ * errors are never retried. */
 #define NODE_COMMAND "node"
 
 struct wait {
-    const struct client_hooks *hooks; /* may be NULL */
-    unsigned seen;                    /* interrupts dealt with */
-    uint64_t deadline_ms;             /* 0: none */
-    unsigned silence_ms;              /* 0: any; else the deadline moves with each byte */
+    const struct client_hooks *hooks; /* The caller's hooks, or NULL. */
+    unsigned seen;                    /* Number of interrupts already handled. */
+    uint64_t deadline_ms;             /* Time when the wait fails, or 0 for never. */
+    unsigned silence_ms; /* If nonzero, each read extends the deadline to this far from now. */
 };
 
-/* Does what the user asked with Ctrl-C. False: the connection is given up. */
+/* Handles new Ctrl-C presses. Returns false and sets `e` if the connection was closed as a
+ * result. */
 static bool handle_interrupts(struct client *c, struct wait *w, struct error *e)
 {
     unsigned now =
@@ -164,8 +170,8 @@ static int wait_readable(struct client *c, struct wait *w, struct error *e)
     }
 }
 
-/* The next answer that is waited for, or NULL with e set (and the connection gone unless the
- * deadline passed). */
+/* Waits for the next reply to the current request. Returns NULL and sets `e` on failure. The
+ * connection stays open after a timeout, and is closed if it failed. */
 static redisReply *next_reply(struct client *c, struct wait *w, struct error *e)
 {
     while (true) {
@@ -195,7 +201,8 @@ static redisReply *next_reply(struct client *c, struct wait *w, struct error *e)
 
 /* ---- Sessions and statements ---- */
 
-/* A node that takes connections but does not answer is left for the next address. */
+/* Connects and opens a session if necessary. If the node accepts the connection but does not
+ * respond in time, the next attempt uses the next address. */
 static int open_session(struct client *c, uint64_t patience_ms, struct error *e)
 {
     (void)client_idle(c, false);
@@ -222,7 +229,8 @@ int client_session(struct client *c, struct error *e) { return open_session(c, S
 
 unsigned client_sessions(const struct client *c) { return c->sessions; }
 
-/* True for the frame that says how to go on elsewhere: it is the client's own. */
+/* Stores the arguments of a `resume` frame, with which a live command can continue on another node.
+ * Returns false for any other frame. */
 static bool take_resume(struct client *c, struct wait *w, const redisReply *r)
 {
     if (!span_is(reply_text(r, 0), "resume")) {
@@ -236,7 +244,8 @@ static bool take_resume(struct client *c, struct wait *w, const redisReply *r)
     return true;
 }
 
-/* Frames of what runs until `done`; -1: the connection broke or was given up. */
+/* Passes frames to the hooks until the `done` frame arrives, and returns its status. Returns -1 if
+ * the connection was lost or the user stopped waiting. */
 static int read_stream(struct client *c, const struct client_hooks *hooks, struct error *e,
                        struct buf *traceback)
 {
@@ -245,7 +254,7 @@ static int read_stream(struct client *c, const struct client_hooks *hooks, struc
         redisReply *r = next_reply(c, &w, e);
         int status = -2;
         if (r == NULL) {
-            if (e->code == ERR_UNKNOWN) { /* silent for too long */
+            if (e->code == ERR_UNKNOWN) { /* The node was silent for too long. */
                 e->code = ERR_IO;
                 client_disconnect(c);
             }
@@ -284,9 +293,9 @@ static void report_retry(const struct client *c, const struct client_hooks *hook
     hooks->output(hooks->arg, span_of("progress"), span_of(text), SPAN_EMPTY);
 }
 
-/* Returns whether a live command (watch, monitor) failed only because its node stops or is cut off.
- * A stopping node ends a statement with the same code as `kill` does, but it also closes the
- * connection. */
+/* Returns true if a live command (watch, monitor) failed only because its node is stopping or
+ * unreachable. A stopping node cancels a statement with the same error code as `kill` does, so a
+ * PING checks whether it also closed the connection. */
 static bool node_left(struct client *c, const struct client_hooks *hooks, int code)
 {
     if (c->resume.len == 0 || user_gave_up(hooks)) {
@@ -369,9 +378,11 @@ int client_run(struct client *c, struct span name, struct span text, size_t argc
     return status;
 }
 
-/* ---- One command that may say what it does ---- */
+/* ---- Single commands with streamed output ---- */
 
-/* Reads frames until the answer itself. ERR_IO: the connection broke. */
+/* Passes frames to the hooks until the response arrives, and appends it to `json`. Sets *final if
+ * the command is a node command, whose errors must not be retried. Returns ERR_IO if the connection
+ * was lost. */
 static int read_answer(struct client *c, const struct client_hooks *hooks, bool *final,
                        struct buf *json, struct error *e)
 {
@@ -381,7 +392,8 @@ static int read_answer(struct client *c, const struct client_hooks *hooks, bool 
         redisReply *r = next_reply(c, &w, e);
         if (r == NULL) {
             *final = false;
-            if (e->code == ERR_UNKNOWN) { /* another node is asked */
+            /* Treat a timeout as a lost connection, so that another node is tried. */
+            if (e->code == ERR_UNKNOWN) {
                 e->code = ERR_IO;
                 client_disconnect(c);
             }
@@ -394,7 +406,7 @@ static int read_answer(struct client *c, const struct client_hooks *hooks, bool 
             *final = true;
         } else if (r->type == REDIS_REPLY_ARRAY) {
             *final = *final || span_is(reply_text(r, 0), NODE_COMMAND);
-            if (*final && c->resume.len == 0) { /* it takes its time */
+            if (*final && c->resume.len == 0) { /* A node command may run for any length of time. */
                 w.silence_ms = 0;
                 w.deadline_ms = 0;
             }
@@ -410,7 +422,8 @@ static int read_answer(struct client *c, const struct client_hooks *hooks, bool 
     }
 }
 
-/* After a second of waiting: what for. Told again only when the reason changes. */
+/* Reports why a command is being retried, once it has waited for TELL_WAITING_MS. `told` holds the
+ * last reported message, so that it is not repeated. */
 static void report_waiting(const struct client_hooks *hooks, uint64_t begun, const struct error *e,
                            char told[ERROR_MESSAGE_BYTES])
 {
@@ -424,8 +437,8 @@ static void report_waiting(const struct client_hooks *hooks, uint64_t begun, con
     hooks->output(hooks->arg, span_of("progress"), span_of(text), SPAN_EMPTY);
 }
 
-/* USHER.CALL and the words of `from`, one a line. Freed by the caller, both arrays; the words live
- * in `from`. */
+/* Builds a USHER.CALL request from `from`, which has one argument per line, and returns the
+ * argument count. The caller frees both arrays. The strings point into `from`. */
 static size_t resume_words(const struct buf *from, const char ***texts, size_t **lens)
 {
     struct span left = buf_span(from);
@@ -451,7 +464,7 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
     const char **texts;
     size_t *lens;
     bool final = false;
-    struct buf words = c->resume; /* the node that takes over tells its own */
+    struct buf words = c->resume; /* The new node sends its own resume arguments. */
     size_t total = resume_words(&words, &texts, &lens);
     buf_init(&c->resume);
     int code = send_words(c, total, texts, lens, e);
@@ -467,7 +480,8 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
     return code;
 }
 
-/* What never ends goes on at the next node that answers, for as long as one does. */
+/* Resumes a live command on the next node that responds, and does so again whenever that node
+ * fails. It gives up if no node is usable within the client's timeout. */
 static int follow_on(struct client *c, const struct client_hooks *hooks, struct buf *json,
                      struct error *e)
 {
@@ -485,14 +499,14 @@ static int follow_on(struct client *c, const struct client_hooks *hooks, struct 
             return code;
         }
         if (client_now_ms() - tried > CLIENT_FOLLOW_MS / 3) {
-            begun = client_now_ms(); /* it ran there for a while */
+            begun = client_now_ms(); /* The command ran for a while, so restart the timeout. */
         }
     }
     return code;
 }
 
-/* The same for a line of the console. There is no session that could end it: Ctrl-C closes the
- * connection. */
+/* Resumes a live command that was started from a console line. It then runs outside a session, so
+ * Ctrl-C cancels it by closing the connection. */
 static int follow_line(struct client *c, const struct client_hooks *hooks, struct error *e)
 {
     struct client_hooks leaving = *hooks;
@@ -563,7 +577,7 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
     return code;
 }
 
-/* ---- While nothing runs ---- */
+/* ---- Between statements ---- */
 
 int client_fd(const struct client *c) { return c->redis != NULL ? c->redis->fd : -1; }
 
@@ -653,7 +667,7 @@ int client_definitions(struct client *c, struct span word, struct buf *json, str
     }
     redisReply *r = send_words(c, 1, &word.data, &word.len, e) == 0 ? next_reply(c, &w, e) : NULL;
     if (r == NULL) {
-        client_disconnect(c); /* its answer would be taken for another's */
+        client_disconnect(c); /* A late reply would be mistaken for that of the next request. */
         return e->code;
     }
     int code = 0;

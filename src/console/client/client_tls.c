@@ -1,6 +1,8 @@
-/* See client_tls.h. hiredis of Debian 12 reads descriptors and nothing else, and so does everything
- * here that waits for a connection and the keyboard at once. So it gets one end of a pair of
- * sockets, and a thread stands between the other end and the node. */
+/* Implements TLS for client connections with a relay thread.
+ *
+ * The hiredis version in Debian 12 can only read from a file descriptor, and the console polls that
+ * descriptor together with the keyboard. They therefore get one end of a socket pair. A background
+ * thread relays between the other end and the TLS connection to the node. */
 #include "console/client/client_tls.h"
 
 #include <arpa/inet.h>
@@ -27,13 +29,13 @@
 #define RECORD_BYTES 16384
 
 static struct {
-    SSL_CTX *context; /* NULL: nobody is believed yet but whom the system knows */
+    SSL_CTX *context; /* NULL until a CA is configured or the first handshake loads the default. */
     bool always;
-    bool has_profile; /* see client_tls_profile_later() */
+    bool has_profile; /* True after client_tls_profile_later(). */
     const char *file, *profile;
 } trust;
 
-/* ---- Whom to believe ------------------------------------------------------------------------ */
+/* ---- Trusted certificates ---- */
 
 static int context_new(SSL_CTX **out, struct error *e)
 {
@@ -110,7 +112,7 @@ void client_tls_profile_later(const char *file, const char *profile)
     trust.profile = profile;
 }
 
-/* Trusts the authority of the profile, if there is one, and else the system's authorities. */
+/* Trusts the profile's CA if it has one, and the system's CAs otherwise. */
 static int trust_default(struct error *e)
 {
     struct config config;
@@ -137,7 +139,7 @@ const char *client_tls_address(const char *address, bool *tls)
 {
     static const char with[] = "rediss://", without[] = "redis://";
     if (strncmp(address, with, sizeof with - 1) == 0) {
-        trust.always = *tls = true; /* nodes name each other without it */
+        trust.always = *tls = true; /* Nodes report each other's addresses without a scheme. */
         return address + sizeof with - 1;
     }
     *tls = trust.always;
@@ -148,9 +150,9 @@ const char *client_tls_address(const char *address, bool *tls)
     return address;
 }
 
-/* ---- The thread between --------------------------------------------------------------------- */
+/* ---- The relay thread ---- */
 
-/* Bytes on their way in one direction. */
+/* Buffered bytes that travel in one direction. */
 struct passage {
     char bytes[RECORD_BYTES];
     size_t at, len;
@@ -158,22 +160,23 @@ struct passage {
 
 struct relay {
     SSL *ssl;
-    int net, own; /* the node, the program */
+    int net, own; /* The socket to the node, and the relay's end of the socket pair. */
     struct passage up, down;
     bool over;
-    short net_events; /* what OpenSSL waits for */
+    short net_events; /* The poll events on `net` that OpenSSL is waiting for. */
     struct relay *next;
 };
 
-/* Those that run, so that the program's end can wait for theirs. */
+/* The running relays, listed so that the process can wait for them when it exits. */
 static struct {
     pthread_mutex_t lock;
     pthread_cond_t ended;
     struct relay *first;
-    pid_t program; /* 0: none has run yet */
+    pid_t program; /* The process that started the relays, or 0 if none has started. */
 } relays = { .lock = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER };
 
-/* After a call that did nothing. */
+/* Handles an SSL read or write that made no progress: records the event to wait for, or ends the
+ * relay on an error. */
 static void note_wish(struct relay *r)
 {
     switch (SSL_get_error(r->ssl, 0)) {
@@ -200,7 +203,7 @@ static bool pass_up(struct relay *r)
         note_wish(r);
         return false;
     }
-    p->len = 0; /* without SSL_MODE_ENABLE_PARTIAL_WRITE it is all or nothing */
+    p->len = 0; /* Without SSL_MODE_ENABLE_PARTIAL_WRITE, a successful write is complete. */
     return true;
 }
 
@@ -253,13 +256,13 @@ static void *run_relay(void *arg)
     return NULL;
 }
 
-/* At the program's end: what it has written still leaves, and OpenSSL is not taken from under a
- * thread that uses it. */
+/* Waits at exit for the relays to finish, so that pending data is sent and OpenSSL is not cleaned
+ * up while a thread still uses it. */
 static void end_relays(void)
 {
     struct timespec until;
     if (relays.program != getpid()) {
-        return; /* a child has no threads of its parent */
+        return; /* A forked child does not inherit the threads. */
     }
     (void)clock_gettime(CLOCK_REALTIME, &until);
     until.tv_sec += LAST_WORDS_S;
@@ -273,13 +276,15 @@ static void end_relays(void)
     (void)pthread_mutex_unlock(&relays.lock);
 }
 
-/* Signals are for the program's own threads. */
+/* Starts the relay's thread with all signals blocked, so that other threads handle them. Returns
+ * false on failure. */
 static bool start_relay(struct relay *r)
 {
     pthread_t thread;
     sigset_t all, before;
     (void)sigfillset(&all);
-    (void)pthread_mutex_lock(&relays.lock); /* the thread may end at once */
+    /* The thread must not exit before the relay is in the list. */
+    (void)pthread_mutex_lock(&relays.lock);
     if (relays.program == 0) {
         relays.program = getpid();
         (void)atexit(end_relays);
@@ -296,7 +301,7 @@ static bool start_relay(struct relay *r)
     return ok;
 }
 
-/* ---- The handshake -------------------------------------------------------------------------- */
+/* ---- The handshake ---- */
 
 static bool expect_host(SSL *ssl, const char *host)
 {

@@ -1,8 +1,9 @@
-/* TLS of this program's connections to nodes, and whose certificates it believes.
+/* TLS for connections from a client to nodes, and the choice of trusted certificates.
  *
- * One setting for the whole process, made before its first connection: all its clients talk to
- * nodes of one cluster. Without any, `rediss://` addresses are checked against the authorities that
- * the system knows, and an address without a scheme is plain unless the node requires TLS. */
+ * The settings apply to the whole process, because all its clients connect to the same cluster.
+ * They must be made before the first connection. By default, `rediss://` addresses are verified
+ * against the system's CAs, and an address without a scheme uses TLS only if the node requires
+ * it. */
 #ifndef USHER_CONSOLE_CLIENT_TLS_H
 #define USHER_CONSOLE_CLIENT_TLS_H
 
@@ -11,24 +12,24 @@
 #include "base/error.h"
 #include "script/config.h"
 
-/* Believes what the authorities in this PEM file have signed, and nobody else. ERR_BADARG: there is
- * none in it. */
+/* Trusts only the CA certificates in this PEM file. Returns ERR_BADARG if the file is unreadable or
+ * contains none. */
 int client_tls_believe(const char *path, struct error *e);
-/* Takes over what the profile says, if it has TLS; a file that was named before goes first.
- * `always`: its nodes are spoken to with TLS, whatever their address begins with. */
+/* Applies the profile's TLS settings, if it has any. A CA file that was set earlier takes
+ * precedence. If `always` is true, addresses without a scheme use TLS too. */
 int client_tls_profile(const struct config *config, bool always, struct error *e);
-/* Names the profile that says whom to trust if a node turns out to use TLS. It is loaded only then.
- * Either string may be NULL for the default; both must live as long as the process. */
+/* Sets the profile whose CA is trusted if a node turns out to use TLS. The profile is loaded only
+ * then. Either string may be NULL for the default, and both must live as long as the process. */
 void client_tls_profile_later(const char *file, const char *profile);
 
-/* "rediss://host:port" -> "host:port", and whether TLS is spoken there. After one such address
- * those without a scheme mean TLS, too: a node that names the leader does it so. "redis://" never
- * does. */
+/* Returns the address without its scheme, and sets *tls to whether it uses TLS. After one
+ * `rediss://` address, addresses without a scheme use TLS too, because nodes report the leader's
+ * address without one. `redis://` never uses TLS. */
 const char *client_tls_address(const char *address, bool *tls);
-/* Shakes hands on a connected socket (blocking, some seconds at most) and gives a socket on which
- * the program speaks plain text; a thread of its own passes it on. Takes fd in any case.
- * ERR_NOAUTH: the node could not prove to be `host`. ERR_UNREACHABLE: it does not speak TLS, or not
- * in time. */
+/* Performs the TLS handshake on a connected socket, blocking for a few seconds at most. On success,
+ * *out is a plain-text socket that a background thread relays to the node. It always takes
+ * ownership of `fd`. Returns ERR_NOAUTH if the certificate is not valid for `host`, and
+ * ERR_UNREACHABLE if the node does not use TLS or the handshake times out. */
 int client_tls_wrap(int fd, const char *host, const char *address, int *out, struct error *e);
 
 #endif

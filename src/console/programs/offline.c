@@ -1,4 +1,4 @@
-/* See offline.h. */
+/* Sets up and runs the event loop of subcommands that work without a running node. */
 #include "console/programs/offline.h"
 
 #include "base/log.h"
@@ -7,7 +7,7 @@
 int offline_open(struct offline *o, struct error *e)
 {
     *o = (struct offline){ 0 };
-    log_set_level(LOG_ERROR); /* what is found and done is the answer */
+    log_set_level(LOG_ERROR); /* These subcommands print their own results instead of logging. */
     if (uv_loop_init(&o->loop) != 0) {
         return error_set(e, ERR_INTERNAL, "cannot create an event loop");
     }

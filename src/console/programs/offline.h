@@ -1,4 +1,5 @@
-/* A loop and a real env for programs that read and write files of stopped nodes. */
+/* An event loop and a real `env`, for subcommands that read and write the files of stopped
+ * nodes. */
 #ifndef USHER_CONSOLE_OFFLINE_H
 #define USHER_CONSOLE_OFFLINE_H
 
@@ -9,11 +10,11 @@
 struct offline {
     uv_loop_t loop;
     struct env *env;
-    bool done; /* offline_done() was called */
+    bool done; /* True once offline_done() has been called. */
 };
 
 int offline_open(struct offline *o, struct error *e);
-void offline_run(struct offline *o); /* until offline_done(o) */
+void offline_run(struct offline *o); /* Runs the loop until offline_done(o) is called. */
 void offline_done(void *arg);
 void offline_close(struct offline *o);
 

@@ -1,6 +1,5 @@
-/* What the programs of the command line share: options, usage, exit status.
- *
- * main.c chooses the program; each takes its own words. */
+/* Option parsing, usage texts and exit statuses that all subcommands share. main.c chooses the
+ * subcommand, which then parses its remaining arguments. */
 #ifndef USHER_CONSOLE_PROGRAM_H
 #define USHER_CONSOLE_PROGRAM_H
 
@@ -11,47 +10,51 @@
 #include "base/error.h"
 #include "console/console.h"
 
-/* What the options say. Words that are no option of the program stay in argv, in their order. */
+/* The parsed options. Arguments that are not options of the subcommand remain in `argv`, in
+ * order. */
 struct program_options {
-    const char *word; /* which program */
+    const char *word; /* The name of the subcommand. */
     const char *at, *profile, *file, *data, *format, *user, *id, *shift;
-    const char *authority; /* --ca: whose certificates are believed */
-    const char **commands; /* of -c, NULL-ended; freed by the caller */
+    const char *authority; /* The CA certificate file from --ca. */
+    const char **commands; /* NULL-terminated values of -c. The caller frees the array. */
     size_t commands_count;
     bool no_console, found, rebuild, yes;
     int argc;
-    char **argv; /* NULL-ended; freed by the caller */
+    char **argv; /* NULL-terminated remaining arguments. The caller frees the array. */
 };
 
-/* One option that a program knows. With neither value nor flag it is -c, which may be repeated. */
+/* Defines one option of a subcommand. A definition with neither `value` nor `flag` stands for -c,
+ * which may be repeated. */
 struct option_def {
-    const char *name;   /* NULL ends a list */
-    const char **value; /* where its value goes; NULL: a flag */
+    const char *name;   /* The option's name, or NULL at the end of a list. */
+    const char **value; /* Where to store the value, or NULL for a flag. */
     bool *flag;
 };
 
-/* Takes the options in `defs` out of argv. What stands behind `--`, and every word that is not in
- * `defs`, belongs to the command and stays. Returns 0 or EXIT_USAGE. */
+/* Parses the options in `defs` into `o`. All other arguments, and everything from `--` on, are
+ * copied to o->argv. Returns 0, or prints an error and returns EXIT_USAGE. */
 int options_take(struct program_options *o, int argc, char **argv, const struct option_def *defs);
-/* `usher --user ann seats 1`: a client's options may stand before the command's word. Moves them
- * behind it. Returns how many words they are, -1 when no word follows. */
+/* Moves client options that precede the command name, as in `usher --user ann seats 1`, to just
+ * after it. Returns the number of arguments moved, or -1 if no command follows them. */
 int options_move_behind_word(int argc, char **argv);
 
 void usage_print(FILE *out);
-/* Prints how the program `word` is used. False: it is a command, and its node knows it. */
+/* Prints the usage of the subcommand `word`. Returns false if there is no such subcommand, in which
+ * case it may be a command of the cluster. */
 bool usage_show(const char *word);
-/* Prints what is wrong and how the program is used. Returns EXIT_USAGE. */
+/* Prints `text` followed by `what` as an error, and then the usage of the subcommand `word`.
+ * Returns EXIT_USAGE. */
 int usage_error(const char *word, const char *text, const char *what);
-/* Prints the error. Returns the exit status that belongs to it. */
+/* Prints the error and returns the matching exit status. */
 int program_fail(const struct error *e);
 
-/* `usher node` */
+/* Runs `usher node` and returns the exit status. */
 int node_program(const struct program_options *o);
-/* `usher restore` */
+/* Runs `usher restore` and returns the exit status. */
 int restore_program(const struct program_options *o);
-/* `usher config` */
+/* Runs `usher config` and returns the exit status. */
 int config_program(const struct program_options *o);
-/* `usher tls` */
+/* Runs `usher tls ca` and returns the exit status. */
 int tls_program(const struct program_options *o);
 
 #endif

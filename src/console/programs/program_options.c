@@ -1,11 +1,12 @@
-/* The command line's options: --NAME VALUE, --NAME=VALUE, -X VALUE and flags. */
+/* Parses command-line options (--NAME VALUE, --NAME=VALUE, -X VALUE and flags), and prints usage
+ * texts and usage errors. */
 #include <string.h>
 
 #include "base/mem.h"
 #include "console/programs/program.h"
 
-/* True when the word is the option --NAME, or --NAME=VALUE; then *value is what stands behind the
- * `=`. */
+/* Returns true if `word` is the option `name`. For the form --NAME=VALUE, *value points to the
+ * value; otherwise it is NULL. */
 static bool is_option(const char *word, const char *name, const char **value)
 {
     size_t n = strlen(name);
@@ -17,7 +18,7 @@ static bool is_option(const char *word, const char *name, const char **value)
     return joined || word[n] == 0;
 }
 
-/* NULL: the word is none of these options. */
+/* Returns the definition of the option `word`, or NULL if it is not in `defs`. */
 static const struct option_def *find_option(const struct option_def *defs, const char *word,
                                             const char **value)
 {
@@ -36,7 +37,7 @@ static void put_value(struct program_options *o, const struct option_def *def, c
         return;
     }
     o->commands = mem_must_realloc(o->commands, (o->commands_count + 2) * sizeof *o->commands);
-    o->commands[o->commands_count++] = value; /* -c, repeatable */
+    o->commands[o->commands_count++] = value; /* Only -c has no `value`, and it may be repeated. */
     o->commands[o->commands_count] = NULL;
 }
 

@@ -1,11 +1,12 @@
-/* How each program is used: `usher --help`, and what a mistake is answered with. */
+/* ---- Usage texts ---- */
 #include <string.h>
 
 #include "console/programs/program.h"
 #include "console/programs/venue/policy_program.h"
 #include "console/terminal/render.h"
 
-/* In the order of `usher --help`. A mistake in a program's words shows its own lines only. */
+/* The usage of each subcommand, in the order of `usher --help`. A usage error prints only the lines
+ * of its subcommand. */
 static const struct usage {
     const char *word, *text;
 } usages[] = {
@@ -53,7 +54,7 @@ void usage_print(FILE *out)
     (void)fputs(usage_end, out);
 }
 
-/* How the program `word` is used; NULL when the word is a command. */
+/* Returns the usage text of the subcommand `word`, or NULL if there is no such subcommand. */
 static const char *find_usage(const char *word)
 {
     for (size_t i = 0; i < sizeof usages / sizeof usages[0]; i++) {

@@ -1,12 +1,13 @@
-/* The console: lines from a terminal (terminal.c), from -c or from a pipe go to the node, one
- * at a time; what comes back is printed as it comes.
+/* The console. It sends lines from a terminal (terminal.c), from -c or from a pipe to the node one
+ * at a time, and prints the output as it arrives.
  *
- * The node decides what a line is (a command or Lua) and keeps the session's variables; an
- * incomplete statement comes back with status 2 and no error, and is sent again with the
- * next line added. A few lines are the console's own (line_help.lua, `own`): exit, set output,
- * history, ?. Ctrl-C ends the running statement on the node; asked again, the console says what
- * it waits for; the third time it gives the connection up. Nothing of this touches the node's
- * other work. */
+ * The node decides whether a line is a command or Lua, and keeps the session's variables. For an
+ * incomplete statement it returns status 2 without an error, and the console resends the statement
+ * with the next line appended. The console handles a few lines itself, such as exit, set output,
+ * history and ? (see `own` in line_help.lua).
+ *
+ * The first Ctrl-C cancels the running statement on the node. The second prints what the console is
+ * waiting for, and the third closes the connection. None of this affects the node's other work. */
 #include "console/console.h"
 
 #include <errno.h>
@@ -23,7 +24,8 @@
 #include "console/terminal/editor/terminal_impl.h"
 #include "console/terminal/interrupt.h"
 
-#define STATUS_INCOMPLETE 2 /* of the node; a program's 2 is a wrong word */
+/* The node's status for an incomplete statement. It is unrelated to EXIT_USAGE. */
+#define STATUS_INCOMPLETE 2
 
 static void print_output(void *arg, struct span kind, struct span text, struct span columns)
 {
@@ -78,7 +80,7 @@ static void set_format(struct console *c, const struct buf *name)
 static void report_result(struct console *c, int status, const struct error *e,
                           const struct buf *traceback);
 
-/* `words`: the script's path and its arguments, one a line. */
+/* Runs a script file. `words` has the script's path and its arguments, one per line. */
 static void run_file(struct console *c, struct buf *words)
 {
     struct error e;
@@ -101,7 +103,8 @@ static void run_file(struct console *c, struct buf *words)
     mem_free(argv);
 }
 
-/* Lines that the console itself deals with. False: the node's, maybe as another text. */
+/* Runs a line that the console handles itself. Returns false if the line must go to the node. In
+ * that case it may have been rewritten, and *line then points into `other`. */
 static bool run_own_line(struct console *c, struct span *line, struct buf *other)
 {
     struct buf what = BUF_INIT;
@@ -153,7 +156,8 @@ static void report_result(struct console *c, int status, const struct error *e,
     render_error(e, buf_span(traceback));
 }
 
-/* `backup FILE` writes a file here, not on the node. */
+/* Runs the statement if it is `backup FILE`, which writes the file on this machine. Returns false
+ * for any other statement. */
 static bool run_backup(struct console *c, int *status, struct error *e)
 {
     struct buf json = BUF_INIT, note = BUF_INIT;
@@ -171,7 +175,8 @@ static bool run_backup(struct console *c, int *status, struct error *e)
     return is;
 }
 
-/* `help bench` and the like: programs, which the node knows nothing of. */
+/* Prints the help for a shell subcommand, as in `help bench`, because the node does not know those.
+ * Returns whether it printed anything. */
 static bool show_program_help(struct console *c)
 {
     struct buf topic = BUF_INIT;
@@ -183,8 +188,8 @@ static bool show_program_help(struct console *c)
     return shown;
 }
 
-/* Makes the node's commands known to line_help.lua. Returns false if the node does not send them.
- */
+/* Passes the node's command definitions to line_help.lua. Returns false if the node does not send
+ * them. */
 static bool load_commands(struct console *c, struct error *e)
 {
     struct buf json = BUF_INIT;
@@ -197,8 +202,9 @@ static bool load_commands(struct console *c, struct error *e)
     return loaded;
 }
 
-/* Explains a failed line that starts with the name of a shell program. The commands are loaded only
- * for such a line, and then it is checked again, because a command may have the same name. */
+/* Adds a hint to the error of a line that starts with the name of a shell subcommand. A cluster
+ * command may have the same name, so the line is checked again after the command definitions are
+ * loaded. */
 static void hint_at_shell(struct console *c, struct error *e)
 {
     struct buf hint = BUF_INIT;
@@ -246,7 +252,7 @@ static void run_statement(struct console *c)
     buf_free(&traceback);
 }
 
-/* One word of a command line, whatever is in it. */
+/* Appends the text as one double-quoted argument, escaping quotes and backslashes. */
 static void put_word(struct span text, struct buf *out)
 {
     buf_put_u8(out, '"');
@@ -259,8 +265,9 @@ static void put_word(struct span text, struct buf *out)
     buf_put_u8(out, '"');
 }
 
-/* A word `@FILE` that lies at `place` of the line becomes the file's text, as behind `usher
- * COMMAND`. */
+/* Appends the line from *at through the `@FILE` argument `word`, replacing that argument with the
+ * file's text, and advances *at. `place` has the argument's start and end positions. If it ends
+ * with " id", an unreadable file leaves the argument unchanged. */
 static int put_file(struct span line, struct buf *word, struct buf *place, size_t *at,
                     struct buf *out, struct error *e)
 {
@@ -283,7 +290,7 @@ static int put_file(struct span line, struct buf *word, struct buf *place, size_
     return code;
 }
 
-/* Adds the line to the statement, with the text of files that it names. */
+/* Appends the line to `out`, replacing each `@FILE` argument with the file's text. */
 static int put_line(struct console *c, struct span line, struct buf *out, struct error *e)
 {
     struct buf word = BUF_INIT, place = BUF_INIT;

@@ -1,5 +1,6 @@
-/* See interrupt.h. The handler does the two things a handler may: it counts and writes a byte
- * into a pipe that never blocks. */
+/* Catches Ctrl-C in client subcommands. The signal handler only increments a counter and writes a
+ * byte to a non-blocking pipe, both of which are async-signal-safe. The pipe is needed because
+ * another thread of a node may handle the signal while the console waits in poll(). */
 #include "console/terminal/interrupt.h"
 
 #include <errno.h>

@@ -1,18 +1,19 @@
-/* Ctrl-C in a client program: counted, and announced on a descriptor, because the signal may
- * be handled by another thread of a node whose console waits in poll(). One at a time. */
+/* ---- interrupt.c: Ctrl-C ---- */
 #ifndef USHER_CONSOLE_INTERRUPT_H
 #define USHER_CONSOLE_INTERRUPT_H
 
 #include <signal.h>
 #include <stdbool.h>
 
-/* Takes SIGINT until interrupt_release(). With `guard` the keys that would stop or kill the
- * process (Ctrl-Z, Ctrl-\) do nothing meanwhile: it is a node. */
+/* Catches and counts SIGINT until interrupt_release(). Calls must not be nested. With `guard`,
+ * Ctrl-Z and Ctrl-\ are ignored too, because the process is a node. Returns false if the pipe
+ * cannot be created. */
 bool interrupt_take(bool guard);
 void interrupt_release(void);
-void interrupt_clear(void); /* counts from 0 again */
+void interrupt_clear(void); /* Resets the count to 0. */
 unsigned interrupt_count(void);
 const volatile sig_atomic_t *interrupt_counter(void);
-int interrupt_fd(void); /* readable after an interrupt; drained by interrupt_clear */
+/* Returns a descriptor that is readable from an interrupt until interrupt_clear(). */
+int interrupt_fd(void);
 
 #endif

@@ -1,5 +1,7 @@
-/* See output.h. SIGPIPE stays ignored, because a node that goes away is an error code; so a reader
- * that went away is an error of a write, and then we end as that signal ends others. */
+/* Handles errors on standard output. A response that cannot be written makes the process fail.
+ *
+ * SIGPIPE is ignored so that a lost connection to a node is an ordinary error. A closed pipe
+ * therefore shows up as EPIPE, and this file then raises SIGPIPE to exit as other Unix tools do. */
 #include "console/terminal/output.h"
 
 #include <errno.h>
@@ -18,7 +20,8 @@ static bool optional;
 void output_open(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
-        if (fcntl(fd, F_GETFD) < 0) { /* the lowest free number is what open() gives */
+        /* open() returns the lowest free descriptor, which is `fd`. */
+        if (fcntl(fd, F_GETFD) < 0) {
             (void)open("/dev/null", fd == STDERR_FILENO ? O_WRONLY : O_RDONLY);
         }
     }
@@ -44,7 +47,7 @@ void output_flush(FILE *out)
 {
     int why = fflush(out) != 0 ? errno : 0;
     if (why == 0 && ferror(out) != 0) {
-        why = EIO; /* an earlier write failed, and its reason is gone */
+        why = EIO; /* An earlier write failed, and its errno is lost. */
     }
     if (why != 0 && !optional) {
         end_program(why);

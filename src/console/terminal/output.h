@@ -1,18 +1,17 @@
-/* The standard output of a program that lives to print: an answer that could not be written is
- * a failure, and a reader that went away is the end. */
+/* ---- output.c: errors on standard output ---- */
 #ifndef USHER_CONSOLE_OUTPUT_H
 #define USHER_CONSOLE_OUTPUT_H
 
 #include <stdio.h>
 
-/* At the start of any program: standard descriptors that were closed become /dev/null, so that no
- * socket gets their numbers; writing to standard output goes on to fail. */
+/* Opens /dev/null on any standard descriptor that is closed, so that no socket gets its number.
+ * Writes to a closed standard output still fail. Call it at startup. */
 void output_open(void);
-/* From here on output is a convenience: a node goes on without it. */
+/* Makes later output errors non-fatal, for processes such as a node that must keep running. */
 void output_optional(void);
-/* Hands on what has been written to `out`. A failure ends the process, unless it is optional. */
+/* Flushes `out`. A failure exits the process, unless output_optional() was called. */
 void output_flush(FILE *out);
-/* The program's end: `status`, if standard output got everything. */
+/* Flushes standard output before the process exits, and returns `status` if that succeeds. */
 int output_end(int status);
 
 #endif

@@ -1,5 +1,5 @@
-/* See pager.h. Lines are counted as they stand; a line that the terminal wraps takes more of
- * the screen than is counted, which only means a page scrolls a little. */
+/* Shows long responses page by page on a terminal. A line that wraps is counted as one line, so
+ * such a page may scroll a little. */
 #include "console/terminal/pager.h"
 
 #include <errno.h>
@@ -29,7 +29,7 @@ static size_t count_lines(struct span text)
     return n;
 }
 
-/* The place behind the next `lines` lines. */
+/* Returns the offset after the next `lines` lines, starting at `at`. */
 static size_t skip_lines(struct span text, size_t at, size_t lines)
 {
     while (lines > 0 && at < text.len) {
@@ -40,7 +40,7 @@ static size_t skip_lines(struct span text, size_t at, size_t lines)
     return at;
 }
 
-/* One key; 'q' for anything that means the end. */
+/* Waits for a key and returns it. Returns 'q' on Ctrl-C, at the end of input, or on an error. */
 static char read_key(void)
 {
     while (true) {

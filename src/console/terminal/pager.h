@@ -1,4 +1,4 @@
-/* Long answers page by page, on a terminal. */
+/* ---- pager.c: long output ---- */
 #ifndef USHER_CONSOLE_PAGER_H
 #define USHER_CONSOLE_PAGER_H
 
@@ -7,10 +7,10 @@
 
 #include "base/buf.h"
 
-/* Shows `text` (and a newline) with a pause after each screen: space goes on, Enter shows one
- * more line, q or Ctrl-C leaves. The caller has taken SIGINT (interrupt.h): it must not end us
- * while the terminal reads keys. False, with nothing shown: it fits, or there is no terminal to
- * read keys from. */
+/* Prints `text` and a newline, pausing after each screen. Space shows the next page, Enter shows
+ * the next line, and q or Ctrl-C quits. The caller must have called interrupt_take(), so that
+ * SIGINT cannot leave the terminal in raw mode. Returns false without printing if the text fits or
+ * standard input is not a terminal. */
 bool pager_show(FILE *out, struct span text, bool colour);
 
 #endif

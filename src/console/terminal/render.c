@@ -1,8 +1,8 @@
-/* See render.h. An answer that cannot be rendered is printed as it came: data must not
- * get lost because its picture could not be drawn.
+/* Prints responses and errors, and calls line_help.lua. If a response cannot be formatted, its raw
+ * JSON is printed so that no data is lost.
  *
- * The Lua state is the client's own and runs only files of this program, so it has the
- * standard libraries; `require "console.NAME"` finds what is compiled in. */
+ * The Lua state belongs to the client and runs only built-in files, so it has the standard
+ * libraries. `require "console.NAME"` loads a built-in module. */
 #include "console/terminal/render.h"
 
 #include <lauxlib.h>
@@ -24,9 +24,9 @@ struct render {
     lua_State *L;
     FILE *out;
     const char *format;
-    struct buf columns; /* said ahead of what they are for */
-    char command[32];   /* which answers are shown, or "" */
-    bool tty, colour, paged, progress /* a line of progress is on the screen */;
+    struct buf columns; /* Column names from a `columns` frame, for the output that follows. */
+    char command[32];   /* The command whose responses are being printed, or "". */
+    bool tty, colour, paged, progress /* True while a progress line is on the screen. */;
 };
 
 static const char *const formats[] = { "table", "json", "lua", "csv", NULL };
@@ -142,10 +142,10 @@ int render_width(const struct render *r)
 
 struct job {
     const struct render *r;
-    struct span kind, json, columns; /* kind empty: a whole answer */
+    struct span kind, json, columns; /* `kind` is empty for a complete response. */
 };
 
-/* Decodes `text`; nothing to decode is an empty table. [-0, +1] MAY_RAISE */
+/* Pushes the decoded JSON text, or an empty table if the text is empty. [-0, +1] MAY_RAISE */
 static void push_json(lua_State *L, struct span text)
 {
     if (text.len == 0) {
@@ -155,7 +155,7 @@ static void push_json(lua_State *L, struct span text)
     }
 }
 
-/* [-0, +1] MAY_RAISE */
+/* Pushes a table that describes the output: format, size, color and command. [-0, +1] MAY_RAISE */
 static void push_context(lua_State *L, const struct render *r)
 {
     int width, height;
@@ -263,8 +263,8 @@ void render_begin(struct render *r)
     }
 }
 
-/* On a terminal the line replaces the one before; elsewhere each is a line of its own. */
-/* One line, drawn over the one before it; a text that ends its line stays on the screen. */
+/* Prints a progress line on stderr. On a terminal, the next output overwrites it unless it ends
+ * with a newline. */
 static void print_progress(struct render *r, struct span text)
 {
     bool stays = text.len > 0 && text.data[text.len - 1] == '\n';
@@ -309,7 +309,7 @@ static int utf8_length(const char *text, size_t len)
     return n;
 }
 
-/* A message on a terminal: broken between words, never inside one that fits. */
+/* Prints a message on stderr, wrapped at spaces to fit `width` columns. */
 static void print_broken(const char *text, int width)
 {
     int column = 0;

@@ -1,6 +1,5 @@
-/* Answers as text: table, json, lua, csv; and what the console knows of a line while it is
- * typed. The work is done in Lua (lua/console/{render,live_output,line_help}.lua) in a state of the
- * client's own. */
+/* Formats responses as a table, JSON, Lua or CSV, and gives access to the line editing helpers. The
+ * work is done by lua/console/{render,live_output,line_help}.lua in the client's own Lua state. */
 #ifndef USHER_CONSOLE_RENDER_H
 #define USHER_CONSOLE_RENDER_H
 
@@ -12,32 +11,36 @@
 
 struct render;
 
-/* format NULL: "table". BADARG with the nearest for an unknown one. `out` decides width
- * and colour: a terminal has both (unless NO_COLOR is set), a pipe has neither. */
+/* Creates a renderer that prints to `out`. A NULL format means "table", and an unknown one returns
+ * ERR_BADARG. If `out` is a terminal, the output uses its width, and color unless NO_COLOR is
+ * set. */
 int render_new(const char *format, FILE *out, struct render **result, struct error *e);
 void render_free(struct render *r);
-/* Another format, as render_new takes it. */
+/* Changes the output format. It accepts the same values as render_new(). */
 int render_format(struct render *r, const char *format, struct error *e);
-/* Answers that do not fit on the screen are shown page by page, if `out` is a terminal. */
+/* Enables or disables paging of long responses. It has no effect unless the output is a
+ * terminal. */
 void render_paged(struct render *r, bool paged);
 bool render_on_terminal(const struct render *r);
-/* The line whose answers come next: lists have their command's columns, though they be empty. */
+/* Sets the command line whose responses are printed next, so that even an empty list gets that
+ * command's columns. */
 void render_command(struct render *r, struct span line);
-/* Prints one answer (JSON text; columns a JSON list or empty) and a newline. */
+/* Prints one JSON response and a newline. `columns` is a JSON list of column names, or empty. */
 void render_print(struct render *r, struct span json, struct span columns);
-/* A statement begins: nothing before it is redrawn. */
+/* Starts the output of a new statement, so that live updates do not redraw earlier output. */
 void render_begin(struct render *r);
-/* One frame of what a node command says while it runs (docs/reference/resp.md): out, value,
- * progress, live, change, row, columns. */
+/* Prints one frame from a running node command (see docs/reference/resp.md). `kind` is out, value,
+ * progress, live, change, row or columns. */
 void render_frame(struct render *r, struct span kind, struct span text, struct span columns);
 /* Prints "CODE message; hint" (and the traceback, if any) on stderr. */
 void render_error(const struct error *e, struct span traceback);
 
-/* Calls a function of line_help.lua with `count` texts. At most two results are kept, as text
- * ("" when nil); returns whether the first one was not nil. A failure is a nil. */
+/* Calls a function of line_help.lua with `count` string arguments. Its first two results are stored
+ * as text in `first` and `second`, either of which may be NULL; nil becomes "". Returns false if
+ * the first result is nil or false, or if the call raises an error. */
 bool render_assist(struct render *r, const char *function, const struct span *args, size_t count,
                    struct buf *first, struct buf *second);
-/* As that, but the first argument is JSON, given decoded. */
+/* Works like render_assist(), but decodes the first argument from JSON. */
 bool render_assist_json(struct render *r, const char *function, const struct span *args,
                         size_t count, struct buf *first, struct buf *second);
 int render_width(const struct render *r);

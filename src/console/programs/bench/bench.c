@@ -1,8 +1,8 @@
-/* `usher bench`: a load generator for bookings.
+/* Implements `usher bench`, a load generator for bookings.
  *
- * Makes a chart and events of its own (bench-RUN-1, ...), finds the leader, loads it
- * (bench_load.c), tells rate and latencies, and takes its events away again: their bookings
- * would be the largest thing in a real cluster. */
+ * It creates its own chart and events (bench-RUN-1 and so on), sends requests to the leader
+ * (bench_load.c), and prints throughput and latency. It then removes the events, because their
+ * bookings would dwarf the real data of a cluster. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,12 +26,12 @@ static const char *const mode_verbs[] = { "BOOK", "HOLD", "BOOK", "SEATS" };
 struct bench {
     struct bench_load load;
     bool json, keep, with_stages;
-    struct bench_stages *stages; /* NULL: they are not measured */
+    struct bench_stages *stages; /* NULL unless --stages is given. */
     char run[24];
-    uint64_t events; /* made so far */
+    uint64_t events; /* Number of events created so far. */
 };
 
-/* ---- Set-up ---- */
+/* ---- Setup ---- */
 
 static void put_chart_rows(struct buf *out)
 {
@@ -43,7 +43,7 @@ static void put_chart_rows(struct buf *out)
     buf_put_u8(out, ']');
 }
 
-/* One chart, and as many events as the run can sell out. */
+/* Creates one chart, and enough events to provide a seat for every request. */
 static int make_events(struct bench *b, struct client *client, struct error *e)
 {
     char chart[64], event[64];
@@ -66,7 +66,8 @@ static int make_events(struct bench *b, struct client *client, struct error *e)
     return code;
 }
 
-/* Takes away what make_events() made, with everything sold there. */
+/* Removes the events and the chart that make_events() created, including their orders, unless
+ * --keep is given. */
 static void remove_events(const struct bench *b, struct client *client)
 {
     struct error e;
@@ -87,7 +88,8 @@ static void remove_events(const struct bench *b, struct client *client)
         char chart[64];
         (void)snprintf(chart, sizeof chart, "bench-%s", b->run);
         const struct span words[] = { span_of("remove-chart"), span_of(chart) };
-        (void)client_call(client, 2, words, &answer, &e); /* below feature level 2 it stays */
+        /* This fails below feature level 2, and the chart remains. */
+        (void)client_call(client, 2, words, &answer, &e);
     }
     buf_free(&answer);
 }
@@ -105,7 +107,7 @@ static int find_leader(struct client *client, char *out, size_t cap, struct erro
     return code;
 }
 
-/* ---- The result ---- */
+/* ---- Running and reporting ---- */
 
 static void print_report(const struct bench *b, const char *address)
 {
@@ -236,7 +238,8 @@ static bool parse_mode(const char *text, enum bench_mode *out)
     return false;
 }
 
-/* An option with a value; false: no such option, or a wrong value. */
+/* Parses an option that has a value. Returns false if the option is unknown or the value is
+ * invalid. */
 static bool take_option(struct bench *b, const char *name, const char *value)
 {
     uint64_t n = 0;

@@ -1,13 +1,13 @@
-/* One thread, epoll, plain RESP. Every connection has `pipeline` requests on their way, each for
- * the next free place:
- *   book   BOOK EVENT CUSTOMER SEAT, each seat once
- *   hold   HOLD likewise
- *   hot    every client wants the same few seats: nearly all are refused
+/* Generates the load for `usher bench` on one thread, using epoll and raw RESP. Each connection
+ * keeps `pipeline` requests in flight. The modes are:
+ *   book   sends BOOK EVENT CUSTOMER SEAT, once for each seat
+ *   hold   does the same with HOLD
+ *   hot    makes all clients compete for ten seats, so nearly all requests are rejected
  *   seats  reads the seat map of one event
- * With `batch` so many of them are one BATCH.
+ * If `batch` is above 1, that many requests are sent as one BATCH.
  *
- * It stops by itself: nothing is asked after `seconds` or `requests`, and answers that do not
- * come are given up. */
+ * The run always ends: no request is sent once `seconds` or `requests` is reached, and missing
+ * responses time out. */
 #include "console/programs/bench/bench_load.h"
 
 #include <errno.h>
@@ -26,13 +26,14 @@
 #define PATIENCE_NS 10000000000u
 
 struct bench_connection {
-    redisContext *redis; /* dials and authenticates; then its descriptor is ours alone */
-    struct buf out;      /* requests not yet sent */
-    size_t out_at;       /* sent so far */
-    struct buf in;       /* bytes of an unfinished reply */
-    uint64_t *started;   /* ring of in_flight_max() start times, ns */
-    size_t head, count;  /* oldest outstanding, how many */
-    bool blocked;        /* waits for room to send */
+    /* Used only to connect and log in. Afterwards its descriptor is used directly. */
+    redisContext *redis;
+    struct buf out;     /* Requests waiting to be sent. */
+    size_t out_at;      /* Number of bytes of `out` already sent. */
+    struct buf in;      /* Bytes of an incomplete reply. */
+    uint64_t *started;  /* Ring of in_flight_max() request start times, in ns. */
+    size_t head, count; /* Ring index of the oldest pending request, and number pending. */
+    bool blocked;       /* True while waiting for the socket to become writable. */
 };
 
 uint64_t bench_now_ns(void)
@@ -65,7 +66,7 @@ static void put_words(struct buf *out, const struct span *words, size_t count)
     }
 }
 
-/* An element of a BATCH: a line. */
+/* Appends one request of a BATCH, as a single string with space-separated arguments. */
 static void put_line(struct buf *out, const struct span *words, size_t count)
 {
     size_t len = count - 1;
@@ -82,7 +83,8 @@ static void put_line(struct buf *out, const struct span *words, size_t count)
     buf_put(out, "\r\n", 2);
 }
 
-/* Without printf, for the nodes may share this machine. */
+/* Writes `prefix` and the decimal number at `at`, and returns the end. It avoids printf to save CPU
+ * time, because the nodes may run on the same machine. */
 static char *put_number(char *at, char prefix, uint64_t n)
 {
     char digits[20];
@@ -143,7 +145,8 @@ static void fill_pipeline(struct bench_load *b, struct bench_connection *c)
     }
 }
 
-/* Sends what it can; asks to be told when there is room only while something is left. */
+/* Sends as much as the socket accepts, and polls for writability only while data remains. Returns
+ * -1 if the connection failed. */
 static int flush_out(int poll_fd, struct bench_connection *c)
 {
     while (c->out_at < c->out.len) {
@@ -172,7 +175,7 @@ static int flush_out(int poll_fd, struct bench_connection *c)
 
 /* ---- Replies ---- */
 
-/* Length of the first whole reply in p[0..len), 0 when it is not whole yet. */
+/* Returns the length of the first reply in p[0..len), or 0 if it is incomplete. */
 static size_t reply_length(const uint8_t *p, size_t len)
 {
     const uint8_t *end = memchr(p, '\n', len);
@@ -194,7 +197,7 @@ static void count_reply(struct bench_load *b, struct bench_connection *c, const 
                         size_t len, uint64_t now)
 {
     if (p[0] == '*') {
-        return; /* the head of a BATCH's answers */
+        return; /* Skip the array header of a BATCH response. */
     }
     uint64_t took = now - c->started[c->head];
     c->head = (c->head + 1) % in_flight_max(b);

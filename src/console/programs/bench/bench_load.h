@@ -1,4 +1,4 @@
-/* The load of `usher bench`: connections that are kept busy. See bench_load.c. */
+/* The parts of `usher bench`: the latency histogram, the load generator and per-stage timing. */
 #ifndef USHER_CONSOLE_BENCH_LOAD_H
 #define USHER_CONSOLE_BENCH_LOAD_H
 
@@ -15,30 +15,31 @@ enum bench_mode { BENCH_BOOK, BENCH_HOLD, BENCH_HOT, BENCH_SEATS };
 
 struct bench_connection;
 
-/* Zeroed, then the first half filled in. */
+/* A load run. The caller zeroes it and sets the fields up to `progress`. */
 struct bench_load {
     enum bench_mode mode;
-    struct span verb[BENCH_VERB_WORDS]; /* in front of the event; those not needed are empty */
-    const char *user, *password;        /* NULL: none */
-    const char *run;                    /* up to 32 bytes; events are called bench-RUN-1, ... */
+    /* Arguments before the event name; unused ones are empty. */
+    struct span verb[BENCH_VERB_WORDS];
+    const char *user, *password; /* Credentials, or NULL for none. */
+    const char *run;             /* Run ID of up to 32 bytes, used in event names (bench-RUN-1). */
     size_t clients;
-    size_t batch;               /* requests in one BATCH; 1: each goes by itself */
-    size_t pipeline;            /* of either on their way on each connection */
-    uint64_t requests, seconds; /* whichever is over first */
-    bool progress;              /* a line on stderr that is written over, once a second */
+    size_t batch;               /* Requests per BATCH, or 1 to send them individually. */
+    size_t pipeline;            /* Requests or batches in flight on each connection. */
+    uint64_t requests, seconds; /* Limits of the run, which stops at the first one reached. */
+    bool progress;              /* Whether to update a progress line on stderr every second. */
 
     uint64_t sent, refused, failed;
     char first_failure[200];
-    struct histogram latency; /* count: answers */
+    struct histogram latency; /* Has one sample for each response. */
     uint64_t begin_ns, end_ns;
     int poll_fd;
     struct bench_connection *connections;
 };
 
-/* Connects all clients to one address. On error bench_load_free() is due all the same. */
+/* Connects all clients to one address. The caller must call bench_load_free() even on error. */
 int bench_load_connect(struct bench_load *b, const char *address, struct error *e);
-/* Runs until it is over and every answer is there. ERR_IO: a connection ended, or answers
- * did not come for 10 s after the end. */
+/* Sends requests until a limit is reached, then waits for all responses. Returns ERR_IO if a
+ * connection is closed, or if responses are still missing 10 s after the time limit. */
 int bench_load_run(struct bench_load *b, struct error *e);
 void bench_load_free(struct bench_load *b);
 

@@ -1,9 +1,10 @@
-/* See bench_stages.h. Of every node:
+/* Implements `usher bench --stages`, which shows how much time each node spends in each stage of a
+ * request, and where requests wait. The nodes measure this (raftio/stages.h) and are slightly
+ * slower while they do.
  *
- *   INFO stages -> measured_ns:2000000, idle_ns:.., policy:ns=..,cpu_ns=..,
- * wait_turn:ns=..,count=..
- *
- * Each asking begins anew, so one before the load and one behind it are all there is to do. */
+ * `INFO stages` returns lines such as `measured_ns:2000000`, `policy:ns=..,cpu_ns=..` and
+ * `wait_turn:ns=..,count=..`. Each call resets the counters, so one call before the load and one
+ * after it are enough. */
 #include "console/programs/bench/bench_stages.h"
 
 #include <stdlib.h>
@@ -18,7 +19,8 @@
 #define NODES_MAX  16
 #define FIELDS_MAX 32
 
-/* A line of the answer: its name, and one or two numbers. */
+/* One line of `INFO stages`. `a` is the time in ns. `b` is the CPU time of a stage, or the count of
+ * a wait. */
 struct measured_field {
     char name[24];
     double a, b;
@@ -36,7 +38,7 @@ struct bench_stages {
     struct measured_node nodes[NODES_MAX];
 };
 
-/* ---- Asking ---- */
+/* ---- Collecting measurements ---- */
 
 static void read_fields(struct measured_node *n, const char *text)
 {
@@ -72,7 +74,7 @@ static int ask_node(struct measured_node *n, struct error *e)
     return code;
 }
 
-/* The addresses out of `nodes`: a list of objects. */
+/* Fills `s` with the addresses from the response to `nodes`. */
 static int find_nodes(struct bench_stages *s, struct client *client, struct error *e)
 {
     const struct span words[] = { span_of("nodes") };
@@ -134,7 +136,7 @@ void bench_stages_free(struct bench_stages *s)
     mem_free(s);
 }
 
-/* ---- Telling ---- */
+/* ---- Reporting ---- */
 
 static double field_of(const struct measured_node *n, const char *name)
 {

@@ -1,5 +1,4 @@
-/* What each node spent on a request, stage by stage, and where requests waited: `usher bench
- * --stages`. The nodes measure it (raftio/stages.h); they are a little slower meanwhile. */
+/* Per-stage timing for `usher bench --stages`. */
 #ifndef USHER_CONSOLE_BENCH_STAGES_H
 #define USHER_CONSOLE_BENCH_STAGES_H
 
@@ -9,10 +8,10 @@
 
 struct bench_stages;
 
-/* Every node begins to measure. On error *out is NULL. */
+/* Connects to every node and starts its measurement. On error, *out is NULL. */
 int bench_stages_begin(struct client *client, const struct client_options *o,
                        struct bench_stages **out, struct error *e);
-/* Asks what they have measured. */
+/* Fetches the measurements from every node. */
 int bench_stages_end(struct bench_stages *s, struct error *e);
 void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *out);
 void bench_stages_json(const struct bench_stages *s, uint64_t requests, struct buf *out);

@@ -1,4 +1,4 @@
-/* See histogram.h. */
+/* Implements the latency histogram of `usher bench`. */
 #include "console/programs/bench/histogram.h"
 
 #include "base/json.h"
@@ -10,7 +10,8 @@ static size_t bucket_of(uint64_t ns)
     if (ns < HISTOGRAM_STEPS) {
         return (size_t)ns;
     }
-    unsigned top = 63u - (unsigned)__builtin_clzll(ns); /* >= 5 */
+    /* The highest set bit, which is at least 5 here. */
+    unsigned top = 63u - (unsigned)__builtin_clzll(ns);
     return (size_t)(top - 4) * HISTOGRAM_STEPS +
            (size_t)((ns >> (top - 5)) & (HISTOGRAM_STEPS - 1));
 }
@@ -40,7 +41,7 @@ double histogram_us(const struct histogram *h, double part)
     return 0;
 }
 
-/* Counts those in the n-th power of two. */
+/* Returns the number of samples in all buckets of one power of two. */
 static uint64_t power_count(const struct histogram *h, size_t power)
 {
     uint64_t n = 0;

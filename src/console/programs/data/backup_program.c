@@ -1,14 +1,14 @@
-/* `backup FILE`: the node streams, this program writes.
+/* Implements `backup FILE` on the client: the node streams a backup, and this file saves it.
  *
- *   USHER.BACKUP -> ["data", bytes] ... -> FILE.part -> sync -> read again, every block
- *   checked -> rename -> sync of the directory
+ * USHER.BACKUP returns ["data", bytes] frames, which are written to FILE.part. That file is
+ * fsynced, read back to verify every block, and renamed to FILE. Then the directory is fsynced.
  *
- * How it fails: a node that is stopping or cannot be reached: the next address, from the
- * beginning. A full disk here, Ctrl-C, an error of the node: FILE.part is removed, one error.
+ * If the node is stopping or unreachable, the download restarts at the next address. After a full
+ * disk, Ctrl-C or an error from the node, FILE.part is removed and one error is returned.
  *
- * Invariants
- *   1 FILE is never overwritten, and appears whole and checked or not at all
- *   2 at most one reply of the node (256 KiB) is in memory */
+ * Invariants:
+ *   1 FILE is never overwritten. It appears complete and verified, or not at all.
+ *   2 At most one reply from the node (256 KiB) is in memory. */
 #include "console/programs/data/backup_program.h"
 
 #include <errno.h>
@@ -25,7 +25,8 @@
 #include "console/programs/offline.h"
 
 #define TRIES_PER_NODE 2
-#define SILENT_WAIT_MS 30000 /* the node proves a read index and may write a snapshot first */
+/* The node may first have to confirm a read index and write a snapshot. */
+#define SILENT_WAIT_MS 30000
 
 struct backup_copy {
     struct client *c;
@@ -45,7 +46,7 @@ bool backup_is(size_t argc, const struct span *argv)
     }
     for (size_t i = 1; i < argc; i++) {
         if (span_is(argv[i], "--request")) {
-            return false; /* meant for the node: a file there */
+            return false; /* With a request ID, the node itself writes the file. */
         }
     }
     return true;
@@ -138,7 +139,8 @@ static int verify_file(const char *path, struct error *e)
     return rc;
 }
 
-/* Never over another file; where a file can have one name only, by renaming it. */
+/* Gives FILE.part its final name without replacing an existing file. It creates a hard link, or
+ * renames the file if the file system has no hard links. */
 static int give_name(const struct backup_copy *t, struct error *e)
 {
     int rc = link(t->part, t->file);
@@ -179,7 +181,7 @@ static int fail_broken(struct backup_copy *t, const char *why, struct error *e)
     return ERR_UNREACHABLE;
 }
 
-/* The next reply, looking for Ctrl-C meanwhile. */
+/* Waits for the next reply. It fails on Ctrl-C, on a lost connection, or after SILENT_WAIT_MS. */
 static int next_reply(struct backup_copy *t, redisReply **out, struct error *e)
 {
     uint64_t until = client_now_ms() + SILENT_WAIT_MS;
@@ -224,7 +226,8 @@ static int read_stream(struct backup_copy *t, struct error *e)
             struct span bytes = reply_text(r, 1);
             rc = write_bytes(t, bytes.data, bytes.len, e);
             if (rc != 0) {
-                client_disconnect(t->c); /* the rest of the stream is still on its way */
+                /* The unread rest of the stream makes the connection unusable. */
+                client_disconnect(t->c);
             }
         } else if (span_is(kind, "done")) {
             struct span line = reply_text(r, 2), facts = reply_text(r, 3);
@@ -288,7 +291,7 @@ static int fail_usage(struct error *e)
     return ERR_BADARG;
 }
 
-/* The file's name and the flag from the words. */
+/* Parses `backup FILE [--stale]`. The caller frees *file, even on error. */
 static int parse_words(struct backup_copy *t, size_t argc, const struct span *argv, char **file,
                        struct error *e)
 {
@@ -319,7 +322,7 @@ static void put_answer(const struct backup_copy *t, struct buf *json, struct buf
 {
     buf_put_str(json, "{");
     json_field_string(json, "file", span_of(t->file));
-    if (t->facts->len > 2) { /* {"index":...} behind it */
+    if (t->facts->len > 2) { /* Merge in the members of the node's JSON object. */
         buf_put_str(json, ",");
         buf_put(json, t->facts->data + 1, t->facts->len - 1);
     } else {
@@ -395,7 +398,7 @@ bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t
         }
         at += quote != '\0';
     }
-    /* The console decides by what follows the word: `backup = 3` is Lua. */
+    /* A line such as `backup = 3` is Lua, not the command. */
     if (!backup_is(n, list) || strchr("=([.:,", list[1].data[0]) != NULL) {
         return false;
     }

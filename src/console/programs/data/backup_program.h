@@ -1,4 +1,5 @@
-/* Backups as the operator's programs make and take them: files on this machine. */
+/* The subcommands that work with backups and data directories on this machine: backup, restore,
+ * recover and `node --rebuild`. */
 #ifndef USHER_CONSOLE_BACKUP_PROGRAM_H
 #define USHER_CONSOLE_BACKUP_PROGRAM_H
 
@@ -8,28 +9,30 @@
 #include "base/error.h"
 #include "console/client/client.h"
 
-/* True when these words are `backup FILE [--stale]`, which this machine carries out. */
+/* Returns true if the arguments are a `backup FILE` command that the client runs itself. */
 bool backup_is(size_t argc, const struct span *argv);
-/* Writes FILE: read over the client's connection (from another node when that breaks before
- * anything came), checked, synced, named. `json`: what it holds. `note`: a sentence for the
- * user. `interrupts` as in client_hooks. */
+/* Downloads a backup, verifies it and stores it durably as FILE. If the connection is lost, it
+ * starts again with another node. It appends a description of the backup to `json`, and a sentence
+ * for the user to `note`. `interrupts` is the Ctrl-C counter, or NULL. */
 int backup_take(struct client *c, size_t argc, const struct span *argv,
                 const volatile sig_atomic_t *interrupts, struct buf *json, struct buf *note,
                 struct error *e);
 
-/* The same for a console's line: false when it is not `backup FILE`. */
+/* Runs a console line with backup_take() and stores the result in *code. Returns false if the line
+ * is not `backup FILE`. */
 bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t *interrupts,
                  struct buf *json, struct buf *note, int *code, struct error *e);
 
-/* `usher restore FILE`: DIR becomes the first node, at `address`, of a new cluster. */
+/* Runs `usher restore FILE`, which turns `dir` into the data directory of the first node of a new
+ * cluster. Returns the exit status. */
 int restore_main(const char *format, const char *file, const char *dir, const char *address);
 
 struct recover_options {
-    const char *const *dirs;     /* NULL-ended; the first is the one to recover */
-    const char *user, *password; /* for asking the other members */
+    const char *const *dirs;     /* NULL-terminated data directories; the first is recovered. */
+    const char *user, *password; /* Credentials for querying the other members. */
     bool yes;
 };
-/* `usher recover DATADIR [OTHER...]` */
+/* Runs `usher recover DATADIR [OTHER...]` and returns the exit status. */
 int recover_main(const struct recover_options *options);
 
 #endif

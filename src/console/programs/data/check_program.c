@@ -1,9 +1,12 @@
-/* `usher check DATADIR`: what a stopped node's files hold, and whether they are whole.
+/* Implements `usher check DATADIR`, which reports what a stopped node's files contain and whether
+ * they are intact.
  *
- *   lock -> every file of every format -> state from snapshots and log -> the store's
- *   invariants -> one answer; each finding on stderr with file, offset and what to do
+ * It locks the directory, reads every file, rebuilds the state from the snapshots and the log, and
+ * checks the store's invariants. It prints one report, and each problem on stderr with its file,
+ * offset and remedy. It changes nothing.
  *
- * Changes nothing. Exit status: 0 all is well, 1 damaged, in use or not readable, 2 usage. */
+ * The exit status is 0 if the files are intact, 1 if they are damaged, in use or unreadable, and 2
+ * for a usage error. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -106,7 +109,8 @@ static void put_state(struct buf *b, const struct cluster_inspection *state)
     json_field_int(b, "results", (int64_t)n.results);
 }
 
-/* Names that no version of ours has written here: told, not judged. */
+/* Appends the number of unfinished files and the names of files that Usher did not create. Neither
+ * counts as damage. */
 static void put_others(struct buf *b, const struct journal_inspection *in)
 {
     json_field_int(b, "unfinished", (int64_t)in->unfinished);
@@ -139,7 +143,7 @@ static void put_damage(struct buf *b, const struct journal_inspection *in)
     buf_put(b, "]", 1);
 }
 
-/* The order of reading: what it is, what it holds, whether it is whole. */
+/* The order of the report's fields: identity, then contents, then the result of the check. */
 static const char columns[] =
     "[\"directory\",\"node\",\"address\",\"cluster\",\"members\",\"term\",\"vote\","
     "\"vote_copies\",\"segments\",\"entries\",\"first_index\",\"last_index\",\"last_term\","
@@ -208,7 +212,7 @@ int check_main(const char *format, int argc, char **argv)
     uv_loop_t loop;
     struct env *env;
     struct error e = { 0 };
-    log_set_level(LOG_ERROR); /* what is found is the answer */
+    log_set_level(LOG_ERROR); /* The report already contains what would be logged. */
     if (uv_loop_init(&loop) != 0) {
         (void)fprintf(stderr, "usher: out of file descriptors\n");
         return EXIT_REFUSED;

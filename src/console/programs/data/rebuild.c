@@ -1,21 +1,22 @@
-/* Rebuilding a node from the others, in one command.
+/* Implements `usher node --rebuild`, which replaces a node's damaged or diverged data with a copy
+ * from the other nodes.
  *
- *   lock and look at the directory -> rename it to DIR.damaged-TIME -> the node starts empty,
- *   with a new random id -> `replace-node ADDR ADDR` at the others, until it is done
+ * The data directory is locked, inspected and renamed to DIR.damaged-TIME. The node then starts
+ * empty, with a new random ID. A background thread runs `replace-node ADDR ADDR` on the other nodes
+ * until it succeeds.
  *
- * What was acknowledged with the old files may be lost in them, so their id must never vote
- * again: the new directory has another id, and the cluster puts it in the place of the old one
- * only by a logged change that a majority of the old configuration agrees to. Without such a
- * majority nothing changes and the node waits.
+ * The old files may have lost acknowledged entries, so the old node ID must never vote again. The
+ * new ID replaces it only through a membership change that a majority of the old configuration
+ * commits. Without that majority, nothing changes and the node waits.
  *
- * How it fails: a command that cannot reach the others or is refused is told and tried again
- * for some minutes (the node is up meanwhile and says what it waits for); then the line to run
- * by hand is printed. A start without --rebuild goes on from there.
+ * If `replace-node` fails, the error is printed and the command is retried for a few minutes while
+ * the node runs. After that, the command is printed for the operator to run manually, and the node
+ * can be started without --rebuild.
  *
- * Invariants
- *   1 nothing is deleted
- *   2 a directory that holds no vote, entry or snapshot is not moved: running the command twice
- *     costs nothing */
+ * Invariants:
+ *   1 Nothing is deleted.
+ *   2 A directory without any vote, log entry or snapshot is not moved, so repeating the command is
+ *   harmless. */
 #include "console/programs/data/rebuild.h"
 
 #include <errno.h>
@@ -40,7 +41,8 @@
 
 extern char **environ;
 
-/* *used: it holds something that the cluster could miss. ERR_CONFLICT while a node runs on it. */
+/* Sets *used if the directory has a term, log entries, snapshots or damage. Returns ERR_CONFLICT if
+ * a running node uses it. */
 static int inspect_directory(const char *dir, bool *used, struct error *e)
 {
     uv_loop_t loop;
@@ -110,7 +112,7 @@ int rebuild_prepare(const struct rebuild_options *o, struct error *e)
     return rc == 0 && used ? move_aside(o->dir, e) : rc;
 }
 
-/* ---- Asking the others ---- */
+/* ---- Rejoining the cluster ---- */
 
 struct join {
     char *address, *others, *user, *program;

@@ -1,5 +1,4 @@
-/* `usher node --id N --rebuild`: a node whose files are damaged, or whose state differs from
- * the others', starts anew from them. */
+/* Rebuilds a node from the other nodes. */
 #ifndef USHER_CONSOLE_REBUILD_H
 #define USHER_CONSOLE_REBUILD_H
 
@@ -7,16 +6,17 @@
 
 struct rebuild_options {
     const char *dir, *address;
-    const char *const *nodes; /* the profile's addresses, NULL-ended */
-    const char *user;         /* NULL: none; the password is in $USHER_PASSWORD */
-    const char *program;      /* how this program was called */
+    const char *const *nodes; /* NULL-terminated addresses of the profile. */
+    const char *user;         /* User name or NULL. The password is in $USHER_PASSWORD. */
+    const char *program;      /* The argv[0] for child processes. */
 };
 
-/* Before the node starts: moves the directory aside (nothing is deleted) and says where. An
- * absent or still unused directory is left. ERR_CONFLICT: in use, or nobody to rebuild from. */
+/* Moves the data directory aside before the node starts, and prints its new name. A missing or
+ * unused directory is left alone. Returns ERR_CONFLICT if the directory is in use or the profile
+ * has no other node. */
 int rebuild_prepare(const struct rebuild_options *o, struct error *e);
-/* Once the node listens: asks the others, in the background, to put the node that lives here
- * now into the place of the one that lived here before. Tells how it went on stderr. */
+/* Starts a background thread that requests the other nodes to replace this address's old member
+ * with the new node. Call it once the node is listening. The result is printed on stderr. */
 void rebuild_join(const struct rebuild_options *o);
 
 #endif

@@ -1,14 +1,16 @@
-/* `usher recover DATADIR [OTHER...]`: after the loss of a majority, guided.
+/* Implements `usher recover DATADIR [OTHER...]`, which guides the operator after a majority of
+ * nodes is lost.
  *
- *   look at every directory -> ask every other member's address -> say what is kept, what is
- *   lost, what happens -> ask -> rewrite DATADIR's membership to this node alone
+ * It inspects every directory, probes the other members, and explains what will be kept and lost.
+ * After confirmation, it rewrites the membership in DATADIR so that this node is the only member.
+ * The OTHER arguments are surviving data directories of other members. They are only read, to find
+ * the newest log.
  *
- * OTHERs are data directories of other members that survive (copies, mounted disks): only
- * looked at, to find the newest log. It refuses where going on would harm: a node runs on a
- * directory, DATADIR is damaged or not the newest, enough members answer to go on without
- * this, or any member still runs (it would go on as a part of the old cluster).
+ * It changes nothing if a directory is in use, if DATADIR is damaged or does not have the newest
+ * log, or if a majority is still available. It also stops if any other member is running, because
+ * that node would continue as part of the old cluster.
  *
- * Exit status: 0 done, 1 refused (nothing was changed), 2 usage. */
+ * The exit status is 0 on success, 1 if recovery was rejected, and 2 for a usage error. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,7 +34,7 @@
 struct recovery {
     struct offline *o;
     const struct recover_options *options;
-    struct recover_facts *facts; /* of each directory; [0] is the one to recover */
+    struct recover_facts *facts; /* One entry per directory; the first is recovered. */
     size_t count;
 };
 
@@ -101,7 +103,8 @@ static int check_newest(const struct recovery *r, struct error *e)
 
 enum answer { ANSWER_NONE, ANSWER_SILENT, ANSWER_MEMBER, ANSWER_OTHER };
 
-/* A string or an integer of the object's top level. */
+/* Looks up a top-level member of a JSON object, and copies a string to `text` or an integer to
+ * *number. Returns whether it found either. */
 static bool find_field(struct span json, const char *key, char *text, size_t cap, int64_t *number)
 {
     struct json_scan s;
@@ -125,7 +128,7 @@ static bool find_field(struct span json, const char *key, char *text, size_t cap
     return found;
 }
 
-/* The status of the node there; an error when it does not tell. */
+/* Runs `status` on the node at `address` and appends the response to `json`. */
 static int ask_status(const struct recovery *r, const char *address, struct buf *json,
                       struct error *e)
 {
@@ -144,9 +147,9 @@ static int ask_status(const struct recovery *r, const char *address, struct buf 
     return rc;
 }
 
-/* Finds out whether the member runs at its address. Only where nothing listens there is none: a
- * node that does not answer (it wants a password, does not know ours, or is paused) may be the
- * member, and two majorities would destroy the cluster. */
+/* Determines whether a member is running at its address. A node that cannot be identified (it needs
+ * another password, or is paused) is assumed to be the member, because two majorities would corrupt
+ * the cluster. */
 static enum answer ask_member(const struct recovery *r, const struct recover_member *m,
                               int64_t *last)
 {
@@ -220,7 +223,7 @@ static int check_running(const struct recovery *r, struct error *e)
     return 0;
 }
 
-/* ---- Telling and asking ---- */
+/* ---- Confirmation and recovery ---- */
 
 static void print_consequences(const struct recovery *r)
 {

@@ -1,7 +1,8 @@
-/* `usher restore FILE --data DIR`: a backup becomes the first node of a new cluster.
+/* Implements `usher restore FILE --data DIR`, which creates the first node of a new cluster from a
+ * backup.
  *
- * The answer says what the file held and names the new cluster. The sentence after it says what
- * to do next. Exit status: 0 done, 1 refused (nothing was changed), 2 usage. */
+ * It prints what the backup contained, the new cluster's ID and the next steps. The exit status is
+ * 0 on success, 1 if it failed without changing anything, and 2 for a usage error. */
 #include <inttypes.h>
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
-/* `usher config`: checks or shows a profile of config.lua as a node would read it, or makes the
- * hash of a password. */
+/* Implements `usher config` and `usher tls ca`, which work from config.lua without contacting a
+ * node. `config` validates or shows a profile as a node would read it, or hashes a password. */
 #include <string.h>
 
 #include "console/programs/node/password.h"

@@ -1,12 +1,12 @@
-/* `usher demo`: the nodes of a profile on this machine, each its own process with data on disk,
- * the cinema imported, and a console on the first node.
+/* Implements `usher demo`. It starts each node of a profile as a child process, imports a sample
+ * cinema, and opens a console on the first node.
  *
- * The nodes are our children and die with us: a signal or the end of the console stops
- * them (SIGTERM, then SIGKILL after a deadline). Their log lines go to files beside their
- * data. Data stays, so the next demo finds its bookings again.
+ * The nodes stop when the console closes or the demo is killed. They get SIGTERM, and SIGKILL after
+ * a deadline. Their logs go to files in data/demo. Their data is kept, so the next demo has the
+ * same bookings.
  *
- * Where a port is taken all ports move on by DEMO_PORT_STEP. A node's directory is named by its
- * address, so that each such set of ports has a cluster of its own, which is found again. */
+ * If a port is in use, all ports are shifted by DEMO_PORT_STEP. A node's directory is named after
+ * its address, so each set of ports has its own persistent cluster. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -44,8 +44,8 @@ struct demo {
     const char *file, *profile, *user;
     char *password;
     struct config config;
-    unsigned shift; /* of the profile's ports */
-    int claim;      /* -1: none */
+    unsigned shift; /* The offset added to the profile's ports. */
+    int claim;      /* The socket from claim_ports(), or -1. */
     pid_t pids[DEMO_NODES_MAX];
     char logs[DEMO_NODES_MAX][512];
 };
@@ -57,10 +57,11 @@ static uint64_t now_ms(void)
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-/* ---- Ports ---------------------------------------------------------------------------- */
+/* ---- Ports ---- */
 
-/* A name in the kernel that only one process has, and that ends with it: two demos that begin at
- * the same time do not take the same ports. */
+/* Reserves the current set of ports, so that two demos that start together do not choose the same
+ * set. It binds an abstract Unix socket, which the kernel releases when the process exits. Returns
+ * false if another demo has the set. */
 static bool claim_ports(struct demo *d)
 {
     struct sockaddr_un name = { .sun_family = AF_UNIX };
@@ -77,8 +78,8 @@ static bool claim_ports(struct demo *d)
     return false;
 }
 
-/* The first address of the profile that somebody else listens on, or false. The nodes of one
- * machine take one port for HTTP after the other. */
+/* Returns true if another program listens on one of the profile's addresses, and copies that
+ * address to `out`. Nodes on the same machine use consecutive HTTP ports. */
 static bool find_taken(const struct config *c, char *out, size_t cap)
 {
     char host[256] = "", digits[ADDRESS_PORT_BYTES];
@@ -136,16 +137,17 @@ static int choose_ports(struct demo *d, struct error *e)
     return ERR_CONFLICT;
 }
 
-/* ---- Nodes ---------------------------------------------------------------------------- */
+/* ---- Nodes ---- */
 
-/* In the child: becomes node `id`. */
+/* Executes `usher node --id ID` in a forked child, with its output redirected to the node's log
+ * file. */
 _Noreturn static void become_node(const struct demo *d, size_t id)
 {
     char number[24], shift[16];
     (void)snprintf(number, sizeof number, "%zu", id);
     (void)snprintf(shift, sizeof shift, "%u", d->shift);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-    (void)setpgid(0, 0); /* Ctrl-C in the console is not for the nodes */
+    (void)setpgid(0, 0); /* Ctrl-C in the console must not reach the nodes. */
     int null = open("/dev/null", O_RDONLY);
     int log = open(d->logs[id], O_WRONLY | O_CREAT | O_APPEND, 0644);
     if (null >= 0 && log >= 0) {
@@ -209,7 +211,7 @@ static void stop_nodes(struct demo *d)
     }
 }
 
-/* The last line of a node's log: why it ended. */
+/* Copies the last line of a node's log, which usually explains why the node exited. */
 static void read_last_line(const char *path, char *out, size_t cap)
 {
     char line[1024];
@@ -223,7 +225,7 @@ static void read_last_line(const char *path, char *out, size_t cap)
     }
 }
 
-/* A node that ended by itself while the others start is an error to show. */
+/* Returns an error with the node's last log line if any node has exited. */
 static int check_alive(struct demo *d, struct error *e)
 {
     for (size_t i = 0; i < d->config.nodes_count; i++) {
@@ -238,7 +240,8 @@ static int check_alive(struct demo *d, struct error *e)
     return 0;
 }
 
-/* One try of a linearizable read through the node at `address`, or through any. */
+/* Connects to `address`, or to any node if it is NULL, and tries a linearizable read. On success,
+ * the caller closes *out. */
 static int ask_node(const struct demo *d, const char *address, struct client **out, struct error *e)
 {
     const char *const one[] = { address, NULL };
@@ -262,12 +265,13 @@ static int ask_node(const struct demo *d, const char *address, struct client **o
     return code;
 }
 
-/* Waits until every node answers: one that does not is no reason to say that all serve. */
+/* Waits until every node serves reads, then returns a client for the whole cluster in *out. */
 static int wait_ready(struct demo *d, struct client **out, struct error *e)
 {
     uint64_t deadline = now_ms() + DEMO_START_MS;
     for (size_t i = 0; i <= d->config.nodes_count;) {
-        const char *address = d->config.nodes[i]; /* NULL at the end: the client that stays */
+        /* The final NULL opens the client that is returned. */
+        const char *address = d->config.nodes[i];
         int code = check_alive(d, e);
         if (code != 0) {
             return code;
@@ -299,7 +303,8 @@ static void print_output(void *arg, struct span kind, struct span text, struct s
     (void)fprintf(stderr, "%.*s", SPAN_ARG(text));
 }
 
-/* The day of the first show, with this machine's offset: today, or tomorrow when it gets late. */
+/* Writes the date of the first show, followed by the local UTC offset. The date is today, or
+ * tomorrow if it is 20:00 or later. */
 static void choose_evening(char out[32])
 {
     enum { LAST_HOUR = 20 };
@@ -364,7 +369,8 @@ static void greet(const struct demo *d)
                   "The nodes stop when you leave this console. Their data is kept.\n");
 }
 
-/* /etc/usher is for the nodes of this machine's operator: a demo needs nothing of it. */
+/* Loads the profile and the user's password. Without --file or --config, it ignores /etc/usher,
+ * which configures this machine's real nodes. */
 static int load_profile(struct demo *d, struct error *e)
 {
     const char *file = d->file;

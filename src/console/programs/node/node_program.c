@@ -1,5 +1,5 @@
-/* The programs that work as node N of a profile: `usher node` runs it, `usher restore` makes its
- * data directory out of a backup. */
+/* Implements the subcommands that act as node N of a profile. `usher node` runs the node, and
+ * `usher restore` creates its data directory from a backup. */
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -18,11 +18,11 @@
 #include "node/node.h"
 #include "script/config.h"
 
-/* The console in the terminal of a node: a client like any other, in a thread of its own. */
+/* The console in a node's own terminal. It is an ordinary client that runs on its own thread. */
 struct console_thread {
     pthread_t thread;
     char address[300], profile[128];
-    const char *user; /* NULL: none */
+    const char *user; /* User name, or NULL for none. */
     char *password;
     volatile sig_atomic_t stop;
 };
@@ -45,13 +45,13 @@ static void *run_console(void *arg)
     return NULL;
 }
 
-/* Decides whether this terminal gets a console. Where the profile has users it needs one of them.
- * The password is asked for now, before the node writes its log over the question. */
+/* Sets *want if this terminal should get a console. If the profile has users, that requires --user.
+ * The password is requested here, before log lines can overwrite the prompt. */
 static int choose_console(const struct program_options *o, const struct config *config,
                           struct console_thread *t, bool *want, struct error *e)
 {
-    /* In the background the terminal is the shell's: reading from it would stop the node (`usher
-     * node &`), or take the shell's keys (setsid). */
+    /* In the background, the terminal belongs to the shell. Reading from it would suspend the node
+     * (`usher node &`) or steal the shell's input (setsid). */
     bool foreground = tcgetpgrp(STDIN_FILENO) == getpgrp();
     *want = !o->no_console && foreground && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
     if (*want && config->users_count > 0 && o->user == NULL) {
@@ -97,7 +97,8 @@ static int run_node(const struct program_options *o, const struct config *config
     error_clear(&e);
     heap_pad_start();
     notify_mark_log();
-    static struct console_thread console; /* outlives this function: the thread is detached */
+    /* Static because the detached thread outlives this function. */
+    static struct console_thread console;
     bool with_console;
     if ((o->rebuild && rebuild_prepare(&ro, &e) != 0) ||
         choose_console(o, config, &console, &with_console, &e) != 0 ||
@@ -129,8 +130,9 @@ static int run_node(const struct program_options *o, const struct config *config
     return status != 0 ? EXIT_REFUSED : EXIT_DONE;
 }
 
-/* Reads the profile and finds the node that --id names; without it `fallback`. True: the caller
- * frees the config. False: it was told why not, and the program ends with *status. */
+/* Loads the profile and sets *id to the value of --id, or to `fallback` without that option. On
+ * success, it returns true and the caller frees `config`. Otherwise it prints the error, sets the
+ * exit status in *status and returns false. */
 static bool find_node(const struct program_options *o, int64_t fallback, struct config *config,
                       size_t *id, int *status)
 {

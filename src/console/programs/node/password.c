@@ -1,5 +1,6 @@
-/* See password.h. A password is never an argument: those are in the history of the shell and in
- * the list of processes. At a terminal it is read with the echo off, which Ctrl-C restores. */
+/* Reads passwords for --user and `usher config password`. A password is never a command-line
+ * argument, because arguments appear in the shell history and the process list. On a terminal, it
+ * is read with echo disabled. */
 #include "console/programs/node/password.h"
 
 #include <openssl/crypto.h>
@@ -18,7 +19,8 @@
 
 #define LINE_BYTES (PASSWORD_BYTES_MAX + 2)
 
-/* One line without its end; ERR_BADARG when there is none, or too much. */
+/* Reads one line and strips its line ending. Returns ERR_BADARG if the line is missing, empty or
+ * too long. */
 static int read_line(FILE *in, const char *what, char line[LINE_BYTES], struct error *e)
 {
     if (fgets(line, LINE_BYTES, in) == NULL) {
@@ -50,7 +52,8 @@ static int ask_password(const char *prompt, char line[LINE_BYTES], struct error 
     bool quiet = tcgetattr(fd, &shown) == 0;
     if (quiet) {
         hidden = shown;
-        hidden.c_lflag &= ~(tcflag_t)(ECHO | ISIG); /* Ctrl-C may not leave the echo off */
+        /* Disable signals too, so that Ctrl-C cannot leave echo off. */
+        hidden.c_lflag &= ~(tcflag_t)(ECHO | ISIG);
         (void)tcsetattr(fd, TCSAFLUSH, &hidden);
     }
     (void)dprintf(fd, "%s", prompt);
@@ -89,7 +92,7 @@ int password_find(const char *user, char **out, struct error *e)
     const char *given = getenv("USHER_PASSWORD"), *path = getenv("USHER_PASSWORD_FILE");
     int code = 0;
     *out = NULL;
-    if (user == NULL) { /* the variables may be there for another program */
+    if (user == NULL) { /* Without --user, the variables may be meant for another program. */
         return 0;
     }
     if (given != NULL && given[0] != 0) {

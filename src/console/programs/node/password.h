@@ -1,16 +1,18 @@
-/* Passwords at the terminal: `usher config password`, and the one of --user NAME. */
+/* Helpers of the subcommands that run and configure nodes: password input and systemd
+ * integration. */
 #ifndef USHER_CONSOLE_PASSWORD_H
 #define USHER_CONSOLE_PASSWORD_H
 
 #include "base/error.h"
 
-/* The password of --user: $USHER_PASSWORD, else the first line of the file that
- * $USHER_PASSWORD_FILE names, else asked for at the terminal without showing it. Freed with
- * password_free; without a user *out is NULL (and 0 returned), whatever the variables say. */
+/* Gets the password for `user` from $USHER_PASSWORD, from the first line of the file named by
+ * $USHER_PASSWORD_FILE, or from a prompt, in that order. Free *out with password_free(). If `user`
+ * is NULL, it sets *out to NULL and returns 0. */
 int password_find(const char *user, char **out, struct error *e);
 void password_free(char *password);
-/* `usher config password`: asks (twice at a terminal, one line of standard input otherwise) and
- * prints the hash that belongs into config.lua. Returns the program's exit status. */
+/* Runs `usher config password`, which reads a password and prints its hash for config.lua. It
+ * prompts twice on a terminal, and otherwise reads one line of standard input. Returns the exit
+ * status. */
 int password_main(void);
 
 #endif

@@ -1,5 +1,5 @@
-/* `usher tls ca`: the certificate of the cluster's own authority, for its clients. No node is
- * asked: it is made from the profile's secret, as the nodes do it. */
+/* Prints the certificate of the cluster's own CA, for clients to trust. It is derived from the
+ * profile's secret in the same way as on the nodes. */
 #include <string.h>
 
 #include "console/programs/program.h"

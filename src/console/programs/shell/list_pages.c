@@ -1,4 +1,4 @@
-/* See list_pages.h. A list that was cut ends with {"more":true,"next":"orders --after ..."}. */
+/* ---- Fetching all pages of a list ---- */
 #include "console/programs/shell/list_pages.h"
 
 #include <string.h>
@@ -22,8 +22,9 @@ static bool has_limit(size_t argc, const struct span *argv)
     return false;
 }
 
-/* Returns the last row of the list if it says that there are more rows, or an empty span. The list
- * ends with `page`, which is the only part that is parsed, so that the total cost stays linear. */
+/* Returns the list's last row if it marks a truncated list, as {"more":true,"next":"orders --after
+ * ..."} does, or an empty span. `json` ends with `page`. Only that page is parsed, so that the
+ * total cost stays linear. */
 static struct span find_marker(const struct buf *json, struct span page)
 {
     struct span last = json_last_element(page), more;
@@ -35,8 +36,8 @@ static struct span find_marker(const struct buf *json, struct span page)
     return span_make((const char *)json->data + json->len - from_end, last.len);
 }
 
-/* The words that ask for what is behind `after`; of the given ones all but an --after of their own.
- */
+/* Writes the arguments that request the next page to `out`, and returns their count. They are the
+ * original arguments, with any --after replaced by the cursor `after`. */
 static size_t put_words(size_t argc, const struct span *argv, struct span after, struct span *out)
 {
     size_t count = 0;
@@ -55,7 +56,7 @@ static size_t put_words(size_t argc, const struct span *argv, struct span after,
     return count;
 }
 
-/* Words apart by blanks, as in `log 101..200`. */
+/* Splits a line such as `log 101..200` at spaces, and returns the number of arguments. */
 static size_t split_words(struct span line, struct span *out, size_t cap)
 {
     size_t count = 0;
@@ -84,7 +85,8 @@ int list_add_pages(struct render *render, struct client *client, const struct cl
         code = client_stream(client, count, words, hooks, &page, e);
         if (code == 0 && page.len >= 2 && page.data[0] == '[') {
             json->len = (size_t)(marker.data - (char *)json->data);
-            json->len -= page.len == 2 && json->data[json->len - 1] == ','; /* nothing more */
+            /* An empty page must not leave a trailing comma. */
+            json->len -= page.len == 2 && json->data[json->len - 1] == ',';
             buf_put(json, page.data + 1, page.len - 1);
         }
         marker = code == 0 && page.len >= 2 && page.data[0] == '['

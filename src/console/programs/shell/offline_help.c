@@ -1,5 +1,6 @@
-/* See offline_help.h. The registry is filled as a node fills it: the default policy's commands and
- * those of the shipped scripts. Nothing runs on a cluster. */
+/* Produces help, the manual page and shell completions without a node, using
+ * lua/console/offline_help.lua. It fills a registry as a node would, with the commands of the
+ * default policy and of the built-in scripts. */
 #include "console/programs/shell/offline_help.h"
 
 #include <lauxlib.h>
@@ -21,7 +22,7 @@
 
 #define HELPER "console/offline_help"
 
-/* ---- What there is ---- */
+/* ---- Commands and usage texts ---- */
 
 static int add_definitions(struct offline *o, struct registry *r, struct buf *json, struct error *e)
 {
@@ -63,7 +64,8 @@ static int list_commands(struct buf *json, struct error *e)
     return code == 0 && json->failed ? error_set(e, ERR_NOMEM, "out of memory") : code;
 }
 
-/* What --help prints, to be freed with free(); NULL: out of memory. */
+/* Returns the text of `usher --help` and `usher policy --help`, or NULL if out of memory. Free it
+ * with free(). */
 static char *usage_text(void)
 {
     char *text = NULL;
@@ -77,10 +79,10 @@ static char *usage_text(void)
     return text;
 }
 
-/* ---- The helper ---- */
+/* ---- Calling offline_help.lua ---- */
 
 struct helper_call {
-    const char *function, *usage, *text; /* text: NULL is nil */
+    const char *function, *usage, *text; /* A NULL `text` is passed as nil. */
     struct span commands, answer;
     struct error *e;
 };
@@ -105,7 +107,8 @@ static void push_source(lua_State *L, const struct helper_call *c)
     lua_setfield(L, -2, "files");
 }
 
-/* Protected: prints the text, or sets e from nil, message, code, hint. */
+/* Calls a function of offline_help.lua and prints the text that it returns. If it returns nil,
+ * message, code and hint, this sets the error instead. It must run under lua_pcall(). */
 static int call_helper(lua_State *L)
 {
     struct helper_call *c = lua_touserdata(L, 1);

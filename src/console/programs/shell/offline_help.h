@@ -1,17 +1,17 @@
-/* Help, the manual page and the shell's completion, without a node (lua/console/offline_help.lua).
- */
+/* ---- Help without a node (offline_help.c) ---- */
 #ifndef USHER_CONSOLE_OFFLINE_HELP_H
 #define USHER_CONSOLE_OFFLINE_HELP_H
 
 #include "base/buf.h"
 #include "base/error.h"
 
-/* `usher help [TOPIC]`; topic NULL: all. Prints it, or sets e (NOTFOUND with a hint). */
+/* Prints `usher help TOPIC`, or the overview if `topic` is NULL. Returns ERR_NOTFOUND with a hint
+ * for an unknown topic. */
 int offline_help(const char *topic, struct error *e);
-/* `usher --man` */
+/* Prints the manual page, for `usher --man`. */
 int offline_manual(struct error *e);
-/* `usher --complete LINE`: a candidate a line, a tab, what it is. `answer` is what a node said to
- * `complete LINE`; empty: no node was asked. */
+/* Prints the completions for `usher --complete LINE`, one per line, each followed by a tab and a
+ * description. `answer` is a node's response to `complete LINE`, or empty if no node responded. */
 int offline_complete(const char *line, struct span answer, struct error *e);
 
 #endif

@@ -1,4 +1,5 @@
-/* One command from the shell, and scripts: argument files, one call, one answer. */
+/* Runs a single command or a script from the shell. It expands @FILE arguments, sends the request
+ * and prints the response. */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -22,7 +23,7 @@
 struct arguments {
     struct buf *texts;
     struct span *spans;
-    size_t count, given; /* texts; spans in use */
+    size_t count, given; /* Number of `texts`, and number of `spans` in use. */
 };
 
 static void arguments_free(struct arguments *a)
@@ -34,7 +35,7 @@ static void arguments_free(struct arguments *a)
     mem_free(a->spans);
 }
 
-/* Copies argv, an @FILE as its text. */
+/* Copies `argv` into `a`, replacing each @FILE argument with the file's text. */
 static int arguments_read(struct arguments *a, int argc, char **argv, enum text_legacy legacy,
                           struct error *e)
 {
@@ -88,7 +89,8 @@ static void say_waiting(void *arg, unsigned n)
                 stderr);
 }
 
-/* Shows what a change of the cluster would do to its quorum, before the user is asked. */
+/* Runs a membership change with --dry-run and prints its effect on the quorum, so that the user
+ * sees it before confirming. */
 static int show_dry_run(struct render *render, struct client *client,
                         const struct client_hooks *hooks, const struct arguments *args,
                         struct error *e)
@@ -106,7 +108,7 @@ static int show_dry_run(struct render *render, struct client *client,
     return code;
 }
 
-/* The words as a list in JSON, for assist.lua. */
+/* Appends the first `count` arguments as a JSON list, for line_help.lua. */
 static void put_words(const struct arguments *args, size_t count, struct buf *out)
 {
     buf_put_u8(out, '[');
@@ -117,8 +119,8 @@ static void put_words(const struct arguments *args, size_t count, struct buf *ou
     buf_put_u8(out, ']');
 }
 
-/* Runs it on the node. Ctrl-C closes the connection, which ends the command. For commands that may
- * go on all the same, line_help.lua has a text that says so. */
+/* Runs the command on the node and fetches all pages of its response. Some commands may still take
+ * effect after Ctrl-C. For those, line_help.lua has an explanation, which replaces the error. */
 static int run_command(struct render *render, struct client *client, struct client_hooks hooks,
                        const struct arguments *args, struct buf *json, struct error *e)
 {
@@ -154,8 +156,8 @@ static bool ask_yes(const struct buf *question)
     return fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y');
 }
 
-/* Something dangerous asks first, where somebody can be asked; --yes is the answer given in
- * advance and stays here. 0: go on. */
+/* Prompts for confirmation of a dangerous command on a terminal, and returns 0 to continue. --yes
+ * skips the prompt and is removed from the arguments. */
 static int confirm_command(struct render *render, struct client *client,
                            const struct client_hooks *hooks, struct arguments *args,
                            struct error *e)
@@ -187,7 +189,7 @@ static int confirm_command(struct render *render, struct client *client,
     return code;
 }
 
-/* A file on this machine, not on the node's. */
+/* Runs `backup FILE`, which writes the file on this machine instead of on the node. */
 static int take_backup(struct client *client, const struct arguments *args, struct buf *json,
                        struct error *e)
 {
@@ -204,7 +206,8 @@ static int take_backup(struct client *client, const struct arguments *args, stru
     return code;
 }
 
-/* Page by page where it is long. Ctrl-C leaves the pages, which set the terminal right. */
+/* Prints the response, using the pager if it is long. Ctrl-C is caught so that the pager can
+ * restore the terminal. */
 static void show_answer(struct render *render, const struct buf *json)
 {
     bool taken = interrupt_take(false);
@@ -247,7 +250,7 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
     if (render_new(o->format, stdout, &render, &e) != 0) {
         return report_error(&e);
     }
-    /* `usher hold --help`, as people type it, is `usher help hold`. */
+    /* Treat `usher hold --help` as `usher help hold`. */
     char help_word[] = "help", *help[] = { help_word, argv[0] };
     if (argc == 2 && (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0)) {
         argv = help;
@@ -271,7 +274,7 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
     } else if (strcmp(argv[0], "help") == 0 && argc <= 2 &&
                (code == ERR_UNREACHABLE || code == ERR_NOTFOUND)) {
         struct error
-            other; /* the node, which also knows the policy's commands, has the last word */
+            other; /* The node's error is preferred, because it also knows the policy's commands. */
         code = offline_help(argc == 2 ? argv[1] : NULL, &other) == 0 ? 0 : code;
         e = e.code == ERR_UNREACHABLE ? other : e;
     }
@@ -300,8 +303,8 @@ static int read_script(const char *path, struct buf *out, struct error *e)
     return code;
 }
 
-/* A script may read any text, so a file in a legacy code page is only told. A list that Windows
- * saved has the ends of lines that scripts look for. */
+/* Reads a script's arguments, and converts Windows line endings in @FILE texts to "\n". A script
+ * may accept any encoding, so a file in a legacy code page causes only a warning. */
 static int script_arguments(struct arguments *a, int argc, char **argv, struct error *e)
 {
     int code = arguments_read(a, argc, argv, TEXT_KEEP_LEGACY, e);

@@ -1,4 +1,4 @@
-/* See deploy_rehearsal.h. */
+/* ---- Rehearsing before a deployment ---- */
 #include "console/programs/venue/deploy_rehearsal.h"
 
 #include <stdio.h>

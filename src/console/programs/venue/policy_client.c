@@ -1,12 +1,14 @@
-/* See policy_program.h. How a policy is deployed:
+/* Implements `usher policy`, except for `test`.
  *
- *   read the files -> compile them in a VM of our own -> run their specs in a process of their
- *   own (a failing spec may end it) -> rehearse it on the last requests, and ask a person when it
- *   refuses what was sold -> ask which version is there -> deploy-policy --expect it
+ * A deployment has these steps:
+ *   1 Read the files and compile them in a local VM.
+ *   2 Run their specs in a child process, because a failing spec may exit the process.
+ *   3 Rehearse the policy on recent requests, and prompt if it would reject any that succeeded.
+ *   4 Query the current version, and send `deploy-policy --expect` with it.
  *
- * How it fails: each step says what is wrong and nothing is sent; two deploys at once: the
- * second meets another version than it expected (CONFLICT). The command carries a request id,
- * so a leader that dies meanwhile costs a retry, not a second version. */
+ * If a step fails, it prints an error and nothing is deployed. Of two concurrent deployments, the
+ * second fails with CONFLICT because the version has changed. The command has a request ID, so a
+ * retry after a leader failure does not create a second version. */
 #include "console/programs/venue/policy_program.h"
 
 #include <errno.h>
@@ -65,9 +67,10 @@ static int fail_usage(void)
     return EXIT_USAGE;
 }
 
-/* ---- A bundle here ---- */
+/* ---- Local bundles ---- */
 
-/* The line (from 1) of the first byte that begins no UTF-8 character; 0 when there is none. */
+/* Returns the number (from 1) of the first line that is not valid UTF-8, or 0 if all lines are
+ * valid. */
 static size_t find_foreign_line(struct span text)
 {
     size_t line = 1;
@@ -84,7 +87,8 @@ static size_t find_foreign_line(struct span text)
     return 0;
 }
 
-/* Bundles travel as JSON, which is UTF-8, whatever Lua makes of other bytes. */
+/* Checks that every file is UTF-8 without a byte order mark. Lua accepts any bytes, but bundles are
+ * sent as JSON. */
 static int check_text(struct span bundle, struct error *e)
 {
     struct reader r;
@@ -103,7 +107,7 @@ static int check_text(struct span bundle, struct error *e)
     return 0;
 }
 
-/* Compiles and loads it as a node would. */
+/* Compiles and loads a bundle as a node would, to find errors before it is sent. */
 static int compile_bundle(struct span bundle, struct error *e)
 {
     struct policy_options o = { .seed = { 1, 2 } };
@@ -153,7 +157,8 @@ static void print_checked(const char *path, const struct buf *bundle)
     duration_hints(buf_span(bundle), print_hint, NULL);
 }
 
-/* As every check: 0 right, 1 wrong, 2 there is nothing to check. */
+/* Runs `usher policy check`. Returns 0 if the policy is valid, 1 if it is invalid, and 2 if there
+ * is no policy to check at `path`. */
 static int check_program(const char *path)
 {
     struct buf bundle = BUF_INIT;
@@ -174,7 +179,7 @@ static int check_program(const char *path)
     return rc == 0 ? EXIT_DONE : EXIT_REFUSED;
 }
 
-/* {"policy.lua": "text", ...} */
+/* Appends the bundle as a JSON object that maps file names to their text. */
 static int put_bundle(const struct buf *bundle, struct buf *out, struct error *e)
 {
     struct reader r;
@@ -191,7 +196,7 @@ static int put_bundle(const struct buf *bundle, struct buf *out, struct error *e
     return out->failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
 }
 
-/* ---- Its specs ---- */
+/* ---- Running specs ---- */
 
 static int spawn_self(char **argv, bool to_stderr)
 {
@@ -199,7 +204,7 @@ static int spawn_self(char **argv, bool to_stderr)
     pid_t child;
     int status = 0;
     (void)posix_spawn_file_actions_init(&actions);
-    if (to_stderr) { /* standard output is for the answer */
+    if (to_stderr) { /* Keep standard output free for the response. */
         (void)posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
     }
     int rc = posix_spawn(&child, PROGRAM_PATH, &actions, NULL, argv, environ);
@@ -216,7 +221,8 @@ static int spawn_self(char **argv, bool to_stderr)
     return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_REFUSED;
 }
 
-/* The folder of a path; `out` has room for PATH_MAX. False when it is too long. */
+/* Copies `path` to `out` if it is a directory, and its parent directory if it is a file. `out` has
+ * PATH_MAX bytes. Returns false if the path is too long. */
 static bool folder_of(const char *path, char *out)
 {
     struct stat s;
@@ -247,7 +253,9 @@ static size_t count_specs(const char *path)
     return n;
 }
 
-/* A lone file beside foreign specs is tested only by its own: NAME_spec.lua. */
+/* Runs the specs of the policy at `path`, and returns ERR_DENIED if they fail. A single file
+ * NAME.lua is tested only by NAME_spec.lua, because other specs in its folder may belong to other
+ * policies. */
 static int run_specs(const char *path, struct error *e)
 {
     struct stat s;
@@ -263,7 +271,7 @@ static int run_specs(const char *path, struct error *e)
     }
     bool any = folder || main_file ? count_specs(path) > 0 : stat(spec, &s) == 0;
     if (stat(path, &s) != 0 && errno == ENOENT) {
-        return 0; /* one of the program's own, which is tested with it */
+        return 0; /* This is a built-in policy, which Usher's own tests cover. */
     }
     if (!any) {
         (void)fprintf(stderr, "%s has no specs, so it is deployed untested\n", path);
@@ -280,9 +288,9 @@ static int run_specs(const char *path, struct error *e)
     return 0;
 }
 
-/* ---- Words and options ---- */
+/* ---- Arguments and options ---- */
 
-/* True when the option is given, as `--option value` or `--option=value`. */
+/* Returns true if the option is given, as `--option value` or `--option=value`. */
 static bool is_option_given(int argc, char **argv, const char *option)
 {
     size_t len = strlen(option);
@@ -300,7 +308,8 @@ static bool is_version(const char *word)
     return word != NULL && text_int64(span_of(word), &n) && n >= 0 && n <= UINT32_MAX;
 }
 
-/* One option of `deploy` or `rollback`; *i moves to its value. */
+/* Validates the option at argv[*i] for `deploy` or `rollback`. If its value is a separate argument,
+ * *i advances to it. */
 static int check_option(const char *verb, int argc, char **argv, int *i, struct error *e)
 {
     static const char *const options[] = { "--expect",  "--author", "--request", "--dry-run",
@@ -331,7 +340,8 @@ static int check_option(const char *verb, int argc, char **argv, int *i, struct 
                : error_set(e, ERR_BADARG, "policy %s: %.*s needs a value", verb, SPAN_ARG(name));
 }
 
-/* Everything that may follow is looked at before anything is done. */
+/* Validates all arguments of `deploy` or `rollback`, so that a mistake is reported before any work
+ * is done. */
 static int check_words(const char *verb, int argc, char **argv, struct error *e)
 {
     bool deploy = strcmp(verb, "deploy") == 0;
@@ -356,7 +366,8 @@ static int check_words(const char *verb, int argc, char **argv, struct error *e)
     return rc;
 }
 
-/* `policy VERB` runs other commands, so an error about access also names what the user typed. */
+/* Adds the subcommand that the user typed to a permission error, which otherwise names only the
+ * underlying command. */
 static void name_verb_in_error(struct error *e, const char *verb)
 {
     if (e->code == ERR_NOPERM) {
@@ -402,7 +413,8 @@ static int call_and_print(struct policy_session *s, const struct span *words, si
     return rc;
 }
 
-/* Number of the newest version: the first "version" of the newest-first list. */
+/* Writes the number of the newest policy version to `out`, or "0" if there is none. `policies`
+ * lists the newest version first. */
 static int newest_version(struct policy_session *s, char out[24], struct error *e)
 {
     struct buf json = BUF_INIT;
@@ -424,8 +436,9 @@ static const char *author_name(void)
     return p != NULL && text_is_id(span_of(p->pw_name)) ? p->pw_name : "somebody";
 }
 
-/* The transaction behind `deploy` and `rollback`, sent as itself: under its request id it can
- * be sent again. words[0..count) has room for six more. */
+/* Sends `deploy-policy` or `rollback-policy` directly, because unlike a node command it can be
+ * retried with its request ID. It appends the user's arguments and defaults for --expect and
+ * --author to `words`, which needs space for argc + 4 more entries. */
 static int send_change(struct policy_session *s, struct span *words, size_t count, int argc,
                        char **argv, struct error *e)
 {
@@ -506,7 +519,8 @@ static int rollback_program(const struct console_options *o, int argc, char **ar
     return rc == 0 ? EXIT_DONE : report_error(&e);
 }
 
-/* `diff` and `rehearse` of files: the node's command, with the bundle for the path. */
+/* Runs `policy diff` or `policy rehearse` on the node, with the bundle read from `path` in place of
+ * the path. */
 static int run_with_bundle(const struct console_options *o, const char *verb, const char *path,
                            int argc, char **argv)
 {
@@ -539,7 +553,8 @@ static int run_with_bundle(const struct console_options *o, const char *verb, co
     return status;
 }
 
-/* A version is a number, a bundle's own JSON begins with a brace; every other word is a path. */
+/* Returns true if the argument is a path, which means that it is not a version number, a JSON
+ * bundle or an option. */
 static bool is_path(const char *word)
 {
     int64_t number;
@@ -582,9 +597,10 @@ int policy_main(const struct console_options *o, int argc, char **argv)
     return status;
 }
 
-/* ---- From a console ---- */
+/* ---- Console lines ---- */
 
-/* Words at blanks; paths with blanks are for the shell. */
+/* Splits the line in place at whitespace, and returns the number of arguments. There is no quoting,
+ * so paths with spaces work only from the shell. */
 static size_t split_words(char *line, char **words, size_t most)
 {
     size_t n = 0;

@@ -1,8 +1,8 @@
-/* The programs of a policy's author: `usher policy test|check|deploy|...`.
+/* The subcommands that define a venue: `usher policy` and `usher plan`.
  *
- * `test` and `check` need no cluster. `deploy` compiles the files, runs their specs and sends
- * them; `diff` and `rehearse` send them to the command `policy` of the cluster
- * (lua/commands/node/policy.lua); the other verbs go to it as they are. */
+ * `policy test` and `policy check` need no cluster. `policy deploy` compiles the files, runs their
+ * specs and sends them. `policy diff` and `policy rehearse` send the files to the cluster's
+ * `policy` command (lua/commands/node/policy.lua), and other verbs are passed to it unchanged. */
 #ifndef USHER_CONSOLE_POLICY_PROGRAM_H
 #define USHER_CONSOLE_POLICY_PROGRAM_H
 
@@ -12,17 +12,19 @@
 #include "base/buf.h"
 #include "console/console.h"
 
-/* argv: PATH [BUSTED-OPTION...]. Returns the exit status; a failed test may end the process. */
+/* Runs `usher policy test PATH [BUSTED-OPTION...]` and returns the exit status. A failed test may
+ * exit the process. */
 int policy_test_main(int argc, char **argv);
 
 void policy_usage(FILE *out);
-/* True when `usher policy ARGV...` needs no cluster. */
+/* Returns true if `usher policy` needs no cluster for these arguments. */
 bool policy_is_local(int argc, char **argv);
-/* argv: VERB [ARG...]; with `o` NULL only what is local. */
+/* Runs `usher policy VERB [ARG...]` and returns the exit status. `o` is NULL if policy_is_local()
+ * is true. */
 int policy_main(const struct console_options *o, int argc, char **argv);
 
-/* A console's line `policy deploy PATH` and the like: whether its files are here and it was
- * carried out, as this program run once more. *status is its exit status. */
+/* Runs a console line that uses local policy files, such as `policy deploy PATH`, in a child
+ * process, and stores its exit status in *status. Returns false for any other line. */
 bool policy_line(const struct console_options *o, struct span line, int *status);
 
 #endif

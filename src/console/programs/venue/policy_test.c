@@ -1,8 +1,9 @@
-/* `usher policy test PATH`: hosts plain Lua with busted and the test helpers (lua/usher/test)
- * in this process; policies run in their own sandboxed VM behind "usher.house".
+/* Implements `usher policy test PATH`. It runs busted and the test helpers (lua/usher/test) in a
+ * plain Lua state in this process. Policies run in their own sandboxed VM, which the module
+ * "usher.house" provides.
  *
- * The host is as free as any Lua program of the person who starts it: specs are their own
- * code. busted ends the process by itself when a test fails (status 1). */
+ * The specs are not sandboxed, because they are the user's own code. If a test fails, busted exits
+ * the process with status 1. */
 #include "console/programs/venue/policy_program.h"
 
 #include <lauxlib.h>
@@ -16,12 +17,12 @@
 #include "console/console.h"
 #include "policy/trial/house.h"
 
-/* ---- Our modules in plain Lua ---- */
+/* ---- Loading built-in modules ---- */
 
 static int require_ours(lua_State *L);
 
-/* With USHER_LUA set the files below that folder come first, as for policies: the chunk of the one
- * that takes the place of `name`. False and nothing when there is none. [-0, +1] */
+/* Pushes the chunk that overrides the built-in file `name`, if the folder $USHER_LUA has one.
+ * Otherwise it pushes nothing and returns false. [-0, +1] */
 static bool push_override(lua_State *L, const char *name)
 {
     const char *names[] = { name, embed_former_name(name), NULL }, *dir = getenv("USHER_LUA");
@@ -36,7 +37,8 @@ static bool push_override(lua_State *L, const char *name)
     return false;
 }
 
-/* The chunk of our file `name`. False and nothing when there is none. [-0, +1] or raises. */
+/* Pushes the chunk of the built-in file `name`. If there is no such file, it pushes nothing and
+ * returns false. [-0, +1] MAY_RAISE */
 static bool push_chunk(lua_State *L, const char *name)
 {
     if (push_override(L, name)) {
@@ -54,8 +56,8 @@ static bool push_chunk(lua_State *L, const char *name)
     return true;
 }
 
-/* Globals for our chunks: those of everybody, but a `require` that finds our modules before files
- * of the same name that lie beside a spec. [-0, +1] */
+/* Pushes the environment for built-in chunks. It forwards to the globals, except that its `require`
+ * prefers built-in modules over files with the same name next to a spec. [-0, +1] */
 static void push_globals(lua_State *L)
 {
     lua_newtable(L);
@@ -69,7 +71,8 @@ static void push_globals(lua_State *L)
     lua_setmetatable(L, -2);
 }
 
-/* Pushes what our file `name` returns; it runs once. False and nothing when there is none. */
+/* Pushes the value that the built-in module `name` returns, running it on first use. If there is no
+ * such module, it pushes nothing and returns false. */
 static bool push_module(lua_State *L, const char *name)
 {
     (void)luaL_getsubtable(L, LUA_REGISTRYINDEX, "usher.modules");
@@ -82,7 +85,7 @@ static bool push_module(lua_State *L, const char *name)
         }
         push_globals(L);
         if (lua_setupvalue(L, -2, 1) == NULL) {
-            lua_pop(L, 1); /* a chunk without globals */
+            lua_pop(L, 1); /* The chunk has no _ENV upvalue. */
         }
         lua_call(L, 0, 1);
         lua_pushvalue(L, -1);
@@ -92,7 +95,8 @@ static bool push_module(lua_State *L, const char *name)
     return true;
 }
 
-/* "usher.plan" -> "engine/seating_plan". [-0, +1] */
+/* Pushes and returns the name of the built-in file for a module, such as "engine/seating_plan" for
+ * "usher.plan". [-0, +1] */
 static const char *push_name(lua_State *L, const char *module)
 {
     const char *path = luaL_gsub(L, module, ".", "/");
@@ -112,7 +116,7 @@ static int require_ours(lua_State *L)
     return 1;
 }
 
-/* package.searchers entry: finds "usher.test" and the like. */
+/* The package.searchers entry that finds built-in modules such as "usher.test". */
 static int search_ours(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
@@ -127,7 +131,8 @@ static int search_ours(lua_State *L)
     return 2;
 }
 
-/* [-0, +0] Puts the searcher before those that look at files. */
+/* Inserts search_ours() before the searchers that look for files, and preloads "usher.house". [-0,
+ * +0] */
 static void add_searcher(lua_State *L)
 {
     lua_getglobal(L, "package");
@@ -147,7 +152,7 @@ static void add_searcher(lua_State *L)
 
 struct test_run {
     int argc;
-    char **argv; /* the path, then busted's own options */
+    char **argv; /* The path, followed by options for busted. */
     bool folder;
 };
 
@@ -157,7 +162,7 @@ static int add_traceback(lua_State *L)
     return 1;
 }
 
-/* [struct test_run] */
+/* Runs the specs under lua_pcall(). Its argument is a struct test_run. */
 static int run_protected(lua_State *L)
 {
     const struct test_run *run = lua_touserdata(L, 1);

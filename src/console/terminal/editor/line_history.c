@@ -1,5 +1,8 @@
-/* See line_history.h. A line of the file is a statement: `\n` stands for a line end in it and `\\`
- * for a backslash. Nothing here fails loudly: a console without a history is a console. */
+/* Stores the console's history in a file. Statements are appended one at a time, so several
+ * consoles can share the file and a killed console loses nothing.
+ *
+ * Each line of the file is one statement, with newlines escaped as `\n` and backslashes as `\\`.
+ * Errors are ignored, because the console works without a history. */
 #include "console/terminal/editor/line_history.h"
 
 #include <errno.h>
@@ -66,12 +69,12 @@ static int open_private(const char *path, int flags)
 {
     int fd = open(path, flags | O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd >= 0) {
-        (void)fchmod(fd, 0600); /* also one that was there */
+        (void)fchmod(fd, 0600); /* Also restrict a file that already existed. */
     }
     return fd;
 }
 
-/* Keeps the newest lines: written beside it and renamed. */
+/* Replaces the history file with `lines`, by writing a temporary file and renaming it. */
 static void shorten_file(const char *path, char **lines, size_t count)
 {
     char temporary[4096 + 16];
@@ -137,7 +140,8 @@ void history_append(const char *path, struct span statement)
     put_escaped(statement, &b);
     int fd = open_private(path, O_APPEND);
     if (fd >= 0) {
-        (void)!write(fd, b.data, b.len); /* one write: lines of two consoles do not mix */
+        /* A single write keeps lines of different consoles from interleaving. */
+        (void)!write(fd, b.data, b.len);
         (void)close(fd);
     }
     buf_free(&b);

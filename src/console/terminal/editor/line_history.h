@@ -1,5 +1,4 @@
-/* The lines typed in all sessions: one file, appended line by line so that several consoles may
- * share it and a kill loses nothing. */
+/* ---- line_history.c: the history file ---- */
 #ifndef USHER_CONSOLE_LINE_HISTORY_H
 #define USHER_CONSOLE_LINE_HISTORY_H
 
@@ -10,13 +9,13 @@
 
 #define HISTORY_LINES 2000
 
-/* $XDG_STATE_HOME/usher/history (the folders are made), else ~/.usher_history; false when
- * there is no home. */
+/* Writes the path of the history file. It is $XDG_STATE_HOME/usher/history, whose directories are
+ * created, or else ~/.usher_history. Returns false if there is no usable location. */
 bool history_path(char *path, size_t cap);
-/* Calls cb for each statement, oldest first, at most the newest HISTORY_LINES; a file that has
- * grown to twice as many is cut to these. What it is given is NUL-ended. */
+/* Calls `cb` with each of the newest HISTORY_LINES statements, oldest first, as a NUL-terminated
+ * string. If the file has twice that many, it is truncated to those statements. */
 void history_load(const char *path, void (*cb)(void *arg, const char *statement), void *arg);
-/* Appends one statement, which may have several lines. The file is readable by its owner only. */
+/* Appends one statement, which may have several lines. Only the file's owner can read it. */
 void history_append(const char *path, struct span statement);
 
 #endif

@@ -1,13 +1,13 @@
-/* A person at a terminal: libedit edits the line, this file gives it what the cluster knows.
+/* The interactive console. libedit edits the line, and this file supplies completions from the
+ * node, the history and the main loop.
  *
- * While the line is being typed the terminal, the connection and Ctrl-C are waited for
- * together: the prompt follows the node's role, a broken connection shows as `not connected>`
- * and is mended by itself, through another address of the list if need be. While a statement
- * runs the keys are left in the terminal's queue (unechoed), so that what is typed or pasted
- * ahead becomes the next lines.
+ * While the user types, the console polls the terminal, the connection and Ctrl-C together. The
+ * prompt therefore follows the node's role. After a lost connection it shows `not connected>`, and
+ * the console reconnects automatically, to another address if necessary. While a statement runs,
+ * input stays in the terminal's queue without echo, and becomes the next lines.
  *
- * What may follow on the line stands at the right edge while there is room for it (libedit has
- * a right prompt, but no hints behind the cursor). Tab asks the node. */
+ * The arguments that may follow are shown at the right edge if they fit, because libedit has a
+ * right prompt but no inline hints. */
 #include <errno.h>
 #include <langinfo.h>
 #include <locale.h>
@@ -24,11 +24,13 @@
 #include "console/terminal/editor/terminal_state.h"
 #include "console/terminal/interrupt.h"
 
-#define LATIN_ESC '\1' /* encloses colour codes in prompts */
+/* Encloses color codes in prompts, so that libedit does not count their width. */
+#define LATIN_ESC '\1'
 
-/* ---- Tab ---- */
+/* ---- Tab completion ---- */
 
-/* The text up to the cursor as the node has to see it. */
+/* Writes the text to complete to `out`: the current line up to the cursor, preceded by the
+ * unfinished statement or command that it continues. */
 static void put_typed_text(struct terminal *t, struct buf *out)
 {
     const LineInfo *li = el_line(t->el);
@@ -71,7 +73,8 @@ static unsigned char on_tab(EditLine *el, int key)
 
 /* ---- Lines ---- */
 
-/* While statements run: keys are neither shown nor taken, Ctrl-C is a signal. */
+/* Sets the terminal mode for running statements: input is queued without echo, and Ctrl-C raises
+ * SIGINT. */
 static void silence_keys(void)
 {
     struct termios mode;
@@ -135,13 +138,14 @@ static void remember_statement(struct terminal *t, struct buf *statement)
         terminal_end_text(statement);
         add_to_history(t, (const char *)statement->data);
         if (t->path[0] != 0 && span_is(buf_span(&where), "file")) {
-            history_append(t->path, buf_span(statement)); /* its end may have moved it */
+            /* `text` is stale, because appending the NUL may have moved the buffer. */
+            history_append(t->path, buf_span(statement));
         }
     }
     buf_free(&where);
 }
 
-/* Runs the console's own line `history [N]`. False: it is another line. */
+/* Runs the line if it is `history [N]`. Returns false for any other line. */
 static bool run_history_line(struct terminal *t, struct span line)
 {
     struct buf verb = BUF_INIT, count = BUF_INIT;
@@ -155,7 +159,7 @@ static bool run_history_line(struct terminal *t, struct span line)
         for (; rc >= 0 && left > 1; left--) {
             rc = history(t->past, &event, H_NEXT);
         }
-        if (rc < 0) { /* fewer lines than asked for: begin with the oldest */
+        if (rc < 0) { /* There are fewer lines than requested, so start at the oldest. */
             rc = history(t->past, &event, H_LAST);
         }
         while (rc >= 0) {
@@ -170,7 +174,8 @@ static bool run_history_line(struct terminal *t, struct span line)
 
 /* ---- The loop ---- */
 
-/* Says so when a statement has done nothing that lasts. */
+/* Prints a note if a statement had no lasting effect, for example because it only declared a Lua
+ * local. */
 static void explain_statement(struct terminal *t, const struct buf *statement)
 {
     struct span text = buf_span(statement);
@@ -197,7 +202,7 @@ static void take_line(struct terminal *t, struct span line)
     buf_put(&whole, text.data, text.len);
     if (go) {
         console_feed(c, buf_span(&text));
-        t->asked_ms = 0; /* it may have changed what the prompt says */
+        t->asked_ms = 0; /* Refresh the prompt now, because the statement may have changed it. */
     }
     if (c->statement.len == 0 && !console_is_blank(buf_span(&whole))) {
         explain_statement(t, &whole);
@@ -210,7 +215,7 @@ static void take_line(struct terminal *t, struct span line)
 static void open_editor(struct terminal *t)
 {
     HistEvent event;
-    /* Names are UTF-8 whatever the locale is; only characters follow it. */
+    /* Names are always UTF-8, so use a UTF-8 locale for character handling. */
     (void)setlocale(LC_CTYPE, "");
     if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
         (void)setlocale(LC_CTYPE, "C.UTF-8");
@@ -231,7 +236,7 @@ static void open_editor(struct terminal *t)
     (void)el_set(t->el, EL_SIGNAL, 0);
     (void)el_set(t->el, EL_HIST, history, t->past);
     (void)el_set(t->el, EL_GETCFN, terminal_read_key);
-    /* Wide: libedit keeps copies of narrow names for ever. */
+    /* Use the wide-character call, because libedit leaks its copies of narrow names. */
     (void)el_wset(t->el, EL_ADDFN, L"usher-complete", L"Completes from the node", on_tab);
     (void)el_set(t->el, EL_BIND, "^I", "usher-complete", NULL);
     (void)el_set(t->el, EL_BIND, "^R", "em-inc-search-prev", NULL);
@@ -259,7 +264,8 @@ static void close_editor(struct terminal *t)
     }
 }
 
-/* A moment for the first prompt to be a whole one. */
+/* Waits up to a second for the node's prompt data, so that the first prompt is complete. Returns
+ * whether the prompt changed. */
 static bool wait_for_prompt(struct terminal *t)
 {
     for (int i = 0; i < 20 && t->connected && client_prompt(t->c->client).len == 0; i++) {
@@ -295,7 +301,7 @@ void terminal_run(struct console *c)
         if (r == READ_END && c->statement.len == 0) {
             break;
         }
-        if (r != READ_LINE) { /* Ctrl-C drops the statement, Ctrl-D inside one too */
+        if (r != READ_LINE) { /* Ctrl-C or Ctrl-D discards an unfinished statement. */
             buf_clear(&c->statement);
         } else {
             take_line(&t, line);

@@ -1,4 +1,4 @@
-/* Inside the console only: console.c (statements), terminal.c (a person types). */
+/* The console's state, shared by console.c, which runs statements, and the line editor. */
 #ifndef USHER_CONSOLE_TERMINAL_IMPL_H
 #define USHER_CONSOLE_TERMINAL_IMPL_H
 
@@ -11,21 +11,21 @@ struct console {
     struct client *client;
     struct render *render;
     struct client_hooks hooks;
-    struct buf statement; /* lines of an unfinished statement */
-    struct span running;  /* what the node is at, for an impatient user */
-    unsigned sessions;    /* of the client, when the last statement began */
-    bool failed;          /* some statement failed */
+    struct buf statement; /* The lines of an unfinished statement. */
+    struct span running;  /* The statement that the node is running. */
+    unsigned sessions;    /* The value of client_sessions() after the last statement. */
+    bool failed;          /* True if any statement has failed. */
     bool leave;
-    bool exited; /* by exit(n) of a statement, with this status */
+    bool exited; /* True if a statement called exit(n), with n in `exit_status`. */
     int exit_status;
 };
 
-/* Adds a line to the statement and runs it; an incomplete one waits for more
- * (c->statement.len > 0 then). */
+/* Appends a line to the current statement and runs it. If the statement is incomplete, it stays in
+ * c->statement until more lines arrive. */
 void console_feed(struct console *c, struct span line);
 bool console_is_blank(struct span line);
 
-/* Reads and runs what is typed until the user leaves or the node stops. */
+/* Reads and runs typed lines until the user exits or the node stops. */
 void terminal_run(struct console *c);
 
 #endif

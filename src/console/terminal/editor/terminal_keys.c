@@ -1,8 +1,9 @@
-/* What comes from the terminal: characters, keys that are sent as several of them, and pastes.
+/* Reads terminal input: characters, escape sequences and pasted text.
  *
- * A sequence that is bound goes on to libedit, any other is dropped whole: libedit would leave its
- * end in the line. A paste comes between marks ("bracketed"). One line of it is put into the line
- * that is typed, as it is; several become lines that run one after the other. */
+ * An escape sequence that is bound to a function is passed to libedit. Any other is dropped
+ * completely, because libedit would insert its tail into the line. Pasted text is recognized by
+ * bracketed paste marks. A single pasted line is inserted literally at the cursor, while several
+ * lines run one after another. */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -13,14 +14,15 @@
 #include "console/terminal/editor/terminal_state.h"
 #include "console/terminal/interrupt.h"
 
-#define IDLE_MS     200 /* how soon another role, size or connection is noticed */
-#define SEQUENCE_MS 100 /* between the characters of one key, over a slow line */
+#define IDLE_MS     200 /* How often to check for a new role, terminal size or connection state. */
+/* The longest gap between the bytes of one escape sequence, allowing for slow links. */
+#define SEQUENCE_MS 100
 #define ESC         '\33'
 #define PASTE       "\33[200~"
 #define PASTE_END   "\33[201~"
 
 static const struct key {
-    const char *sequence, *function; /* a function of libedit */
+    const char *sequence, *function; /* An escape sequence and the libedit function bound to it. */
 } keys[] = {
     { "\33[A", "ed-prev-history" },
     { "\33OA", "ed-prev-history" },
@@ -30,7 +32,8 @@ static const struct key {
     { "\33OC", "ed-next-char" },
     { "\33[D", "ed-prev-char" },
     { "\33OD", "ed-prev-char" },
-    { "\33[1;5C", "em-next-word" }, /* with Ctrl, with Alt, and as rxvt sends it */
+    /* The right arrow with Ctrl, with Alt, and with Ctrl in rxvt. */
+    { "\33[1;5C", "em-next-word" },
     { "\33[1;3C", "em-next-word" },
     { "\33Oc", "em-next-word" },
     { "\33[1;5D", "ed-prev-word" },
@@ -65,7 +68,7 @@ static bool has_input(int ms)
     return poll(&p, 1, ms) > 0;
 }
 
-/* A line that is done with keeps no hint on the screen. */
+/* Removes the hint from the screen, so that it does not remain next to a finished line. */
 static void remove_hint(struct terminal *t)
 {
     if (t->shown_hint.len > 0) {
@@ -75,7 +78,8 @@ static void remove_hint(struct terminal *t)
     }
 }
 
-/* Waits for a key and for everything else. False: Ctrl-C, or the node stops. */
+/* Waits for input, and keeps the prompt, the hint and the connection up to date meanwhile. Returns
+ * false on Ctrl-C or if the node is stopping. */
 static bool wait_key(struct terminal *t)
 {
     while (true) {
@@ -99,7 +103,7 @@ static bool wait_key(struct terminal *t)
     }
 }
 
-/* 1: a byte; 0: the end; -1: an interrupt. */
+/* Reads one byte. Returns 1 on success, 0 at the end of input, and -1 on an interrupt. */
 static int read_byte(struct terminal *t, char *byte)
 {
     while (true) {
@@ -126,8 +130,8 @@ static bool is_bound(const char *sequence)
     return false;
 }
 
-/* Behind an ESC: the rest of what one key has sent waits in t->queued, unless nothing is bound to
- * it. False: it is dropped. */
+/* Reads the rest of an escape sequence after ESC, and stores it in t->queued for libedit. Returns
+ * false if the sequence is not bound, in which case it is dropped. */
 static bool take_sequence(struct terminal *t)
 {
     char text[sizeof t->queued] = { ESC };
@@ -136,7 +140,8 @@ static bool take_sequence(struct terminal *t)
     while (!ended && len + 1 < sizeof text && has_input(SEQUENCE_MS) &&
            read(STDIN_FILENO, text + len, 1) == 1) {
         char c = text[len++];
-        /* ESC x is Alt-x; ESC O x and ESC [ ... x are keys, x being the first letter or ~. */
+        /* ESC x is Alt-x. Sequences that start with ESC O or ESC [ end at the first byte from '@'
+         * to '~'. */
         ended = len == 2 ? c != '[' && c != 'O' : (c >= '@' && c <= '~');
     }
     bool key = len > 2;
@@ -154,7 +159,7 @@ int terminal_read_key(EditLine *el, wchar_t *out)
     struct terminal *t = terminal_of(el);
     if (t->pasted_at < t->pasted.len && t->queued[t->queued_at] == 0) {
         (void)snprintf(t->queued, sizeof t->queued, "%s",
-                       PASTE); /* the rest of it, without an end */
+                       PASTE); /* Make on_paste() insert the paste's unterminated last line. */
         t->queued_at = 0;
     }
     while (true) {
@@ -172,11 +177,11 @@ int terminal_read_key(EditLine *el, wchar_t *out)
         }
         size_t rc = mbrtowc(out, &byte, 1, &t->bytes);
         if (rc == (size_t)-2) {
-            continue; /* the rest of the character comes */
+            continue; /* The multibyte character is incomplete. */
         }
         if (rc == (size_t)-1) {
             memset(&t->bytes, 0, sizeof t->bytes);
-            continue; /* not a character */
+            continue; /* Skip an invalid byte sequence. */
         }
         *out = rc == 0 ? L'\0' : *out;
         if (*out == L'\n' || *out == L'\r') {
@@ -188,7 +193,8 @@ int terminal_read_key(EditLine *el, wchar_t *out)
 
 /* ---- Pastes ---- */
 
-/* Line ends as `\n`, and of other control characters tabs only: a pasted text presses no keys. */
+/* Appends pasted text with line endings converted to `\n`. Other control characters except tabs are
+ * removed, so that a paste cannot trigger editing keys. */
 static void put_plain(struct span text, struct buf *out)
 {
     for (size_t i = 0; i < text.len; i++) {
@@ -202,7 +208,8 @@ static void put_plain(struct span text, struct buf *out)
     }
 }
 
-/* Up to the end mark. False: interrupted. */
+/* Reads pasted text up to the end mark and appends it to `out`. Returns false if reading was
+ * interrupted. */
 static bool read_paste(struct terminal *t, struct buf *out)
 {
     const size_t mark = sizeof PASTE_END - 1;
@@ -224,8 +231,8 @@ static bool read_paste(struct terminal *t, struct buf *out)
     return rc > 0;
 }
 
-/* Several lines are no key of this line: they run in its place, with what stands around the cursor.
- */
+/* Queues a multi-line paste to run in place of the current line. The text before and after the
+ * cursor is joined to its start and end. */
 static void keep_lines(struct terminal *t, struct span text)
 {
     const LineInfo *li = el_line(t->el);
@@ -243,7 +250,8 @@ static unsigned char on_paste(EditLine *el, int key)
     struct buf text = BUF_INIT;
     unsigned char result = CC_REFRESH;
     (void)key;
-    if (t->pasted_at < t->pasted.len) { /* what was left behind the last line end */
+    /* Insert what followed the last newline of the previous paste. */
+    if (t->pasted_at < t->pasted.len) {
         buf_put(&text, t->pasted.data + t->pasted_at, t->pasted.len - t->pasted_at);
         buf_clear(&t->pasted);
         t->pasted_at = 0;
@@ -261,7 +269,7 @@ static unsigned char on_paste(EditLine *el, int key)
     return result;
 }
 
-/* Shows lines as if they had been typed. */
+/* Prints pasted lines with prompts, as if they had been typed. */
 static void echo_lines(struct terminal *t, struct span text)
 {
     const char *prompt = terminal_prompt(t->el);
@@ -307,7 +315,7 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
 
 void terminal_bind_keys(struct terminal *t)
 {
-    /* Wide: libedit keeps copies of narrow names for ever. */
+    /* Use the wide-character call, because libedit leaks its copies of narrow names. */
     (void)el_wset(t->el, EL_ADDFN, L"usher-paste", L"Takes a paste", on_paste);
     for (size_t i = 0; i < KEY_COUNT; i++) {
         (void)el_set(t->el, EL_BIND, keys[i].sequence, keys[i].function, NULL);

@@ -1,5 +1,5 @@
-/* What stands around the line that is typed: the prompt, the hint at its right edge, and the
- * questions to the node that keep both true. */
+/* Draws the prompt and the argument hint at the right edge, and polls the node to keep both up to
+ * date. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,8 +10,9 @@
 #include "base/log.h"
 #include "console/terminal/editor/terminal_state.h"
 
-#define ASK_MS    500  /* between two questions for the prompt */
-#define SILENT_MS 2500 /* a node that owes its answer for so long is shown as not answering */
+#define ASK_MS    500 /* The interval between requests for prompt data. */
+/* After this time without a reply, the prompt shows the node as not responding. */
+#define SILENT_MS 2500
 
 static uint64_t now_ms(void)
 {
@@ -54,7 +55,8 @@ bool terminal_update_prompt(struct terminal *t)
     struct span args[] = { status, span_of(c->o->profile != NULL ? c->o->profile : ""),
                            span_of("yes") };
     if (t->connected && status.len == 0) {
-        buf_printf(&next, "%s> ", client_address(c->client)); /* not heard of yet */
+        /* The node has not sent prompt data yet. */
+        buf_printf(&next, "%s> ", client_address(c->client));
     } else {
         (void)render_assist_json(c->render, "prompt", args, silent ? 3 : 2, &next, NULL);
     }
@@ -71,7 +73,7 @@ bool terminal_update_prompt(struct terminal *t)
     return true;
 }
 
-/* The hint is cut to what is free on the line. */
+/* Computes the hint for the current line, truncated to the free space. */
 bool terminal_update_hint(struct terminal *t)
 {
     const LineInfo *li = el_line(t->el);
@@ -88,8 +90,8 @@ bool terminal_update_hint(struct terminal *t)
     if (t->hint.len > 0 && room >= 8) {
         int len = (int)t->hint.len <= room ? (int)t->hint.len : room - 3;
         const char *dots = (int)t->hint.len <= room ? "" : "...";
-        /* libedit writes a sequence with the character behind it, and drops one at the end: without
-         * the blank everything after the hint would stay dim. */
+        /* libedit writes an escape sequence together with the next character, and drops one at the
+         * very end. Without the trailing space, all later text would stay dim. */
         buf_printf(out, colour ? "\1\33[2m\1%.*s%s\1\33[0m\1 " : "%.*s%s", len,
                    (char *)t->hint.data, dots);
     }
@@ -114,7 +116,7 @@ bool terminal_update_size(struct terminal *t)
     return true;
 }
 
-/* Moves row and column over text as the terminal shows it. */
+/* Advances *row and *column as if the text were printed on a terminal that is `columns` wide. */
 static void move_over_text(struct span text, int columns, int *row, int *column)
 {
     mbstate_t state = { 0 };
@@ -127,7 +129,7 @@ static void move_over_text(struct span text, int columns, int *row, int *column)
             memset(&state, 0, sizeof state);
         }
         int width = c == L'\n' ? 0 : wcwidth(c);
-        width = width < 0 ? 2 : width; /* ^X */
+        width = width < 0 ? 2 : width; /* A control character is shown as ^X. */
         if (c == L'\n' || *column + width > columns) {
             (*row)++;
             *column = 0;
@@ -152,7 +154,7 @@ void terminal_erase(const struct terminal *t)
     (void)fflush(stdout);
 }
 
-/* libedit takes the cursor to be in the first row already. */
+/* Erases the line first, because libedit assumes that the cursor is on the line's first row. */
 void terminal_redraw(struct terminal *t)
 {
     terminal_erase(t);
@@ -192,7 +194,7 @@ void terminal_define_commands(struct terminal *t)
     buf_free(&json);
 }
 
-/* How often the program was stopped (Ctrl-Z) and went on. */
+/* The number of times the process was resumed after being suspended (Ctrl-Z). */
 static volatile sig_atomic_t terminal_continued;
 
 static void on_continued(int number)
@@ -227,7 +229,7 @@ bool terminal_work_beside(struct terminal *t)
     bool changed = terminal_update_prompt(t);
     if (t->continued_seen != terminal_continued) {
         t->continued_seen = terminal_continued;
-        /* The shell has had the terminal: its modes are set anew, and what was typed is shown. */
+        /* The shell has used the terminal meanwhile, so set its modes again and redraw the line. */
         (void)el_set(t->el, EL_PREP_TERM, 0);
         (void)el_set(t->el, EL_PREP_TERM, 1);
         changed = true;

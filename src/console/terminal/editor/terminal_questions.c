@@ -1,10 +1,11 @@
-/* What a command line is asked for before it runs: missing arguments, and whether it is meant. The
- * questions themselves come from lua/console/line_help.lua. */
+/* Prompts for missing arguments and for confirmation before a command runs. The texts come from
+ * lua/console/line_help.lua. */
 #include <stdio.h>
 
 #include "console/terminal/editor/terminal_state.h"
 
-/* Asks for one thing. False: the user left. */
+/* Shows `question` and reads one line. `prefix` is the command so far, for Tab completion. Returns
+ * false if the user cancels. */
 static bool ask_line(struct terminal *t, const char *question, const char *prefix,
                      struct span *answer)
 {
@@ -55,7 +56,8 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line)
     return good;
 }
 
-/* Shows what a change of the cluster would do to its quorum. False: it is refused already. */
+/* Runs a membership change with --dry-run to show its effect on the quorum. Returns false if the
+ * node rejects it. */
 static bool show_dry_run(struct terminal *t, const struct buf *line)
 {
     struct console *c = t->c;
@@ -89,7 +91,7 @@ bool terminal_confirm(struct terminal *t, struct buf *line)
         if (!go) {
             (void)printf("canceled; nothing was done\n");
         }
-    } else if (plain.len > 0) { /* without --yes */
+    } else if (plain.len > 0) { /* Use the line with --yes removed. */
         struct buf old = *line;
         *line = plain;
         plain = old;

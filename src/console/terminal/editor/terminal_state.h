@@ -1,4 +1,4 @@
-/* Shared by terminal.c, terminal_prompt.c and terminal_questions.c only. */
+/* The state of the line editor, private to the files of this folder. */
 #ifndef USHER_CONSOLE_TERMINAL_STATE_H
 #define USHER_CONSOLE_TERMINAL_STATE_H
 
@@ -12,84 +12,88 @@ struct terminal {
     struct console *c;
     EditLine *el;
     History *past;
-    char path[4096]; /* of the history; "" for none */
+    char path[4096]; /* Path of the history file, or "" if there is none. */
     struct buf prompt, more, hint, shown_hint, answer, insert, show, line;
-    const char *question; /* instead of the prompt: an argument is asked for */
-    const char *prefix;   /* ... of this line */
-    char drawn[512];      /* the prompt that is on the screen */
+    const char *question; /* A question that replaces the prompt, or NULL. */
+    const char *prefix;   /* The command line that the question is about. */
+    char drawn[512];      /* The prompt that is currently on the screen. */
     uint64_t asked_ms;
-    unsigned defined;      /* session whose commands are known */
-    struct buf defined_at; /* ... and what its prompt said then */
-    unsigned logged;       /* lines that the node has logged over the prompt */
+    unsigned defined;      /* The session for which command definitions were loaded. */
+    struct buf defined_at; /* The prompt data at the time they were loaded. */
+    unsigned logged;       /* Number of log lines printed when the prompt was last drawn. */
     struct winsize size;
-    int continued_seen; /* stops (Ctrl-Z) that the line was drawn again after */
+    int continued_seen; /* Number of resumes after Ctrl-Z already handled. */
     bool connected;
     mbstate_t bytes;
-    char queued[16]; /* characters of a key that libedit has not taken yet */
+    char queued[16]; /* Bytes of an escape sequence that libedit has not read yet. */
     size_t queued_at;
-    struct buf pasted; /* lines that run next, from pasted_at on */
+    struct buf pasted; /* Pasted lines that run next, starting at `pasted_at`. */
     size_t pasted_at;
-    struct buf chunk; /* several of them as one statement */
+    struct buf chunk; /* Several pasted lines joined into one statement. */
 };
 
-/* Puts a NUL behind the text, which does not count. */
+/* NUL-terminates the buffer without changing its length. */
 static inline void terminal_end_text(struct buf *b)
 {
     buf_put_u8(b, 0);
     b->len -= !b->failed;
 }
 
-/* ---- terminal.c: keys and lines ---- */
+/* ---- terminal.c: reading lines ---- */
 
 enum read_result { READ_LINE, READ_CANCELED, READ_END };
 
-/* Reads one line; it is valid until the next call. */
+/* Reads one line into *out, which is valid until the next call. */
 enum read_result terminal_read_line(struct terminal *t, struct span *out);
 
 bool terminal_node_stops(const struct terminal *t);
 
-/* ---- terminal_keys.c: what the terminal sends ---- */
+/* ---- terminal_keys.c: terminal input ---- */
 
-/* libedit's source of characters: 1, 0 at the end, -1 for an interrupt. */
+/* Reads one character for libedit. Returns 1 on success, 0 at the end of input, and -1 on an
+ * interrupt. */
 int terminal_read_key(EditLine *el, wchar_t *out);
 void terminal_bind_keys(struct terminal *t);
-/* Whether the terminal marks where a paste begins and ends. */
+/* Turns the terminal's bracketed paste mode on or off. */
 void terminal_mark_pastes(bool on);
-/* The next line of a paste, shown as if it had been typed; valid until the next call. Several lines
- * of Lua that share a `local` are one. False: none is left. */
+/* Echoes the next pasted line and returns it in *out, which is valid until the next call. Lua lines
+ * that share a `local` are returned as one statement. Returns false if no complete line is left. */
 bool terminal_next_pasted(struct terminal *t, struct span *out);
 
-/* ---- terminal_prompt.c: what stands around the line ---- */
+/* ---- terminal_prompt.c: the prompt and the hint ---- */
 
 struct terminal *terminal_of(EditLine *el);
-/* For libedit: what stands before the line, and at its right edge. */
+/* These libedit callbacks return the prompt and the hint at the right edge. */
 char *terminal_prompt(EditLine *el);
 char *terminal_right_prompt(EditLine *el);
-/* Each returns true when it is another one now. */
+/* These functions refresh the prompt, the hint and the terminal size. Each returns true if its
+ * value changed. */
 bool terminal_update_prompt(struct terminal *t);
 bool terminal_update_hint(struct terminal *t);
 bool terminal_update_size(struct terminal *t);
-/* Takes the line off the screen, the cursor then being where it began. */
+/* Erases the prompt and the line, and leaves the cursor where the prompt began. */
 void terminal_erase(const struct terminal *t);
-/* Draws the line again from its first row on. */
+/* Redraws the prompt and the line. */
 void terminal_redraw(struct terminal *t);
-/* The node's own log lines have taken the prompt away: draws it below them. False: they have not.
- */
+/* Redraws the prompt below any log lines that the node has printed over it. Returns false if there
+ * were none. */
 bool terminal_draw_below_log(struct terminal *t);
-/* Learns the node's commands, for hints and questions: once per session, and again when its prompt
- * says something else, such as another number of changes of the commands. */
+/* Loads the node's command definitions, for hints and prompts. It does so once per session, and
+ * again when the prompt data changes, for example because the set of commands changed. */
 void terminal_define_commands(struct terminal *t);
-/* From now on terminal_work_beside() draws the line again after Ctrl-Z and `fg`. */
+/* Installs a SIGCONT handler, so that terminal_work_beside() redraws the line after Ctrl-Z and
+ * `fg`. */
 void terminal_notice_stops(void);
-/* Looks after connection, prompt and size while somebody types. True when the screen must be drawn
- * again. */
+/* Maintains the connection, the prompt and the terminal size while the user types. Returns true if
+ * the line must be redrawn. */
 bool terminal_work_beside(struct terminal *t);
 
-/* ---- terminal_questions.c: what a command line is asked for ---- */
+/* ---- terminal_questions.c: prompts before a command runs ---- */
 
-/* Asks for the arguments that are missing and adds them to the line. False: the user left. */
+/* Prompts for missing arguments and appends them to the line. Returns false if the user cancels. */
 bool terminal_complete_arguments(struct terminal *t, struct buf *line);
-/* Asks before a dangerous command. False: the user said no, or the command is refused already. */
+/* Prompts for confirmation of a dangerous command. Returns false if the user declines or the dry
+ * run fails. */
 bool terminal_confirm(struct terminal *t, struct buf *line);
 
 #endif
