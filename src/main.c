@@ -25,7 +25,7 @@
 
 /* Returns the addresses from --at, or from $USHER_ADDR if --config is not given either. Returns
  * NULL if the profile's nodes should be used. */
-static const char *given_addresses(const struct program_options *o)
+static const char *explicit_addresses(const struct program_options *o)
 {
     const char *text = o->at;
     if (text == NULL && o->profile == NULL) {
@@ -36,8 +36,8 @@ static const char *given_addresses(const struct program_options *o)
 
 static char **find_addresses(const struct program_options *o, struct error *e)
 {
-    const char *text = given_addresses(o);
-    if (o->authority != NULL && client_tls_believe(o->authority, e) != 0) {
+    const char *text = explicit_addresses(o);
+    if (o->authority != NULL && client_tls_trust_file(o->authority, e) != 0) {
         return NULL;
     }
     if (text != NULL) {
@@ -45,7 +45,7 @@ static char **find_addresses(const struct program_options *o, struct error *e)
         if (list[0] == NULL) {
             error_set(e, ERR_BADARG, "`%s` does not contain an address", text);
         }
-        client_tls_profile_later(o->file, o->profile);
+        client_tls_defer_profile(o->file, o->profile);
         return list;
     }
     struct config config;
@@ -112,12 +112,12 @@ static int client_program(struct program_options *o, client_main run, int argc, 
                                                                          : program_fail(&e);
     }
     char *password;
-    if (password_find(o->user, &password, &e) != 0) {
+    if (password_get(o->user, &password, &e) != 0) {
         client_addresses_free(addresses);
         return program_fail(&e);
     }
     const char *profile = o->profile;
-    if (profile == NULL && given_addresses(o) == NULL) {
+    if (profile == NULL && explicit_addresses(o) == NULL) {
         profile = "default"; /* With explicit addresses, the node reports its profile. */
     }
     const struct console_options co = {
@@ -146,7 +146,7 @@ static int recover_program(struct program_options *o)
     struct error e;
     char *password;
     error_clear(&e);
-    if (password_find(o->user, &password, &e) != 0) {
+    if (password_get(o->user, &password, &e) != 0) {
         return program_fail(&e);
     }
     const struct recover_options ro = {
@@ -165,7 +165,7 @@ static int offline_program(struct program_options *o, const char *word, int argc
         { "--user", &o->user, NULL }, { "-w", &o->format, NULL },
         { "--yes", NULL, &o->yes },   { NULL, NULL, NULL }
     };
-    if (options_take(o, argc, argv, defs) != 0) {
+    if (options_parse(o, argc, argv, defs) != 0) {
         return EXIT_USAGE;
     }
     return strcmp(word, "restore") == 0 ? restore_program(o) : recover_program(o);
@@ -175,7 +175,7 @@ static int offline_program(struct program_options *o, const char *word, int argc
 
 /* Stores a node's response to `complete LINE` in `json`. Leaves `json` empty if no node responds
  * quickly. */
-static void ask_node(const char *line, struct buf *json)
+static void request_completions(const char *line, struct buf *json)
 {
     const struct program_options o = { 0 };
     struct error e;
@@ -198,7 +198,7 @@ static int complete_program(const char *line)
 {
     struct buf json = BUF_INIT;
     struct error e;
-    ask_node(line, &json);
+    request_completions(line, &json);
     int code = offline_complete(line, buf_span(&json), &e);
     buf_free(&json);
     return code == 0 ? EXIT_DONE : program_fail(&e);
@@ -243,9 +243,9 @@ static int run_program(struct program_options *o, const char *word, int argc, ch
     }
     if (strcmp(word, "node") == 0) {
         output_optional();
-        return options_take(o, argc, argv, node_defs) != 0 ? EXIT_USAGE : node_program(o);
+        return options_parse(o, argc, argv, node_defs) != 0 ? EXIT_USAGE : node_program(o);
     }
-    if (options_take(o, argc, argv, strcmp(word, "console") == 0 ? console_defs : client_defs) !=
+    if (options_parse(o, argc, argv, strcmp(word, "console") == 0 ? console_defs : client_defs) !=
         0) {
         return EXIT_USAGE;
     }
@@ -326,7 +326,7 @@ static int choose_program(int argc, char **argv)
         output_optional(); /* The demo must survive an output error to stop its nodes. */
         return demo_main(argc - 2, argv + 2);
     }
-    int before = options_move_behind_word(argc, argv);
+    int before = options_move_after_command(argc, argv);
     word = argv[1];
     if (before < 0) {
         return usage_error("", "expected a command after ", word);
@@ -346,5 +346,5 @@ int main(int argc, char **argv)
     /* Writing to a closed connection must fail with EPIPE instead of killing the process. */
     (void)signal(SIGPIPE, SIG_IGN);
     output_open();
-    return output_end(choose_program(argc, argv));
+    return output_finish(choose_program(argc, argv));
 }

@@ -11,9 +11,9 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#define EXIT_DONE    0
-#define EXIT_REFUSED 1
-#define EXIT_USAGE   2
+#define EXIT_DONE   0
+#define EXIT_FAILED 1
+#define EXIT_USAGE  2
 
 struct console_options {
     const char *const *addresses; /* NULL-terminated list of node addresses. */
@@ -36,8 +36,8 @@ struct buf;
 struct client;
 struct client_hooks;
 struct error;
-int run_script_here(struct client *client, const struct client_hooks *hooks, int argc, char **argv,
-                    struct error *e, struct buf *traceback);
+int run_script_in_console(struct client *client, const struct client_hooks *hooks, int argc,
+                          char **argv, struct error *e, struct buf *traceback);
 /* Runs `usher console`. It is interactive on a terminal, and otherwise runs each line of standard
  * input. */
 int console_main(const struct console_options *o);

@@ -3,8 +3,8 @@
  * Invariants:
  *   1 A command is always resent with the request ID of its first attempt.
  *   2 Errors that are temporary or leave the outcome unknown (UNKNOWN, NOTREADY, BUSY) are retried
- *   until the deadline. NOQUORUM is retried for CLIENT_QUORUM_MS. All other errors are final, as is
- *   every response to a node command. */
+ *     until the deadline. NOQUORUM is retried for CLIENT_QUORUM_MS. All other errors are final, as
+ *     is every response to a node command. */
 #include "console/client/client.h"
 
 #include <errno.h>
@@ -29,7 +29,7 @@
 
 #define CLIENT_TIMEOUT_MS 30000
 #define CONNECT_MS        2000
-#define GREET_MS          3000
+#define PING_TIMEOUT_MS   3000
 
 uint64_t client_now_ms(void)
 {
@@ -109,9 +109,9 @@ int client_argument(const char *arg, enum text_legacy legacy, struct buf *out, s
     }
     FILE *in = fopen(arg + 1, "re");
     bool found = in != NULL;
-    const struct embed_file *own = !found && errno == ENOENT ? embed_find_path(arg + 1) : NULL;
-    if (own != NULL) {
-        buf_put(out, own->text, own->len);
+    const struct embed_file *built_in = !found && errno == ENOENT ? embed_find_path(arg + 1) : NULL;
+    if (built_in != NULL) {
+        buf_put(out, built_in->text, built_in->len);
         return 0;
     }
     int code = client_read_file(in, arg + 1, legacy, out, e);
@@ -148,7 +148,7 @@ static redisContext *open_connection(const char *host, unsigned port)
     return redis;
 }
 
-bool client_listens(const char *address)
+bool client_is_listening(const char *address)
 {
     char host[256], text[ADDRESS_PORT_BYTES];
     bool tls;
@@ -161,7 +161,7 @@ bool client_listens(const char *address)
     return listens;
 }
 
-int client_take_error(const char *line, size_t len, struct error *e)
+int client_parse_error(const char *line, size_t len, struct error *e)
 {
     size_t word = 0;
     while (word < len && line[word] != ' ') {
@@ -200,7 +200,7 @@ static int authenticate(redisContext *redis, const char *address, const char *us
     if (r == NULL) {
         code = error_set(e, ERR_UNREACHABLE, "%s: %s", address, redis->errstr);
     } else if (r->type == REDIS_REPLY_ERROR) {
-        code = client_take_error(r->str, r->len, e);
+        code = client_parse_error(r->str, r->len, e);
     }
     freeReplyObject(r);
     return code;
@@ -209,9 +209,9 @@ static int authenticate(redisContext *redis, const char *address, const char *us
 /* Sends PING to check that the node serves this connection. Returns ERR_UNREACHABLE if the node
  * accepted it but does not respond, for example because it is paused. Returns ERR_NOPERM if the
  * node rejects the connection. */
-static int check_answers(redisContext *redis, const char *address, struct error *e)
+static int check_responds(redisContext *redis, const char *address, struct error *e)
 {
-    struct timeval limit = { GREET_MS / 1000, 0 }, none = { 0, 0 };
+    struct timeval limit = { PING_TIMEOUT_MS / 1000, 0 }, none = { 0, 0 };
     int code = 0;
     (void)redisSetTimeout(redis, limit);
     redisReply *r = redisCommand(redis, "PING");
@@ -223,7 +223,7 @@ static int check_answers(redisContext *redis, const char *address, struct error 
     }
     /* PING needs no access, so an error means that the node is closing the connection. */
     if (r->type == REDIS_REPLY_ERROR) {
-        code = client_take_error(r->str, r->len, e) == ERR_NOPERM ? ERR_NOPERM : ERR_UNREACHABLE;
+        code = client_parse_error(r->str, r->len, e) == ERR_NOPERM ? ERR_NOPERM : ERR_UNREACHABLE;
         e->code = code;
         error_prefix(e, "%s", address);
     }
@@ -261,7 +261,7 @@ static int dial_host(const char *host, unsigned port, bool tls, const char *addr
     } else if (tls) {
         code = encrypt(&redis, host, address, e);
     }
-    code = code != 0 ? code : check_answers(redis, address, e);
+    code = code != 0 ? code : check_responds(redis, address, e);
     if (code != 0 && redis != NULL) {
         redisFree(redis);
     }
@@ -381,28 +381,28 @@ void client_make_id(char out[CLIENT_ID_BYTES])
     }
 }
 
-bool client_worth_retrying(int code, uint64_t begun_ms)
+bool client_should_retry(int code, uint64_t started_ms)
 {
     return code == ERR_UNKNOWN || code == ERR_NOTREADY || code == ERR_BUSY ||
-           (code == ERR_NOQUORUM && client_now_ms() - begun_ms < CLIENT_QUORUM_MS);
+           (code == ERR_NOQUORUM && client_now_ms() - started_ms < CLIENT_QUORUM_MS);
 }
 
-int client_not_known(struct error *e)
+int client_outcome_unknown(struct error *e)
 {
     e->code = ERR_UNKNOWN;
     error_prefix(e, "the outcome of the request is unknown");
     return ERR_UNKNOWN;
 }
 
-void client_hint_again(struct error *e, size_t argc, const char **texts, const size_t *lens)
+void client_hint_retry(struct error *e, size_t argc, const char **texts, const size_t *lens)
 {
     for (size_t i = 0; i < argc; i++) {
         struct span word = span_make(texts[i], lens[i]);
         if (command_names_request(word)) {
-            bool apart = i + 1 < argc && span_is(word, "--request");
-            struct span rest = apart ? span_make(texts[i + 1], lens[i + 1]) : SPAN_EMPTY;
+            bool separate = i + 1 < argc && span_is(word, "--request");
+            struct span rest = separate ? span_make(texts[i + 1], lens[i + 1]) : SPAN_EMPTY;
             error_hint(e, "retry with %.*s%s%.*s, which applies it at most once", SPAN_ARG(word),
-                       apart ? " " : "", SPAN_ARG(rest));
+                       separate ? " " : "", SPAN_ARG(rest));
             return;
         }
     }
@@ -424,7 +424,7 @@ static int call_once(struct client *c, size_t argc, const char **argv, const siz
     }
     int code = 0;
     if (r->type == REDIS_REPLY_ERROR) {
-        code = client_take_error(r->str, r->len, e);
+        code = client_parse_error(r->str, r->len, e);
     } else if (r->type == REDIS_REPLY_STRING || r->type == REDIS_REPLY_STATUS) {
         buf_put(json, r->str, r->len);
     } else {
@@ -435,8 +435,8 @@ static int call_once(struct client *c, size_t argc, const char **argv, const siz
     return code;
 }
 
-size_t client_words(size_t argc, const struct span *argv, const char *id, const char ***texts,
-                    size_t **lens)
+size_t client_request_args(size_t argc, const struct span *argv, const char *id,
+                           const char ***texts, size_t **lens)
 {
     size_t total = 0;
     bool has_id = false;
@@ -466,8 +466,8 @@ int client_call(struct client *c, size_t argc, const struct span *argv, struct b
     const char **texts;
     size_t *lens;
     client_make_id(id);
-    size_t total = client_words(argc, argv, id, &texts, &lens);
-    uint64_t begun = client_now_ms(), deadline = begun + c->timeout_ms;
+    size_t total = client_request_args(argc, argv, id, &texts, &lens);
+    uint64_t started = client_now_ms(), deadline = started + c->timeout_ms;
     bool sent = false;
     int code;
     while (true) {
@@ -476,18 +476,18 @@ int client_call(struct client *c, size_t argc, const struct span *argv, struct b
             code = call_once(c, total, texts, lens, deadline, json, e);
             sent = sent || code == ERR_IO;
         }
-        bool again = client_is_cut(code) || client_worth_retrying(code, begun);
+        bool again = client_is_connection_error(code) || client_should_retry(code, started);
         if (code == 0 || !again || client_now_ms() + CLIENT_RETRY_MS >= deadline) {
             break;
         }
-        if (client_is_cut(code)) {
+        if (client_is_connection_error(code)) {
             client_next_address(c);
         }
         client_pause_ms(CLIENT_RETRY_MS);
     }
-    if (sent && client_is_cut(code)) {
-        code = client_not_known(e);
-        client_hint_again(e, total, texts, lens);
+    if (sent && client_is_connection_error(code)) {
+        code = client_outcome_unknown(e);
+        client_hint_retry(e, total, texts, lens);
     }
     mem_free(texts);
     mem_free(lens);

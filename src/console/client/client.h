@@ -27,7 +27,7 @@ const char *client_address(const struct client *c); /* Returns the address of th
 
 /* Returns true if the address accepts TCP connections, even if nothing responds on them. Blocks for
  * at most 3 s. */
-bool client_listens(const char *address);
+bool client_is_listening(const char *address);
 
 /* Runs one command and appends its response to `json`. Returns 0 or the cluster's error code.
  * ERR_UNREACHABLE means that no connection could be opened, so nothing was sent. ERR_UNKNOWN means
@@ -43,14 +43,14 @@ struct client_hooks {
     void (*output)(void *arg, struct span kind, struct span text, struct span columns);
     /* Called when the user presses Ctrl-C for the n-th time (n >= 2) and the statement is still
      * running. */
-    void (*impatient)(void *arg, unsigned n);
+    void (*still_waiting)(void *arg, unsigned n);
     void *arg;
     /* Points to the number of times the user pressed Ctrl-C, or is NULL if interrupts are not
      * handled. The first interrupt cancels the statement on the node, and the third closes the
      * connection. */
     const volatile sig_atomic_t *interrupts;
     /* If true, the first interrupt closes the connection, which cancels the command. */
-    bool leaves;
+    bool close_on_interrupt;
     int wake_fd; /* Descriptor that becomes readable on an interrupt, or -1. */
 };
 
@@ -85,13 +85,13 @@ int client_fd(const struct client *c);
 bool client_reconnect(struct client *c, struct error *e);
 /* Reads pending replies and detects a lost connection, without blocking. If `ask` is true, it also
  * requests new prompt data. Returns whether the client is connected. */
-bool client_idle(struct client *c, bool ask);
+bool client_poll(struct client *c, bool ask);
 /* Returns the latest prompt data, a JSON object with node, role, profile and address. It is empty
  * until the first reply arrives. */
 struct span client_prompt(const struct client *c);
-/* Returns how many milliseconds the prompt request of client_idle() has been waiting for its reply,
+/* Returns how many milliseconds the prompt request of client_poll() has been waiting for its reply,
  * or 0 if none is pending. */
-uint64_t client_silent_ms(const struct client *c);
+uint64_t client_prompt_wait_ms(const struct client *c);
 /* Runs a command without arguments, such as `commands`, on the current node. It uses a short
  * timeout and does not retry. */
 int client_definitions(struct client *c, struct span word, struct buf *json, struct error *e);

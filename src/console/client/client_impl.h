@@ -15,7 +15,7 @@
 
 /* The silence after which a live command (watch, log --follow) considers its node dead. A healthy
  * node sends a `resume` frame every 5 s. */
-#define CLIENT_FOLLOW_MS 15000
+#define CLIENT_LIVE_SILENCE_MS 15000
 
 struct client {
     char **addresses;
@@ -50,20 +50,23 @@ int client_dial(const char *address, const char *user, const char *password, red
  * one. */
 int client_connect_any(struct client *c, struct error *e);
 /* Parses an error reply of the form "CODE message; hint" into `e`, and returns the code. */
-int client_take_error(const char *line, size_t len, struct error *e);
+int client_parse_error(const char *line, size_t len, struct error *e);
 /* Returns true if the error means that a connection failed or was lost. A request that was already
  * sent may have taken effect. */
-static inline bool client_is_cut(int code) { return code == ERR_IO || code == ERR_UNREACHABLE; }
+static inline bool client_is_connection_error(int code)
+{
+    return code == ERR_IO || code == ERR_UNREACHABLE;
+}
 /* Turns `e` into ERR_UNKNOWN, for a request that was sent but got no response, and returns that
  * code. The caller adds a hint. */
-int client_not_known(struct error *e);
-/* Returns true if a command that started at `begun_ms` should be retried after this error. */
-bool client_worth_retrying(int code, uint64_t begun_ms);
+int client_outcome_unknown(struct error *e);
+/* Returns true if a command that started at `started_ms` should be retried after this error. */
+bool client_should_retry(int code, uint64_t started_ms);
 /* Builds the arguments for hiredis and returns their count. It inserts `--request id` after the
  * command name, unless the arguments already have a request ID. The caller frees both arrays. */
-size_t client_words(size_t argc, const struct span *argv, const char *id, const char ***texts,
-                    size_t **lens);
+size_t client_request_args(size_t argc, const struct span *argv, const char *id,
+                           const char ***texts, size_t **lens);
 /* Sets a hint that tells the user to retry with the request ID found in these arguments. */
-void client_hint_again(struct error *e, size_t argc, const char **texts, const size_t *lens);
+void client_hint_retry(struct error *e, size_t argc, const char **texts, const size_t *lens);
 
 #endif

@@ -7,7 +7,7 @@
  *
  * Invariants:
  *   1 A statement is resent only with the `again` flag and its original request ID. The node then
- *   applies a command at most once, and rejects Lua code.
+ *     applies a command at most once, and rejects Lua code.
  *   2 Every wait ends after the third interrupt, whatever the node does.
  *   3 A cluster command that gets no response is resent to another node, marked as `again`. */
 #include <errno.h>
@@ -26,11 +26,11 @@
 #define SILENCE_MS      10000
 /* Retries are reported to the user only after this time, so that a normal election stays
  * unnoticed. */
-#define TELL_WAITING_MS 1000
+#define REPORT_RETRY_MS 1000
 
 /* ---- Writing and reading ---- */
 
-static int fail_broken(struct client *c, struct error *e)
+static int fail_connection_lost(struct client *c, struct error *e)
 {
     const char *why =
         c->redis != NULL && c->redis->errstr[0] != 0 ? c->redis->errstr : "it was closed";
@@ -39,23 +39,23 @@ static int fail_broken(struct client *c, struct error *e)
     return ERR_IO;
 }
 
-static int send_words(struct client *c, size_t argc, const char **argv, const size_t *lens,
-                      struct error *e)
+static int send_args(struct client *c, size_t argc, const char **argv, const size_t *lens,
+                     struct error *e)
 {
     int written = 0;
     (void)redisAppendCommandArgv(c->redis, (int)argc, argv, lens);
     while (written == 0) {
         if (redisBufferWrite(c->redis, &written) != REDIS_OK) {
-            return fail_broken(c, e);
+            return fail_connection_lost(c, e);
         }
     }
     return 0;
 }
 
-static int send_word(struct client *c, const char *word, struct error *e)
+static int send_command(struct client *c, const char *word, struct error *e)
 {
     const size_t len = strlen(word);
-    return send_words(c, 1, &word, &len, e);
+    return send_args(c, 1, &word, &len, e);
 }
 
 static struct span reply_text(const redisReply *r, size_t i)
@@ -86,7 +86,7 @@ static bool is_last_reply(const redisReply *r)
 
 /* Consumes a reply that belongs to a prompt request or an abandoned stream. Returns false if it
  * belongs to neither. */
-static bool set_aside(struct client *c, const redisReply *r)
+static bool consume_background_reply(struct client *c, const redisReply *r)
 {
     /* Streams never contain plain strings. */
     if (c->prompts > 0 && r->type == REDIS_REPLY_STRING) {
@@ -122,18 +122,18 @@ static bool handle_interrupts(struct client *c, struct wait *w, struct error *e)
         w->hooks != NULL && w->hooks->interrupts != NULL ? (unsigned)*w->hooks->interrupts : 0;
     while (w->seen < now) {
         w->seen++;
-        if (w->hooks->leaves) {
+        if (w->hooks->close_on_interrupt) {
             error_set(e, ERR_CANCELED, "interrupted");
             client_disconnect(c);
             return false;
         }
         if (w->seen == 1) {
-            (void)send_word(c, "USHER.KILL", e);
+            (void)send_command(c, "USHER.KILL", e);
             if (c->redis == NULL) {
                 return false;
             }
         } else if (w->seen == 2) {
-            w->hooks->impatient(w->hooks->arg, w->seen);
+            w->hooks->still_waiting(w->hooks->arg, w->seen);
         } else {
             error_set(e, ERR_CANCELED, "stopped waiting for %s; the request may still take effect",
                       client_address(c));
@@ -177,7 +177,7 @@ static redisReply *next_reply(struct client *c, struct wait *w, struct error *e)
     while (true) {
         void *reply = NULL;
         if (redisGetReplyFromReader(c->redis, &reply) != REDIS_OK) {
-            (void)fail_broken(c, e);
+            (void)fail_connection_lost(c, e);
             return NULL;
         }
         if (reply == NULL) {
@@ -185,13 +185,13 @@ static redisReply *next_reply(struct client *c, struct wait *w, struct error *e)
                 return NULL;
             }
             if (redisBufferRead(c->redis) != REDIS_OK) {
-                (void)fail_broken(c, e);
+                (void)fail_connection_lost(c, e);
                 return NULL;
             }
             if (w->silence_ms != 0) {
                 w->deadline_ms = client_now_ms() + w->silence_ms;
             }
-        } else if (set_aside(c, reply)) {
+        } else if (consume_background_reply(c, reply)) {
             freeReplyObject(reply);
         } else {
             return reply;
@@ -203,22 +203,22 @@ static redisReply *next_reply(struct client *c, struct wait *w, struct error *e)
 
 /* Connects and opens a session if necessary. If the node accepts the connection but does not
  * respond in time, the next attempt uses the next address. */
-static int open_session(struct client *c, uint64_t patience_ms, struct error *e)
+static int open_session(struct client *c, uint64_t wait_ms, struct error *e)
 {
-    (void)client_idle(c, false);
+    (void)client_poll(c, false);
     int code = c->redis != NULL ? 0 : client_connect_any(c, e);
     if (code != 0 || c->session) {
         return code;
     }
-    struct wait w = { .deadline_ms = client_now_ms() + patience_ms };
-    code = send_word(c, "USHER.SESSION", e);
+    struct wait w = { .deadline_ms = client_now_ms() + wait_ms };
+    code = send_command(c, "USHER.SESSION", e);
     redisReply *r = code == 0 ? next_reply(c, &w, e) : NULL;
     if (r == NULL) {
         client_disconnect(c);
         client_next_address(c);
         return e->code != 0 ? e->code : ERR_IO;
     }
-    code = r->type == REDIS_REPLY_ERROR ? client_take_error(r->str, r->len, e) : 0;
+    code = r->type == REDIS_REPLY_ERROR ? client_parse_error(r->str, r->len, e) : 0;
     freeReplyObject(r);
     c->session = code == 0;
     c->sessions += code == 0;
@@ -231,7 +231,7 @@ unsigned client_sessions(const struct client *c) { return c->sessions; }
 
 /* Stores the arguments of a `resume` frame, with which a live command can continue on another node.
  * Returns false for any other frame. */
-static bool take_resume(struct client *c, struct wait *w, const redisReply *r)
+static bool store_resume_frame(struct client *c, struct wait *w, const redisReply *r)
 {
     if (!span_is(reply_text(r, 0), "resume")) {
         return false;
@@ -239,8 +239,8 @@ static bool take_resume(struct client *c, struct wait *w, const redisReply *r)
     struct span words = reply_text(r, 1);
     buf_clear(&c->resume);
     buf_put(&c->resume, words.data, words.len);
-    w->silence_ms = CLIENT_FOLLOW_MS;
-    w->deadline_ms = client_now_ms() + CLIENT_FOLLOW_MS;
+    w->silence_ms = CLIENT_LIVE_SILENCE_MS;
+    w->deadline_ms = client_now_ms() + CLIENT_LIVE_SILENCE_MS;
     return true;
 }
 
@@ -261,16 +261,16 @@ static int read_stream(struct client *c, const struct client_hooks *hooks, struc
             return -1;
         }
         if (r->type == REDIS_REPLY_ERROR) {
-            client_take_error(r->str, r->len, e);
+            client_parse_error(r->str, r->len, e);
             status = 1;
         } else if (span_is(reply_text(r, 0), "done")) {
             struct span line = reply_text(r, 2), trace = reply_text(r, 3);
             status = reply_integer(r, 1);
             if (line.len > 0) {
-                client_take_error(line.data, line.len, e);
+                client_parse_error(line.data, line.len, e);
             }
             buf_put(traceback, trace.data, trace.len);
-        } else if (r->elements > 1 && !take_resume(c, &w, r)) {
+        } else if (r->elements > 1 && !store_resume_frame(c, &w, r)) {
             hooks->output(hooks->arg, reply_text(r, 0), reply_text(r, 1), reply_text(r, 2));
         }
         freeReplyObject(r);
@@ -280,7 +280,7 @@ static int read_stream(struct client *c, const struct client_hooks *hooks, struc
     }
 }
 
-static bool user_gave_up(const struct client_hooks *hooks)
+static bool user_interrupted(const struct client_hooks *hooks)
 {
     return hooks->interrupts != NULL && *hooks->interrupts > 0;
 }
@@ -296,23 +296,23 @@ static void report_retry(const struct client *c, const struct client_hooks *hook
 /* Returns true if a live command (watch, monitor) failed only because its node is stopping or
  * unreachable. A stopping node cancels a statement with the same error code as `kill` does, so a
  * PING checks whether it also closed the connection. */
-static bool node_left(struct client *c, const struct client_hooks *hooks, int code)
+static bool live_node_lost(struct client *c, const struct client_hooks *hooks, int code)
 {
-    if (c->resume.len == 0 || user_gave_up(hooks)) {
+    if (c->resume.len == 0 || user_interrupted(hooks)) {
         return false;
     }
     if (code != ERR_UNKNOWN || c->redis == NULL) {
-        return code == ERR_NOTREADY || client_is_cut(code);
+        return code == ERR_NOTREADY || client_is_connection_error(code);
     }
     struct error e;
     struct wait w = { .deadline_ms = client_now_ms() + COMPLETE_MS };
-    redisReply *r = send_word(c, "PING", &e) == 0 ? next_reply(c, &w, &e) : NULL;
+    redisReply *r = send_command(c, "PING", &e) == 0 ? next_reply(c, &w, &e) : NULL;
     bool closed = r == NULL;
     freeReplyObject(r);
     return closed;
 }
 
-static int follow_line(struct client *c, const struct client_hooks *hooks, struct error *e);
+static int resume_console_line(struct client *c, const struct client_hooks *hooks, struct error *e);
 
 int client_line(struct client *c, struct span line, const struct client_hooks *hooks,
                 struct error *e, struct buf *traceback)
@@ -327,26 +327,26 @@ int client_line(struct client *c, struct span line, const struct client_hooks *h
         if (client_session(c, e) == 0) {
             const char *argv[] = { "USHER.LINE", line.data, id, "again" };
             const size_t lens[] = { strlen("USHER.LINE"), line.len, strlen(id), strlen("again") };
-            int status = send_words(c, sent ? 4 : 3, argv, lens, e) == 0
+            int status = send_args(c, sent ? 4 : 3, argv, lens, e) == 0
                              ? read_stream(c, hooks, e, traceback)
                              : -1;
-            if (status != 0 && node_left(c, hooks, e->code)) {
-                return follow_line(c, hooks, e);
+            if (status != 0 && live_node_lost(c, hooks, e->code)) {
+                return resume_console_line(c, hooks, e);
             }
             if (status != -1) {
                 return status;
             }
             sent = true;
-            if (!client_is_cut(e->code) || user_gave_up(hooks)) {
+            if (!client_is_connection_error(e->code) || user_interrupted(hooks)) {
                 return -1;
             }
             client_next_address(c);
             report_retry(c, hooks, e);
-        } else if (!sent || !client_is_cut(e->code) || user_gave_up(hooks)) {
+        } else if (!sent || !client_is_connection_error(e->code) || user_interrupted(hooks)) {
             return -1;
         }
         if (client_now_ms() + CLIENT_RETRY_MS >= deadline) {
-            (void)client_not_known(e);
+            (void)client_outcome_unknown(e);
             error_hint(e, "check whether it took effect before you run it again");
             return -1;
         }
@@ -372,7 +372,7 @@ int client_run(struct client *c, struct span name, struct span text, size_t argc
         lens[3 + i] = argv[i].len;
     }
     int status =
-        send_words(c, argc + 3, texts, lens, e) == 0 ? read_stream(c, hooks, e, traceback) : -1;
+        send_args(c, argc + 3, texts, lens, e) == 0 ? read_stream(c, hooks, e, traceback) : -1;
     mem_free(texts);
     mem_free(lens);
     return status;
@@ -383,8 +383,8 @@ int client_run(struct client *c, struct span name, struct span text, size_t argc
 /* Passes frames to the hooks until the response arrives, and appends it to `json`. Sets *final if
  * the command is a node command, whose errors must not be retried. Returns ERR_IO if the connection
  * was lost. */
-static int read_answer(struct client *c, const struct client_hooks *hooks, bool *final,
-                       struct buf *json, struct error *e)
+static int read_response(struct client *c, const struct client_hooks *hooks, bool *final,
+                         struct buf *json, struct error *e)
 {
     struct wait w = { .hooks = hooks, .silence_ms = SILENCE_MS };
     w.deadline_ms = client_now_ms() + SILENCE_MS;
@@ -401,8 +401,8 @@ static int read_answer(struct client *c, const struct client_hooks *hooks, bool 
         }
         int code = -1;
         if (r->type == REDIS_REPLY_ERROR) {
-            code = client_take_error(r->str, r->len, e);
-        } else if (r->type == REDIS_REPLY_ARRAY && take_resume(c, &w, r)) {
+            code = client_parse_error(r->str, r->len, e);
+        } else if (r->type == REDIS_REPLY_ARRAY && store_resume_frame(c, &w, r)) {
             *final = true;
         } else if (r->type == REDIS_REPLY_ARRAY) {
             *final = *final || span_is(reply_text(r, 0), NODE_COMMAND);
@@ -422,16 +422,16 @@ static int read_answer(struct client *c, const struct client_hooks *hooks, bool 
     }
 }
 
-/* Reports why a command is being retried, once it has waited for TELL_WAITING_MS. `told` holds the
- * last reported message, so that it is not repeated. */
-static void report_waiting(const struct client_hooks *hooks, uint64_t begun, const struct error *e,
-                           char told[ERROR_MESSAGE_BYTES])
+/* Reports why a command is being retried, once it has waited for REPORT_RETRY_MS. `reported` holds
+ * the last reported message, so that it is not repeated. */
+static void report_waiting(const struct client_hooks *hooks, uint64_t started,
+                           const struct error *e, char reported[ERROR_MESSAGE_BYTES])
 {
     char text[ERROR_MESSAGE_BYTES + ERROR_HINT_BYTES + 64];
-    if (client_now_ms() - begun < TELL_WAITING_MS || strcmp(told, e->message) == 0) {
+    if (client_now_ms() - started < REPORT_RETRY_MS || strcmp(reported, e->message) == 0) {
         return;
     }
-    (void)snprintf(told, ERROR_MESSAGE_BYTES, "%s", e->message);
+    (void)snprintf(reported, ERROR_MESSAGE_BYTES, "%s", e->message);
     (void)snprintf(text, sizeof text, "still retrying: %s%s%s", e->message,
                    e->hint[0] != 0 ? "; " : "", e->hint);
     hooks->output(hooks->arg, span_of("progress"), span_of(text), SPAN_EMPTY);
@@ -439,7 +439,7 @@ static void report_waiting(const struct client_hooks *hooks, uint64_t begun, con
 
 /* Builds a USHER.CALL request from `from`, which has one argument per line, and returns the
  * argument count. The caller frees both arrays. The strings point into `from`. */
-static size_t resume_words(const struct buf *from, const char ***texts, size_t **lens)
+static size_t resume_args(const struct buf *from, const char ***texts, size_t **lens)
 {
     struct span left = buf_span(from);
     size_t total = 1;
@@ -465,10 +465,10 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
     size_t *lens;
     bool final = false;
     struct buf words = c->resume; /* The new node sends its own resume arguments. */
-    size_t total = resume_words(&words, &texts, &lens);
+    size_t total = resume_args(&words, &texts, &lens);
     buf_init(&c->resume);
-    int code = send_words(c, total, texts, lens, e);
-    code = code == 0 ? read_answer(c, hooks, &final, json, e) : code;
+    int code = send_args(c, total, texts, lens, e);
+    code = code == 0 ? read_response(c, hooks, &final, json, e) : code;
     if (c->resume.len == 0) {
         buf_free(&c->resume);
         c->resume = words;
@@ -482,12 +482,12 @@ static int resume_once(struct client *c, const struct client_hooks *hooks, struc
 
 /* Resumes a live command on the next node that responds, and does so again whenever that node
  * fails. It gives up if no node is usable within the client's timeout. */
-static int follow_on(struct client *c, const struct client_hooks *hooks, struct buf *json,
-                     struct error *e)
+static int resume_live_command(struct client *c, const struct client_hooks *hooks, struct buf *json,
+                               struct error *e)
 {
-    uint64_t begun = client_now_ms();
+    uint64_t started = client_now_ms();
     int code = ERR_IO;
-    while (!user_gave_up(hooks) && client_now_ms() - begun < c->timeout_ms) {
+    while (!user_interrupted(hooks) && client_now_ms() - started < c->timeout_ms) {
         client_next_address(c);
         report_retry(c, hooks, e);
         client_pause_ms(CLIENT_RETRY_MS);
@@ -495,11 +495,11 @@ static int follow_on(struct client *c, const struct client_hooks *hooks, struct 
         uint64_t tried = client_now_ms();
         code = client_connect_any(c, e);
         code = code == 0 ? resume_once(c, hooks, json, e) : code;
-        if (!client_is_cut(code) && !client_worth_retrying(code, begun)) {
+        if (!client_is_connection_error(code) && !client_should_retry(code, started)) {
             return code;
         }
-        if (client_now_ms() - tried > CLIENT_FOLLOW_MS / 3) {
-            begun = client_now_ms(); /* The command ran for a while, so restart the timeout. */
+        if (client_now_ms() - tried > CLIENT_LIVE_SILENCE_MS / 3) {
+            started = client_now_ms(); /* The command ran for a while, so restart the timeout. */
         }
     }
     return code;
@@ -507,12 +507,12 @@ static int follow_on(struct client *c, const struct client_hooks *hooks, struct 
 
 /* Resumes a live command that was started from a console line. It then runs outside a session, so
  * Ctrl-C cancels it by closing the connection. */
-static int follow_line(struct client *c, const struct client_hooks *hooks, struct error *e)
+static int resume_console_line(struct client *c, const struct client_hooks *hooks, struct error *e)
 {
-    struct client_hooks leaving = *hooks;
+    struct client_hooks closing_hooks = *hooks;
     struct buf json = BUF_INIT;
-    leaving.leaves = true;
-    int code = follow_on(c, &leaving, &json, e);
+    closing_hooks.close_on_interrupt = true;
+    int code = resume_live_command(c, &closing_hooks, &json, e);
     if (code == 0) {
         hooks->output(hooks->arg, span_of("value"), buf_span(&json), SPAN_EMPTY);
     }
@@ -527,49 +527,50 @@ int client_stream(struct client *c, size_t argc, const struct span *argv,
     const char **texts;
     size_t *lens;
     client_make_id(id);
-    size_t total = client_words(argc, argv, id, &texts, &lens);
+    size_t total = client_request_args(argc, argv, id, &texts, &lens);
     memmove(texts + 1, texts, total * sizeof *texts);
     memmove(lens + 1, lens, total * sizeof *lens);
     bool sent = false, final = false;
-    char told[ERROR_MESSAGE_BYTES] = "";
-    uint64_t begun = client_now_ms(), deadline = begun + c->timeout_ms;
+    char reported[ERROR_MESSAGE_BYTES] = "";
+    uint64_t started = client_now_ms(), deadline = started + c->timeout_ms;
     int code;
     buf_clear(&c->resume);
     while (true) {
         error_clear(e);
-        (void)client_idle(c, false);
+        (void)client_poll(c, false);
         code = c->redis != NULL ? 0 : client_connect_any(c, e);
         if (code == 0) {
             texts[0] = sent ? "USHER.AGAIN" : "USHER.CALL";
             lens[0] = strlen(texts[0]);
-            code = send_words(c, total + 1, texts, lens, e);
+            code = send_args(c, total + 1, texts, lens, e);
             if (code == 0) {
-                code = read_answer(c, hooks, &final, json, e);
+                code = read_response(c, hooks, &final, json, e);
             }
             sent = sent || code == ERR_IO;
         }
-        if (node_left(c, hooks, code)) {
-            code = follow_on(c, hooks, json, e);
+        if (live_node_lost(c, hooks, code)) {
+            code = resume_live_command(c, hooks, json, e);
             break;
         }
-        bool again = client_is_cut(code) || (!final && client_worth_retrying(code, begun));
-        if (code == 0 || !again || user_gave_up(hooks) ||
+        bool again =
+            client_is_connection_error(code) || (!final && client_should_retry(code, started));
+        if (code == 0 || !again || user_interrupted(hooks) ||
             client_now_ms() + CLIENT_RETRY_MS >= deadline) {
             break;
         }
-        if (client_is_cut(code)) {
+        if (client_is_connection_error(code)) {
             client_next_address(c);
         } else {
-            report_waiting(hooks, begun, e, told);
+            report_waiting(hooks, started, e, reported);
         }
         client_pause_ms(CLIENT_RETRY_MS);
     }
-    if (sent && client_is_cut(code) && c->resume.len == 0) {
-        code = client_not_known(e);
+    if (sent && client_is_connection_error(code) && c->resume.len == 0) {
+        code = client_outcome_unknown(e);
         if (final) {
             error_hint(e, "check whether it took effect before you run it again");
         } else {
-            client_hint_again(e, total + 1, texts, lens);
+            client_hint_retry(e, total + 1, texts, lens);
         }
     }
     mem_free(texts);
@@ -587,15 +588,15 @@ bool client_reconnect(struct client *c, struct error *e)
     return open_session(c, COMPLETE_MS, e) == 0;
 }
 
-bool client_idle(struct client *c, bool ask)
+bool client_poll(struct client *c, bool ask)
 {
     struct error e;
     while (c->redis != NULL) {
         void *reply = NULL;
         if (redisGetReplyFromReader(c->redis, &reply) != REDIS_OK) {
-            (void)fail_broken(c, &e);
+            (void)fail_connection_lost(c, &e);
         } else if (reply != NULL) {
-            (void)set_aside(c, reply);
+            (void)consume_background_reply(c, reply);
             freeReplyObject(reply);
         } else {
             struct pollfd p = { c->redis->fd, POLLIN, 0 };
@@ -603,13 +604,13 @@ bool client_idle(struct client *c, bool ask)
                 break;
             }
             if (redisBufferRead(c->redis) != REDIS_OK) {
-                (void)fail_broken(c, &e);
+                (void)fail_connection_lost(c, &e);
             }
         }
     }
     if (c->redis != NULL && ask && c->prompts == 0 && c->stale_streams == 0) {
         c->prompt_ms = client_now_ms();
-        c->prompts = send_word(c, "USHER.PROMPT", &e) == 0;
+        c->prompts = send_command(c, "USHER.PROMPT", &e) == 0;
     }
     return c->redis != NULL;
 }
@@ -619,7 +620,7 @@ struct span client_prompt(const struct client *c)
     return span_make(c->prompt.data != NULL ? (const char *)c->prompt.data : "", c->prompt.len);
 }
 
-uint64_t client_silent_ms(const struct client *c)
+uint64_t client_prompt_wait_ms(const struct client *c)
 {
     return c->prompts > 0 ? client_now_ms() - c->prompt_ms : 0;
 }
@@ -630,22 +631,22 @@ int client_complete(struct client *c, struct span line, struct buf *json, struct
     const size_t lens[] = { strlen("USHER.COMPLETE"), line.len };
     struct wait w = { .deadline_ms = client_now_ms() + COMPLETE_MS };
     error_clear(e);
-    if (!client_idle(c, false) || !c->session) {
+    if (!client_poll(c, false) || !c->session) {
         return error_set(e, ERR_IO, "not connected");
     }
-    int code = send_words(c, 2, argv, lens, e);
+    int code = send_args(c, 2, argv, lens, e);
     while (code == 0) {
         redisReply *r = next_reply(c, &w, e);
         if (r == NULL) {
             if (c->redis != NULL) {
                 c->stale_streams++;
-                (void)send_word(c, "USHER.KILL", &(struct error){ 0 });
+                (void)send_command(c, "USHER.KILL", &(struct error){ 0 });
             }
             return e->code;
         }
         bool done = is_last_reply(r);
         if (r->type == REDIS_REPLY_ERROR) {
-            code = client_take_error(r->str, r->len, e);
+            code = client_parse_error(r->str, r->len, e);
         } else if (span_is(reply_text(r, 0), "value")) {
             buf_clear(json);
             buf_put(json, reply_text(r, 1).data, reply_text(r, 1).len);
@@ -662,10 +663,10 @@ int client_definitions(struct client *c, struct span word, struct buf *json, str
 {
     struct wait w = { .deadline_ms = client_now_ms() + COMPLETE_MS };
     error_clear(e);
-    if (!client_idle(c, false)) {
+    if (!client_poll(c, false)) {
         return error_set(e, ERR_IO, "not connected");
     }
-    redisReply *r = send_words(c, 1, &word.data, &word.len, e) == 0 ? next_reply(c, &w, e) : NULL;
+    redisReply *r = send_args(c, 1, &word.data, &word.len, e) == 0 ? next_reply(c, &w, e) : NULL;
     if (r == NULL) {
         client_disconnect(c); /* A late reply would be mistaken for that of the next request. */
         return e->code;

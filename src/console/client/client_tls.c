@@ -24,14 +24,14 @@
 #include "base/mem.h"
 #include "net/tls/authority.h"
 
-#define SHAKE_S      5
-#define LAST_WORDS_S 2
-#define RECORD_BYTES 16384
+#define HANDSHAKE_TIMEOUT_S  5
+#define EXIT_FLUSH_TIMEOUT_S 2
+#define RECORD_BYTES         16384
 
 static struct {
     SSL_CTX *context; /* NULL until a CA is configured or the first handshake loads the default. */
     bool always;
-    bool has_profile; /* True after client_tls_profile_later(). */
+    bool has_profile; /* True after client_tls_defer_profile(). */
     const char *file, *profile;
 } trust;
 
@@ -49,7 +49,7 @@ static int context_new(SSL_CTX **out, struct error *e)
     return 0;
 }
 
-int client_tls_believe(const char *path, struct error *e)
+int client_tls_trust_file(const char *path, struct error *e)
 {
     SSL_CTX *context;
     int code = context_new(&context, e);
@@ -69,7 +69,7 @@ int client_tls_believe(const char *path, struct error *e)
     return 0;
 }
 
-static int believe_cluster(const char *secret, struct error *e)
+static int trust_cluster_ca(const char *secret, struct error *e)
 {
     struct authority *a;
     SSL_CTX *context;
@@ -100,12 +100,12 @@ int client_tls_profile(const struct config *config, bool always, struct error *e
         return 0;
     }
     if (tls->authority != NULL) {
-        return client_tls_believe(tls->authority, e);
+        return client_tls_trust_file(tls->authority, e);
     }
-    return tls->certificate == NULL ? believe_cluster(config->secret, e) : 0;
+    return tls->certificate == NULL ? trust_cluster_ca(config->secret, e) : 0;
 }
 
-void client_tls_profile_later(const char *file, const char *profile)
+void client_tls_defer_profile(const char *file, const char *profile)
 {
     trust.has_profile = true;
     trust.file = file;
@@ -153,16 +153,16 @@ const char *client_tls_address(const char *address, bool *tls)
 /* ---- The relay thread ---- */
 
 /* Buffered bytes that travel in one direction. */
-struct passage {
+struct relay_buffer {
     char bytes[RECORD_BYTES];
     size_t at, len;
 };
 
 struct relay {
     SSL *ssl;
-    int net, own; /* The socket to the node, and the relay's end of the socket pair. */
-    struct passage up, down;
-    bool over;
+    int net, local; /* The socket to the node, and the relay's end of the socket pair. */
+    struct relay_buffer up, down;
+    bool finished;
     short net_events; /* The poll events on `net` that OpenSSL is waiting for. */
     struct relay *next;
 };
@@ -172,26 +172,26 @@ static struct {
     pthread_mutex_t lock;
     pthread_cond_t ended;
     struct relay *first;
-    pid_t program; /* The process that started the relays, or 0 if none has started. */
+    pid_t pid; /* The process that started the relays, or 0 if none has started. */
 } relays = { .lock = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER };
 
 /* Handles an SSL read or write that made no progress: records the event to wait for, or ends the
  * relay on an error. */
-static void note_wish(struct relay *r)
+static void handle_ssl_stall(struct relay *r)
 {
     switch (SSL_get_error(r->ssl, 0)) {
     case SSL_ERROR_WANT_READ: r->net_events |= POLLIN; break;
     case SSL_ERROR_WANT_WRITE: r->net_events |= POLLOUT; break;
-    default: r->over = true;
+    default: r->finished = true;
     }
 }
 
-static bool pass_up(struct relay *r)
+static bool relay_to_node(struct relay *r)
 {
-    struct passage *p = &r->up;
+    struct relay_buffer *p = &r->up;
     if (p->len == 0) {
-        ssize_t n = recv(r->own, p->bytes, sizeof p->bytes, MSG_DONTWAIT);
-        r->over = r->over || n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR);
+        ssize_t n = recv(r->local, p->bytes, sizeof p->bytes, MSG_DONTWAIT);
+        r->finished = r->finished || n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR);
         p->len = n > 0 ? (size_t)n : 0;
         if (p->len == 0) {
             return false;
@@ -200,27 +200,27 @@ static bool pass_up(struct relay *r)
     size_t done = 0;
     ERR_clear_error();
     if (SSL_write_ex(r->ssl, p->bytes, p->len, &done) != 1) {
-        note_wish(r);
+        handle_ssl_stall(r);
         return false;
     }
     p->len = 0; /* Without SSL_MODE_ENABLE_PARTIAL_WRITE, a successful write is complete. */
     return true;
 }
 
-static bool pass_down(struct relay *r)
+static bool relay_from_node(struct relay *r)
 {
-    struct passage *p = &r->down;
+    struct relay_buffer *p = &r->down;
     if (p->at == p->len) {
         p->at = p->len = 0;
         ERR_clear_error();
         if (SSL_read_ex(r->ssl, p->bytes, sizeof p->bytes, &p->len) != 1) {
             p->len = 0;
-            note_wish(r);
+            handle_ssl_stall(r);
             return false;
         }
     }
-    ssize_t n = send(r->own, p->bytes + p->at, p->len - p->at, MSG_DONTWAIT | MSG_NOSIGNAL);
-    r->over = r->over || (n < 0 && errno != EAGAIN && errno != EINTR);
+    ssize_t n = send(r->local, p->bytes + p->at, p->len - p->at, MSG_DONTWAIT | MSG_NOSIGNAL);
+    r->finished = r->finished || (n < 0 && errno != EAGAIN && errno != EINTR);
     p->at += n > 0 ? (size_t)n : 0;
     return n > 0;
 }
@@ -228,13 +228,13 @@ static bool pass_down(struct relay *r)
 static void *run_relay(void *arg)
 {
     struct relay *r = arg;
-    while (!r->over) {
+    while (!r->finished) {
         r->net_events = 0;
-        bool up = pass_up(r), down = !r->over && pass_down(r);
-        if (!up && !down && !r->over) {
+        bool up = relay_to_node(r), down = !r->finished && relay_from_node(r);
+        if (!up && !down && !r->finished) {
             bool full = r->down.at < r->down.len;
             struct pollfd p[2] = { { r->net, r->net_events, 0 },
-                                   { r->own, (short)(full ? POLLOUT : 0), 0 } };
+                                   { r->local, (short)(full ? POLLOUT : 0), 0 } };
             p[1].events |= r->up.len == 0 ? POLLIN : 0;
             (void)poll(p, 2, -1);
         }
@@ -249,7 +249,7 @@ static void *run_relay(void *arg)
     }
     *at = r->next;
     (void)close(r->net);
-    (void)close(r->own);
+    (void)close(r->local);
     mem_free(r);
     (void)pthread_cond_signal(&relays.ended);
     (void)pthread_mutex_unlock(&relays.lock);
@@ -258,17 +258,17 @@ static void *run_relay(void *arg)
 
 /* Waits at exit for the relays to finish, so that pending data is sent and OpenSSL is not cleaned
  * up while a thread still uses it. */
-static void end_relays(void)
+static void stop_relays(void)
 {
     struct timespec until;
-    if (relays.program != getpid()) {
+    if (relays.pid != getpid()) {
         return; /* A forked child does not inherit the threads. */
     }
     (void)clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_sec += LAST_WORDS_S;
+    until.tv_sec += EXIT_FLUSH_TIMEOUT_S;
     (void)pthread_mutex_lock(&relays.lock);
     for (struct relay *r = relays.first; r != NULL; r = r->next) {
-        (void)shutdown(r->own, SHUT_RD);
+        (void)shutdown(r->local, SHUT_RD);
     }
     while (relays.first != NULL &&
            pthread_cond_timedwait(&relays.ended, &relays.lock, &until) == 0) {
@@ -285,9 +285,9 @@ static bool start_relay(struct relay *r)
     (void)sigfillset(&all);
     /* The thread must not exit before the relay is in the list. */
     (void)pthread_mutex_lock(&relays.lock);
-    if (relays.program == 0) {
-        relays.program = getpid();
-        (void)atexit(end_relays);
+    if (relays.pid == 0) {
+        relays.pid = getpid();
+        (void)atexit(stop_relays);
     }
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     bool ok = pthread_create(&thread, NULL, run_relay, r) == 0;
@@ -312,7 +312,7 @@ static bool expect_host(SSL *ssl, const char *host)
     return SSL_set1_host(ssl, host) == 1 && SSL_set_tlsext_host_name(ssl, host) == 1;
 }
 
-static int explain(const SSL *ssl, const char *address, struct error *e)
+static int handshake_error(const SSL *ssl, const char *address, struct error *e)
 {
     long verdict = SSL_get_verify_result(ssl);
     unsigned long why = ERR_peek_error();
@@ -339,14 +339,14 @@ static int explain(const SSL *ssl, const char *address, struct error *e)
                      text != NULL ? text : "no response");
 }
 
-static void set_patience(int fd, time_t seconds)
+static void set_socket_timeout(int fd, time_t seconds)
 {
     const struct timeval limit = { seconds, 0 };
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
 }
 
-static int shake(struct relay *r, const char *host, const char *address, struct error *e)
+static int handshake(struct relay *r, const char *host, const char *address, struct error *e)
 {
     if (trust.context == NULL && trust_default(e) != 0) {
         return e->code;
@@ -356,11 +356,11 @@ static int shake(struct relay *r, const char *host, const char *address, struct 
     if (r->ssl == NULL || !expect_host(r->ssl, host) || SSL_set_fd(r->ssl, r->net) != 1) {
         return error_set(e, ERR_NOMEM, "out of memory");
     }
-    set_patience(r->net, SHAKE_S);
+    set_socket_timeout(r->net, HANDSHAKE_TIMEOUT_S);
     if (SSL_connect(r->ssl) != 1) {
-        return explain(r->ssl, address, e);
+        return handshake_error(r->ssl, address, e);
     }
-    set_patience(r->net, 0);
+    set_socket_timeout(r->net, 0);
     return fcntl(r->net, F_SETFL, O_NONBLOCK) == 0 ? 0 : ERR_INTERNAL;
 }
 
@@ -370,9 +370,9 @@ int client_tls_wrap(int fd, const char *host, const char *address, int *out, str
     struct relay *r = mem_must_alloc(sizeof *r);
     memset(r, 0, sizeof *r);
     r->net = fd;
-    int code = shake(r, host, address, e);
+    int code = handshake(r, host, address, e);
     if (code == 0 && (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0 ||
-                      (r->own = ends[1], !start_relay(r)))) {
+                      (r->local = ends[1], !start_relay(r)))) {
         code = error_set(e, ERR_INTERNAL, "cannot start a connection: %s", strerror(errno));
     }
     if (code != 0) {

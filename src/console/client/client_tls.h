@@ -14,13 +14,13 @@
 
 /* Trusts only the CA certificates in this PEM file. Returns ERR_BADARG if the file is unreadable or
  * contains none. */
-int client_tls_believe(const char *path, struct error *e);
+int client_tls_trust_file(const char *path, struct error *e);
 /* Applies the profile's TLS settings, if it has any. A CA file that was set earlier takes
  * precedence. If `always` is true, addresses without a scheme use TLS too. */
 int client_tls_profile(const struct config *config, bool always, struct error *e);
 /* Sets the profile whose CA is trusted if a node turns out to use TLS. The profile is loaded only
  * then. Either string may be NULL for the default, and both must live as long as the process. */
-void client_tls_profile_later(const char *file, const char *profile);
+void client_tls_defer_profile(const char *file, const char *profile);
 
 /* Returns the address without its scheme, and sets *tls to whether it uses TLS. After one
  * `rediss://` address, addresses without a scheme use TLS too, because nodes report the leader's

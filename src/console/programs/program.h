@@ -33,10 +33,10 @@ struct option_def {
 
 /* Parses the options in `defs` into `o`. All other arguments, and everything from `--` on, are
  * copied to o->argv. Returns 0, or prints an error and returns EXIT_USAGE. */
-int options_take(struct program_options *o, int argc, char **argv, const struct option_def *defs);
+int options_parse(struct program_options *o, int argc, char **argv, const struct option_def *defs);
 /* Moves client options that precede the command name, as in `usher --user ann seats 1`, to just
  * after it. Returns the number of arguments moved, or -1 if no command follows them. */
-int options_move_behind_word(int argc, char **argv);
+int options_move_after_command(int argc, char **argv);
 
 void usage_print(FILE *out);
 /* Prints the usage of the subcommand `word`. Returns false if there is no such subcommand, in which

@@ -41,7 +41,7 @@ static void put_value(struct program_options *o, const struct option_def *def, c
     o->commands[o->commands_count] = NULL;
 }
 
-int options_take(struct program_options *o, int argc, char **argv, const struct option_def *defs)
+int options_parse(struct program_options *o, int argc, char **argv, const struct option_def *defs)
 {
     o->argv = mem_must_alloc(((size_t)argc + 1) * sizeof *o->argv);
     for (int i = 0; i < argc; i++) {
@@ -66,7 +66,7 @@ int options_take(struct program_options *o, int argc, char **argv, const struct 
     return 0;
 }
 
-int options_move_behind_word(int argc, char **argv)
+int options_move_after_command(int argc, char **argv)
 {
     static const char *const names[] = {
         "--user", "--at", "--config", "--file", "-w", "--ca", NULL

@@ -89,5 +89,5 @@ int usage_error(const char *word, const char *text, const char *what)
 int program_fail(const struct error *e)
 {
     render_error(e, SPAN_EMPTY);
-    return e->code == ERR_BADARG || e->code == ERR_NOTFOUND ? EXIT_USAGE : EXIT_REFUSED;
+    return e->code == ERR_BADARG || e->code == ERR_NOTFOUND ? EXIT_USAGE : EXIT_FAILED;
 }

@@ -96,7 +96,7 @@ static void run_file(struct console *c, struct buf *words)
     interrupt_clear();
     render_begin(c->render);
     c->running = span_of(argv[0]);
-    int status = run_script_here(c->client, &c->hooks, argc, argv, &e, &traceback);
+    int status = run_script_in_console(c->client, &c->hooks, argc, argv, &e, &traceback);
     report_result(c, status, &e, &traceback);
     c->running = SPAN_EMPTY;
     buf_free(&traceback);
@@ -104,28 +104,28 @@ static void run_file(struct console *c, struct buf *words)
 }
 
 /* Runs a line that the console handles itself. Returns false if the line must go to the node. In
- * that case it may have been rewritten, and *line then points into `other`. */
-static bool run_own_line(struct console *c, struct span *line, struct buf *other)
+ * that case it may have been rewritten, and *line then points into `argument`. */
+static bool run_console_line(struct console *c, struct span *line, struct buf *argument)
 {
     struct buf what = BUF_INIT;
     bool done = false;
-    if (render_assist(c->render, "own", line, 1, &what, other)) {
+    if (render_line_help(c->render, "own", line, 1, &what, argument)) {
         struct span verb = buf_span(&what);
         if (span_is(verb, "exit")) {
             c->leave = done = true;
         } else if (span_is(verb, "format")) {
-            set_format(c, other);
+            set_format(c, argument);
             done = true;
         } else if (span_is(verb, "formats")) {
             (void)fputs("BADARG the output format is missing or unknown; use set output table, "
                         "json, lua or csv\n",
                         stderr);
             c->failed = done = true;
-        } else if (span_is(verb, "run") && other->len > 0) {
-            run_file(c, other);
+        } else if (span_is(verb, "run") && argument->len > 0) {
+            run_file(c, argument);
             done = true;
         } else if (span_is(verb, "line")) {
-            *line = buf_span(other);
+            *line = buf_span(argument);
         }
     }
     buf_free(&what);
@@ -135,7 +135,7 @@ static bool run_own_line(struct console *c, struct span *line, struct buf *other
 static void report_interrupt(struct console *c, const char *why)
 {
     struct buf text = BUF_INIT;
-    if (why != NULL || !render_assist(c->render, "interrupted", &c->running, 1, &text, NULL)) {
+    if (why != NULL || !render_line_help(c->render, "interrupted", &c->running, 1, &text, NULL)) {
         buf_put_str(&text, why != NULL ? why : "interrupted");
     }
     (void)fprintf(stderr, "\r\33[K%.*s\n", (int)text.len, (const char *)text.data);
@@ -163,16 +163,17 @@ static bool run_backup(struct console *c, int *status, struct error *e)
     struct buf json = BUF_INIT, note = BUF_INIT;
     int code = 0;
     error_clear(e);
-    bool is = backup_line(c->client, c->running, c->hooks.interrupts, &json, &note, &code, e);
-    if (is && code == 0) {
+    bool is_backup =
+        backup_line(c->client, c->running, c->hooks.interrupts, &json, &note, &code, e);
+    if (is_backup && code == 0) {
         render_print(c->render, buf_span(&json), SPAN_EMPTY);
         (void)fflush(stdout);
         (void)fprintf(stderr, "%.*s\n", (int)note.len, (char *)note.data);
     }
-    *status = code != 0 ? EXIT_REFUSED : EXIT_DONE;
+    *status = code != 0 ? EXIT_FAILED : EXIT_DONE;
     buf_free(&json);
     buf_free(&note);
-    return is;
+    return is_backup;
 }
 
 /* Prints the help for a shell subcommand, as in `help bench`, because the node does not know those.
@@ -181,7 +182,7 @@ static bool show_program_help(struct console *c)
 {
     struct buf topic = BUF_INIT;
     struct error e;
-    bool shown = render_assist(c->render, "topic", &c->running, 1, &topic, NULL);
+    bool shown = render_line_help(c->render, "topic", &c->running, 1, &topic, NULL);
     buf_put_u8(&topic, 0);
     shown = shown && offline_help((char *)topic.data, &e) == 0;
     buf_free(&topic);
@@ -196,7 +197,7 @@ static bool load_commands(struct console *c, struct error *e)
     bool loaded = client_definitions(c->client, span_of("commands"), &json, e) == 0;
     if (loaded) {
         struct span text = buf_span(&json);
-        (void)render_assist_json(c->render, "define", &text, 1, NULL, NULL);
+        (void)render_line_help_json(c->render, "define", &text, 1, NULL, NULL);
     }
     buf_free(&json);
     return loaded;
@@ -211,9 +212,9 @@ static void hint_at_shell(struct console *c, struct error *e)
     struct error ignored;
     error_clear(&ignored);
     if ((e->code == ERR_BADARG || e->code == ERR_NOTFOUND) &&
-        render_assist(c->render, "misplaced", &c->running, 1, NULL, NULL) &&
+        render_line_help(c->render, "misplaced", &c->running, 1, NULL, NULL) &&
         load_commands(c, &ignored) &&
-        render_assist(c->render, "misplaced", &c->running, 1, &hint, NULL)) {
+        render_line_help(c->render, "misplaced", &c->running, 1, &hint, NULL)) {
         error_hint(e, "%.*s", SPAN_ARG(buf_span(&hint)));
     }
     buf_free(&hint);
@@ -253,7 +254,7 @@ static void run_statement(struct console *c)
 }
 
 /* Appends the text as one double-quoted argument, escaping quotes and backslashes. */
-static void put_word(struct span text, struct buf *out)
+static void put_quoted(struct span text, struct buf *out)
 {
     buf_put_u8(out, '"');
     for (size_t i = 0; i < text.len; i++) {
@@ -280,7 +281,7 @@ static int put_file(struct span line, struct buf *word, struct buf *place, size_
     int code = client_argument((char *)word->data, TEXT_REFUSE_LEGACY, &text, e);
     buf_put(out, line.data + *at, from - *at);
     if (code == 0) {
-        put_word(buf_span(&text), out);
+        put_quoted(buf_span(&text), out);
     } else if (strcmp(rest, " id") == 0) {
         buf_put(out, line.data + from, end - from);
         code = 0;
@@ -299,7 +300,7 @@ static int put_line(struct console *c, struct span line, struct buf *out, struct
     if (memmem(line.data, line.len, " @", 2) != NULL && load_commands(c, e)) {
         char from[24] = "1";
         struct span args[] = { line, span_of(from) };
-        while (code == 0 && render_assist(c->render, "file", args, 2, &word, &place)) {
+        while (code == 0 && render_line_help(c->render, "file", args, 2, &word, &place)) {
             code = put_file(line, &word, &place, &at, out, e);
             (void)snprintf(from, sizeof from, "%zu", at + 1);
             args[1] = span_of(from);
@@ -313,19 +314,19 @@ static int put_line(struct console *c, struct span line, struct buf *out, struct
 
 void console_feed(struct console *c, struct span line)
 {
-    struct buf other = BUF_INIT;
+    struct buf argument = BUF_INIT;
     struct error e;
     int code = 0;
     if (c->statement.len > 0) {
         buf_put_u8(&c->statement, '\n');
         buf_put(&c->statement, line.data, line.len);
-    } else if (console_is_blank(line) || run_own_line(c, &line, &other)) {
-        buf_free(&other);
+    } else if (console_is_blank(line) || run_console_line(c, &line, &argument)) {
+        buf_free(&argument);
         return;
     } else {
         code = put_line(c, line, &c->statement, &e);
     }
-    buf_free(&other);
+    buf_free(&argument);
     if (code != 0) {
         render_error(&e, SPAN_EMPTY);
         buf_clear(&c->statement);
@@ -386,7 +387,7 @@ static int open_console(struct console *c, struct error *e)
     if (code == 0 && (code = client_open(&co, &c->client, e)) != 0) {
         render_free(c->render);
     }
-    if (code == 0 && !interrupt_take(o->in_node)) {
+    if (code == 0 && !interrupt_catch(o->in_node)) {
         code = error_set(e, ERR_INTERNAL, "cannot create a pipe: %s", strerror(errno));
         client_close(c->client);
         render_free(c->render);
@@ -402,10 +403,10 @@ int console_main(const struct console_options *o)
     int code = open_console(&c, &e);
     if (code != 0) {
         render_error(&e, SPAN_EMPTY);
-        return code == ERR_BADARG ? EXIT_USAGE : EXIT_REFUSED;
+        return code == ERR_BADARG ? EXIT_USAGE : EXIT_FAILED;
     }
     c.hooks = (struct client_hooks){ .output = print_output,
-                                     .impatient = explain_waiting,
+                                     .still_waiting = explain_waiting,
                                      .arg = &c,
                                      .interrupts = interrupt_counter(),
                                      .wake_fd = interrupt_fd() };
@@ -423,5 +424,5 @@ int console_main(const struct console_options *o)
     if (c.exited) {
         return c.exit_status;
     }
-    return c.failed && !terminal ? EXIT_REFUSED : EXIT_DONE;
+    return c.failed && !terminal ? EXIT_FAILED : EXIT_DONE;
 }

@@ -21,7 +21,7 @@ static void on_interrupt(int number)
     errno = saved;
 }
 
-bool interrupt_take(bool guard)
+bool interrupt_catch(bool guard)
 {
     struct sigaction on = { .sa_handler = on_interrupt }, ignore = { .sa_handler = SIG_IGN };
     if (ends[0] < 0 && pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) {

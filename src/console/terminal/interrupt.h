@@ -8,7 +8,7 @@
 /* Catches and counts SIGINT until interrupt_release(). Calls must not be nested. With `guard`,
  * Ctrl-Z and Ctrl-\ are ignored too, because the process is a node. Returns false if the pipe
  * cannot be created. */
-bool interrupt_take(bool guard);
+bool interrupt_catch(bool guard);
 void interrupt_release(void);
 void interrupt_clear(void); /* Resets the count to 0. */
 unsigned interrupt_count(void);

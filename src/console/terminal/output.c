@@ -29,7 +29,7 @@ void output_open(void)
 
 void output_optional(void) { optional = true; }
 
-static void end_program(int why)
+static void exit_on_write_error(int why)
 {
     struct error e;
     if (why == EPIPE) {
@@ -40,7 +40,7 @@ static void end_program(int why)
                     strerror(why));
     error_hint(&e, "the command may have taken effect, so check before you run it again");
     render_error(&e, SPAN_EMPTY);
-    _exit(EXIT_REFUSED);
+    _exit(EXIT_FAILED);
 }
 
 void output_flush(FILE *out)
@@ -50,11 +50,11 @@ void output_flush(FILE *out)
         why = EIO; /* An earlier write failed, and its errno is lost. */
     }
     if (why != 0 && !optional) {
-        end_program(why);
+        exit_on_write_error(why);
     }
 }
 
-int output_end(int status)
+int output_finish(int status)
 {
     output_flush(stdout);
     return status;

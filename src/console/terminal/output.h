@@ -12,6 +12,6 @@ void output_optional(void);
 /* Flushes `out`. A failure exits the process, unless output_optional() was called. */
 void output_flush(FILE *out);
 /* Flushes standard output before the process exits, and returns `status` if that succeeds. */
-int output_end(int status);
+int output_finish(int status);
 
 #endif

@@ -56,7 +56,7 @@ static char read_key(void)
     }
 }
 
-static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bool colour)
+static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bool color)
 {
     char text[80];
     struct winsize size;
@@ -66,7 +66,7 @@ static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bo
     if (ioctl(fileno(out), TIOCGWINSZ, &size) == 0 && n >= size.ws_col) {
         (void)snprintf(text, sizeof text, "-- more (q: quit) --");
     }
-    (void)fprintf(out, "%s%s%s", colour ? "\33[7m" : "", text, colour ? "\33[0m" : "");
+    (void)fprintf(out, "%s%s%s", color ? "\33[7m" : "", text, color ? "\33[0m" : "");
     (void)fflush(out);
     char key = read_key();
     (void)fputs("\r\33[K", out);
@@ -76,7 +76,7 @@ static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bo
     return key == 'q' || key == 'Q' || key == 3 || key == 4 || key == 27 ? 0 : (size_t)screen - 2;
 }
 
-bool pager_show(FILE *out, struct span text, bool colour)
+bool pager_show(FILE *out, struct span text, bool color)
 {
     int screen = screen_lines(out);
     size_t lines = count_lines(text);
@@ -95,7 +95,7 @@ bool pager_show(FILE *out, struct span text, bool colour)
         (void)fwrite(text.data + at, 1, to - at, out);
         shown += more < lines - shown ? more : lines - shown;
         at = to;
-        more = at < text.len ? ask_for_more(out, shown, lines, screen, colour) : 0;
+        more = at < text.len ? ask_for_more(out, shown, lines, screen, color) : 0;
     }
     if (at == text.len && text.len > 0 && text.data[text.len - 1] != '\n') {
         (void)fputc('\n', out);

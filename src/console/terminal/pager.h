@@ -8,9 +8,9 @@
 #include "base/buf.h"
 
 /* Prints `text` and a newline, pausing after each screen. Space shows the next page, Enter shows
- * the next line, and q or Ctrl-C quits. The caller must have called interrupt_take(), so that
+ * the next line, and q or Ctrl-C quits. The caller must have called interrupt_catch(), so that
  * SIGINT cannot leave the terminal in raw mode. Returns false without printing if the text fits or
  * standard input is not a terminal. */
-bool pager_show(FILE *out, struct span text, bool colour);
+bool pager_show(FILE *out, struct span text, bool color);
 
 #endif

@@ -26,7 +26,7 @@ struct render {
     const char *format;
     struct buf columns; /* Column names from a `columns` frame, for the output that follows. */
     char command[32];   /* The command whose responses are being printed, or "". */
-    bool tty, colour, paged, progress /* True while a progress line is on the screen. */;
+    bool tty, color, paged, progress /* True while a progress line is on the screen. */;
 };
 
 static const char *const formats[] = { "table", "json", "lua", "csv", NULL };
@@ -42,7 +42,7 @@ static int load_embedded(lua_State *L)
     return 1;
 }
 
-static void keep_module(lua_State *L, const char *name)
+static void store_module(lua_State *L, const char *name)
 {
     lua_getglobal(L, "require");
     lua_pushstring(L, name);
@@ -64,9 +64,9 @@ static int open_state(lua_State *L)
         }
     }
     lua_settop(L, 0);
-    keep_module(L, "console.render");
-    keep_module(L, "console.live_output");
-    keep_module(L, "console.line_help");
+    store_module(L, "console.render");
+    store_module(L, "console.live_output");
+    store_module(L, "console.line_help");
     return 0;
 }
 
@@ -92,7 +92,7 @@ int render_new(const char *format, FILE *out, struct render **result, struct err
     const char *term = getenv("TERM");
     r->out = out;
     r->tty = isatty(fileno(out)) == 1;
-    r->colour = r->tty && getenv("NO_COLOR") == NULL && term != NULL && strcmp(term, "dumb") != 0;
+    r->color = r->tty && getenv("NO_COLOR") == NULL && term != NULL && strcmp(term, "dumb") != 0;
     r->L = luaL_newstate();
     int code =
         r->L != NULL ? render_format(r, format, e) : error_set(e, ERR_NOMEM, "out of memory");
@@ -167,7 +167,7 @@ static void push_context(lua_State *L, const struct render *r)
     lua_setfield(L, -2, "width");
     lua_pushinteger(L, height);
     lua_setfield(L, -2, "height");
-    lua_pushboolean(L, r->colour);
+    lua_pushboolean(L, r->color);
     lua_setfield(L, -2, "colour");
     lua_pushboolean(L, !r->tty);
     lua_setfield(L, -2, "piped");
@@ -216,7 +216,7 @@ static void print_job(struct render *r, const struct job *job, const char *end)
         end = "\n";
     }
     end_progress(r);
-    if (!r->paged || end[0] == 0 || !pager_show(r->out, text, r->colour)) {
+    if (!r->paged || end[0] == 0 || !pager_show(r->out, text, r->color)) {
         (void)fwrite(text.data, 1, text.len, r->out);
         (void)fputs(end, r->out);
     }
@@ -310,7 +310,7 @@ static int utf8_length(const char *text, size_t len)
 }
 
 /* Prints a message on stderr, wrapped at spaces to fit `width` columns. */
-static void print_broken(const char *text, int width)
+static void print_wrapped(const char *text, int width)
 {
     int column = 0;
     while (*text != 0) {
@@ -339,7 +339,7 @@ void render_error(const struct error *e, struct span traceback)
     (void)error_format(e, line, sizeof line);
     if (isatty(STDERR_FILENO) == 1 && ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0) {
         (void)fputs("\r\33[K", stderr);
-        print_broken(line, size.ws_col > 0 ? size.ws_col : 80);
+        print_wrapped(line, size.ws_col > 0 ? size.ws_col : 80);
     } else {
         (void)fprintf(stderr, "%s\n", line);
     }
@@ -401,15 +401,15 @@ static bool call_line_help(struct render *r, struct line_help_call *a)
     return a->found;
 }
 
-bool render_assist(struct render *r, const char *function, const struct span *args, size_t count,
-                   struct buf *first, struct buf *second)
+bool render_line_help(struct render *r, const char *function, const struct span *args, size_t count,
+                      struct buf *first, struct buf *second)
 {
     struct line_help_call a = { function, args, count, false, { first, second }, false };
     return call_line_help(r, &a);
 }
 
-bool render_assist_json(struct render *r, const char *function, const struct span *args,
-                        size_t count, struct buf *first, struct buf *second)
+bool render_line_help_json(struct render *r, const char *function, const struct span *args,
+                           size_t count, struct buf *first, struct buf *second)
 {
     struct line_help_call a = { function, args, count, true, { first, second }, false };
     return call_line_help(r, &a);

@@ -44,42 +44,42 @@ static void put_chart_rows(struct buf *out)
 }
 
 /* Creates one chart, and enough events to provide a seat for every request. */
-static int make_events(struct bench *b, struct client *client, struct error *e)
+static int create_events(struct bench *b, struct client *client, struct error *e)
 {
     char chart[64], event[64];
-    struct buf rows = BUF_INIT, answer = BUF_INIT;
+    struct buf rows = BUF_INIT, response = BUF_INIT;
     (void)snprintf(chart, sizeof chart, "bench-%s", b->run);
     put_chart_rows(&rows);
     const struct span add_chart[] = { span_of("add-chart"), span_of(chart), buf_span(&rows) };
-    int code = client_call(client, 3, add_chart, &answer, e);
+    int code = client_call(client, 3, add_chart, &response, e);
     uint64_t places =
         b->load.mode == BENCH_BOOK || b->load.mode == BENCH_HOLD ? b->load.requests : 1;
     for (uint64_t i = 0; code == 0 && i * BENCH_SEATS_PER_EVENT < places; i++) {
         (void)snprintf(event, sizeof event, "bench-%s-%llu", b->run, (unsigned long long)i + 1);
         const struct span add_event[] = { span_of("add-event"), span_of(event), span_of(chart) };
-        buf_clear(&answer);
-        code = client_call(client, 3, add_event, &answer, e);
+        buf_clear(&response);
+        code = client_call(client, 3, add_event, &response, e);
         b->events += code == 0;
     }
     buf_free(&rows);
-    buf_free(&answer);
+    buf_free(&response);
     return code;
 }
 
-/* Removes the events and the chart that make_events() created, including their orders, unless
+/* Removes the events and the chart that create_events() created, including their orders, unless
  * --keep is given. */
 static void remove_events(const struct bench *b, struct client *client)
 {
     struct error e;
     char event[64];
-    struct buf answer = BUF_INIT;
+    struct buf response = BUF_INIT;
     int code = 0;
     for (uint64_t i = 0; !b->keep && code == 0 && i < b->events; i++) {
         (void)snprintf(event, sizeof event, "bench-%s-%llu", b->run, (unsigned long long)i + 1);
         const struct span words[] = { span_of("remove-event"), span_of(event),
                                       span_of("--cancel-orders") };
-        buf_clear(&answer);
-        code = client_call(client, 3, words, &answer, &e);
+        buf_clear(&response);
+        code = client_call(client, 3, words, &response, &e);
     }
     if (code != 0) {
         (void)fprintf(stderr, "could not remove the events bench-%s-*:\n", b->run);
@@ -89,9 +89,9 @@ static void remove_events(const struct bench *b, struct client *client)
         (void)snprintf(chart, sizeof chart, "bench-%s", b->run);
         const struct span words[] = { span_of("remove-chart"), span_of(chart) };
         /* This fails below feature level 2, and the chart remains. */
-        (void)client_call(client, 2, words, &answer, &e);
+        (void)client_call(client, 2, words, &response, &e);
     }
-    buf_free(&answer);
+    buf_free(&response);
 }
 
 /* Copies the leader's address from the response to `status`. */
@@ -194,7 +194,7 @@ static int run_bench(struct bench *b, const struct client_options *co, struct er
                        (unsigned long long)now.tv_nsec / 1000);
     b->load.run = b->run;
     b->load.verb[0] = span_of(mode_verbs[b->load.mode]);
-    code = make_events(b, client, e);
+    code = create_events(b, client, e);
     if (code == 0) {
         code = run_load(b, client, co, e);
     }
@@ -240,7 +240,7 @@ static bool parse_mode(const char *text, enum bench_mode *out)
 
 /* Parses an option that has a value. Returns false if the option is unknown or the value is
  * invalid. */
-static bool take_option(struct bench *b, const char *name, const char *value)
+static bool parse_option(struct bench *b, const char *name, const char *value)
 {
     uint64_t n = 0;
     if (strcmp(name, "--mode") == 0) {
@@ -267,7 +267,7 @@ static bool take_option(struct bench *b, const char *name, const char *value)
     return true;
 }
 
-static bool take_options(struct bench *b, int argc, char **argv)
+static bool parse_options(struct bench *b, int argc, char **argv)
 {
     for (int i = 0; i < argc; i++) {
         if (strcmp(argv[i], "--json") == 0) {
@@ -276,7 +276,7 @@ static bool take_options(struct bench *b, int argc, char **argv)
             b->keep = true;
         } else if (strcmp(argv[i], "--stages") == 0) {
             b->with_stages = true;
-        } else if (i + 1 < argc && take_option(b, argv[i], argv[i + 1])) {
+        } else if (i + 1 < argc && parse_option(b, argv[i], argv[i + 1])) {
             i++;
         } else {
             (void)fprintf(
@@ -299,7 +299,7 @@ int bench_main(const struct console_options *o, int argc, char **argv)
     b->load.seconds = 5;
     b->json = o->format != NULL && strcmp(o->format, "json") == 0;
     int status = EXIT_USAGE;
-    if (take_options(b, argc, argv)) {
+    if (parse_options(b, argc, argv)) {
         const struct client_options co = { .addresses = o->addresses,
                                            .user = o->user,
                                            .password = o->password };
@@ -307,7 +307,7 @@ int bench_main(const struct console_options *o, int argc, char **argv)
         b->load.password = o->password;
         b->load.progress = isatty(STDERR_FILENO) == 1;
         error_clear(&e);
-        status = run_bench(b, &co, &e) == 0 ? EXIT_DONE : EXIT_REFUSED;
+        status = run_bench(b, &co, &e) == 0 ? EXIT_DONE : EXIT_FAILED;
         if (status != EXIT_DONE) {
             render_error(&e, SPAN_EMPTY);
         }

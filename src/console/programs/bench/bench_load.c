@@ -22,8 +22,8 @@
 #include "base/mem.h"
 #include "console/client/client_impl.h"
 
-#define READ_BYTES  (256 * 1024)
-#define PATIENCE_NS 10000000000u
+#define READ_BYTES          (256 * 1024)
+#define RESPONSE_TIMEOUT_NS 10000000000u
 
 struct bench_connection {
     /* Used only to connect and log in. Afterwards its descriptor is used directly. */
@@ -56,7 +56,7 @@ static void put_bulk(struct buf *out, const char *text, size_t len)
     buf_put(out, "\r\n", 2);
 }
 
-static void put_words(struct buf *out, const struct span *words, size_t count)
+static void put_resp_array(struct buf *out, const struct span *words, size_t count)
 {
     buf_put_u8(out, '*');
     json_put_int(out, (int64_t)count);
@@ -67,7 +67,7 @@ static void put_words(struct buf *out, const struct span *words, size_t count)
 }
 
 /* Appends one request of a BATCH, as a single string with space-separated arguments. */
-static void put_line(struct buf *out, const struct span *words, size_t count)
+static void put_batch_element(struct buf *out, const struct span *words, size_t count)
 {
     size_t len = count - 1;
     for (size_t i = 0; i < count; i++) {
@@ -109,8 +109,8 @@ static void put_request(struct bench_load *b, struct bench_connection *c, uint64
 {
     char event[64], seat[48], customer[32];
     uint64_t k = b->sent++;
-    uint64_t place = b->mode == BENCH_HOT ? k % 10 : k;
-    uint64_t in_event = place % BENCH_SEATS_PER_EVENT;
+    uint64_t seat_index = b->mode == BENCH_HOT ? k % 10 : k;
+    uint64_t in_event = seat_index % BENCH_SEATS_PER_EVENT;
     struct span words[BENCH_VERB_WORDS + 3];
     size_t count = 0;
     for (; count < BENCH_VERB_WORDS && b->verb[count].len > 0; count++) {
@@ -118,14 +118,14 @@ static void put_request(struct bench_load *b, struct bench_connection *c, uint64
     }
     char *run_end = stpcpy(stpcpy(event, "bench-"), b->run);
     words[count++] =
-        span_between(event, put_number(run_end, '-', place / BENCH_SEATS_PER_EVENT + 1));
+        span_between(event, put_number(run_end, '-', seat_index / BENCH_SEATS_PER_EVENT + 1));
     if (b->mode != BENCH_SEATS) {
         char *row_end = put_number(seat, 'R', in_event / BENCH_SEATS_PER_ROW + 1);
         words[count++] = span_between(customer, put_number(customer, 'u', k));
         words[count++] =
             span_between(seat, put_number(row_end, '-', in_event % BENCH_SEATS_PER_ROW + 1));
     }
-    (b->batch > 1 ? put_line : put_words)(&c->out, words, count);
+    (b->batch > 1 ? put_batch_element : put_resp_array)(&c->out, words, count);
     c->started[(c->head + c->count) % in_flight_max(b)] = now;
     c->count++;
 }
@@ -199,10 +199,10 @@ static void count_reply(struct bench_load *b, struct bench_connection *c, const 
     if (p[0] == '*') {
         return; /* Skip the array header of a BATCH response. */
     }
-    uint64_t took = now - c->started[c->head];
+    uint64_t latency_ns = now - c->started[c->head];
     c->head = (c->head + 1) % in_flight_max(b);
     c->count--;
-    histogram_add(&b->latency, took);
+    histogram_add(&b->latency, latency_ns);
     if (p[0] != '-') {
         return;
     }
@@ -216,7 +216,7 @@ static void count_reply(struct bench_load *b, struct bench_connection *c, const 
     }
 }
 
-static int take_replies(struct bench_load *b, struct bench_connection *c)
+static int read_replies(struct bench_load *b, struct bench_connection *c)
 {
     if (!buf_reserve(&c->in, READ_BYTES)) {
         return -1;
@@ -253,13 +253,13 @@ static void show_progress(const struct bench_load *b, uint64_t *next_ns)
                   histogram_us(&b->latency, 0.99));
 }
 
-static int run_turn(struct bench_load *b)
+static int poll_once(struct bench_load *b)
 {
     struct epoll_event events[256];
     int n = epoll_wait(b->poll_fd, events, 256, 1000);
     for (int i = 0; i < n; i++) {
         struct bench_connection *c = events[i].data.ptr;
-        if ((events[i].events & ~(uint32_t)EPOLLOUT) != 0 && take_replies(b, c) != 0) {
+        if ((events[i].events & ~(uint32_t)EPOLLOUT) != 0 && read_replies(b, c) != 0) {
             return -1;
         }
         fill_pipeline(b, c);
@@ -267,7 +267,7 @@ static int run_turn(struct bench_load *b)
             return -1;
         }
     }
-    return n == 0 && bench_now_ns() > b->end_ns + PATIENCE_NS ? -1 : 0;
+    return n == 0 && bench_now_ns() > b->end_ns + RESPONSE_TIMEOUT_NS ? -1 : 0;
 }
 
 static bool has_outstanding(const struct bench_load *b)
@@ -290,7 +290,7 @@ int bench_load_run(struct bench_load *b, struct error *e)
         broken = flush_out(b->poll_fd, &b->connections[i]);
     }
     while (broken == 0 && has_outstanding(b)) {
-        broken = run_turn(b);
+        broken = poll_once(b);
         show_progress(b, &next_ns);
     }
     b->end_ns = bench_now_ns();

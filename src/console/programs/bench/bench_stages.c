@@ -19,11 +19,11 @@
 #define NODES_MAX  16
 #define FIELDS_MAX 32
 
-/* One line of `INFO stages`. `a` is the time in ns. `b` is the CPU time of a stage, or the count of
- * a wait. */
+/* One line of `INFO stages`. `ns` is the time in ns. `cpu_ns_or_count` is the CPU time of a stage,
+ * or the count of a wait. */
 struct measured_field {
     char name[24];
-    double a, b;
+    double ns, cpu_ns_or_count;
 };
 
 struct measured_node {
@@ -46,22 +46,23 @@ static void read_fields(struct measured_node *n, const char *text)
     for (const char *at = text; at != NULL && n->count < FIELDS_MAX; at = strchr(at, '\n')) {
         struct measured_field *f = &n->fields[n->count];
         at += *at == '\n';
-        f->b = 0;
-        if (sscanf(at, "%23[a-z_]:ns=%lf,%*[a-z_]=%lf", f->name, &f->a, &f->b) == 3 ||
-            sscanf(at, "%23[a-z_]:%lf", f->name, &f->a) == 2) {
+        f->cpu_ns_or_count = 0;
+        if (sscanf(at, "%23[a-z_]:ns=%lf,%*[a-z_]=%lf", f->name, &f->ns, &f->cpu_ns_or_count) ==
+                3 ||
+            sscanf(at, "%23[a-z_]:%lf", f->name, &f->ns) == 2) {
             n->count++;
         }
     }
 }
 
-static int ask_node(struct measured_node *n, struct error *e)
+static int fetch_stages(struct measured_node *n, struct error *e)
 {
     redisReply *reply = redisCommand(n->redis, "INFO stages");
     int code = 0;
     if (reply == NULL) {
         code = error_set(e, ERR_IO, "%s: the connection was lost", n->address);
     } else if (reply->type == REDIS_REPLY_ERROR) {
-        code = client_take_error(reply->str, reply->len, e);
+        code = client_parse_error(reply->str, reply->len, e);
     } else if (reply->type != REDIS_REPLY_STRING || strstr(reply->str, "measured_ns") == NULL) {
         code = error_set(e, ERR_NOTFOUND, "%s does not measure stages", n->address);
         error_hint(e, "--stages needs `operator` access and nodes of this version or later");
@@ -106,7 +107,7 @@ int bench_stages_begin(struct client *client, const struct client_options *o,
     for (size_t i = 0; code == 0 && i < s->count; i++) {
         code = client_dial(s->nodes[i].address, o->user, o->password, &s->nodes[i].redis, e);
         if (code == 0) {
-            code = ask_node(&s->nodes[i], e);
+            code = fetch_stages(&s->nodes[i], e);
         }
     }
     if (code != 0) {
@@ -121,7 +122,7 @@ int bench_stages_end(struct bench_stages *s, struct error *e)
 {
     int code = 0;
     for (size_t i = 0; code == 0 && i < s->count; i++) {
-        code = ask_node(&s->nodes[i], e);
+        code = fetch_stages(&s->nodes[i], e);
     }
     return code;
 }
@@ -142,16 +143,16 @@ static double field_of(const struct measured_node *n, const char *name)
 {
     for (size_t i = 0; i < n->count; i++) {
         if (strcmp(n->fields[i].name, name) == 0) {
-            return n->fields[i].a;
+            return n->fields[i].ns;
         }
     }
     return 0;
 }
 
-static double idle_part(const struct measured_node *n)
+static double idle_fraction(const struct measured_node *n)
 {
-    double whole = field_of(n, "measured_ns");
-    return whole > 0 ? field_of(n, "idle_ns") / whole : 0;
+    double total_ns = field_of(n, "measured_ns");
+    return total_ns > 0 ? field_of(n, "idle_ns") / total_ns : 0;
 }
 
 static bool is_wait(const struct measured_field *f) { return strncmp(f->name, "wait_", 5) == 0; }
@@ -160,11 +161,14 @@ static bool is_stage(const struct measured_field *f)
     return !is_wait(f) && strstr(f->name, "_ns") == NULL;
 }
 
-static double wait_us(const struct measured_field *f) { return f->b > 0 ? f->a / f->b / 1e3 : 0; }
+static double wait_us(const struct measured_field *f)
+{
+    return f->cpu_ns_or_count > 0 ? f->ns / f->cpu_ns_or_count / 1e3 : 0;
+}
 
 void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *out)
 {
-    const double each = requests > 0 ? 1e3 * (double)requests : 1;
+    const double divisor = requests > 0 ? 1e3 * (double)requests : 1;
     (void)fprintf(out, "\nus/request: CPU, total ");
     for (size_t i = 0; i < s->count; i++) {
         (void)fprintf(out, "  %20s", s->nodes[i].address);
@@ -180,33 +184,33 @@ void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *o
             if (is_wait(f)) {
                 (void)fprintf(out, "  %20.0f", wait_us(f));
             } else {
-                (void)fprintf(out, "  %12.2f %7.2f", f->b / each, f->a / each);
+                (void)fprintf(out, "  %12.2f %7.2f", f->cpu_ns_or_count / divisor, f->ns / divisor);
             }
         }
     }
     (void)fprintf(out, "\n%-23s", "idle, % of the time");
     for (size_t i = 0; i < s->count; i++) {
-        (void)fprintf(out, "  %20.0f", 100 * idle_part(&s->nodes[i]));
+        (void)fprintf(out, "  %20.0f", 100 * idle_fraction(&s->nodes[i]));
     }
     (void)fputc('\n', out);
 }
 
 void bench_stages_json(const struct bench_stages *s, uint64_t requests, struct buf *out)
 {
-    const double each = requests > 0 ? 1e3 * (double)requests : 1;
+    const double divisor = requests > 0 ? 1e3 * (double)requests : 1;
     buf_put_u8(out, '[');
     for (size_t i = 0; i < s->count; i++) {
         const struct measured_node *n = &s->nodes[i];
         buf_printf(out, "%s{", i > 0 ? "," : "");
         json_field_string(out, "address", span_of(n->address));
-        buf_printf(out, ",\"idle\":%.3f", idle_part(n));
+        buf_printf(out, ",\"idle\":%.3f", idle_fraction(n));
         for (size_t k = 0; k < n->count; k++) {
             const struct measured_field *f = &n->fields[k];
             if (is_wait(f)) {
                 buf_printf(out, ",\"%s_us\":%.1f", f->name, wait_us(f));
             } else if (is_stage(f)) {
-                buf_printf(out, ",\"%s\":{\"cpu_us\":%.3f,\"us\":%.3f}", f->name, f->b / each,
-                           f->a / each);
+                buf_printf(out, ",\"%s\":{\"cpu_us\":%.3f,\"us\":%.3f}", f->name,
+                           f->cpu_ns_or_count / divisor, f->ns / divisor);
             }
         }
         buf_put_u8(out, '}');

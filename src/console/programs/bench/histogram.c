@@ -29,9 +29,9 @@ void histogram_add(struct histogram *h, uint64_t ns)
     h->count++;
 }
 
-double histogram_us(const struct histogram *h, double part)
+double histogram_us(const struct histogram *h, double quantile)
 {
-    uint64_t want = (uint64_t)((double)h->count * part), seen = 0;
+    uint64_t want = (uint64_t)((double)h->count * quantile), seen = 0;
     for (size_t i = 0; i < sizeof h->buckets / sizeof h->buckets[0]; i++) {
         seen += h->buckets[i];
         if (seen > want) {
@@ -53,14 +53,14 @@ static uint64_t power_count(const struct histogram *h, size_t power)
 
 void histogram_print(const struct histogram *h, FILE *out)
 {
-    uint64_t most = 1;
+    uint64_t largest = 1;
     for (size_t p = 0; p < 63; p++) {
-        most = power_count(h, p) > most ? power_count(h, p) : most;
+        largest = power_count(h, p) > largest ? power_count(h, p) : largest;
     }
     for (size_t p = 0; p < 63; p++) {
         uint64_t n = power_count(h, p);
         if (n > 0) {
-            int bar = 1 + (int)(n * (BAR_CHARS - 1) / most);
+            int bar = 1 + (int)(n * (BAR_CHARS - 1) / largest);
             (void)fprintf(out, "under %10.0f us  %10llu  %.*s\n",
                           bucket_us((p + 1) * HISTOGRAM_STEPS), (unsigned long long)n, bar,
                           "##################################################");

@@ -17,9 +17,9 @@ struct histogram {
 };
 
 void histogram_add(struct histogram *h, uint64_t ns);
-/* Returns the latency in microseconds at the quantile `part` (0 to 1), or 0 if there are no
+/* Returns the latency in microseconds at the quantile `quantile` (0 to 1), or 0 if there are no
  * samples. */
-double histogram_us(const struct histogram *h, double part);
+double histogram_us(const struct histogram *h, double quantile);
 /* Prints one line for each power of two that has samples: its upper bound in microseconds, its
  * count and a bar. */
 void histogram_print(const struct histogram *h, FILE *out);

@@ -24,22 +24,22 @@
 #include "console/client/client_impl.h"
 #include "console/programs/offline.h"
 
-#define TRIES_PER_NODE 2
+#define TRIES_PER_NODE   2
 /* The node may first have to confirm a read index and write a snapshot. */
-#define SILENT_WAIT_MS 30000
+#define REPLY_TIMEOUT_MS 30000
 
 struct backup_copy {
     struct client *c;
     const char *file;
     char *part;
-    bool local;
+    bool stale;
     const volatile sig_atomic_t *interrupts;
     int fd;
     uint64_t bytes;
-    struct buf *facts;
+    struct buf *metadata;
 };
 
-bool backup_is(size_t argc, const struct span *argv)
+bool backup_is_local(size_t argc, const struct span *argv)
 {
     if (argc < 2 || !span_is(argv[0], "backup")) {
         return false;
@@ -141,7 +141,7 @@ static int verify_file(const char *path, struct error *e)
 
 /* Gives FILE.part its final name without replacing an existing file. It creates a hard link, or
  * renames the file if the file system has no hard links. */
-static int give_name(const struct backup_copy *t, struct error *e)
+static int publish_file(const struct backup_copy *t, struct error *e)
 {
     int rc = link(t->part, t->file);
     if (rc != 0 && (errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS)) {
@@ -157,7 +157,7 @@ static int finish_file(struct backup_copy *t, struct error *e)
         rc = verify_file(t->part, e);
     }
     if (rc == 0) {
-        rc = give_name(t, e);
+        rc = publish_file(t, e);
     }
     (void)unlink(t->part);
     return rc != 0 ? rc : sync_parent(t->file, e);
@@ -173,7 +173,7 @@ static struct span reply_text(const redisReply *r, size_t i)
     return span_make(r->element[i]->str, r->element[i]->len);
 }
 
-static int fail_broken(struct backup_copy *t, const char *why, struct error *e)
+static int fail_connection_lost(struct backup_copy *t, const char *why, struct error *e)
 {
     error_set(e, ERR_UNREACHABLE, "the connection to %s was lost: %s", client_address(t->c), why);
     error_hint(e, "nothing was written; run the backup again");
@@ -181,14 +181,14 @@ static int fail_broken(struct backup_copy *t, const char *why, struct error *e)
     return ERR_UNREACHABLE;
 }
 
-/* Waits for the next reply. It fails on Ctrl-C, on a lost connection, or after SILENT_WAIT_MS. */
+/* Waits for the next reply. It fails on Ctrl-C, on a lost connection, or after REPLY_TIMEOUT_MS. */
 static int next_reply(struct backup_copy *t, redisReply **out, struct error *e)
 {
-    uint64_t until = client_now_ms() + SILENT_WAIT_MS;
+    uint64_t until = client_now_ms() + REPLY_TIMEOUT_MS;
     while (true) {
         void *reply = NULL;
         if (redisGetReplyFromReader(t->c->redis, &reply) != REDIS_OK) {
-            return fail_broken(t, t->c->redis->errstr, e);
+            return fail_connection_lost(t, t->c->redis->errstr, e);
         }
         if (reply != NULL) {
             *out = reply;
@@ -202,10 +202,10 @@ static int next_reply(struct backup_copy *t, redisReply **out, struct error *e)
             return ERR_CANCELED;
         }
         if (n > 0 && redisBufferRead(t->c->redis) != REDIS_OK) {
-            return fail_broken(t, t->c->redis->errstr, e);
+            return fail_connection_lost(t, t->c->redis->errstr, e);
         }
         if (n <= 0 && client_now_ms() > until) {
-            return fail_broken(t, "no response for 30 s", e);
+            return fail_connection_lost(t, "no response for 30 s", e);
         }
     }
 }
@@ -221,7 +221,7 @@ static int read_stream(struct backup_copy *t, struct error *e)
         struct span kind = reply_text(r, 0);
         bool done = false;
         if (r->type == REDIS_REPLY_ERROR) {
-            rc = client_take_error(r->str, r->len, e);
+            rc = client_parse_error(r->str, r->len, e);
         } else if (span_is(kind, "data")) {
             struct span bytes = reply_text(r, 1);
             rc = write_bytes(t, bytes.data, bytes.len, e);
@@ -230,13 +230,13 @@ static int read_stream(struct backup_copy *t, struct error *e)
                 client_disconnect(t->c);
             }
         } else if (span_is(kind, "done")) {
-            struct span line = reply_text(r, 2), facts = reply_text(r, 3);
+            struct span line = reply_text(r, 2), metadata = reply_text(r, 3);
             done = true;
-            rc = line.len > 0 ? client_take_error(line.data, line.len, e) : 0;
-            buf_clear(t->facts);
-            buf_put(t->facts, facts.data, facts.len);
+            rc = line.len > 0 ? client_parse_error(line.data, line.len, e) : 0;
+            buf_clear(t->metadata);
+            buf_put(t->metadata, metadata.data, metadata.len);
         } else {
-            rc = fail_broken(t, "the node sent an unexpected response", e);
+            rc = fail_connection_lost(t, "the node sent an unexpected response", e);
         }
         freeReplyObject(r);
         if (rc != 0 || done) {
@@ -257,11 +257,11 @@ static int fetch_once(struct backup_copy *t, struct error *e)
     t->bytes = 0;
     const char *argv[] = { "USHER.BACKUP", "--stale" };
     const size_t lens[] = { strlen(argv[0]), strlen(argv[1]) };
-    (void)redisAppendCommandArgv(t->c->redis, t->local ? 2 : 1, argv, lens);
+    (void)redisAppendCommandArgv(t->c->redis, t->stale ? 2 : 1, argv, lens);
     int written = 0;
     while (written == 0) {
         if (redisBufferWrite(t->c->redis, &written) != REDIS_OK) {
-            return fail_broken(t, t->c->redis->errstr, e);
+            return fail_connection_lost(t, t->c->redis->errstr, e);
         }
     }
     return read_stream(t, e);
@@ -272,7 +272,7 @@ static int fetch_backup(struct backup_copy *t, struct error *e)
     int rc = 0;
     for (size_t i = 0; i < TRIES_PER_NODE * t->c->count; i++) {
         rc = fetch_once(t, e);
-        if (!client_is_cut(rc) && rc != ERR_NOTREADY && rc != ERR_BUSY) {
+        if (!client_is_connection_error(rc) && rc != ERR_NOTREADY && rc != ERR_BUSY) {
             return rc;
         }
         client_disconnect(t->c);
@@ -292,12 +292,12 @@ static int fail_usage(struct error *e)
 }
 
 /* Parses `backup FILE [--stale]`. The caller frees *file, even on error. */
-static int parse_words(struct backup_copy *t, size_t argc, const struct span *argv, char **file,
-                       struct error *e)
+static int parse_args(struct backup_copy *t, size_t argc, const struct span *argv, char **file,
+                      struct error *e)
 {
     for (size_t i = 1; i < argc; i++) {
         if (span_is(argv[i], "--stale")) {
-            t->local = true;
+            t->stale = true;
         } else if (*file != NULL || argv[i].len == 0 || argv[i].data[0] == '-') {
             return fail_usage(e);
         } else {
@@ -318,13 +318,13 @@ static int open_part(struct backup_copy *t, struct error *e)
     return t->fd < 0 ? file_error("create", t->part, e) : 0;
 }
 
-static void put_answer(const struct backup_copy *t, struct buf *json, struct buf *note)
+static void put_response(const struct backup_copy *t, struct buf *json, struct buf *note)
 {
     buf_put_str(json, "{");
     json_field_string(json, "file", span_of(t->file));
-    if (t->facts->len > 2) { /* Merge in the members of the node's JSON object. */
+    if (t->metadata->len > 2) { /* Merge in the members of the node's JSON object. */
         buf_put_str(json, ",");
-        buf_put(json, t->facts->data + 1, t->facts->len - 1);
+        buf_put(json, t->metadata->data + 1, t->metadata->len - 1);
     } else {
         buf_put_str(json, "}");
     }
@@ -332,7 +332,7 @@ static void put_answer(const struct backup_copy *t, struct buf *json, struct buf
                "%s is complete: it contains everything that was acknowledged before the backup "
                "began. To create a new cluster from it, run: usher restore %s --id 0",
                t->file, t->file);
-    if (t->local) {
+    if (t->stale) {
         buf_clear(note);
         buf_printf(note,
                    "%s is complete: it contains what %s had committed, which may be out of date",
@@ -340,14 +340,14 @@ static void put_answer(const struct backup_copy *t, struct buf *json, struct buf
     }
 }
 
-int backup_take(struct client *c, size_t argc, const struct span *argv,
-                const volatile sig_atomic_t *interrupts, struct buf *json, struct buf *note,
-                struct error *e)
+int backup_download(struct client *c, size_t argc, const struct span *argv,
+                    const volatile sig_atomic_t *interrupts, struct buf *json, struct buf *note,
+                    struct error *e)
 {
-    struct buf facts = BUF_INIT;
-    struct backup_copy t = { .c = c, .interrupts = interrupts, .fd = -1, .facts = &facts };
+    struct buf metadata = BUF_INIT;
+    struct backup_copy t = { .c = c, .interrupts = interrupts, .fd = -1, .metadata = &metadata };
     char *file = NULL;
-    int rc = parse_words(&t, argc, argv, &file, e);
+    int rc = parse_args(&t, argc, argv, &file, e);
     if (rc == 0) {
         size_t len = strlen(file) + 6;
         t.file = file;
@@ -368,9 +368,9 @@ int backup_take(struct client *c, size_t argc, const struct span *argv,
         (void)close(t.fd);
     }
     if (rc == 0) {
-        put_answer(&t, json, note);
+        put_response(&t, json, note);
     }
-    buf_free(&facts);
+    buf_free(&metadata);
     mem_free(t.part);
     mem_free(file);
     return rc;
@@ -399,9 +399,9 @@ bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t
         at += quote != '\0';
     }
     /* A line such as `backup = 3` is Lua, not the command. */
-    if (!backup_is(n, list) || strchr("=([.:,", list[1].data[0]) != NULL) {
+    if (!backup_is_local(n, list) || strchr("=([.:,", list[1].data[0]) != NULL) {
         return false;
     }
-    *code = backup_take(c, n, list, interrupts, json, note, e);
+    *code = backup_download(c, n, list, interrupts, json, note, e);
     return true;
 }

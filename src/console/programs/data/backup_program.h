@@ -10,16 +10,16 @@
 #include "console/client/client.h"
 
 /* Returns true if the arguments are a `backup FILE` command that the client runs itself. */
-bool backup_is(size_t argc, const struct span *argv);
+bool backup_is_local(size_t argc, const struct span *argv);
 /* Downloads a backup, verifies it and stores it durably as FILE. If the connection is lost, it
  * starts again with another node. It appends a description of the backup to `json`, and a sentence
  * for the user to `note`. `interrupts` is the Ctrl-C counter, or NULL. */
-int backup_take(struct client *c, size_t argc, const struct span *argv,
-                const volatile sig_atomic_t *interrupts, struct buf *json, struct buf *note,
-                struct error *e);
+int backup_download(struct client *c, size_t argc, const struct span *argv,
+                    const volatile sig_atomic_t *interrupts, struct buf *json, struct buf *note,
+                    struct error *e);
 
-/* Runs a console line with backup_take() and stores the result in *code. Returns false if the line
- * is not `backup FILE`. */
+/* Runs a console line with backup_download() and stores the result in *code. Returns false if the
+ * line is not `backup FILE`. */
 bool backup_line(struct client *c, struct span line, const volatile sig_atomic_t *interrupts,
                  struct buf *json, struct buf *note, int *code, struct error *e);
 

@@ -178,7 +178,7 @@ static int print_report(const char *dir, const char *format, const struct journa
     for (size_t i = 0; i < in->damage_count; i++) {
         render_error(&in->damage[i], SPAN_EMPTY);
     }
-    return in->damage_count == 0 ? EXIT_DONE : EXIT_REFUSED;
+    return in->damage_count == 0 ? EXIT_DONE : EXIT_FAILED;
 }
 
 static int check_directory(struct env *env, const char *dir, const char *format)
@@ -193,7 +193,7 @@ static int check_directory(struct env *env, const char *dir, const char *format)
     int status;
     if (rc != 0) {
         render_error(&e, SPAN_EMPTY);
-        status = EXIT_REFUSED;
+        status = EXIT_FAILED;
     } else {
         status = print_report(dir, format, &in, &state);
     }
@@ -215,9 +215,9 @@ int check_main(const char *format, int argc, char **argv)
     log_set_level(LOG_ERROR); /* The report already contains what would be logged. */
     if (uv_loop_init(&loop) != 0) {
         (void)fprintf(stderr, "usher: out of file descriptors\n");
-        return EXIT_REFUSED;
+        return EXIT_FAILED;
     }
-    int status = EXIT_REFUSED;
+    int status = EXIT_FAILED;
     if (env_uv_new(&loop, &env, &e) == 0) {
         status = check_directory(env, argv[0], format);
         env_uv_free(env);

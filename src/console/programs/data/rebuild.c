@@ -15,8 +15,8 @@
  *
  * Invariants:
  *   1 Nothing is deleted.
- *   2 A directory without any vote, log entry or snapshot is not moved, so repeating the command is
- *   harmless. */
+ *   2 A directory without any vote, log entry or snapshot is not moved, so repeating the command
+ *     is harmless. */
 #include "console/programs/data/rebuild.h"
 
 #include <errno.h>
@@ -36,8 +36,8 @@
 #include "raftio/env_uv/env_uv.h"
 #include "raftio/journal/opening/journal_inspect.h"
 
-#define TRIES       40
-#define TRY_EVERY_S 5
+#define TRIES            40
+#define RETRY_INTERVAL_S 5
 
 extern char **environ;
 
@@ -118,7 +118,7 @@ struct join {
     char *address, *others, *user, *program;
 };
 
-static int run_once(const struct join *j)
+static int run_replace_node(const struct join *j)
 {
     char *argv[] = { j->program,
                      (char *)(uintptr_t) "replace-node",
@@ -155,9 +155,9 @@ static void *join_main(void *arg)
     struct join *j = arg;
     int status = 1;
     for (int i = 0; i < TRIES && status != 0; i++) {
-        status = run_once(j);
+        status = run_replace_node(j);
         if (status != 0) {
-            (void)sleep(TRY_EVERY_S);
+            (void)sleep(RETRY_INTERVAL_S);
         }
     }
     if (status != 0) {

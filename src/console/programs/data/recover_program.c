@@ -27,9 +27,9 @@
 #include "console/programs/offline.h"
 #include "console/terminal/render.h"
 
-#define DIRS_MAX  CLUSTER_MEMBERS_MAX
-#define ASK_MS    3000
-#define TIME_TEXT 32
+#define DIRS_MAX         CLUSTER_MEMBERS_MAX
+#define PROBE_TIMEOUT_MS 3000
+#define TIME_TEXT        32
 
 struct recovery {
     struct offline *o;
@@ -101,7 +101,7 @@ static int check_newest(const struct recovery *r, struct error *e)
 
 /* ---- Other members ---- */
 
-enum answer { ANSWER_NONE, ANSWER_SILENT, ANSWER_MEMBER, ANSWER_OTHER };
+enum probe { PROBE_NOT_RUNNING, PROBE_UNRESPONSIVE, PROBE_MEMBER, PROBE_OTHER_NODE };
 
 /* Looks up a top-level member of a JSON object, and copies a string to `text` or an integer to
  * *number. Returns whether it found either. */
@@ -109,19 +109,19 @@ static bool find_field(struct span json, const char *key, char *text, size_t cap
 {
     struct json_scan s;
     json_scan_init(&s, json);
-    bool found = false, mine = false;
+    bool found = false, key_matches = false;
     for (enum json_token t = json_next(&s); t != JSON_FAILED && t != JSON_DONE && !found;
          t = json_next(&s)) {
         if (t == JSON_KEY && s.depth == 1) {
-            mine = span_is(s.text, key);
-        } else if (mine && s.depth == 1) {
+            key_matches = span_is(s.text, key);
+        } else if (key_matches && s.depth == 1) {
             found = t == JSON_STRING || t == JSON_INT;
             if (t == JSON_STRING && text != NULL) {
                 (void)snprintf(text, cap, "%.*s", SPAN_ARG(s.text));
             } else if (t == JSON_INT && number != NULL) {
                 *number = s.integer;
             }
-            mine = false;
+            key_matches = false;
         }
     }
     json_scan_free(&s);
@@ -129,14 +129,14 @@ static bool find_field(struct span json, const char *key, char *text, size_t cap
 }
 
 /* Runs `status` on the node at `address` and appends the response to `json`. */
-static int ask_status(const struct recovery *r, const char *address, struct buf *json,
-                      struct error *e)
+static int fetch_status(const struct recovery *r, const char *address, struct buf *json,
+                        struct error *e)
 {
     const char *const addresses[] = { address, NULL };
     const struct client_options co = { .addresses = addresses,
                                        .user = r->options->user,
                                        .password = r->options->password,
-                                       .timeout_ms = ASK_MS };
+                                       .timeout_ms = PROBE_TIMEOUT_MS };
     struct client *c = NULL;
     const struct span words[] = { span_of("status") };
     int rc = client_open(&co, &c, e);
@@ -150,41 +150,44 @@ static int ask_status(const struct recovery *r, const char *address, struct buf 
 /* Determines whether a member is running at its address. A node that cannot be identified (it needs
  * another password, or is paused) is assumed to be the member, because two majorities would corrupt
  * the cluster. */
-static enum answer ask_member(const struct recovery *r, const struct recover_member *m,
-                              int64_t *last)
+static enum probe probe_member(const struct recovery *r, const struct recover_member *m,
+                               int64_t *last)
 {
     struct error e = { 0 };
     struct buf json = BUF_INIT;
-    char id[32] = "", cluster[32] = "", mine[32], theirs[32];
-    if (!client_listens(m->address)) {
-        return ANSWER_NONE;
+    char id[32] = "", cluster[32] = "", expected_cluster[32], expected_id[32];
+    if (!client_is_listening(m->address)) {
+        return PROBE_NOT_RUNNING;
     }
-    int rc = ask_status(r, m->address, &json, &e);
+    int rc = fetch_status(r, m->address, &json, &e);
     struct span text = buf_span(&json);
-    bool told = rc == 0 && find_field(text, "id", id, sizeof id, NULL) &&
-                find_field(text, "cluster", cluster, sizeof cluster, NULL);
+    bool identified = rc == 0 && find_field(text, "id", id, sizeof id, NULL) &&
+                      find_field(text, "cluster", cluster, sizeof cluster, NULL);
     (void)find_field(text, "last", NULL, 0, last);
     buf_free(&json);
-    (void)snprintf(mine, sizeof mine, "%016" PRIx64, r->facts[0].cluster_id);
-    (void)snprintf(theirs, sizeof theirs, "%016" PRIx64, m->node_id);
+    (void)snprintf(expected_cluster, sizeof expected_cluster, "%016" PRIx64,
+                   r->facts[0].cluster_id);
+    (void)snprintf(expected_id, sizeof expected_id, "%016" PRIx64, m->node_id);
     if (rc == ERR_UNREACHABLE || rc == ERR_UNKNOWN) {
-        return ANSWER_SILENT;
+        return PROBE_UNRESPONSIVE;
     }
-    return !told || (strcmp(id, theirs) == 0 && strcmp(cluster, mine) == 0) ? ANSWER_MEMBER
-                                                                            : ANSWER_OTHER;
+    return !identified || (strcmp(id, expected_id) == 0 && strcmp(cluster, expected_cluster) == 0)
+               ? PROBE_MEMBER
+               : PROBE_OTHER_NODE;
 }
 
-static const char *answer_text(enum answer a)
+static const char *probe_text(enum probe a)
 {
     switch (a) {
-    case ANSWER_NONE: return "is not running";
-    case ANSWER_SILENT: return "accepts connections but does not respond, so it counts as running";
-    case ANSWER_MEMBER: return "is running as a member of this cluster";
+    case PROBE_NOT_RUNNING: return "is not running";
+    case PROBE_UNRESPONSIVE:
+        return "accepts connections but does not respond, so it counts as running";
+    case PROBE_MEMBER: return "is running as a member of this cluster";
     default: return "responds, but with a different or empty data directory";
     }
 }
 
-static int check_running(const struct recovery *r, struct error *e)
+static int check_no_member_running(const struct recovery *r, struct error *e)
 {
     const struct recover_facts *f = &r->facts[0];
     unsigned voters = 0, running = 0;
@@ -197,9 +200,9 @@ static int check_running(const struct recovery *r, struct error *e)
             self_votes = m->voter;
             continue;
         }
-        enum answer a = ask_member(r, m, &last);
-        (void)printf("%s: %s\n", m->address, answer_text(a));
-        if (a == ANSWER_MEMBER || a == ANSWER_SILENT) {
+        enum probe a = probe_member(r, m, &last);
+        (void)printf("%s: %s\n", m->address, probe_text(a));
+        if (a == PROBE_MEMBER || a == PROBE_UNRESPONSIVE) {
             running++;
             voters += m->voter;
             (void)snprintf(first, sizeof first, "%s", m->address);
@@ -308,7 +311,7 @@ static int run_recovery(struct recovery *r, struct error *e)
         rc = check_newest(r, e);
     }
     if (rc == 0) {
-        rc = check_running(r, e);
+        rc = check_no_member_running(r, e);
     }
     if (rc == 0) {
         print_consequences(r);
@@ -343,5 +346,5 @@ int recover_main(const struct recover_options *options)
         (void)fflush(stdout);
         render_error(&e, SPAN_EMPTY);
     }
-    return rc != 0 ? EXIT_REFUSED : EXIT_DONE;
+    return rc != 0 ? EXIT_FAILED : EXIT_DONE;
 }

@@ -89,5 +89,5 @@ int restore_main(const char *format, const char *file, const char *dir, const ch
                       address, address);
     }
     render_free(render);
-    return rc != 0 ? EXIT_REFUSED : EXIT_DONE;
+    return rc != 0 ? EXIT_FAILED : EXIT_DONE;
 }

@@ -23,7 +23,7 @@ int config_program(const struct program_options *o)
     struct config config;
     if (config_load(o->file, o->argc == 2 ? o->argv[1] : o->profile, &config, &e) != 0) {
         render_error(&e, SPAN_EMPTY);
-        return EXIT_REFUSED;
+        return EXIT_FAILED;
     }
     if (show) {
         struct render *render;
@@ -36,7 +36,7 @@ int config_program(const struct program_options *o)
     } else if (profile_check(&config, &e) != 0) {
         config_free(&config);
         render_error(&e, SPAN_EMPTY);
-        return EXIT_REFUSED;
+        return EXIT_FAILED;
     } else {
         (void)printf("%s is valid: profile %s has %zu node%s\n", config.file, config.profile,
                      config.nodes_count, config.nodes_count == 1 ? "" : "s");

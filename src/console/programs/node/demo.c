@@ -80,19 +80,19 @@ static bool claim_ports(struct demo *d)
 
 /* Returns true if another program listens on one of the profile's addresses, and copies that
  * address to `out`. Nodes on the same machine use consecutive HTTP ports. */
-static bool find_taken(const struct config *c, char *out, size_t cap)
+static bool find_address_in_use(const struct config *c, char *out, size_t cap)
 {
     char host[256] = "", digits[ADDRESS_PORT_BYTES];
     unsigned web =
         c->web.listen != NULL ? address_split(c->web.listen, host, sizeof host, digits) : 0;
     for (unsigned i = 0; i < c->nodes_count; i++) {
         (void)snprintf(out, cap, "%s", c->nodes[i]);
-        if (client_listens(out)) {
+        if (client_is_listening(out)) {
             return true;
         }
         bool v6 = strchr(host, ':') != NULL;
         (void)snprintf(out, cap, "%s%s%s:%u", v6 ? "[" : "", host, v6 ? "]" : "", web + i);
-        if (web != 0 && client_listens(out)) {
+        if (web != 0 && client_is_listening(out)) {
             return true;
         }
     }
@@ -110,7 +110,7 @@ static int choose_ports(struct demo *d, struct error *e)
     char first[300] = "", taken[300];
     for (unsigned i = 0; i < DEMO_PORT_SETS; i++) {
         if (claim_ports(d)) {
-            if (!find_taken(&d->config, taken, sizeof taken)) {
+            if (!find_address_in_use(&d->config, taken, sizeof taken)) {
                 return 0;
             }
             if (first[0] == 0) {
@@ -141,7 +141,7 @@ static int choose_ports(struct demo *d, struct error *e)
 
 /* Executes `usher node --id ID` in a forked child, with its output redirected to the node's log
  * file. */
-_Noreturn static void become_node(const struct demo *d, size_t id)
+_Noreturn static void exec_node(const struct demo *d, size_t id)
 {
     char number[24], shift[16];
     (void)snprintf(number, sizeof number, "%zu", id);
@@ -185,7 +185,7 @@ static int start_nodes(struct demo *d, struct error *e)
             return error_set(e, ERR_IO, "cannot start node %zu: %s", i, strerror(errno));
         }
         if (pid == 0) {
-            become_node(d, i);
+            exec_node(d, i);
         }
         d->pids[i] = pid;
     }
@@ -242,7 +242,8 @@ static int check_alive(struct demo *d, struct error *e)
 
 /* Connects to `address`, or to any node if it is NULL, and tries a linearizable read. On success,
  * the caller closes *out. */
-static int ask_node(const struct demo *d, const char *address, struct client **out, struct error *e)
+static int probe_node(const struct demo *d, const char *address, struct client **out,
+                      struct error *e)
 {
     const char *const one[] = { address, NULL };
     const struct client_options co = { .addresses = address != NULL
@@ -277,7 +278,7 @@ static int wait_ready(struct demo *d, struct client **out, struct error *e)
             return code;
         }
         error_clear(e);
-        code = ask_node(d, address, out, e);
+        code = probe_node(d, address, out, e);
         if (code == 0 && address != NULL) {
             client_close(*out);
             *out = NULL;
@@ -305,7 +306,7 @@ static void print_output(void *arg, struct span kind, struct span text, struct s
 
 /* Writes the date of the first show, followed by the local UTC offset. The date is today, or
  * tomorrow if it is 20:00 or later. */
-static void choose_evening(char out[32])
+static void format_show_date(char out[32])
 {
     enum { LAST_HOUR = 20 };
     char offset[8] = "+0000";
@@ -322,7 +323,7 @@ static void choose_evening(char out[32])
 
 static int import_cinema(struct client *client, struct error *e)
 {
-    char evening[32] = "";
+    char show_date[32] = "";
     const struct embed_file *script = embed_find("scripts/import-cinema");
     const struct embed_file *data = embed_find("scripts/cinema.json");
     if (script == NULL || data == NULL) {
@@ -330,8 +331,8 @@ static int import_cinema(struct client *client, struct error *e)
     }
     struct buf traceback = BUF_INIT;
     const struct client_hooks hooks = { .output = print_output, .wake_fd = -1 };
-    choose_evening(evening);
-    struct span args[] = { span_make(data->text, data->len), span_of(evening) };
+    format_show_date(show_date);
+    struct span args[] = { span_make(data->text, data->len), span_of(show_date) };
     int status = client_run(client, span_of("import-cinema.lua"),
                             span_make(script->text, script->len), 2, args, &hooks, e, &traceback);
     buf_free(&traceback);
@@ -341,7 +342,7 @@ static int import_cinema(struct client *client, struct error *e)
     return e->code != 0 ? e->code : ERR_INTERNAL;
 }
 
-static void greet(const struct demo *d)
+static void print_greeting(const struct demo *d)
 {
     static const char *const numbers[] = { "No",   "One", "Two",   "Three", "Four",
                                            "Five", "Six", "Seven", "Eight", "Nine" };
@@ -388,7 +389,7 @@ static int load_profile(struct demo *d, struct error *e)
         code =
             error_set(e, ERR_BADARG, "profile %s has users; log in with --user NAME", d->profile);
     }
-    return code != 0 ? code : password_find(d->user, &d->password, e);
+    return code != 0 ? code : password_get(d->user, &d->password, e);
 }
 
 static int run_demo(struct demo *d)
@@ -404,13 +405,13 @@ static int run_demo(struct demo *d)
     if (client != NULL) {
         client_close(client);
     }
-    int status = EXIT_REFUSED;
+    int status = EXIT_FAILED;
     if (code == 0) {
         const struct console_options co = { .addresses = (const char *const *)d->config.nodes,
                                             .profile = d->config.profile,
                                             .user = d->user,
                                             .password = d->password };
-        greet(d);
+        print_greeting(d);
         status = console_main(&co);
     } else {
         render_error(&e, SPAN_EMPTY);
@@ -431,7 +432,7 @@ int demo_main(int argc, char **argv)
                                        { "--file", &o.file, NULL },
                                        { "--user", &o.user, NULL },
                                        { NULL, NULL, NULL } };
-    int status = options_take(&o, argc, argv, defs) != 0 ? EXIT_USAGE : EXIT_DONE;
+    int status = options_parse(&o, argc, argv, defs) != 0 ? EXIT_USAGE : EXIT_DONE;
     if (status == EXIT_DONE && o.argc > 0) {
         status = usage_error("demo", "demo does not accept the argument ", o.argv[0]);
     }

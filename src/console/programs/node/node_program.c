@@ -61,7 +61,7 @@ static int choose_console(const struct program_options *o, const struct config *
         *want = false;
     }
     t->user = o->user;
-    return *want ? password_find(o->user, &t->password, e) : 0;
+    return *want ? password_get(o->user, &t->password, e) : 0;
 }
 
 static int format_data_dir(const struct program_options *o, const struct config *config,
@@ -111,7 +111,7 @@ static int run_node(const struct program_options *o, const struct config *config
                        id);
         }
         render_error(&e, SPAN_EMPTY);
-        return EXIT_REFUSED;
+        return EXIT_FAILED;
     }
     notify_serve(node, address);
     if (o->rebuild) {
@@ -127,7 +127,7 @@ static int run_node(const struct program_options *o, const struct config *config
     if (status != 0) {
         render_error(&e, SPAN_EMPTY);
     }
-    return status != 0 ? EXIT_REFUSED : EXIT_DONE;
+    return status != 0 ? EXIT_FAILED : EXIT_DONE;
 }
 
 /* Loads the profile and sets *id to the value of --id, or to `fallback` without that option. On

@@ -37,7 +37,7 @@ static int read_line(FILE *in, const char *what, char line[LINE_BYTES], struct e
     return n > 0 ? 0 : error_set(e, ERR_BADARG, "%s: the password is empty", what);
 }
 
-static int ask_password(const char *prompt, char line[LINE_BYTES], struct error *e)
+static int prompt_password(const char *prompt, char line[LINE_BYTES], struct error *e)
 {
     FILE *terminal = fopen("/dev/tty", "r+e");
     struct termios shown, hidden;
@@ -86,7 +86,7 @@ static int read_password_file(const char *path, char line[LINE_BYTES], struct er
     return code;
 }
 
-int password_find(const char *user, char **out, struct error *e)
+int password_get(const char *user, char **out, struct error *e)
 {
     char line[LINE_BYTES], prompt[ID_BYTES_MAX + 32];
     const char *given = getenv("USHER_PASSWORD"), *path = getenv("USHER_PASSWORD_FILE");
@@ -103,7 +103,7 @@ int password_find(const char *user, char **out, struct error *e)
         code = read_password_file(path, line, e);
     } else {
         (void)snprintf(prompt, sizeof prompt, "password for %.*s: ", ID_BYTES_MAX, user);
-        code = ask_password(prompt, line, e);
+        code = prompt_password(prompt, line, e);
     }
     if (code == 0) {
         *out = mem_strndup(line, strlen(line));
@@ -126,9 +126,9 @@ static int read_new_password(char line[LINE_BYTES], struct error *e)
     if (isatty(STDIN_FILENO) != 1) {
         return read_line(stdin, "standard input", line, e);
     }
-    int code = ask_password("new password: ", line, e);
+    int code = prompt_password("new password: ", line, e);
     if (code == 0) {
-        code = ask_password("repeat the password: ", again, e);
+        code = prompt_password("repeat the password: ", again, e);
     }
     if (code == 0 && strcmp(line, again) != 0) {
         code = error_set(e, ERR_BADARG, "the passwords do not match");
@@ -149,7 +149,7 @@ int password_main(void)
     OPENSSL_cleanse(line, sizeof line);
     if (code != 0) {
         render_error(&e, SPAN_EMPTY);
-        return EXIT_REFUSED;
+        return EXIT_FAILED;
     }
     (void)printf("%s\n", hash);
     (void)fprintf(stderr,

@@ -41,7 +41,7 @@ int tls_program(const struct program_options *o)
     error_clear(&e);
     if (config_load(o->file, o->argc == 2 ? o->argv[1] : o->profile, &config, &e) != 0) {
         render_error(&e, SPAN_EMPTY);
-        return EXIT_REFUSED;
+        return EXIT_FAILED;
     }
     int code = print_authority(&config, &e);
     config_free(&config);

@@ -38,7 +38,8 @@ static struct span find_marker(const struct buf *json, struct span page)
 
 /* Writes the arguments that request the next page to `out`, and returns their count. They are the
  * original arguments, with any --after replaced by the cursor `after`. */
-static size_t put_words(size_t argc, const struct span *argv, struct span after, struct span *out)
+static size_t next_page_args(size_t argc, const struct span *argv, struct span after,
+                             struct span *out)
 {
     size_t count = 0;
     bool options = true;
@@ -57,7 +58,7 @@ static size_t put_words(size_t argc, const struct span *argv, struct span after,
 }
 
 /* Splits a line such as `log 101..200` at spaces, and returns the number of arguments. */
-static size_t split_words(struct span line, struct span *out, size_t cap)
+static size_t split_args(struct span line, struct span *out, size_t cap)
 {
     size_t count = 0;
     while (line.len > 0 && count < cap) {
@@ -78,9 +79,9 @@ int list_add_pages(struct render *render, struct client *client, const struct cl
     struct span marker = find_marker(json, buf_span(json));
     int code = 0;
     while (code == 0 && !has_limit(argc, argv) && marker.len > 0 &&
-           render_assist_json(render, "list_rest", &marker, 1, &line, &after)) {
-        size_t count = after.len > 0 ? put_words(argc, argv, buf_span(&after), words)
-                                     : split_words(buf_span(&line), words, argc + 3);
+           render_line_help_json(render, "list_rest", &marker, 1, &line, &after)) {
+        size_t count = after.len > 0 ? next_page_args(argc, argv, buf_span(&after), words)
+                                     : split_args(buf_span(&line), words, argc + 3);
         buf_clear(&page);
         code = client_stream(client, count, words, hooks, &page, e);
         if (code == 0 && page.len >= 2 && page.data[0] == '[') {

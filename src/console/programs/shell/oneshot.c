@@ -61,7 +61,7 @@ static int exit_status_of(int code)
     if (code == 0) {
         return EXIT_DONE;
     }
-    return code == ERR_BADARG ? EXIT_USAGE : EXIT_REFUSED;
+    return code == ERR_BADARG ? EXIT_USAGE : EXIT_FAILED;
 }
 
 static int report_error(const struct error *e)
@@ -82,7 +82,7 @@ static void print_output(void *arg, struct span kind, struct span text, struct s
     render_frame(arg, kind, text, columns);
 }
 
-static void say_waiting(void *arg, unsigned n)
+static void print_still_waiting(void *arg, unsigned n)
 {
     (void)arg, (void)n;
     (void)fputs("still waiting for the node to stop the script; press Ctrl-C again to quit\n",
@@ -109,7 +109,7 @@ static int show_dry_run(struct render *render, struct client *client,
 }
 
 /* Appends the first `count` arguments as a JSON list, for line_help.lua. */
-static void put_words(const struct arguments *args, size_t count, struct buf *out)
+static void put_args_json(const struct arguments *args, size_t count, struct buf *out)
 {
     buf_put_u8(out, '[');
     for (size_t i = 0; i < count; i++) {
@@ -125,22 +125,22 @@ static int run_command(struct render *render, struct client *client, struct clie
                        const struct arguments *args, struct buf *json, struct error *e)
 {
     struct buf words = BUF_INIT, text = BUF_INIT;
-    put_words(args, args->given, &words);
+    put_args_json(args, args->given, &words);
     struct span list = buf_span(&words);
-    bool taken = render_assist_json(render, "interrupted_words", &list, 1, &text, NULL) &&
-                 interrupt_take(false);
-    if (taken) {
-        hooks.leaves = true;
+    bool caught = render_line_help_json(render, "interrupted_words", &list, 1, &text, NULL) &&
+                  interrupt_catch(false);
+    if (caught) {
+        hooks.close_on_interrupt = true;
         hooks.interrupts = interrupt_counter();
         hooks.wake_fd = interrupt_fd();
     }
     int code = client_stream(client, args->given, args->spans, &hooks, json, e);
     code = code == 0 ? list_add_pages(render, client, &hooks, args->given, args->spans, json, e)
                      : code;
-    if (taken && code != 0 && interrupt_count() > 0) {
+    if (caught && code != 0 && interrupt_count() > 0) {
         (void)error_set(e, ERR_CANCELED, "%.*s", (int)text.len, (const char *)text.data);
     }
-    if (taken) {
+    if (caught) {
         interrupt_release();
     }
     buf_free(&words);
@@ -148,7 +148,7 @@ static int run_command(struct render *render, struct client *client, struct clie
     return code;
 }
 
-static bool ask_yes(const struct buf *question)
+static bool prompt_yes_no(const struct buf *question)
 {
     char answer[16] = "";
     (void)printf("%.*s", (int)question->len, (char *)question->data);
@@ -162,29 +162,30 @@ static int confirm_command(struct render *render, struct client *client,
                            const struct client_hooks *hooks, struct arguments *args,
                            struct error *e)
 {
-    struct buf words = BUF_INIT, question = BUF_INIT, place = BUF_INIT, before = BUF_INIT;
+    struct buf words = BUF_INIT, question = BUF_INIT, yes_position = BUF_INIT, before = BUF_INIT;
     int code = 0;
-    put_words(args, args->count, &words);
+    put_args_json(args, args->count, &words);
     struct span text = buf_span(&words);
-    bool asks = render_assist_json(render, "confirm_words", &text, 1, &question, &place);
-    (void)render_assist_json(render, "before_words", &text, 1, &before, NULL);
+    bool needs_confirmation =
+        render_line_help_json(render, "confirm_words", &text, 1, &question, &yes_position);
+    (void)render_line_help_json(render, "before_words", &text, 1, &before, NULL);
     struct span first = buf_span(&before);
-    buf_put_u8(&place, 0);
-    size_t yes = place.len > 1 ? (size_t)atoi((char *)place.data) : 0;
+    buf_put_u8(&yes_position, 0);
+    size_t yes = yes_position.len > 1 ? (size_t)atoi((char *)yes_position.data) : 0;
     if (yes > 1 && yes <= args->count) {
         memmove(args->spans + yes - 1, args->spans + yes,
                 (args->count - yes) * sizeof *args->spans);
         args->given--;
-    } else if (asks && !span_is(first, "none") && isatty(STDIN_FILENO) == 1 &&
+    } else if (needs_confirmation && !span_is(first, "none") && isatty(STDIN_FILENO) == 1 &&
                isatty(STDOUT_FILENO) == 1) {
         code = span_is(first, "show") ? show_dry_run(render, client, hooks, args, e) : 0;
-        if (code == 0 && !ask_yes(&question)) {
+        if (code == 0 && !prompt_yes_no(&question)) {
             code = error_set(e, ERR_CANCELED, "canceled; nothing was done");
         }
     }
     buf_free(&words);
     buf_free(&question);
-    buf_free(&place);
+    buf_free(&yes_position);
     buf_free(&before);
     return code;
 }
@@ -194,10 +195,10 @@ static int take_backup(struct client *client, const struct arguments *args, stru
                        struct error *e)
 {
     struct buf note = BUF_INIT;
-    bool taken = interrupt_take(false);
-    int code = backup_take(client, args->given, args->spans, taken ? interrupt_counter() : NULL,
-                           json, &note, e);
-    if (taken) {
+    bool caught = interrupt_catch(false);
+    int code = backup_download(client, args->given, args->spans,
+                               caught ? interrupt_counter() : NULL, json, &note, e);
+    if (caught) {
         interrupt_release();
     }
     (void)fprintf(stderr, "%.*s%s", (int)note.len, note.len > 0 ? (char *)note.data : "",
@@ -208,15 +209,15 @@ static int take_backup(struct client *client, const struct arguments *args, stru
 
 /* Prints the response, using the pager if it is long. Ctrl-C is caught so that the pager can
  * restore the terminal. */
-static void show_answer(struct render *render, const struct buf *json)
+static void show_response(struct render *render, const struct buf *json)
 {
-    bool taken = interrupt_take(false);
-    if (taken) {
+    bool caught = interrupt_catch(false);
+    if (caught) {
         interrupt_clear();
     }
-    render_paged(render, taken && isatty(STDIN_FILENO) == 1);
+    render_paged(render, caught && isatty(STDIN_FILENO) == 1);
     render_print(render, buf_span(json), SPAN_EMPTY);
-    if (taken) {
+    if (caught) {
         interrupt_release();
     }
 }
@@ -264,13 +265,13 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
     code = code == 0 ? client_open(&co, &client, &e) : code;
     code = code == 0 ? confirm_command(render, client, &hooks, &args, &e) : code;
     if (code == 0) {
-        code = backup_is(args.given, args.spans)
+        code = backup_is_local(args.given, args.spans)
                    ? take_backup(client, &args, &json, &e)
                    : run_command(render, client, hooks, &args, &json, &e);
     }
     if (code == 0) {
         render_command(render, span_of(argv[0]));
-        show_answer(render, &json);
+        show_response(render, &json);
     } else if (strcmp(argv[0], "help") == 0 && argc <= 2 &&
                (code == ERR_UNREACHABLE || code == ERR_NOTFOUND)) {
         struct error
@@ -281,7 +282,7 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
     if (client != NULL) {
         client_close(client);
     }
-    int done = code == 0 && found_errors(argv[0], &json) ? EXIT_REFUSED : EXIT_DONE;
+    int done = code == 0 && found_errors(argv[0], &json) ? EXIT_FAILED : EXIT_DONE;
     buf_free(&json);
     arguments_free(&args);
     render_free(render);
@@ -291,9 +292,10 @@ int oneshot_main(const struct console_options *o, int argc, char **argv)
 static int read_script(const char *path, struct buf *out, struct error *e)
 {
     FILE *in = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-    const struct embed_file *own = in == NULL && errno == ENOENT ? embed_find_path(path) : NULL;
-    if (own != NULL) {
-        buf_put(out, own->text, own->len);
+    const struct embed_file *built_in =
+        in == NULL && errno == ENOENT ? embed_find_path(path) : NULL;
+    if (built_in != NULL) {
+        buf_put(out, built_in->text, built_in->len);
         return 0;
     }
     int code = text_read(in, path, TEXT_KEEP_LEGACY, out, e);
@@ -322,12 +324,12 @@ static int script_arguments(struct arguments *a, int argc, char **argv, struct e
     return code;
 }
 
-int run_script_here(struct client *client, const struct client_hooks *hooks, int argc, char **argv,
-                    struct error *e, struct buf *traceback)
+int run_script_in_console(struct client *client, const struct client_hooks *hooks, int argc,
+                          char **argv, struct error *e, struct buf *traceback)
 {
     struct buf script = BUF_INIT;
     struct arguments args = { 0 };
-    int status = EXIT_REFUSED;
+    int status = EXIT_FAILED;
     if (read_script(argv[0], &script, e) == 0 &&
         script_arguments(&args, argc - 1, argv + 1, e) == 0) {
         status = client_run(client, span_of(argv[0]), buf_span(&script), args.count, args.spans,
@@ -347,13 +349,13 @@ int run_main(const struct console_options *o, int argc, char **argv)
     struct client *client = NULL;
     struct render *render = NULL;
     struct client_options co = client_options(o);
-    int status = EXIT_REFUSED;
+    int status = EXIT_FAILED;
     if (read_script(argv[0], &script, &e) == 0 &&
         script_arguments(&args, argc - 1, argv + 1, &e) == 0 &&
         render_new(o->format, stdout, &render, &e) == 0 && client_open(&co, &client, &e) == 0 &&
-        interrupt_take(false)) {
+        interrupt_catch(false)) {
         const struct client_hooks hooks = { .output = print_output,
-                                            .impatient = say_waiting,
+                                            .still_waiting = print_still_waiting,
                                             .arg = render,
                                             .interrupts = interrupt_counter(),
                                             .wake_fd = interrupt_fd() };
@@ -375,5 +377,5 @@ int run_main(const struct console_options *o, int argc, char **argv)
     buf_free(&script);
     buf_free(&traceback);
     arguments_free(&args);
-    return status < 0 ? EXIT_REFUSED : status;
+    return status < 0 ? EXIT_FAILED : status;
 }

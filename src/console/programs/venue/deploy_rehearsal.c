@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define REQUESTS "1000"
+#define REHEARSED_REQUESTS "1000"
 
-static bool confirm_refusals(void)
+static bool confirm_rejections(void)
 {
     char answer[16] = "";
     (void)fputs("This policy would reject requests that succeeded before. Continue? [y/N] ",
@@ -19,21 +19,21 @@ static bool confirm_refusals(void)
 bool deploy_rehearse(struct client *c, struct render *r, struct span bundle_json, bool ask)
 {
     const struct span words[] = { span_of("policy"), span_of("rehearse"), bundle_json,
-                                  span_of("--last"), span_of(REQUESTS) };
-    struct buf report = BUF_INIT, lines = BUF_INIT, refused = BUF_INIT;
+                                  span_of("--last"), span_of(REHEARSED_REQUESTS) };
+    struct buf report = BUF_INIT, lines = BUF_INIT, rejected = BUF_INIT;
     struct error e;
     error_clear(&e);
     if (client_call(c, sizeof words / sizeof *words, words, &report, &e) != 0) {
         (void)fprintf(stderr, "the rehearsal was skipped: %s\n", e.message);
     } else {
         const struct span args[] = { buf_span(&report) };
-        (void)render_assist_json(r, "rehearsal", args, 1, &lines, &refused);
+        (void)render_line_help_json(r, "rehearsal", args, 1, &lines, &rejected);
         (void)fprintf(stderr, "%.*s\n", (int)lines.len, (const char *)lines.data);
     }
-    bool person = ask && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
-    bool go_on = refused.len == 0 || !person || confirm_refusals();
+    bool interactive = ask && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+    bool proceed = rejected.len == 0 || !interactive || confirm_rejections();
     buf_free(&report);
     buf_free(&lines);
-    buf_free(&refused);
-    return go_on;
+    buf_free(&rejected);
+    return proceed;
 }

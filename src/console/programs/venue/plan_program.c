@@ -320,5 +320,5 @@ int plan_main(const struct console_options *o, const char *format, int argc, cha
     if (code != 0) {
         render_error(&e, SPAN_EMPTY);
     }
-    return code == 0 ? EXIT_DONE : EXIT_REFUSED;
+    return code == 0 ? EXIT_DONE : EXIT_FAILED;
 }

@@ -43,7 +43,7 @@ extern char **environ;
 static int report_error(const struct error *e)
 {
     render_error(e, SPAN_EMPTY);
-    return e->code == ERR_BADARG ? EXIT_USAGE : EXIT_REFUSED;
+    return e->code == ERR_BADARG ? EXIT_USAGE : EXIT_FAILED;
 }
 
 void policy_usage(FILE *out)
@@ -71,7 +71,7 @@ static int fail_usage(void)
 
 /* Returns the number (from 1) of the first line that is not valid UTF-8, or 0 if all lines are
  * valid. */
-static size_t find_foreign_line(struct span text)
+static size_t find_non_utf8_line(struct span text)
 {
     size_t line = 1;
     while (text.len > 0) {
@@ -95,9 +95,9 @@ static int check_text(struct span bundle, struct error *e)
     struct span name, text;
     reader_init(&r, bundle.data, bundle.len);
     while (policy_bundle_next(&r, &name, &text) == 0) {
-        size_t line = find_foreign_line(text);
-        bool mark = text.len >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0;
-        if (line > 0 || mark) {
+        size_t line = find_non_utf8_line(text);
+        bool has_bom = text.len >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0;
+        if (line > 0 || has_bom) {
             return error_set(
                 e, ERR_BADARG, "%.*s:%zu: %s", SPAN_ARG(name), line > 0 ? line : 1,
                 line > 0 ? "the file is not valid UTF-8; save it as UTF-8"
@@ -176,7 +176,7 @@ static int check_program(const char *path)
         render_error(&e, SPAN_EMPTY);
     }
     buf_free(&bundle);
-    return rc == 0 ? EXIT_DONE : EXIT_REFUSED;
+    return rc == 0 ? EXIT_DONE : EXIT_FAILED;
 }
 
 /* Appends the bundle as a JSON object that maps file names to their text. */
@@ -211,14 +211,14 @@ static int spawn_self(char **argv, bool to_stderr)
     (void)posix_spawn_file_actions_destroy(&actions);
     if (rc != 0) {
         (void)fprintf(stderr, "usher: cannot start a child process: %s\n", strerror(rc));
-        return EXIT_REFUSED;
+        return EXIT_FAILED;
     }
     while (waitpid(child, &status, 0) < 0) {
         if (errno != EINTR) {
-            return EXIT_REFUSED;
+            return EXIT_FAILED;
         }
     }
-    return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_REFUSED;
+    return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_FAILED;
 }
 
 /* Copies `path` to `out` if it is a directory, and its parent directory if it is a file. `out` has
@@ -317,8 +317,8 @@ static int check_option(const char *verb, int argc, char **argv, int *i, struct 
     const char *word = argv[*i], *equals = strchr(word, '=');
     struct span name = span_make(word, equals != NULL ? (size_t)(equals - word) : strlen(word));
     bool deploy = strcmp(verb, "deploy") == 0;
-    bool of_deploy = span_is(name, "--no-test") || span_is(name, "--yes");
-    bool flag = of_deploy || span_is(name, "--dry-run"), known = deploy || !of_deploy;
+    bool deploy_only = span_is(name, "--no-test") || span_is(name, "--yes");
+    bool flag = deploy_only || span_is(name, "--dry-run"), known = deploy || !deploy_only;
     const char *near = text_nearest(name, options);
     if (!known || near == NULL || !span_is(name, near)) {
         return error_set(e, ERR_BADARG, "policy %s has no option %.*s%s%s%s", verb, SPAN_ARG(name),
@@ -342,7 +342,7 @@ static int check_option(const char *verb, int argc, char **argv, int *i, struct 
 
 /* Validates all arguments of `deploy` or `rollback`, so that a mistake is reported before any work
  * is done. */
-static int check_words(const char *verb, int argc, char **argv, struct error *e)
+static int check_args(const char *verb, int argc, char **argv, struct error *e)
 {
     bool deploy = strcmp(verb, "deploy") == 0;
     int words = 0, rc = 0;
@@ -467,7 +467,7 @@ static int deploy_program(const struct console_options *o, const char *path, int
     struct buf bundle = BUF_INIT, json = BUF_INIT;
     struct error e;
     error_clear(&e);
-    int rc = check_words("deploy", argc, argv, &e);
+    int rc = check_args("deploy", argc, argv, &e);
     if (rc == 0) {
         rc = read_compiled(path, &bundle, &e);
     }
@@ -504,7 +504,7 @@ static int rollback_program(const struct console_options *o, int argc, char **ar
     struct policy_session s = { NULL, NULL };
     struct error e;
     error_clear(&e);
-    int rc = check_words("rollback", argc, argv, &e);
+    int rc = check_args("rollback", argc, argv, &e);
     if (rc == 0) {
         rc = session_open(&s, o, &e);
     }
@@ -532,7 +532,7 @@ static int run_with_bundle(const struct console_options *o, const char *verb, co
         rc = put_bundle(&bundle, &json, &e);
     }
     buf_put_u8(&json, 0);
-    int status = EXIT_REFUSED;
+    int status = EXIT_FAILED;
     if (rc == 0 && !json.failed) {
         char **words = mem_must_alloc(((size_t)argc + 4) * sizeof *words);
         size_t n = 0;
@@ -601,11 +601,11 @@ int policy_main(const struct console_options *o, int argc, char **argv)
 
 /* Splits the line in place at whitespace, and returns the number of arguments. There is no quoting,
  * so paths with spaces work only from the shell. */
-static size_t split_words(char *line, char **words, size_t most)
+static size_t split_words(char *line, char **words, size_t max_words)
 {
     size_t n = 0;
     char *save = NULL;
-    for (char *w = strtok_r(line, " \t\r\n", &save); w != NULL && n < most;
+    for (char *w = strtok_r(line, " \t\r\n", &save); w != NULL && n < max_words;
          w = strtok_r(NULL, " \t\r\n", &save)) {
         words[n++] = w;
     }

@@ -19,7 +19,7 @@
 
 /* ---- Loading built-in modules ---- */
 
-static int require_ours(lua_State *L);
+static int require_built_in(lua_State *L);
 
 /* Pushes the chunk that overrides the built-in file `name`, if the folder $USHER_LUA has one.
  * Otherwise it pushes nothing and returns false. [-0, +1] */
@@ -61,7 +61,7 @@ static bool push_chunk(lua_State *L, const char *name)
 static void push_globals(lua_State *L)
 {
     lua_newtable(L);
-    lua_pushcfunction(L, require_ours);
+    lua_pushcfunction(L, require_built_in);
     lua_setfield(L, -2, "require");
     lua_newtable(L);
     lua_pushglobaltable(L);
@@ -105,7 +105,7 @@ static const char *push_name(lua_State *L, const char *module)
     return name;
 }
 
-static int require_ours(lua_State *L)
+static int require_built_in(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
     if (!push_module(L, push_name(L, module))) {
@@ -117,7 +117,7 @@ static int require_ours(lua_State *L)
 }
 
 /* The package.searchers entry that finds built-in modules such as "usher.test". */
-static int search_ours(lua_State *L)
+static int search_built_in(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
     const char *name = push_name(L, module);
@@ -126,13 +126,13 @@ static int search_ours(lua_State *L)
         lua_pushfstring(L, "no compiled-in file '%s'", name);
         return 1;
     }
-    lua_pushcfunction(L, require_ours);
+    lua_pushcfunction(L, require_built_in);
     lua_pushstring(L, name);
     return 2;
 }
 
-/* Inserts search_ours() before the searchers that look for files, and preloads "usher.house". [-0,
- * +0] */
+/* Inserts search_built_in() before the searchers that look for files, and preloads "usher.house".
+ * [-0, +0] */
 static void add_searcher(lua_State *L)
 {
     lua_getglobal(L, "package");
@@ -141,7 +141,7 @@ static void add_searcher(lua_State *L)
         lua_rawgeti(L, -1, i);
         lua_rawseti(L, -2, i + 1);
     }
-    lua_pushcfunction(L, search_ours);
+    lua_pushcfunction(L, search_built_in);
     lua_rawseti(L, -2, 2);
     lua_pop(L, 1);
     lua_getfield(L, -1, "preload");
@@ -204,7 +204,7 @@ int policy_test_main(int argc, char **argv)
     lua_State *L = luaL_newstate();
     if (L == NULL) {
         (void)fprintf(stderr, "usher: out of memory\n");
-        return EXIT_REFUSED;
+        return EXIT_FAILED;
     }
     lua_pushcfunction(L, add_traceback);
     lua_pushcfunction(L, run_protected);
@@ -214,5 +214,5 @@ int policy_test_main(int argc, char **argv)
         (void)fprintf(stderr, "usher: %s\n", lua_tostring(L, -1));
     }
     lua_close(L);
-    return status == LUA_OK ? EXIT_DONE : EXIT_REFUSED;
+    return status == LUA_OK ? EXIT_DONE : EXIT_FAILED;
 }

@@ -25,7 +25,7 @@
 #include "console/terminal/interrupt.h"
 
 /* Encloses color codes in prompts, so that libedit does not count their width. */
-#define LATIN_ESC '\1'
+#define PROMPT_ESCAPE '\1'
 
 /* ---- Tab completion ---- */
 
@@ -57,8 +57,8 @@ static unsigned char on_tab(EditLine *el, int key)
     if (client_complete(t->c->client, buf_span(&typed), &t->answer, &e) == 0) {
         (void)snprintf(width, sizeof width, "%d", t->size.ws_col);
         struct span args[] = { buf_span(&t->answer), buf_span(&typed), span_of(width) };
-        (void)render_assist_json(t->c->render, "tab", args, 3, &t->insert, &t->show);
-        terminal_end_text(&t->insert);
+        (void)render_line_help_json(t->c->render, "tab", args, 3, &t->insert, &t->show);
+        terminal_nul_terminate(&t->insert);
         if (t->insert.len > 0 && el_insertstr(el, (char *)t->insert.data) == 0) {
             result = CC_REFRESH;
         } else if (t->show.len > 0) {
@@ -75,7 +75,7 @@ static unsigned char on_tab(EditLine *el, int key)
 
 /* Sets the terminal mode for running statements: input is queued without echo, and Ctrl-C raises
  * SIGINT. */
-static void silence_keys(void)
+static void disable_echo(void)
 {
     struct termios mode;
     if (tcgetattr(STDIN_FILENO, &mode) == 0) {
@@ -94,17 +94,17 @@ enum read_result terminal_read_line(struct terminal *t, struct span *out)
         return READ_LINE;
     }
     interrupt_clear();
-    terminal_mark_pastes(true);
+    terminal_bracketed_paste(true);
     const char *line = el_gets(t->el, &count);
-    terminal_mark_pastes(false);
-    silence_keys();
+    terminal_bracketed_paste(false);
+    disable_echo();
     if (line == NULL && terminal_next_pasted(t, out)) {
         return READ_LINE;
     }
-    if (line == NULL && (interrupt_count() > 0 || terminal_node_stops(t))) {
+    if (line == NULL && (interrupt_count() > 0 || terminal_node_stopping(t))) {
         interrupt_clear();
         (void)printf("^C\n");
-        return terminal_node_stops(t) ? READ_END : READ_CANCELED;
+        return terminal_node_stopping(t) ? READ_END : READ_CANCELED;
     }
     if (line == NULL || count <= 0) {
         (void)printf("\n");
@@ -124,7 +124,7 @@ static void add_to_history(void *arg, const char *statement)
 {
     struct terminal *t = arg;
     HistEvent event;
-    (void)history(t->past, &event, H_ENTER, statement);
+    (void)history(t->history_list, &event, H_ENTER, statement);
 }
 
 static void remember_statement(struct terminal *t, struct buf *statement)
@@ -134,8 +134,8 @@ static void remember_statement(struct terminal *t, struct buf *statement)
         return;
     }
     struct buf where = BUF_INIT;
-    if (render_assist(t->c->render, "keep", &text, 1, &where, NULL)) {
-        terminal_end_text(statement);
+    if (render_line_help(t->c->render, "keep", &text, 1, &where, NULL)) {
+        terminal_nul_terminate(statement);
         add_to_history(t, (const char *)statement->data);
         if (t->path[0] != 0 && span_is(buf_span(&where), "file")) {
             /* `text` is stale, because appending the NUL may have moved the buffer. */
@@ -150,41 +150,41 @@ static bool run_history_line(struct terminal *t, struct span line)
 {
     struct buf verb = BUF_INIT, count = BUF_INIT;
     HistEvent event;
-    bool mine = render_assist(t->c->render, "own", &line, 1, &verb, &count) &&
-                span_is(buf_span(&verb), "history");
-    if (mine) {
-        terminal_end_text(&count);
+    bool is_history = render_line_help(t->c->render, "own", &line, 1, &verb, &count) &&
+                      span_is(buf_span(&verb), "history");
+    if (is_history) {
+        terminal_nul_terminate(&count);
         int left = count.len > 0 ? atoi((char *)count.data) : HISTORY_LINES;
-        int rc = history(t->past, &event, H_FIRST);
+        int rc = history(t->history_list, &event, H_FIRST);
         for (; rc >= 0 && left > 1; left--) {
-            rc = history(t->past, &event, H_NEXT);
+            rc = history(t->history_list, &event, H_NEXT);
         }
         if (rc < 0) { /* There are fewer lines than requested, so start at the oldest. */
-            rc = history(t->past, &event, H_LAST);
+            rc = history(t->history_list, &event, H_LAST);
         }
         while (rc >= 0) {
             (void)printf("%s\n", event.str);
-            rc = history(t->past, &event, H_PREV);
+            rc = history(t->history_list, &event, H_PREV);
         }
     }
     buf_free(&verb);
     buf_free(&count);
-    return mine;
+    return is_history;
 }
 
 /* ---- The loop ---- */
 
 /* Prints a note if a statement had no lasting effect, for example because it only declared a Lua
  * local. */
-static void explain_statement(struct terminal *t, const struct buf *statement)
+static void warn_if_no_effect(struct terminal *t, const struct buf *statement)
 {
     struct span text = buf_span(statement);
-    if (render_assist(t->c->render, "forgotten", &text, 1, &t->show, NULL)) {
+    if (render_line_help(t->c->render, "forgotten", &text, 1, &t->show, NULL)) {
         (void)fprintf(stderr, "%.*s\n", (int)t->show.len, (char *)t->show.data);
     }
 }
 
-static void take_line(struct terminal *t, struct span line)
+static void handle_line(struct terminal *t, struct span line)
 {
     struct console *c = t->c;
     struct buf text = BUF_INIT, whole = BUF_INIT;
@@ -194,18 +194,19 @@ static void take_line(struct terminal *t, struct span line)
     if (!first) {
         buf_put_u8(&whole, '\n');
     }
-    bool go = true;
+    bool proceed = true;
     if (first && !console_is_blank(line)) {
-        go = !run_history_line(t, line) && terminal_complete_arguments(t, &text) &&
-             terminal_confirm(t, &text);
+        proceed = !run_history_line(t, line) && terminal_complete_arguments(t, &text) &&
+                  terminal_confirm(t, &text);
     }
     buf_put(&whole, text.data, text.len);
-    if (go) {
+    if (proceed) {
         console_feed(c, buf_span(&text));
-        t->asked_ms = 0; /* Refresh the prompt now, because the statement may have changed it. */
+        t->prompt_requested_ms =
+            0; /* Refresh the prompt now, because the statement may have changed it. */
     }
     if (c->statement.len == 0 && !console_is_blank(buf_span(&whole))) {
-        explain_statement(t, &whole);
+        warn_if_no_effect(t, &whole);
         remember_statement(t, &whole);
     }
     buf_free(&text);
@@ -221,9 +222,9 @@ static void open_editor(struct terminal *t)
         (void)setlocale(LC_CTYPE, "C.UTF-8");
     }
     t->el = el_init("usher", stdin, stdout, stderr);
-    t->past = history_init();
-    (void)history(t->past, &event, H_SETSIZE, HISTORY_LINES);
-    (void)history(t->past, &event, H_SETUNIQUE, 1);
+    t->history_list = history_init();
+    (void)history(t->history_list, &event, H_SETSIZE, HISTORY_LINES);
+    (void)history(t->history_list, &event, H_SETUNIQUE, 1);
     if (history_path(t->path, sizeof t->path)) {
         history_load(t->path, add_to_history, t);
     } else {
@@ -231,10 +232,10 @@ static void open_editor(struct terminal *t)
     }
     (void)el_set(t->el, EL_CLIENTDATA, t);
     (void)el_set(t->el, EL_PROMPT, terminal_prompt);
-    (void)el_set(t->el, EL_RPROMPT_ESC, terminal_right_prompt, LATIN_ESC);
+    (void)el_set(t->el, EL_RPROMPT_ESC, terminal_right_prompt, PROMPT_ESCAPE);
     (void)el_set(t->el, EL_EDITOR, "emacs");
     (void)el_set(t->el, EL_SIGNAL, 0);
-    (void)el_set(t->el, EL_HIST, history, t->past);
+    (void)el_set(t->el, EL_HIST, history, t->history_list);
     (void)el_set(t->el, EL_GETCFN, terminal_read_key);
     /* Use the wide-character call, because libedit leaks its copies of narrow names. */
     (void)el_wset(t->el, EL_ADDFN, L"usher-complete", L"Completes from the node", on_tab);
@@ -254,11 +255,11 @@ static void print_greeting(const struct console *c)
 
 static void close_editor(struct terminal *t)
 {
-    history_end(t->past);
+    history_end(t->history_list);
     el_end(t->el);
-    struct buf *all[] = { &t->prompt,     &t->more,   &t->hint, &t->shown_hint,
-                          &t->answer,     &t->insert, &t->show, &t->line,
-                          &t->defined_at, &t->pasted, &t->chunk };
+    struct buf *all[] = { &t->prompt,          &t->more,   &t->hint, &t->shown_hint,
+                          &t->answer,          &t->insert, &t->show, &t->line,
+                          &t->commands_prompt, &t->pasted, &t->chunk };
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         buf_free(all[i]);
     }
@@ -271,7 +272,7 @@ static bool wait_for_prompt(struct terminal *t)
     for (int i = 0; i < 20 && t->connected && client_prompt(t->c->client).len == 0; i++) {
         struct pollfd p = { client_fd(t->c->client), POLLIN, 0 };
         (void)poll(&p, 1, 50);
-        t->connected = client_idle(t->c->client, false);
+        t->connected = client_poll(t->c->client, false);
     }
     return terminal_update_prompt(t);
 }
@@ -284,18 +285,18 @@ void terminal_run(struct console *c)
     struct error e;
     log_share_terminal(c->o->in_node);
     open_editor(&t);
-    terminal_notice_stops();
+    terminal_watch_resume();
     render_paged(c->render, true);
     print_greeting(c);
     t.connected = client_reconnect(c->client, &e);
     if (!t.connected) {
         render_error(&e, SPAN_EMPTY);
     } else {
-        terminal_define_commands(&t);
-        (void)client_idle(c->client, true);
+        terminal_load_commands(&t);
+        (void)client_poll(c->client, true);
         (void)wait_for_prompt(&t);
     }
-    while (!c->leave && !terminal_node_stops(&t)) {
+    while (!c->leave && !terminal_node_stopping(&t)) {
         struct span line;
         enum read_result r = terminal_read_line(&t, &line);
         if (r == READ_END && c->statement.len == 0) {
@@ -304,7 +305,7 @@ void terminal_run(struct console *c)
         if (r != READ_LINE) { /* Ctrl-C or Ctrl-D discards an unfinished statement. */
             buf_clear(&c->statement);
         } else {
-            take_line(&t, line);
+            handle_line(&t, line);
         }
     }
     close_editor(&t);

@@ -57,7 +57,7 @@ static const struct key {
 
 #define KEY_COUNT (sizeof keys / sizeof keys[0])
 
-bool terminal_node_stops(const struct terminal *t)
+bool terminal_node_stopping(const struct terminal *t)
 {
     return t->c->o->stop != NULL && *t->c->o->stop != 0;
 }
@@ -73,7 +73,7 @@ static void remove_hint(struct terminal *t)
 {
     if (t->shown_hint.len > 0) {
         buf_clear(&t->shown_hint);
-        terminal_end_text(&t->shown_hint);
+        terminal_nul_terminate(&t->shown_hint);
         terminal_redraw(t);
     }
 }
@@ -83,7 +83,7 @@ static void remove_hint(struct terminal *t)
 static bool wait_key(struct terminal *t)
 {
     while (true) {
-        if (interrupt_count() > 0 || terminal_node_stops(t)) {
+        if (interrupt_count() > 0 || terminal_node_stopping(t)) {
             remove_hint(t);
             errno = EINTR;
             return false;
@@ -92,7 +92,7 @@ static bool wait_key(struct terminal *t)
             return true;
         }
         bool draw = terminal_update_hint(t);
-        draw = terminal_work_beside(t) || draw;
+        draw = terminal_refresh(t) || draw;
         if (!terminal_draw_below_log(t) && draw) {
             terminal_redraw(t);
         }
@@ -132,7 +132,7 @@ static bool is_bound(const char *sequence)
 
 /* Reads the rest of an escape sequence after ESC, and stores it in t->queued for libedit. Returns
  * false if the sequence is not bound, in which case it is dropped. */
-static bool take_sequence(struct terminal *t)
+static bool read_escape_sequence(struct terminal *t)
 {
     char text[sizeof t->queued] = { ESC };
     size_t len = 1;
@@ -171,7 +171,7 @@ int terminal_read_key(EditLine *el, wchar_t *out)
             if (rc <= 0) {
                 return rc;
             }
-            if (byte == ESC && !take_sequence(t)) {
+            if (byte == ESC && !read_escape_sequence(t)) {
                 continue;
             }
         }
@@ -195,7 +195,7 @@ int terminal_read_key(EditLine *el, wchar_t *out)
 
 /* Appends pasted text with line endings converted to `\n`. Other control characters except tabs are
  * removed, so that a paste cannot trigger editing keys. */
-static void put_plain(struct span text, struct buf *out)
+static void put_sanitized(struct span text, struct buf *out)
 {
     for (size_t i = 0; i < text.len; i++) {
         char c = text.data[i];
@@ -225,7 +225,7 @@ static bool read_paste(struct terminal *t, struct buf *out)
         }
     }
     if (rc > 0) {
-        put_plain(buf_span(&raw), out);
+        put_sanitized(buf_span(&raw), out);
     }
     buf_free(&raw);
     return rc > 0;
@@ -233,7 +233,7 @@ static bool read_paste(struct terminal *t, struct buf *out)
 
 /* Queues a multi-line paste to run in place of the current line. The text before and after the
  * cursor is joined to its start and end. */
-static void keep_lines(struct terminal *t, struct span text)
+static void queue_pasted_lines(struct terminal *t, struct span text)
 {
     const LineInfo *li = el_line(t->el);
     buf_clear(&t->pasted);
@@ -259,10 +259,10 @@ static unsigned char on_paste(EditLine *el, int key)
         result = CC_EOF;
     }
     if (result == CC_REFRESH && text.len > 0 && memchr(text.data, '\n', text.len) != NULL) {
-        keep_lines(t, buf_span(&text));
+        queue_pasted_lines(t, buf_span(&text));
         result = CC_EOF;
     } else if (result == CC_REFRESH && text.len > 0) {
-        terminal_end_text(&text);
+        terminal_nul_terminate(&text);
         result = el_insertstr(el, (char *)text.data) == 0 ? CC_REFRESH : CC_ERROR;
     }
     buf_free(&text);
@@ -300,8 +300,8 @@ bool terminal_next_pasted(struct terminal *t, struct span *out)
     size_t len = (size_t)(end - rest.data);
     struct buf bytes = BUF_INIT;
     if (t->question == NULL && t->c->statement.len == 0 &&
-        render_assist(t->c->render, "pasted", &rest, 1, &t->chunk, &bytes)) {
-        terminal_end_text(&bytes);
+        render_line_help(t->c->render, "pasted", &rest, 1, &t->chunk, &bytes)) {
+        terminal_nul_terminate(&bytes);
         len = (size_t)atoi((char *)bytes.data);
         *out = buf_span(&t->chunk);
     } else {
@@ -322,7 +322,7 @@ void terminal_bind_keys(struct terminal *t)
     }
 }
 
-void terminal_mark_pastes(bool on)
+void terminal_bracketed_paste(bool on)
 {
     (void)printf(on ? "\33[?2004h" : "\33[?2004l");
     (void)fflush(stdout);

@@ -10,9 +10,9 @@
 #include "base/log.h"
 #include "console/terminal/editor/terminal_state.h"
 
-#define ASK_MS    500 /* The interval between requests for prompt data. */
+#define PROMPT_INTERVAL_MS 500 /* The interval between requests for prompt data. */
 /* After this time without a reply, the prompt shows the node as not responding. */
-#define SILENT_MS 2500
+#define UNRESPONSIVE_MS    2500
 
 static uint64_t now_ms(void)
 {
@@ -51,16 +51,16 @@ bool terminal_update_prompt(struct terminal *t)
     struct console *c = t->c;
     struct buf next = BUF_INIT;
     struct span status = t->connected ? client_prompt(c->client) : SPAN_EMPTY;
-    bool silent = client_silent_ms(c->client) > SILENT_MS;
+    bool silent = client_prompt_wait_ms(c->client) > UNRESPONSIVE_MS;
     struct span args[] = { status, span_of(c->o->profile != NULL ? c->o->profile : ""),
                            span_of("yes") };
     if (t->connected && status.len == 0) {
         /* The node has not sent prompt data yet. */
         buf_printf(&next, "%s> ", client_address(c->client));
     } else {
-        (void)render_assist_json(c->render, "prompt", args, silent ? 3 : 2, &next, NULL);
+        (void)render_line_help_json(c->render, "prompt", args, silent ? 3 : 2, &next, NULL);
     }
-    terminal_end_text(&next);
+    terminal_nul_terminate(&next);
     if (next.failed || (t->prompt.data != NULL && span_eq(buf_span(&next), buf_span(&t->prompt)))) {
         buf_free(&next);
         return false;
@@ -68,8 +68,8 @@ bool terminal_update_prompt(struct terminal *t)
     buf_free(&t->prompt);
     t->prompt = next;
     struct span arg = buf_span(&t->prompt);
-    (void)render_assist(c->render, "more", &arg, 1, &t->more, NULL);
-    terminal_end_text(&t->more);
+    (void)render_line_help(c->render, "more", &arg, 1, &t->more, NULL);
+    terminal_nul_terminate(&t->more);
     return true;
 }
 
@@ -82,20 +82,20 @@ bool terminal_update_hint(struct terminal *t)
     buf_clear(&t->hint);
     if (t->question == NULL && t->c->statement.len == 0 && line.len > 0 &&
         li->cursor == li->lastchar && memchr(line.data, '\n', line.len) == NULL) {
-        (void)render_assist(t->c->render, "hint", &line, 1, &t->hint, NULL);
+        (void)render_line_help(t->c->render, "hint", &line, 1, &t->hint, NULL);
     }
-    int room = t->size.ws_col - (int)t->prompt.len - (int)line.len - 4;
-    bool colour = getenv("NO_COLOR") == NULL;
+    int free_columns = t->size.ws_col - (int)t->prompt.len - (int)line.len - 4;
+    bool color = getenv("NO_COLOR") == NULL;
     buf_clear(out);
-    if (t->hint.len > 0 && room >= 8) {
-        int len = (int)t->hint.len <= room ? (int)t->hint.len : room - 3;
-        const char *dots = (int)t->hint.len <= room ? "" : "...";
+    if (t->hint.len > 0 && free_columns >= 8) {
+        int len = (int)t->hint.len <= free_columns ? (int)t->hint.len : free_columns - 3;
+        const char *dots = (int)t->hint.len <= free_columns ? "" : "...";
         /* libedit writes an escape sequence together with the next character, and drops one at the
          * very end. Without the trailing space, all later text would stay dim. */
-        buf_printf(out, colour ? "\1\33[2m\1%.*s%s\1\33[0m\1 " : "%.*s%s", len,
-                   (char *)t->hint.data, dots);
+        buf_printf(out, color ? "\1\33[2m\1%.*s%s\1\33[0m\1 " : "%.*s%s", len, (char *)t->hint.data,
+                   dots);
     }
-    terminal_end_text(out);
+    terminal_nul_terminate(out);
     if (out->failed || span_eq(buf_span(out), buf_span(&t->shown_hint))) {
         return false;
     }
@@ -117,7 +117,7 @@ bool terminal_update_size(struct terminal *t)
 }
 
 /* Advances *row and *column as if the text were printed on a terminal that is `columns` wide. */
-static void move_over_text(struct span text, int columns, int *row, int *column)
+static void advance_cursor(struct span text, int columns, int *row, int *column)
 {
     mbstate_t state = { 0 };
     for (size_t at = 0; at < text.len;) {
@@ -143,8 +143,8 @@ void terminal_erase(const struct terminal *t)
 {
     const LineInfo *li = el_line(t->el);
     int row = 0, column = 0, columns = t->size.ws_col > 0 ? t->size.ws_col : 80;
-    move_over_text(span_of(t->drawn), columns, &row, &column);
-    move_over_text(span_make(li->buffer, (size_t)(li->cursor - li->buffer)), columns, &row,
+    advance_cursor(span_of(t->drawn), columns, &row, &column);
+    advance_cursor(span_make(li->buffer, (size_t)(li->cursor - li->buffer)), columns, &row,
                    &column);
     row += column >= columns;
     if (row > 0) {
@@ -174,22 +174,22 @@ bool terminal_draw_below_log(struct terminal *t)
     return true;
 }
 
-void terminal_define_commands(struct terminal *t)
+void terminal_load_commands(struct terminal *t)
 {
     struct buf json = BUF_INIT;
     struct error e;
     struct span word = span_of("commands");
     struct span now = client_prompt(t->c->client);
-    bool known = t->defined == client_sessions(t->c->client);
-    if (known && (now.len == 0 || span_eq(now, buf_span(&t->defined_at)))) {
+    bool known = t->commands_session == client_sessions(t->c->client);
+    if (known && (now.len == 0 || span_eq(now, buf_span(&t->commands_prompt)))) {
         return;
     }
-    t->defined = client_sessions(t->c->client);
-    buf_clear(&t->defined_at);
-    buf_put(&t->defined_at, now.data, now.len);
+    t->commands_session = client_sessions(t->c->client);
+    buf_clear(&t->commands_prompt);
+    buf_put(&t->commands_prompt, now.data, now.len);
     if (client_definitions(t->c->client, word, &json, &e) == 0) {
         struct span text = buf_span(&json);
-        (void)render_assist_json(t->c->render, "define", &text, 1, NULL, NULL);
+        (void)render_line_help_json(t->c->render, "define", &text, 1, NULL, NULL);
     }
     buf_free(&json);
 }
@@ -203,28 +203,28 @@ static void on_continued(int number)
     terminal_continued++;
 }
 
-void terminal_notice_stops(void)
+void terminal_watch_resume(void)
 {
     struct sigaction notice = { .sa_handler = on_continued, .sa_flags = SA_RESTART };
     (void)sigaction(SIGCONT, &notice, NULL);
 }
 
-bool terminal_work_beside(struct terminal *t)
+bool terminal_refresh(struct terminal *t)
 {
     struct client *client = t->c->client;
     struct error e;
     uint64_t now = now_ms();
-    bool due = now - t->asked_ms >= ASK_MS;
-    t->asked_ms = due ? now : t->asked_ms;
-    t->connected = client_idle(client, due);
+    bool due = now - t->prompt_requested_ms >= PROMPT_INTERVAL_MS;
+    t->prompt_requested_ms = due ? now : t->prompt_requested_ms;
+    t->connected = client_poll(client, due);
     if (!t->connected && due) {
         t->connected = client_reconnect(client, &e);
         if (t->connected) {
-            terminal_define_commands(t);
-            (void)client_idle(client, true);
+            terminal_load_commands(t);
+            (void)client_poll(client, true);
         }
     } else if (t->connected) {
-        terminal_define_commands(t);
+        terminal_load_commands(t);
     }
     bool changed = terminal_update_prompt(t);
     if (t->continued_seen != terminal_continued) {

@@ -6,8 +6,8 @@
 
 /* Shows `question` and reads one line. `prefix` is the command so far, for Tab completion. Returns
  * false if the user cancels. */
-static bool ask_line(struct terminal *t, const char *question, const char *prefix,
-                     struct span *answer)
+static bool prompt_line(struct terminal *t, const char *question, const char *prefix,
+                        struct span *answer)
 {
     t->question = question;
     t->prefix = prefix;
@@ -18,42 +18,43 @@ static bool ask_line(struct terminal *t, const char *question, const char *prefi
 
 bool terminal_complete_arguments(struct terminal *t, struct buf *line)
 {
-    struct buf question = BUF_INIT, dflt = BUF_INIT, next = BUF_INIT, many = BUF_INIT;
-    bool started = false, good = true;
-    while (good) {
+    struct buf question = BUF_INIT, default_value = BUF_INIT, next = BUF_INIT, many = BUF_INIT;
+    bool started = false, ok = true;
+    while (ok) {
         struct span args[] = { buf_span(line), span_of("started") };
-        if (!render_assist(t->c->render, "ask", args, started ? 2 : 1, &question, &dflt)) {
+        if (!render_line_help(t->c->render, "ask", args, started ? 2 : 1, &question,
+                              &default_value)) {
             break;
         }
-        (void)render_assist(t->c->render, "asks_many", args, 1, &many, NULL);
+        (void)render_line_help(t->c->render, "asks_many", args, 1, &many, NULL);
         struct span answer;
         buf_put_str(&question, ": ");
-        terminal_end_text(&question);
-        terminal_end_text(line);
+        terminal_nul_terminate(&question);
+        terminal_nul_terminate(line);
         started = true;
-        good = ask_line(t, (char *)question.data, (char *)line->data, &answer);
-        if (good && console_is_blank(answer)) {
-            answer = buf_span(&dflt);
+        ok = prompt_line(t, (char *)question.data, (char *)line->data, &answer);
+        if (ok && console_is_blank(answer)) {
+            answer = buf_span(&default_value);
         }
-        if (!good || answer.len == 0 || span_is(answer, "cancel")) {
+        if (!ok || answer.len == 0 || span_is(answer, "cancel")) {
             (void)printf("canceled; nothing was done\n");
-            good = false;
+            ok = false;
         } else {
             struct span parts[] = { buf_span(line), answer, buf_span(&many) };
-            (void)render_assist(t->c->render, "add", parts, many.len > 0 ? 3 : 2, &next, NULL);
+            (void)render_line_help(t->c->render, "add", parts, many.len > 0 ? 3 : 2, &next, NULL);
             struct buf old = *line;
             *line = next;
             next = old;
         }
     }
-    if (good && started) {
+    if (ok && started) {
         (void)printf("%.*s\n", (int)line->len, (char *)line->data);
     }
     buf_free(&question);
-    buf_free(&dflt);
+    buf_free(&default_value);
     buf_free(&next);
     buf_free(&many);
-    return good;
+    return ok;
 }
 
 /* Runs a membership change with --dry-run to show its effect on the quorum. Returns false if the
@@ -67,28 +68,28 @@ static bool show_dry_run(struct terminal *t, const struct buf *line)
     buf_put_str(&dry, " --dry-run");
     c->failed = false;
     console_feed(c, buf_span(&dry));
-    bool good = !c->failed;
+    bool ok = !c->failed;
     c->failed = c->failed || failed;
     buf_free(&dry);
-    return good;
+    return ok;
 }
 
 bool terminal_confirm(struct terminal *t, struct buf *line)
 {
     struct buf before = BUF_INIT, question = BUF_INIT, plain = BUF_INIT;
     struct span arg = buf_span(line), answer = { "", 0 };
-    (void)render_assist(t->c->render, "before", &arg, 1, &before, NULL);
+    (void)render_line_help(t->c->render, "before", &arg, 1, &before, NULL);
     bool none = span_is(buf_span(&before), "none");
-    bool go = !span_is(buf_span(&before), "show") || show_dry_run(t, line);
+    bool proceed = !span_is(buf_span(&before), "show") || show_dry_run(t, line);
     buf_free(&before);
-    if (!go || none) {
-        return go;
+    if (!proceed || none) {
+        return proceed;
     }
-    if (render_assist(t->c->render, "confirm", &arg, 1, &question, &plain)) {
-        terminal_end_text(&question);
-        go = ask_line(t, (char *)question.data, "", &answer) && answer.len > 0 &&
-             (answer.data[0] == 'y' || answer.data[0] == 'Y');
-        if (!go) {
+    if (render_line_help(t->c->render, "confirm", &arg, 1, &question, &plain)) {
+        terminal_nul_terminate(&question);
+        proceed = prompt_line(t, (char *)question.data, "", &answer) && answer.len > 0 &&
+                  (answer.data[0] == 'y' || answer.data[0] == 'Y');
+        if (!proceed) {
             (void)printf("canceled; nothing was done\n");
         }
     } else if (plain.len > 0) { /* Use the line with --yes removed. */
@@ -98,5 +99,5 @@ bool terminal_confirm(struct terminal *t, struct buf *line)
     }
     buf_free(&question);
     buf_free(&plain);
-    return go;
+    return proceed;
 }

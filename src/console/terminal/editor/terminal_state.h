@@ -11,16 +11,16 @@
 struct terminal {
     struct console *c;
     EditLine *el;
-    History *past;
+    History *history_list;
     char path[4096]; /* Path of the history file, or "" if there is none. */
     struct buf prompt, more, hint, shown_hint, answer, insert, show, line;
     const char *question; /* A question that replaces the prompt, or NULL. */
     const char *prefix;   /* The command line that the question is about. */
     char drawn[512];      /* The prompt that is currently on the screen. */
-    uint64_t asked_ms;
-    unsigned defined;      /* The session for which command definitions were loaded. */
-    struct buf defined_at; /* The prompt data at the time they were loaded. */
-    unsigned logged;       /* Number of log lines printed when the prompt was last drawn. */
+    uint64_t prompt_requested_ms;
+    unsigned commands_session;  /* The session for which command definitions were loaded. */
+    struct buf commands_prompt; /* The prompt data at the time they were loaded. */
+    unsigned logged;            /* Number of log lines printed when the prompt was last drawn. */
     struct winsize size;
     int continued_seen; /* Number of resumes after Ctrl-Z already handled. */
     bool connected;
@@ -33,7 +33,7 @@ struct terminal {
 };
 
 /* NUL-terminates the buffer without changing its length. */
-static inline void terminal_end_text(struct buf *b)
+static inline void terminal_nul_terminate(struct buf *b)
 {
     buf_put_u8(b, 0);
     b->len -= !b->failed;
@@ -46,7 +46,7 @@ enum read_result { READ_LINE, READ_CANCELED, READ_END };
 /* Reads one line into *out, which is valid until the next call. */
 enum read_result terminal_read_line(struct terminal *t, struct span *out);
 
-bool terminal_node_stops(const struct terminal *t);
+bool terminal_node_stopping(const struct terminal *t);
 
 /* ---- terminal_keys.c: terminal input ---- */
 
@@ -55,7 +55,7 @@ bool terminal_node_stops(const struct terminal *t);
 int terminal_read_key(EditLine *el, wchar_t *out);
 void terminal_bind_keys(struct terminal *t);
 /* Turns the terminal's bracketed paste mode on or off. */
-void terminal_mark_pastes(bool on);
+void terminal_bracketed_paste(bool on);
 /* Echoes the next pasted line and returns it in *out, which is valid until the next call. Lua lines
  * that share a `local` are returned as one statement. Returns false if no complete line is left. */
 bool terminal_next_pasted(struct terminal *t, struct span *out);
@@ -80,13 +80,13 @@ void terminal_redraw(struct terminal *t);
 bool terminal_draw_below_log(struct terminal *t);
 /* Loads the node's command definitions, for hints and prompts. It does so once per session, and
  * again when the prompt data changes, for example because the set of commands changed. */
-void terminal_define_commands(struct terminal *t);
-/* Installs a SIGCONT handler, so that terminal_work_beside() redraws the line after Ctrl-Z and
+void terminal_load_commands(struct terminal *t);
+/* Installs a SIGCONT handler, so that terminal_refresh() redraws the line after Ctrl-Z and
  * `fg`. */
-void terminal_notice_stops(void);
+void terminal_watch_resume(void);
 /* Maintains the connection, the prompt and the terminal size while the user types. Returns true if
  * the line must be redrawn. */
-bool terminal_work_beside(struct terminal *t);
+bool terminal_refresh(struct terminal *t);
 
 /* ---- terminal_questions.c: prompts before a command runs ---- */
 
