@@ -9,13 +9,11 @@
 #include "console/client/client.h"
 #include "console/client/client_tls.h"
 #include "console/console.h"
-#include "console/programs/data/backup_program.h"
-#include "console/programs/node/password.h"
+#include "console/programs/data/data_programs.h"
+#include "console/programs/node/node_programs.h"
 #include "console/programs/program.h"
-#include "console/programs/shell/offline_help.h"
-#include "console/programs/venue/plan_program.h"
-#include "console/programs/venue/policy_program.h"
-#include "console/terminal/output.h"
+#include "console/programs/venue/venue_programs.h"
+#include "console/terminal/terminal_io.h"
 #include "script/config.h"
 #include "usher_commit.h"
 
@@ -34,6 +32,7 @@ static const char *explicit_addresses(const struct program_options *o)
     return text != NULL && text[0] != 0 ? text : NULL;
 }
 
+/* Returns the node addresses to connect to, and configures TLS for them. Sets `e` on failure. */
 static char **find_addresses(const struct program_options *o, struct error *e)
 {
     const char *text = explicit_addresses(o);
@@ -100,6 +99,7 @@ static int run_plan(const struct console_options *co, int argc, char **argv)
     return plan_main(co, co->format, argc, argv);
 }
 
+/* Looks up the addresses and the password, then calls `run` and returns its exit status. */
 static int client_program(struct program_options *o, client_main run, int argc, char **argv)
 {
     struct error e;
@@ -214,6 +214,8 @@ static int manual_program(void)
 
 static bool is_address(const char *text) { return strchr(text, ':') != NULL; }
 
+/* Parses the options of the subcommand `word` and runs it. Any other word is sent to the cluster as
+ * a command. */
 static int run_program(struct program_options *o, const char *word, int argc, char **argv)
 {
     const struct option_def node_defs[] = { { "--id", &o->id, NULL },

@@ -33,7 +33,7 @@ int main(int argc, char **argv)
     error_clear(&e);
     bool ran = bench_load_connect(&load, address, &e) == 0 && bench_load_run(&load, &e) == 0;
     bench_load_free(&load);
-    if (!ran || load.failed + load.refused > 0) {
+    if (!ran || load.failed + load.rejected > 0) {
         (void)fprintf(stderr, "bench_redis: not all seats were booked: %s\n",
                       ran ? load.first_failure : e.message);
         return 1;

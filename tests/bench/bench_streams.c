@@ -180,7 +180,7 @@ static void *book_seats(void *port)
     if (bench_load_connect(&all.load, address, &e) != 0 || bench_load_run(&all.load, &e) != 0) {
         die(e.message);
     }
-    if (all.load.failed + all.load.refused > 0) {
+    if (all.load.failed + all.load.rejected > 0) {
         die("not all seats were booked");
     }
     return NULL;

@@ -21,6 +21,8 @@ struct client_options {
     unsigned timeout_ms;          /* Total time for one command with retries; 0 means 30 s. */
 };
 
+/* Connects to the first reachable address and logs in. The options are copied. On success, the
+ * caller frees *out with client_close(). Returns ERR_UNREACHABLE if no node can be reached. */
 int client_open(const struct client_options *o, struct client **out, struct error *e);
 void client_close(struct client *c);
 const char *client_address(const struct client *c); /* Returns the address of the current node. */
@@ -103,6 +105,9 @@ int client_complete(struct client *c, struct span line, struct buf *json, struct
  * client_addresses_free(). */
 char **client_addresses(const char *text);
 void client_addresses_free(char **list);
+/* Returns the monotonic time in milliseconds. */
+uint64_t client_now_ms(void);
+
 /* Returns true if the argument has the form `@FILE`. */
 bool client_names_file(const char *arg);
 /* Reads a file like text_read(). Command arguments must be UTF-8, so with TEXT_REFUSE_LEGACY a

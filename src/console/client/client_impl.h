@@ -36,7 +36,6 @@ struct client {
     struct buf resume;
 };
 
-uint64_t client_now_ms(void);
 void client_pause_ms(unsigned ms);
 void client_make_id(char out[CLIENT_ID_BYTES]);
 void client_disconnect(struct client *c);

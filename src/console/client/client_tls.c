@@ -21,6 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/list.h"
 #include "base/mem.h"
 #include "net/tls/authority.h"
 
@@ -69,6 +70,7 @@ int client_tls_trust_file(const char *path, struct error *e)
     return 0;
 }
 
+/* Trusts the cluster's own CA, which is derived from its secret. */
 static int trust_cluster_ca(const char *secret, struct error *e)
 {
     struct authority *a;
@@ -164,7 +166,7 @@ struct relay {
     struct relay_buffer up, down;
     bool finished;
     short net_events; /* The poll events on `net` that OpenSSL is waiting for. */
-    struct relay *next;
+    struct relay *next, *prev;
 };
 
 /* The running relays, listed so that the process can wait for them when it exits. */
@@ -186,6 +188,7 @@ static void handle_ssl_stall(struct relay *r)
     }
 }
 
+/* Encrypts pending bytes from the client and sends them to the node. Returns true on progress. */
 static bool relay_to_node(struct relay *r)
 {
     struct relay_buffer *p = &r->up;
@@ -207,6 +210,7 @@ static bool relay_to_node(struct relay *r)
     return true;
 }
 
+/* Decrypts pending bytes from the node and passes them to the client. Returns true on progress. */
 static bool relay_from_node(struct relay *r)
 {
     struct relay_buffer *p = &r->down;
@@ -225,6 +229,7 @@ static bool relay_from_node(struct relay *r)
     return n > 0;
 }
 
+/* Relays in both directions until either side closes, then frees the relay. */
 static void *run_relay(void *arg)
 {
     struct relay *r = arg;
@@ -243,11 +248,7 @@ static void *run_relay(void *arg)
     SSL_free(r->ssl);
     OPENSSL_thread_stop();
     (void)pthread_mutex_lock(&relays.lock);
-    struct relay **at = &relays.first;
-    while (*at != r) {
-        at = &(*at)->next;
-    }
-    *at = r->next;
+    LIST_UNLINK(&relays.first, r);
     (void)close(r->net);
     (void)close(r->local);
     mem_free(r);
@@ -294,8 +295,7 @@ static bool start_relay(struct relay *r)
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (ok) {
         (void)pthread_detach(thread);
-        r->next = relays.first;
-        relays.first = r;
+        LIST_PUSH(&relays.first, r);
     }
     (void)pthread_mutex_unlock(&relays.lock);
     return ok;
@@ -303,6 +303,7 @@ static bool start_relay(struct relay *r)
 
 /* ---- The handshake ---- */
 
+/* Makes the handshake verify that the certificate names `host`. Returns false on failure. */
 static bool expect_host(SSL *ssl, const char *host)
 {
     struct in6_addr ip;

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "base/buf.h"
 #include "base/error.h"
 #include "console/console.h"
 
@@ -56,5 +57,16 @@ int restore_program(const struct program_options *o);
 int config_program(const struct program_options *o);
 /* Runs `usher tls ca` and returns the exit status. */
 int tls_program(const struct program_options *o);
+
+/* ---- Help without a node (offline_help.c) ---- */
+
+/* Prints `usher help TOPIC`, or the overview if `topic` is NULL. Returns ERR_NOTFOUND with a hint
+ * for an unknown topic. */
+int offline_help(const char *topic, struct error *e);
+/* Prints the manual page, for `usher --man`. */
+int offline_manual(struct error *e);
+/* Prints the completions for `usher --complete LINE`, one per line, each followed by a tab and a
+ * description. `answer` is a node's response to `complete LINE`, or empty if no node responded. */
+int offline_complete(const char *line, struct span answer, struct error *e);
 
 #endif

@@ -18,11 +18,11 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
-#include "console/programs/data/backup_program.h"
-#include "console/programs/shell/offline_help.h"
-#include "console/programs/venue/policy_program.h"
-#include "console/terminal/editor/terminal_impl.h"
-#include "console/terminal/interrupt.h"
+#include "console/programs/data/data_programs.h"
+#include "console/programs/program.h"
+#include "console/programs/venue/venue_programs.h"
+#include "console/terminal/console_impl.h"
+#include "console/terminal/terminal_io.h"
 
 /* The node's status for an incomplete statement. It is unrelated to EXIT_USAGE. */
 #define STATUS_INCOMPLETE 2

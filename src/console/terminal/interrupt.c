@@ -1,7 +1,7 @@
 /* Catches Ctrl-C in client subcommands. The signal handler only increments a counter and writes a
  * byte to a non-blocking pipe, both of which are async-signal-safe. The pipe is needed because
  * another thread of a node may handle the signal while the console waits in poll(). */
-#include "console/terminal/interrupt.h"
+#include "console/terminal/terminal_io.h"
 
 #include <errno.h>
 #include <fcntl.h>

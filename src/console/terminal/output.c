@@ -2,7 +2,7 @@
  *
  * SIGPIPE is ignored so that a lost connection to a node is an ordinary error. A closed pipe
  * therefore shows up as EPIPE, and this file then raises SIGPIPE to exit as other Unix tools do. */
-#include "console/terminal/output.h"
+#include "console/terminal/terminal_io.h"
 
 #include <errno.h>
 #include <fcntl.h>

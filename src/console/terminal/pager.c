@@ -1,6 +1,6 @@
 /* Shows long responses page by page on a terminal. A line that wraps is counted as one line, so
  * such a page may scroll a little. */
-#include "console/terminal/pager.h"
+#include "console/terminal/terminal_io.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -8,8 +8,6 @@
 #include <sys/ioctl.h>
 #include <termios.h>
 #include <unistd.h>
-
-#include "console/terminal/interrupt.h"
 
 static int screen_lines(FILE *out)
 {
@@ -56,6 +54,8 @@ static char read_key(void)
     }
 }
 
+/* Shows the pager's prompt and waits for a key. Returns how many more lines to show, or 0 to quit.
+ */
 static size_t ask_for_more(FILE *out, size_t shown, size_t lines, int screen, bool color)
 {
     char text[80];

@@ -16,8 +16,7 @@
 #include "base/embed.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "console/terminal/output.h"
-#include "console/terminal/pager.h"
+#include "console/terminal/terminal_io.h"
 #include "sandbox/lua_json.h"
 
 struct render {
@@ -26,7 +25,8 @@ struct render {
     const char *format;
     struct buf columns; /* Column names from a `columns` frame, for the output that follows. */
     char command[32];   /* The command whose responses are being printed, or "". */
-    bool tty, color, paged, progress /* True while a progress line is on the screen. */;
+    bool tty, color, paged;
+    bool progress; /* True while a progress line is on the screen. */
 };
 
 static const char *const formats[] = { "table", "json", "lua", "csv", NULL };
@@ -175,6 +175,7 @@ static void push_context(lua_State *L, const struct render *r)
     lua_setfield(L, -2, "command");
 }
 
+/* Formats a struct job under lua_pcall(). Returns the text and an optional note for stderr. */
 static int render_protected(lua_State *L)
 {
     const struct job *job = lua_touserdata(L, 1);
@@ -202,6 +203,7 @@ static void end_progress(struct render *r)
     }
 }
 
+/* Formats a response or frame in Lua and prints it, followed by `end`. */
 static void print_job(struct render *r, const struct job *job, const char *end)
 {
     lua_pushcfunction(r->L, render_protected);

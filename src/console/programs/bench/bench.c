@@ -17,7 +17,6 @@
 #include "console/client/client.h"
 #include "console/console.h"
 #include "console/programs/bench/bench_load.h"
-#include "console/programs/bench/bench_stages.h"
 #include "console/terminal/render.h"
 
 static const char *const mode_names[] = { "book", "hold", "hot", "seats", NULL };
@@ -129,7 +128,7 @@ static void print_report(const struct bench *b, const char *address)
             "\"batch\":%zu,\"requests\":%" PRIu64 ",\"refused\":%" PRIu64 ",\"failed\":%" PRIu64 ","
             "\"seconds\":%.3f,\"per_second\":%.0f,\"p50_us\":%.1f,\"p99_us\":%.1f,"
             "\"p999_us\":%.1f,\"max_us\":%.1f,\"histogram_us\":%.*s}\n",
-            mode_names[l->mode], address, l->clients, l->pipeline, l->batch, h->count, l->refused,
+            mode_names[l->mode], address, l->clients, l->pipeline, l->batch, h->count, l->rejected,
             l->failed, seconds, rate, us[0], us[1], us[2], us[3], (int)bars.len, (char *)bars.data);
         buf_free(&bars);
         return;
@@ -143,7 +142,7 @@ static void print_report(const struct bench *b, const char *address)
                  "%" PRIu64 " rejected, %" PRIu64 " failed%s%s\n",
                  mode_names[l->mode], h->count, seconds, address, l->clients,
                  l->clients == 1 ? "" : "s", l->pipeline, batch, rate, us[0], us[1], us[2], us[3],
-                 l->refused, l->failed, l->failed > 0 ? ": " : "", l->first_failure);
+                 l->rejected, l->failed, l->failed > 0 ? ": " : "", l->first_failure);
     histogram_print(h, stdout);
     if (b->stages != NULL) {
         bench_stages_print(b->stages, h->count, stdout);

@@ -207,7 +207,7 @@ static void count_reply(struct bench_load *b, struct bench_connection *c, const 
         return;
     }
     if (len > 6 && memcmp(p, "-TAKEN", 6) == 0) {
-        b->refused++;
+        b->rejected++;
         return;
     }
     if (b->failed++ == 0) {

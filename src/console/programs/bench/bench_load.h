@@ -3,9 +3,36 @@
 #define USHER_CONSOLE_BENCH_LOAD_H
 
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
 
+#include "base/buf.h"
 #include "base/error.h"
-#include "console/programs/bench/histogram.h"
+#include "console/client/client.h"
+
+/* A latency histogram with 32 buckets for each of 64 powers of two, as in Gil Tene's HdrHistogram.
+ * Every value is accurate to 3%. It takes about 16 KiB and never allocates. */
+
+#define HISTOGRAM_STEPS 32
+
+struct histogram {
+    uint64_t count; /* Total number of samples. */
+    uint64_t buckets[64 * HISTOGRAM_STEPS];
+};
+
+void histogram_add(struct histogram *h, uint64_t ns);
+/* Returns the latency in microseconds at the given quantile (0 to 1), or 0 if there are no
+ * samples. */
+double histogram_us(const struct histogram *h, double quantile);
+/* Prints one line for each power of two that has samples: its upper bound in microseconds, its
+ * count and a bar. */
+void histogram_print(const struct histogram *h, FILE *out);
+/* Appends a JSON list with one [upper bound in microseconds, count] pair for each power of two that
+ * has samples. */
+void histogram_json(const struct histogram *h, struct buf *out);
+
+/* ---- The load generator (bench_load.c) ---- */
 
 #define BENCH_SEATS_PER_EVENT 20000
 #define BENCH_SEATS_PER_ROW   100
@@ -28,7 +55,7 @@ struct bench_load {
     uint64_t requests, seconds; /* Limits of the run, which stops at the first one reached. */
     bool progress;              /* Whether to update a progress line on stderr every second. */
 
-    uint64_t sent, refused, failed;
+    uint64_t sent, rejected, failed;
     char first_failure[200];
     struct histogram latency; /* Has one sample for each response. */
     uint64_t begin_ns, end_ns;
@@ -44,5 +71,18 @@ int bench_load_run(struct bench_load *b, struct error *e);
 void bench_load_free(struct bench_load *b);
 
 uint64_t bench_now_ns(void);
+
+/* ---- Per-stage timing for --stages (bench_stages.c) ---- */
+
+struct bench_stages;
+
+/* Connects to every node and starts its measurement. On error, *out is NULL. */
+int bench_stages_begin(struct client *client, const struct client_options *o,
+                       struct bench_stages **out, struct error *e);
+/* Fetches the measurements from every node. */
+int bench_stages_end(struct bench_stages *s, struct error *e);
+void bench_stages_print(const struct bench_stages *s, uint64_t requests, FILE *out);
+void bench_stages_json(const struct bench_stages *s, uint64_t requests, struct buf *out);
+void bench_stages_free(struct bench_stages *s);
 
 #endif

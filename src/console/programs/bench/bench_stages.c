@@ -5,7 +5,7 @@
  * `INFO stages` returns lines such as `measured_ns:2000000`, `policy:ns=..,cpu_ns=..` and
  * `wait_turn:ns=..,count=..`. Each call resets the counters, so one call before the load and one
  * after it are enough. */
-#include "console/programs/bench/bench_stages.h"
+#include "console/programs/bench/bench_load.h"
 
 #include <stdlib.h>
 #include <string.h>

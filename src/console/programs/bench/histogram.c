@@ -1,5 +1,5 @@
 /* Implements the latency histogram of `usher bench`. */
-#include "console/programs/bench/histogram.h"
+#include "console/programs/bench/bench_load.h"
 
 #include "base/json.h"
 

@@ -9,7 +9,7 @@
  * Invariants:
  *   1 FILE is never overwritten. It appears complete and verified, or not at all.
  *   2 At most one reply from the node (256 KiB) is in memory. */
-#include "console/programs/data/backup_program.h"
+#include "console/programs/data/data_programs.h"
 
 #include <errno.h>
 #include <fcntl.h>

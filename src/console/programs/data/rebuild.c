@@ -17,7 +17,7 @@
  *   1 Nothing is deleted.
  *   2 A directory without any vote, log entry or snapshot is not moved, so repeating the command
  *     is harmless. */
-#include "console/programs/data/rebuild.h"
+#include "console/programs/data/data_programs.h"
 
 #include <errno.h>
 #include <pthread.h>

@@ -23,7 +23,7 @@
 #include "cluster/recovery/recover.h"
 #include "console/client/client.h"
 #include "console/console.h"
-#include "console/programs/data/backup_program.h"
+#include "console/programs/data/data_programs.h"
 #include "console/programs/offline.h"
 #include "console/terminal/render.h"
 
@@ -67,6 +67,8 @@ static int read_directories(struct recovery *r, struct error *e)
     return 0;
 }
 
+/* Checks that the directories belong to different nodes of one cluster, and that the first has the
+ * newest log. */
 static int check_newest(const struct recovery *r, struct error *e)
 {
     const struct recover_facts *chosen = &r->facts[0];
@@ -187,6 +189,7 @@ static const char *probe_text(enum probe a)
     }
 }
 
+/* Probes the other members, and returns ERR_CONFLICT if any of them is still running. */
 static int check_no_member_running(const struct recovery *r, struct error *e)
 {
     const struct recover_facts *f = &r->facts[0];

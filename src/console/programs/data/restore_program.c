@@ -9,7 +9,7 @@
 #include "base/json.h"
 #include "cluster/recovery/restore.h"
 #include "console/console.h"
-#include "console/programs/data/backup_program.h"
+#include "console/programs/data/data_programs.h"
 #include "console/programs/offline.h"
 #include "console/terminal/render.h"
 

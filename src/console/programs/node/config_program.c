@@ -2,9 +2,10 @@
  * node. `config` validates or shows a profile as a node would read it, or hashes a password. */
 #include <string.h>
 
-#include "console/programs/node/password.h"
+#include "console/programs/node/node_programs.h"
 #include "console/programs/program.h"
 #include "console/terminal/render.h"
+#include "net/tls/authority.h"
 #include "node/profile.h"
 #include "script/config.h"
 
@@ -43,4 +44,47 @@ int config_program(const struct program_options *o)
     }
     config_free(&config);
     return EXIT_DONE;
+}
+
+/* Prints the certificate of the cluster's own CA, for clients to trust. It is derived from the
+ * profile's secret in the same way as on the nodes. */
+static int print_authority(const struct config *config, struct error *e)
+{
+    struct authority *a;
+    struct buf text = BUF_INIT;
+    if (!config->tls.on || config->tls.certificate != NULL) {
+        (void)error_set(e, ERR_NOTFOUND,
+                        "%s: %s.tls is not \"auto\", so the cluster has no CA of its own",
+                        config->file, config->profile);
+        error_hint(e, "give clients the certificate of the CA that signed your certificate");
+        return ERR_NOTFOUND;
+    }
+    int code = authority_new(config->secret != NULL ? span_of(config->secret) : SPAN_EMPTY, &a, e);
+    if (code != 0) {
+        return code;
+    }
+    code = authority_print(a, &text, e);
+    if (code == 0) {
+        (void)fwrite(text.data, 1, text.len, stdout);
+    }
+    authority_free(a);
+    buf_free(&text);
+    return code;
+}
+
+int tls_program(const struct program_options *o)
+{
+    if (o->argc > 2) {
+        return usage_error("tls", "tls takes `ca` and at most one profile", "");
+    }
+    struct error e;
+    struct config config;
+    error_clear(&e);
+    if (config_load(o->file, o->argc == 2 ? o->argv[1] : o->profile, &config, &e) != 0) {
+        render_error(&e, SPAN_EMPTY);
+        return EXIT_FAILED;
+    }
+    int code = print_authority(&config, &e);
+    config_free(&config);
+    return code == 0 ? EXIT_DONE : program_fail(&e);
 }

@@ -28,7 +28,7 @@
 #include "base/mem.h"
 #include "console/client/client.h"
 #include "console/console.h"
-#include "console/programs/node/password.h"
+#include "console/programs/node/node_programs.h"
 #include "console/programs/program.h"
 #include "console/terminal/render.h"
 #include "script/config.h"
@@ -49,13 +49,6 @@ struct demo {
     pid_t pids[DEMO_NODES_MAX];
     char logs[DEMO_NODES_MAX][512];
 };
-
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 /* ---- Ports ---- */
 
@@ -105,6 +98,7 @@ static bool is_on_loopback(const char *address)
            strncmp(address, "[::1]:", 6) == 0;
 }
 
+/* Shifts the profile's ports until all of them are free. Only loopback profiles are shifted. */
 static int choose_ports(struct demo *d, struct error *e)
 {
     char first[300] = "", taken[300];
@@ -194,7 +188,7 @@ static int start_nodes(struct demo *d, struct error *e)
 
 static void stop_nodes(struct demo *d)
 {
-    uint64_t deadline = now_ms() + DEMO_STOP_MS;
+    uint64_t deadline = client_now_ms() + DEMO_STOP_MS;
     for (size_t i = 0; i < DEMO_NODES_MAX; i++) {
         if (d->pids[i] > 0) {
             (void)kill(d->pids[i], SIGTERM);
@@ -202,7 +196,7 @@ static void stop_nodes(struct demo *d)
     }
     for (size_t i = 0; i < DEMO_NODES_MAX; i++) {
         while (d->pids[i] > 0 && waitpid(d->pids[i], NULL, WNOHANG) == 0) {
-            if (now_ms() > deadline) {
+            if (client_now_ms() > deadline) {
                 (void)kill(d->pids[i], SIGKILL);
             }
             (void)poll(NULL, 0, 20);
@@ -269,7 +263,7 @@ static int probe_node(const struct demo *d, const char *address, struct client *
 /* Waits until every node serves reads, then returns a client for the whole cluster in *out. */
 static int wait_ready(struct demo *d, struct client **out, struct error *e)
 {
-    uint64_t deadline = now_ms() + DEMO_START_MS;
+    uint64_t deadline = client_now_ms() + DEMO_START_MS;
     for (size_t i = 0; i <= d->config.nodes_count;) {
         /* The final NULL opens the client that is returned. */
         const char *address = d->config.nodes[i];
@@ -287,7 +281,7 @@ static int wait_ready(struct demo *d, struct client **out, struct error *e)
         if (code == ERR_DENIED || code == ERR_NOPERM) {
             return code;
         }
-        if (code != 0 && now_ms() > deadline) {
+        if (code != 0 && client_now_ms() > deadline) {
             error_prefix(e, "node %zu is not ready after %d s", i, DEMO_START_MS / 1000);
             error_hint(e, "see %s for the reason",
                        i < d->config.nodes_count ? d->logs[i] : "data/demo");

@@ -8,10 +8,8 @@
 
 #include "base/text.h"
 #include "console/client/client_tls.h"
-#include "console/programs/data/backup_program.h"
-#include "console/programs/data/rebuild.h"
-#include "console/programs/node/password.h"
-#include "console/programs/node/service_notify.h"
+#include "console/programs/data/data_programs.h"
+#include "console/programs/node/node_programs.h"
 #include "console/programs/program.h"
 #include "console/terminal/render.h"
 #include "node/heap_pad.h"

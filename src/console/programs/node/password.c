@@ -1,7 +1,7 @@
 /* Reads passwords for --user and `usher config password`. A password is never a command-line
  * argument, because arguments appear in the shell history and the process list. On a terminal, it
  * is read with echo disabled. */
-#include "console/programs/node/password.h"
+#include "console/programs/node/node_programs.h"
 
 #include <openssl/crypto.h>
 #include <stdio.h>
@@ -63,7 +63,7 @@ static int prompt_password(const char *prompt, char line[LINE_BYTES], struct err
     }
     (void)dprintf(fd, "\n");
     (void)fclose(terminal);
-    if (code == 0 && strchr(line, 3) != NULL) { /* Ctrl-C */
+    if (code == 0 && strchr(line, 3) != NULL) { /* Byte 3 is Ctrl-C. */
         code = error_set(e, ERR_CANCELED, "interrupted");
     }
     return code;

@@ -3,7 +3,7 @@
  * If the manager's queue is full, a message stays pending and is retried on a timer: systemd would
  * wait forever for a lost READY=1. Only the newest message of each kind is kept. A message that
  * fails for any other reason is dropped. */
-#include "console/programs/node/service_notify.h"
+#include "console/programs/node/node_programs.h"
 
 #include <errno.h>
 #include <signal.h>

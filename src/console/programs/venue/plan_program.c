@@ -1,9 +1,9 @@
-/* Implements `usher plan`. See plan_program.h.
+/* Implements `usher plan`.
  *
  * Both subcommands run `add-chart` in a private policy VM with a private store. `check` then draws
  * the chart, and `import` sends it to the cluster in its stored form. Reading a stadium's plan
  * takes seconds, so doing it here means that the leader does not have to pause bookings. */
-#include "console/programs/venue/plan_program.h"
+#include "console/programs/venue/venue_programs.h"
 
 #include <stdio.h>
 #include <string.h>

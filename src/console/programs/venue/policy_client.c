@@ -9,8 +9,6 @@
  * If a step fails, it prints an error and nothing is deployed. Of two concurrent deployments, the
  * second fails with CONFLICT because the version has changed. The command has a request ID, so a
  * retry after a leader failure does not create a second version. */
-#include "console/programs/venue/policy_program.h"
-
 #include <errno.h>
 #include <glob.h>
 #include <libgen.h>
@@ -30,7 +28,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "console/client/client.h"
-#include "console/programs/venue/deploy_rehearsal.h"
+#include "console/programs/venue/venue_programs.h"
 #include "console/terminal/render.h"
 #include "policy/engine/bundles/bundle_files.h"
 #include "policy/engine/bundles/duration_hints.h"
@@ -373,6 +371,44 @@ static void name_verb_in_error(struct error *e, const char *verb)
     if (e->code == ERR_NOPERM) {
         error_prefix(e, "`policy %s` is not permitted", verb);
     }
+}
+
+/* ---- Rehearsing before a deployment ---- */
+
+#define REHEARSED_REQUESTS "1000"
+
+static bool confirm_rejections(void)
+{
+    char answer[16] = "";
+    (void)fputs("This policy would reject requests that succeeded before. Continue? [y/N] ",
+                stderr);
+    (void)fflush(stderr);
+    return fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y');
+}
+
+/* Replays recent requests against the new policy and prints the result on stderr. Returns whether
+ * to deploy it. If it would reject requests that succeeded, `ask` is true and there is a terminal,
+ * the user must confirm. A rehearsal that cannot run does not prevent the deployment. */
+static bool deploy_rehearse(struct client *c, struct render *r, struct span bundle_json, bool ask)
+{
+    const struct span words[] = { span_of("policy"), span_of("rehearse"), bundle_json,
+                                  span_of("--last"), span_of(REHEARSED_REQUESTS) };
+    struct buf report = BUF_INIT, lines = BUF_INIT, rejected = BUF_INIT;
+    struct error e;
+    error_clear(&e);
+    if (client_call(c, sizeof words / sizeof *words, words, &report, &e) != 0) {
+        (void)fprintf(stderr, "the rehearsal was skipped: %s\n", e.message);
+    } else {
+        const struct span args[] = { buf_span(&report) };
+        (void)render_line_help_json(r, "rehearsal", args, 1, &lines, &rejected);
+        (void)fprintf(stderr, "%.*s\n", (int)lines.len, (const char *)lines.data);
+    }
+    bool interactive = ask && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+    bool proceed = rejected.len == 0 || !interactive || confirm_rejections();
+    buf_free(&report);
+    buf_free(&lines);
+    buf_free(&rejected);
+    return proceed;
 }
 
 /* ---- Commands ---- */

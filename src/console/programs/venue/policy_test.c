@@ -4,7 +4,7 @@
  *
  * The specs are not sandboxed, because they are the user's own code. If a test fails, busted exits
  * the process with status 1. */
-#include "console/programs/venue/policy_program.h"
+#include "console/programs/venue/venue_programs.h"
 
 #include <lauxlib.h>
 #include <lualib.h>

@@ -3,7 +3,7 @@
  *
  * Each line of the file is one statement, with newlines escaped as `\n` and backslashes as `\\`.
  * Errors are ignored, because the console works without a history. */
-#include "console/terminal/editor/line_history.h"
+#include "console/terminal/editor/terminal_state.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -20,9 +20,8 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "console/terminal/editor/line_history.h"
 #include "console/terminal/editor/terminal_state.h"
-#include "console/terminal/interrupt.h"
+#include "console/terminal/terminal_io.h"
 
 /* Encloses color codes in prompts, so that libedit does not count their width. */
 #define PROMPT_ESCAPE '\1'
@@ -184,6 +183,8 @@ static void warn_if_no_effect(struct terminal *t, const struct buf *statement)
     }
 }
 
+/* Runs a typed line after prompting for missing arguments and confirmation, and adds the finished
+ * statement to the history. */
 static void handle_line(struct terminal *t, struct span line)
 {
     struct console *c = t->c;

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "console/terminal/editor/terminal_state.h"
-#include "console/terminal/interrupt.h"
+#include "console/terminal/terminal_io.h"
 
 #define IDLE_MS     200 /* How often to check for a new role, terminal size or connection state. */
 /* The longest gap between the bytes of one escape sequence, allowing for slow links. */

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -13,13 +12,6 @@
 #define PROMPT_INTERVAL_MS 500 /* The interval between requests for prompt data. */
 /* After this time without a reply, the prompt shows the node as not responding. */
 #define UNRESPONSIVE_MS    2500
-
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-    (void)clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 struct terminal *terminal_of(EditLine *el)
 {
@@ -213,7 +205,7 @@ bool terminal_refresh(struct terminal *t)
 {
     struct client *client = t->c->client;
     struct error e;
-    uint64_t now = now_ms();
+    uint64_t now = client_now_ms();
     bool due = now - t->prompt_requested_ms >= PROMPT_INTERVAL_MS;
     t->prompt_requested_ms = due ? now : t->prompt_requested_ms;
     t->connected = client_poll(client, due);

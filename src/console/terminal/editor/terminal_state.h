@@ -3,10 +3,13 @@
 #define USHER_CONSOLE_TERMINAL_STATE_H
 
 #include <histedit.h>
+#include <stdbool.h>
+#include <stddef.h>
 #include <sys/ioctl.h>
 #include <wchar.h>
 
-#include "console/terminal/editor/terminal_impl.h"
+#include "base/buf.h"
+#include "console/terminal/console_impl.h"
 
 struct terminal {
     struct console *c;
@@ -95,5 +98,18 @@ bool terminal_complete_arguments(struct terminal *t, struct buf *line);
 /* Prompts for confirmation of a dangerous command. Returns false if the user declines or the dry
  * run fails. */
 bool terminal_confirm(struct terminal *t, struct buf *line);
+
+/* ---- line_history.c: the history file ---- */
+
+#define HISTORY_LINES 2000
+
+/* Writes the path of the history file. It is $XDG_STATE_HOME/usher/history, whose directories are
+ * created, or else ~/.usher_history. Returns false if there is no usable location. */
+bool history_path(char *path, size_t cap);
+/* Calls `cb` with each of the newest HISTORY_LINES statements, oldest first, as a NUL-terminated
+ * string. If the file has twice that many, it is truncated to those statements. */
+void history_load(const char *path, void (*cb)(void *arg, const char *statement), void *arg);
+/* Appends one statement, which may have several lines. Only the file's owner can read it. */
+void history_append(const char *path, struct span statement);
 
 #endif

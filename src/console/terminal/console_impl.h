@@ -1,6 +1,6 @@
 /* The console's state, shared by console.c, which runs statements, and the line editor. */
-#ifndef USHER_CONSOLE_TERMINAL_IMPL_H
-#define USHER_CONSOLE_TERMINAL_IMPL_H
+#ifndef USHER_CONSOLE_CONSOLE_IMPL_H
+#define USHER_CONSOLE_CONSOLE_IMPL_H
 
 #include "console/client/client.h"
 #include "console/console.h"

@@ -1,9 +1,12 @@
 /* Helpers of the subcommands that run and configure nodes: password input and systemd
  * integration. */
-#ifndef USHER_CONSOLE_PASSWORD_H
-#define USHER_CONSOLE_PASSWORD_H
+#ifndef USHER_CONSOLE_NODE_PROGRAMS_H
+#define USHER_CONSOLE_NODE_PROGRAMS_H
 
 #include "base/error.h"
+#include "node/node.h"
+
+/* ---- Passwords (password.c) ---- */
 
 /* Gets the password for `user` from $USHER_PASSWORD, from the first line of the file named by
  * $USHER_PASSWORD_FILE, or from a prompt, in that order. Free *out with password_free(). If `user`
@@ -14,5 +17,14 @@ void password_free(char *password);
  * prompts twice on a terminal, and otherwise reads one line of standard input. Returns the exit
  * status. */
 int password_main(void);
+
+/* Integration with systemd (Type=notify). The node reports readiness, reloads, shutdown and its
+ * role over the socket in $NOTIFY_SOCKET. See sd_notify(3). */
+
+/* Prefixes log lines with their priority, such as `<4>`, if stderr goes to the journal. */
+void notify_mark_log(void);
+/* Reports that the node is ready, and keeps reporting its state. Call it after node_start(), for
+ * one node per process. `address` must outlive the node. It does nothing without $NOTIFY_SOCKET. */
+void notify_serve(struct node *node, const char *address);
 
 #endif

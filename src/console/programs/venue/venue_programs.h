@@ -3,8 +3,8 @@
  * `policy test` and `policy check` need no cluster. `policy deploy` compiles the files, runs their
  * specs and sends them. `policy diff` and `policy rehearse` send the files to the cluster's
  * `policy` command (lua/commands/node/policy.lua), and other verbs are passed to it unchanged. */
-#ifndef USHER_CONSOLE_POLICY_PROGRAM_H
-#define USHER_CONSOLE_POLICY_PROGRAM_H
+#ifndef USHER_CONSOLE_VENUE_PROGRAMS_H
+#define USHER_CONSOLE_VENUE_PROGRAMS_H
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -26,5 +26,13 @@ int policy_main(const struct console_options *o, int argc, char **argv);
 /* Runs a console line that uses local policy files, such as `policy deploy PATH`, in a child
  * process, and stores its exit status in *status. Returns false for any other line. */
 bool policy_line(const struct console_options *o, struct span line, int *status);
+
+/* `usher plan`: reads a seating plan on this machine, with the same commands that a node uses. */
+
+/* Returns true for `check FILE [OPTION...]` if the file exists. That needs no cluster. */
+bool plan_is_local(int argc, char **argv);
+/* Runs `check FILE` or `import ID FILE`, and returns the exit status. `o` is NULL if
+ * plan_is_local() is true. If the cluster's policy has a command `plan`, that runs instead. */
+int plan_main(const struct console_options *o, const char *format, int argc, char **argv);
 
 #endif

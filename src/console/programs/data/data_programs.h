@@ -1,13 +1,15 @@
 /* The subcommands that work with backups and data directories on this machine: backup, restore,
  * recover and `node --rebuild`. */
-#ifndef USHER_CONSOLE_BACKUP_PROGRAM_H
-#define USHER_CONSOLE_BACKUP_PROGRAM_H
+#ifndef USHER_CONSOLE_DATA_PROGRAMS_H
+#define USHER_CONSOLE_DATA_PROGRAMS_H
 
 #include <signal.h>
 
 #include "base/buf.h"
 #include "base/error.h"
 #include "console/client/client.h"
+
+/* ---- Backup, restore and recovery ---- */
 
 /* Returns true if the arguments are a `backup FILE` command that the client runs itself. */
 bool backup_is_local(size_t argc, const struct span *argv);
@@ -34,5 +36,22 @@ struct recover_options {
 };
 /* Runs `usher recover DATADIR [OTHER...]` and returns the exit status. */
 int recover_main(const struct recover_options *options);
+
+/* ---- Rebuilding a node from the others (rebuild.c) ---- */
+
+struct rebuild_options {
+    const char *dir, *address;
+    const char *const *nodes; /* NULL-terminated addresses of the profile. */
+    const char *user;         /* User name or NULL. The password is in $USHER_PASSWORD. */
+    const char *program;      /* The argv[0] for child processes. */
+};
+
+/* Moves the data directory aside before the node starts, and prints its new name. A missing or
+ * unused directory is left alone. Returns ERR_CONFLICT if the directory is in use or the profile
+ * has no other node. */
+int rebuild_prepare(const struct rebuild_options *o, struct error *e);
+/* Starts a background thread that requests the other nodes to replace this address's old member
+ * with the new node. Call it once the node is listening. The result is printed on stderr. */
+void rebuild_join(const struct rebuild_options *o);
 
 #endif

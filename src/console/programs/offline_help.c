@@ -1,7 +1,7 @@
 /* Produces help, the manual page and shell completions without a node, using
  * lua/console/offline_help.lua. It fills a registry as a node would, with the commands of the
  * default policy and of the built-in scripts. */
-#include "console/programs/shell/offline_help.h"
+#include "console/programs/program.h"
 
 #include <lauxlib.h>
 #include <lualib.h>
@@ -14,8 +14,7 @@
 #include "base/mem.h"
 #include "command/command.h"
 #include "console/programs/offline.h"
-#include "console/programs/program.h"
-#include "console/programs/venue/policy_program.h"
+#include "console/programs/venue/venue_programs.h"
 #include "policy/policy.h"
 #include "sandbox/lua_json.h"
 #include "script/script.h"

@@ -1,0 +1,44 @@
+/* Terminal and standard I/O handling for client subcommands: Ctrl-C, write errors and paging. */
+#ifndef USHER_CONSOLE_TERMINAL_IO_H
+#define USHER_CONSOLE_TERMINAL_IO_H
+
+#include <signal.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+#include "base/buf.h"
+
+/* ---- interrupt.c: Ctrl-C ---- */
+
+/* Catches and counts SIGINT until interrupt_release(). Calls must not be nested. With `guard`,
+ * Ctrl-Z and Ctrl-\ are ignored too, because the process is a node. Returns false if the pipe
+ * cannot be created. */
+bool interrupt_catch(bool guard);
+void interrupt_release(void);
+void interrupt_clear(void); /* Resets the count to 0. */
+unsigned interrupt_count(void);
+const volatile sig_atomic_t *interrupt_counter(void);
+/* Returns a descriptor that is readable from an interrupt until interrupt_clear(). */
+int interrupt_fd(void);
+
+/* ---- output.c: errors on standard output ---- */
+
+/* Opens /dev/null on any standard descriptor that is closed, so that no socket gets its number.
+ * Writes to a closed standard output still fail. Call it at startup. */
+void output_open(void);
+/* Makes later output errors non-fatal, for processes such as a node that must keep running. */
+void output_optional(void);
+/* Flushes `out`. A failure exits the process, unless output_optional() was called. */
+void output_flush(FILE *out);
+/* Flushes standard output before the process exits, and returns `status` if that succeeds. */
+int output_finish(int status);
+
+/* ---- pager.c: long output ---- */
+
+/* Prints `text` and a newline, pausing after each screen. Space shows the next page, Enter shows
+ * the next line, and q or Ctrl-C quits. The caller must have called interrupt_catch(), so that
+ * SIGINT cannot leave the terminal in raw mode. Returns false without printing if the text fits or
+ * standard input is not a terminal. */
+bool pager_show(FILE *out, struct span text, bool color);
+
+#endif
