@@ -1,10 +1,11 @@
---- `./dev mutate [NAME...]`: breaks, one at a time, things that the design forbids (mutants.lua),
---- and demands that the named test case fails for each. A mutant that survives is a hole in the
---- tests. Works on a copy of the tree below build/mutate, which a later run brings up to date. What a
---- broken program said is kept in build/mutate/build/NAME.log. Takes about ten minutes, so CI does not
---- run it. `-l` lists the mutants and says whose text is gone.
+--- Implements `./dev mutate [NAME...]`. It applies the mutants in mutants.lua one at a time and requires the named test
+--- case to fail for each. A mutant that survives reveals a gap in the tests. `-l` lists the mutants and marks those
+--- that no longer match the source.
 ---
---- Each test program has to pass unbroken first: a test that always fails catches nothing.
+--- It works on a copy of the tree in build/mutate, which later runs update. The test output for each mutant is saved in
+--- build/mutate/build/NAME.log. A full run takes about ten minutes, so CI does not run it.
+---
+--- Each test must first pass without the mutant, because a test that always fails detects nothing.
 package.path = "./?.lua;" .. package.path
 local process = require "spec.support.process"
 local mutants = dofile("tests/mutants.lua")
@@ -20,8 +21,8 @@ local function bash(script)
     if status ~= 0 then error(script .. "\n" .. out .. err, 2) end
 end
 
---- Makes the copy equal to the tree, by content: what did not change is not built again, and what
---- an interrupted run has left broken is mended.
+--- Synchronizes the copy with the source tree by content. Unchanged files are not rebuilt, and a mutant left behind by
+--- an interrupted run is reverted.
 local function copy_tree()
     bash("copy=" .. COPY .. [[
 
@@ -48,7 +49,7 @@ local function build(mutant)
     return status == 0, out .. err
 end
 
---- Runs the mutant's case, or its spec; returns whether it passed, and all it said, in order.
+--- Runs the mutant's test case or spec. Returns whether it passed, and its combined stdout and stderr.
 local function run(mutant)
     local command = mutant.spec and "lua5.4 /usr/bin/busted -o TAP " .. mutant.spec or "./build/dev/" .. mutant.test
     local ok, status, text = pcall(process.run, { "/bin/bash", "-c", "exec " .. command .. " 2>&1" }, {
@@ -59,7 +60,7 @@ local function run(mutant)
     return status == 0, text
 end
 
---- The first thing that the failing case complained of, and where.
+--- Extracts the first failure message and its location from a C test's output.
 local function complaint(text)
     local place = text:match("%[   LINE   %] %-%-%- [^\n]-([^/\n]+:%d+): error")
     local said = text:match("\nERROR: ([^\n]+)") or text:match("([^\n]+)\n%[   LINE   %]") or ""
@@ -69,8 +70,8 @@ local function complaint(text)
         text:match("did not end within [^\n]*") or "it crashed"
 end
 
---- What the named case said when it failed, or when the program ended or hung in it; nil when it
---- passed or was not reached.
+--- Returns the failure message if the mutant's test case failed, crashed or hung. Returns nil if it passed or was not
+--- reached.
 local function caught(mutant, text)
     if mutant.spec then
         local at = text:find("not ok [^\n]*" .. mutant.case:gsub("%p", "%%%0"))
@@ -87,7 +88,7 @@ end
 
 local sound = {}
 
---- Whether the mutant's case is there and its program passes on the unbroken tree; run once.
+--- Returns whether the mutant's test case exists and passes without the mutant. The result is cached.
 local function passes_unbroken(mutant)
     local name = mutant.spec or mutant.test .. ":" .. mutant.case
     if sound[name] == nil then
@@ -102,7 +103,7 @@ local function passes_unbroken(mutant)
     return sound[name] and sound[name]:find(ok) ~= nil
 end
 
---- Puts text where `from` stands, which must be there once.
+--- Replaces `mutant.from` with `mutant.to`. Returns nil and a message unless `from` occurs exactly once.
 local function replace_once(text, mutant)
     local at, stop = text:find(mutant.from, 1, true)
     if not at then return nil, "the text to break is gone" end
@@ -110,7 +111,7 @@ local function replace_once(text, mutant)
     return text:sub(1, at - 1) .. mutant.to .. text:sub(stop + 1)
 end
 
---- true and what caught it, or false and what went wrong.
+--- Tests one mutant. Returns true and the failure that caught it, or false and what went wrong.
 local function try(mutant)
     local path = COPY .. "/" .. mutant.file
     local original = read(path)

@@ -156,7 +156,7 @@ describe("node scripts", function()
     it("receive each commit with its transactions and changes; leader hooks run only on the leader", function()
         local order = c:must(1, "hold", "1", "ann", "A1", "A2", "--request", "hooked-1")
         for i = 1, 3 do
-            local entry = eventually("node " .. i .. " was told", function()
+            local entry = eventually("node " .. i .. " runs the hook", function()
                 return find(lines(c, i, "each"), function(e)
                     return e.changes[1] and e.changes[1].order == order.order
                 end)
@@ -240,7 +240,7 @@ describe("node scripts", function()
         local status, out, err = c:run("policy", "deploy", "lua/policy/upgrade")
         assert.equal(0, status, out .. err)
         for i = 1, 3 do
-            local told = eventually("node " .. i .. " was told", function()
+            local told = eventually("node " .. i .. " runs the hook", function()
                 return find(lines(c, i, "policy"), function(p) return p.version >= 1 end)
             end)
             assert.equal(64, #told.hash)
@@ -411,7 +411,7 @@ describe("node scripts", function()
         local third = 6 - old - new
         for _, i in ipairs { old, third } do -- A leader hook runs at most once per cluster; others run on every node.
             assert.is_nil(find(lines(c, i, "mine"), function(e) return e.index == order.index end))
-            eventually("node " .. i .. " was told", function()
+            eventually("node " .. i .. " runs the hook", function()
                 return find(lines(c, i, "each"), function(e) return e.index == order.index end)
             end)
         end

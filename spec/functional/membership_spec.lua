@@ -1,28 +1,28 @@
---- Changes of the membership with real processes: every mistake has a clear end, nobody who
---- waits waits for ever, no booking is lost, and the next change is always taken.
+--- Tests membership changes with real processes. Every mistake must get a clear error, no command may wait forever, no
+--- booking may be lost, and the next change must always be accepted.
 local cluster = require "spec.support.cluster"
 local members = require "spec.support.members"
 local process = require "spec.support.process"
 local socket = require "socket"
 
---- A follower is killed, misses entries that a snapshot takes away, comes back and catches up. Needs a
---- load on the cluster. Returns the node's number.
+--- Kills a follower, waits until a snapshot has replaced the log entries that it missed, restarts it, and waits until
+--- it catches up. The cluster must be under load. Returns the follower's number.
 local function miss_the_log(c)
     local away = c:follower()
     local seen = c:must(away, "status").last
     c:kill(away)
-    process.wait_for("the log is gone", 60, function()
+    process.wait_for("the missed entries are compacted", 60, function()
         return c:must(c:leader(), "status").snapshot > seen + 50
     end)
     c:start(away)
-    process.wait_for("it has caught up", 60, function()
+    process.wait_for("the node catches up", 60, function()
         local status, ahead = c:json(away, "status"), c:must(c:leader(), "status")
         return status and status.applied + 100 >= ahead.applied, status and status.applied
     end)
     return away
 end
 
-describe("a cluster that is asked for the wrong thing", function()
+describe("membership commands on an idle cluster", function()
     local c, last
     setup(function()
         c = cluster.new()
@@ -38,19 +38,19 @@ describe("a cluster that is asked for the wrong thing", function()
         assert.truthy(why:find("nothing was changed", 1, true), why)
     end
 
-    it("refuses what is no address, at once", function()
+    it("reject an invalid address immediately", function()
         refused("BADARG", "not an address", "add-node", "foo")
         refused("BADARG", "not an address", "add-node", "localhost:99999")
         refused("BADARG", "not an address", "remove-node", ":6000")
     end)
 
-    it("asks for the address that is missing", function()
+    it("report a missing address", function()
         local reply, why = members.ask(c, 1, "add-node")
         assert.is_nil(reply)
         assert.truthy(why:find("^BADARG add%-node needs"), why)
     end)
 
-    it("refuses members, under every spelling, and itself", function()
+    it("reject adding an existing member, however its address is spelled", function()
         refused("CONFLICT", "already a member", "add-node", c.nodes[1].address)
         refused("CONFLICT", "already a member", "add-node", c.nodes[2].address)
         refused("CONFLICT", "already a member", "add-node", "127.0.0.1:" .. c.nodes[1].port)
@@ -61,12 +61,12 @@ describe("a cluster that is asked for the wrong thing", function()
         refused("CONFLICT", "already a member", "replace-node", c.nodes[1].address, c.nodes[2].address)
     end)
 
-    it("refuses to remove or replace a stranger, and names the members", function()
+    it("reject removing or replacing a non-member, and list the members", function()
         refused("NOTFOUND", "the members are localhost", "remove-node", "localhost:1")
         refused("NOTFOUND", "the members are localhost", "replace-node", "localhost:1", "localhost:2")
     end)
 
-    it("ends after its time when nobody, or no node, answers at the address", function()
+    it("time out when no Usher node responds at the address", function()
         refused("NOTFOUND", "no such host", "add-node", "no-such-host.invalid:6000", "--timeout", "3")
         refused("NOTFOUND", "no answer", "add-node", "localhost:" .. cluster.free_port(), "--timeout", "2")
         local silent = assert(socket.bind("127.0.0.1", 0))
@@ -84,7 +84,7 @@ describe("a cluster that is asked for the wrong thing", function()
                 client:send("HTTP/1.1 400 Bad Request\r\n\r\n")
                 client:close()
             end]]):format(web) })
-        process.wait_for("it listens", 10, function()
+        process.wait_for("the server listens", 10, function()
             local client = socket.connect("127.0.0.1", web)
             if client then client:close() end
             return client ~= nil
@@ -93,7 +93,7 @@ describe("a cluster that is asked for the wrong thing", function()
         other:kill()
     end)
 
-    it("refuses a node of another cluster and one with another secret", function()
+    it("reject a node of another cluster, and one with a different secret", function()
         local other = cluster.new { n = 1 }
         refused("CONFLICT", "belongs to another cluster", "add-node", other.nodes[1].address)
         refused("CONFLICT", "advertises the address localhost", "add-node", "127.0.0.1:" .. other.nodes[1].port)
@@ -104,21 +104,21 @@ describe("a cluster that is asked for the wrong thing", function()
         other:close()
     end)
 
-    it("has logged nothing for any of that", function()
+    it("write no log entries for any of these rejections", function()
         local seen = c:must(1, "status").last
-        assert.is_true(seen - last <= 2, ("%d entries"):format(seen - last)) -- an election at most
+        assert.is_true(seen - last <= 2, ("%d entries"):format(seen - last)) -- At most an election's entries.
         local voters, learners = members.voters(c, 1)
         assert.same({ 3, 0 }, { #voters, learners })
     end)
 
-    it("shows voters and quorum before, after, and after one more failure", function()
+    it("show voters and quorum before, after, and after one more failure with --dry-run", function()
         local rows = members.must(c, 2, "add-node", "localhost:1", "--dry-run")
         assert.same({ 3, 4, 4 }, { rows[1].voters, rows[2].voters, rows[3].voters })
         assert.same({ 2, 3, 3 }, { rows[1].quorum, rows[2].quorum, rows[3].quorum })
         assert.is_true(rows[3].serves)
     end)
 
-    it("hands leadership to whom it is told, and to anybody", function()
+    it("transfer leadership to a given node, or to any other", function()
         for i = 1, 3 do
             local reply = members.must(c, i % 3 + 1, "transfer-leader", c.nodes[i].address)
             assert.equal(c.nodes[i].address, reply.leader)
@@ -128,7 +128,7 @@ describe("a cluster that is asked for the wrong thing", function()
         assert.not_equal(c.nodes[3].address, reply.leader)
     end)
 
-    it("drains a node: it does not lead and takes no work until told otherwise", function()
+    it("drain a node, so that it neither leads nor serves requests until `drain off`", function()
         local leader = c:leader()
         local reply = members.must(c, leader, "drain")
         assert.is_true(reply.draining)
@@ -143,21 +143,21 @@ describe("a cluster that is asked for the wrong thing", function()
         c:ready()
     end)
 
-    it("gives up without harm when whoever asked goes away", function()
+    it("cancel a change cleanly when the client is interrupted", function()
         local address = "localhost:" .. cluster.free_port()
         local asking = process.start({ cluster.usher, "add-node", address, "--at", c:addresses() },
             { out = c.dir .. "/asking" })
-        process.wait_for("it waits", 20, function() return asking:output():find("waiting for", 1, true) end)
+        process.wait_for("add-node waits", 20, function() return asking:output():find("waiting for", 1, true) end)
         local began = process.now()
         asking:signal("sigint")
         assert.not_equal(0, asking:wait(20))
         assert.is_true(process.now() - began < 5)
         assert.truthy(asking:output():find("interrupted: .*`nodes` shows the members"), asking:output())
-        assert.truthy(members.must(c, 2, "transfer-leader", c.nodes[1].address)) -- the next change is taken
+        assert.truthy(members.must(c, 2, "transfer-leader", c.nodes[1].address)) -- The next change works.
         assert.equal(3, #members.voters(c, 1))
     end)
 
-    it("tells how it is: leader, nodes, status, health, doctor, from any node", function()
+    it("report leader, nodes, status, health and doctor from any node", function()
         for i = 1, 3 do
             assert.equal(c.nodes[c:leader()].address, c:must(i, "leader").leader)
             assert.equal(3, #c:must(i, "nodes"))
@@ -165,7 +165,7 @@ describe("a cluster that is asked for the wrong thing", function()
             assert.same({ "ok", 3, 3, 2, 1 },
                 { health.status, health.voters, health.reachable, health.quorum, health.failures_left })
             assert.is_true(health.commit_ms > 0)
-            process.wait_for("every node has told how it is", 10, function()
+            process.wait_for("every node reports its status", 10, function()
                 local told = 0
                 for _, row in ipairs(c:must(i, "status", "--cluster")) do told = told + (row.version and 1 or 0) end
                 return told == 3
@@ -183,7 +183,7 @@ end)
 describe("a cluster under load", function()
     local c, load
     setup(function()
-        local extra = "snapshot_bytes = 65536" -- about one a second
+        local extra = "snapshot_bytes = 65536" -- About one snapshot per second.
         c = cluster.new { profile = extra }
         c.extra = extra
         members.stage(c)
@@ -191,7 +191,7 @@ describe("a cluster under load", function()
     end)
     teardown(function() c:close() end)
 
-    it("grows by a node that starts late, and by one that is up", function()
+    it("adds a node that starts late, and one that is already running", function()
         local four, five = members.another(c), members.another(c)
         c:start(five)
         local client = assert(c:connect(1, 90))
@@ -203,18 +203,18 @@ describe("a cluster under load", function()
         client:close()
     end)
 
-    it("loses its leader by remove-node, which tells it so", function()
+    it("removes its own leader, which learns that it was removed", function()
         local leader = c:leader()
         local reply = members.must(c, leader, "remove-node", c.nodes[leader].address)
         assert.equal(4, reply.voters)
-        process.wait_for("it knows", 20, function() return c:must(leader, "status").role == "removed" end)
-        -- with its old disk it comes back, twice, once after a restart
+        process.wait_for("it sees its removal", 20, function() return c:must(leader, "status").role == "removed" end)
+        -- The node rejoins twice with its old data, the second time after a restart.
         members.must(c, leader % 5 + 1, "add-node", c.nodes[leader].address)
-        process.wait_for("it is back", 20, function() return c:must(leader, "status").role ~= "removed" end)
+        process.wait_for("it rejoins", 20, function() return c:must(leader, "status").role ~= "removed" end)
         members.must(c, leader, "remove-node", c.nodes[leader].address)
         c:stop(leader)
         c:start(leader)
-        process.wait_for("it is told again", 30, function()
+        process.wait_for("the node learns of its removal again", 30, function()
             local status = c:json(leader, "status")
             return status and status.role == "removed"
         end)
@@ -228,7 +228,7 @@ describe("a cluster under load", function()
         c:kill(i)
         assert(os.execute(("test -d '%s/default/%s' && rm -rf '%s/default/%s'"):format(c.dir, address, c.dir, address)))
         c:start(i)
-        process.wait_for("it is told what to run", 30, function()
+        process.wait_for("the node logs the command to run", 30, function()
             local log = c.nodes[i].process:output()
             return log:find("usher replace-node " .. address .. " " .. address, 1, true), log
         end)
@@ -237,13 +237,13 @@ describe("a cluster under load", function()
         members.wait_voters(c, i, { 1, 2, 3, 4, 5 })
     end)
 
-    it("removes a dead node, and one that comes back to learn of it", function()
+    it("removes a dead node, which learns of its removal when it restarts", function()
         local dead = c:follower()
         c:kill(dead)
         local reply = members.must(c, c:leader(), "remove-node", c.nodes[dead].address)
         assert.equal(4, reply.voters)
         c:start(dead)
-        process.wait_for("it learns of it", 30, function()
+        process.wait_for("the node learns of its removal", 30, function()
             local status = c:json(dead, "status")
             return status and status.role == "removed"
         end)
@@ -252,7 +252,7 @@ describe("a cluster under load", function()
 
     it("brings back a node after the log was compacted", function() miss_the_log(c) end)
 
-    it("takes two changes at once, from two nodes", function()
+    it("accepts two concurrent changes from two nodes", function()
         local six, seven = members.another(c), members.another(c)
         c:start(six)
         c:start(seven)
@@ -269,7 +269,7 @@ describe("a cluster under load", function()
     it("shrinks from 7 to 3 while leaders are killed", function()
         for i = 7, 4, -1 do
             local leader = c:leader()
-            local by = leader % i + 1 -- any that runs; those above i are stopped by now
+            local by = leader % i + 1 -- Any running node; those above i are already stopped.
             local client = assert(c:connect(by, 90))
             client:send("remove-node", c.nodes[i].address)
             if leader ~= by and leader ~= i then
@@ -280,21 +280,21 @@ describe("a cluster under load", function()
             assert.truthy(reply, tostring(why) .. "\n" .. c:logs())
             client:close()
             c:stop(i)
-            c:ready() -- a leader that is not back yet counts as unreachable, and the next change is refused
+            c:ready() -- Without this wait, the restarting node counts as unreachable and the next change is rejected.
         end
         c.n = 3
         members.wait_voters(c, 1, { 1, 2, 3 })
         c:ready()
     end)
 
-    it("has lost no acknowledged booking", function()
+    it("loses no acknowledged booking", function()
         local n = load:check()
         assert.is_true(n > 100, ("only %d bookings"):format(n))
     end)
 end)
 
 describe("a first start with profiles that differ", function()
-    it("founds nothing, shows both lists, and goes on when they are mended", function()
+    it("does not bootstrap, shows both node lists, and continues once they match", function()
         local c = cluster.new { n = 2, start = false }
         finally(function() c:close() end)
         local right = c.config
@@ -304,7 +304,7 @@ describe("a first start with profiles that differ", function()
             c.nodes[1].address, c.nodes[2].address, c.dir))
         c:start(2)
         for i = 1, 2 do
-            process.wait_for("it shows both lists", 30, function()
+            process.wait_for("the node shows both lists", 30, function()
                 local status = c:json(i, "status")
                 local waiting = status and status.waiting or ""
                 return waiting:find("the lists of nodes differ: this node has .-; the peer has ")
@@ -323,7 +323,7 @@ describe("a first start with profiles that differ", function()
 end)
 
 describe("a cluster under full load", function()
-    it("takes a node back that was away for so long that it needs a snapshot", function()
+    it("catches up a node that was down so long that it needs a snapshot", function()
         local c = cluster.new { profile = "snapshot_bytes = 1048576" }
         local load = process.start({ cluster.usher, "bench", "--clients", "64", "--seconds", "100", "--at",
             c:addresses() }, { out = c.dir .. "/bench.log" })
@@ -357,7 +357,7 @@ describe("a cluster of two", function()
         end
         c:kill(left)
         c:start(left)
-        process.wait_for("it serves alone", 30, function() return c:json(left, "book", "1", "ann", "A2") end)
+        process.wait_for("the last node is ready", 30, function() return c:json(left, "book", "1", "ann", "A2") end)
         members.must(c, left, "add-node", c.nodes[leader].address)
         members.wait_voters(c, leader, { 1, 2 })
         assert.equal(2, c:must(leader, "event", "1", "--linearizable").counts.booked)

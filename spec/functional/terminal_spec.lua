@@ -1,4 +1,4 @@
---- The console as a person has it: the real program in a real terminal (tmux), keys and all.
+--- Tests the console as a person uses it: the real binary in a real terminal (tmux), driven by keystrokes.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local terminal = require "spec.support.terminal"
@@ -6,7 +6,7 @@ local uv = require "luv"
 
 local usher = cluster.usher:sub(1, 1) == "/" and cluster.usher or uv.cwd() .. "/" .. cluster.usher
 
---- Names of a hall and people that are not ASCII, one of them twice as wide.
+--- Characters that are two columns wide in a terminal.
 local WIDE = "日本"
 
 describe("the console in a terminal", function()
@@ -19,7 +19,7 @@ describe("the console in a terminal", function()
     end)
     teardown(function() c:close() end)
     before_each(function()
-        for i = 1, 3 do -- whatever an earlier test left
+        for i = 1, 3 do -- Undo any failure that an earlier test injected.
             if c.nodes[i].paused then c:resume(i) end
             if not c:running(i) then c:start(i) end
         end
@@ -42,14 +42,14 @@ describe("the console in a terminal", function()
         return t
     end
 
-    --- Waits for an idle prompt: nothing behind it.
+    --- Waits for a prompt with nothing typed after it.
     local function idle(seconds)
         return t:wait_last(function(line) return line:find("^%S+@default>$") or line == "not connected>" end, seconds)
     end
 
     local function prompts() return select(2, t:screen(true):gsub("@default>", "")) end
 
-    --- Types a line and waits for the prompt behind its answer.
+    --- Types a line, waits for the next prompt, and returns the screen including scrollback.
     local function run(line)
         local before = prompts()
         t:line(line)
@@ -59,7 +59,7 @@ describe("the console in a terminal", function()
         return t:screen(true)
     end
 
-    it("names the node, its role and the profile, and runs commands and Lua", function()
+    it("shows the node, its role and the profile in the prompt, and runs commands and Lua", function()
         open()
         assert.truthy(t:last():find("^node[012]%([a-z]+%)@default>$"), t:last())
         local screen = run("hold gala ann A1 A2 --ttl 20m")
@@ -68,7 +68,7 @@ describe("the console in a terminal", function()
         assert.truthy(run("x + 22"):find("\n42\n", 1, true))
     end)
 
-    it("is dim in its hints only, not behind them", function()
+    it("dims only its hints, not the output after them", function()
         open { env = { TERM = "xterm-256color" } }
         t:type "hold "
         t:wait "EVENT CUSTOMER"
@@ -97,7 +97,7 @@ describe("the console in a terminal", function()
         t:wait "43"
     end)
 
-    it("leaves the keys to the shell when its node runs in the background", function()
+    it("leaves the keyboard to the shell when its node runs in the background", function()
         local port = cluster.free_port()
         cluster.write(state .. "/one.lua", ('return { default = { nodes = { "localhost:%d" } } }'):format(port))
         t = terminal.start({ "bash", "--norc", "-i" }, { dir = state, env = { XDG_STATE_HOME = state } })
@@ -110,7 +110,7 @@ describe("the console in a terminal", function()
         t:wait "over 2"
     end)
 
-    it("names the profile of the node, not one of this machine's that nobody asked for", function()
+    it("shows the node's profile in the prompt, not the local default", function()
         local own = cluster.new { n = 1, start = false }
         cluster.write(own.config, ("return { default = { 'localhost:1' }, two = { nodes = { %q }, data = %q } }")
             :format(own.nodes[1].address, own.dir))
@@ -120,7 +120,7 @@ describe("the console in a terminal", function()
         own:close()
     end)
 
-    it("joins the lines of a statement behind another prompt, and errors show their place", function()
+    it("continues a multi-line statement at a second prompt, and shows line numbers in errors", function()
         open()
         t:line("function twice(n)")
         t:wait_last("...>")
@@ -133,14 +133,14 @@ describe("the console in a terminal", function()
         assert.truthy(run("= 1 + + 2"):find("console:1: unexpected symbol near '+'", 1, true))
     end)
 
-    it("asks for no more lines when a program that reads files refuses its words", function()
+    it("does not wait for more lines when a command that reads files rejects its arguments", function()
         open()
         cluster.write(state .. "/mine.lua", "return policy { name = 'mine' }")
         assert.truthy(run("policy diff " .. state .. "/mine.lua | head"):find("BADARG", 1, true))
         assert.truthy(run("= 6 * 7"):find("\n42\n", 1, true), t:screen())
     end)
 
-    it("keeps lines of any length in its history, also those that just fill a buffer", function()
+    it("keeps lines of any length in its history, including those that exactly fill a buffer", function()
         local lines = {}
         for length = 1, 200 do lines[length] = ("x = '%s'\n"):format(("a"):rep(length)) end
         open():paste(table.concat(lines) .. "= #x * 1000\n")
@@ -149,7 +149,7 @@ describe("the console in a terminal", function()
         for _, line in ipairs(lines) do assert.equal(line, history:read "L") end
     end)
 
-    it("shows a command's help for a lone ? behind it, and neither asks nor runs", function()
+    it("shows help for `COMMAND ?` without prompting or running the command", function()
         open()
         for _, word in ipairs { "hold", "best", "cancel", "drain" } do
             assert.truthy(run(word .. " ?"):find("\nusage: " .. word .. " ", 1, true) or
@@ -159,7 +159,7 @@ describe("the console in a terminal", function()
         assert.is_nil(t:screen(true):find("canceled; nothing was done", 1, true))
     end)
 
-    it("asks for what a command needs that was deployed meanwhile", function()
+    it("prompts for the arguments of a command that was deployed during the session", function()
         open()
         local bundle = [[return policy { commands = { command { name = "enter", group = "doors", summary = "Count",
             args = { { "door", "int" }, { "who", "string", help = "whom" } },
@@ -178,7 +178,7 @@ describe("the console in a terminal", function()
         c:must(2, "policy", "rollback")
     end)
 
-    it("completes commands, events, seats, options, orders, nodes, Lua names and fields by Tab", function()
+    it("completes commands, events, seats, options, orders, nodes, Lua names and fields with Tab", function()
         open()
         local function tab(typed, expected)
             t:type(typed)
@@ -189,7 +189,7 @@ describe("the console in a terminal", function()
         end
         tab("tran", "transfer-leader")
         tab("event ga", "event gala")
-        tab("hold gala ann A1", "hold gala ann A1") -- several: the common part stays
+        tab("hold gala ann A1", "hold gala ann A1") -- With several matches, only the common prefix is completed.
         tab("hold gala ann Ö12", "hold gala ann Ö12")
         tab("hold gala ann A3 --met", "hold gala ann A3 --metadata")
         tab("transfer-leader localhost:" .. tostring(c.nodes[1].port), "transfer-leader " .. c.nodes[1].address)
@@ -211,10 +211,10 @@ describe("the console in a terminal", function()
         t:type("bob ")
         t:press("Tab", "Tab")
         local screen = t:wait("Ö11", 10)
-        assert.truthy(screen:find("A12", 1, true), screen) -- the list of free seats
+        assert.truthy(screen:find("A12", 1, true), screen) -- A second Tab lists the free seats.
     end)
 
-    it("completes what a command of one's own completes", function()
+    it("completes the arguments of a custom command", function()
         local path = c.dir .. "/own.lua"
         cluster.write(path, [[return command { name = "paint", kind = "node", group = "test", access = "operator",
             summary = "Paints", example = "paint crimson",
@@ -230,7 +230,7 @@ describe("the console in a terminal", function()
         own:close()
     end)
 
-    it("shows what may follow while a line is typed, as far as there is room", function()
+    it("hints at the remaining arguments while a line is typed", function()
         open()
         t:type("hold ")
         t:wait("EVENT CUSTOMER SEAT... [--ttl D]")
@@ -239,12 +239,12 @@ describe("the console in a terminal", function()
             local last = screen:match("([^\n]*)\n$")
             return last:find("SEAT... [--ttl D]", 1, true) and not last:find("CUSTOMER", 1, true)
         end)
-        t:press("Enter") -- and it does not stay behind
+        t:press("Enter") -- The hint must disappear.
         t:wait(function(screen) return not screen:find("SEAT...", 1, true) end)
         t:press("C-c")
     end)
 
-    it("asks for missing arguments; empty or cancel leaves", function()
+    it("prompts for missing arguments, and aborts on an empty line or `cancel`", function()
         open()
         t:line("book")
         t:wait("event: the event's ID")
@@ -264,18 +264,18 @@ describe("the console in a terminal", function()
         end
     end)
 
-    it("says what a misspelt command or option may have meant", function()
+    it("suggests a correction for a misspelled command or option", function()
         open()
         assert.truthy(run("hodl gala ann A7"):find("there is no command `hodl`; did you mean `hold`?", 1, true))
         assert.truthy(run("evnts"):find("did you mean `events`?", 1, true))
         assert.truthy(run("hold gala ann A7 --tll 5m"):find("--ttl", 1, true))
         assert.truthy(run("help hodl"):find("did you mean `hold`?", 1, true))
         t:resize(50, 30)
-        local screen = run("order 7H2K extra") -- broken between words
+        local screen = run("order 7H2K extra") -- The message wraps between words.
         assert.truthy(screen:find("\nBADARG unexpected extra argument 'extra'; usage:\norder ORDER\n", 1, true), screen)
     end)
 
-    it("keeps its history over sessions, several lines as one entry, and searches it; no secrets", function()
+    it("keeps a searchable history across sessions, with multi-line entries and no secrets", function()
         open()
         t:line("for i = 1, 2 do")
         t:wait_last("...>")
@@ -291,7 +291,7 @@ describe("the console in a terminal", function()
         local text = file:read("a")
         file:close()
         assert.is_nil(text:find("SESAME", 1, true))
-        assert.equal(384, uv.fs_stat(path).mode % 512) -- 0600
+        assert.equal(384, uv.fs_stat(path).mode % 512) -- Mode 0600.
         t:close()
         open()
         t:press("Up")
@@ -309,7 +309,7 @@ describe("the console in a terminal", function()
         assert.truthy(run("history 3"):find("= answer", 1, true))
     end)
 
-    it("clears the line on Ctrl-C at the prompt and leaves on Ctrl-D; the node serves on", function()
+    it("clears the line on Ctrl-C and exits on Ctrl-D, while the node keeps running", function()
         open()
         t:type("hold gala ann A1")
         t:press("C-c")
@@ -324,7 +324,7 @@ describe("the console in a terminal", function()
         assert.truthy(c:must(1, "status").role)
     end)
 
-    it("ends only the running statement on Ctrl-C: a loop for ever, a sleep, a watch", function()
+    it("interrupts only the running statement on Ctrl-C: an endless loop, a sleep or a watch", function()
         local function at_work() return #c:must(1, "ps") + #c:must(2, "ps") + #c:must(3, "ps") > 0 end
         open()
         run("kept = 'kept'")
@@ -339,26 +339,26 @@ describe("the console in a terminal", function()
             assert.truthy(t:screen():find("interrupted", 1, true), t:screen())
         end
         assert.truthy(run("= kept"):find("\nkept\n", 1, true))
-        process.wait_for("nothing is left at work", 10, function() return not at_work() end)
+        process.wait_for("no task is left", 10, function() return not at_work() end)
     end)
 
-    it("says what it waits for on a second Ctrl-C and gives up on a third, when the node is stuck", function()
+    it("with a stuck node, explains the wait on a second Ctrl-C and gives up on a third", function()
         local leader = c:leader()
         local stuck = leader % 3 + 1
         open { addresses = c.nodes[stuck].address .. "," .. c.nodes[leader].address }
-        run("= 0") -- the session is there, and so is what the console asks its node at first
+        run("= 0") -- Ensures that the session is open and the console's initial queries are done.
         c:pause(stuck)
         t:line_taken("= 1")
         t:press("C-c")
         t:interrupt("waiting for " .. c.nodes[stuck].address .. " to stop `= 1`")
         t:interrupt("stopped waiting")
         c:resume(stuck)
-        t:line("= 6 * 7") -- the prompt names another node meanwhile, so its prompts are not counted
+        t:line("= 6 * 7") -- run() cannot count prompts here, because the prompt switches to another node.
         t:wait("\n42\n")
         idle()
     end)
 
-    it("shows the new role, says when it is not connected and reconnects by itself to another node", function()
+    it("updates the role, shows when it is disconnected, and reconnects automatically", function()
         local leader = c:leader()
         open { addresses = c.nodes[leader].address .. "," .. c.nodes[leader % 3 + 1].address }
         t:wait(("node%d(leader)@default>"):format(leader - 1))
@@ -384,7 +384,7 @@ describe("the console in a terminal", function()
         alone:close()
     end)
 
-    it("takes a paste of 1,000 lines, whole and in order", function()
+    it("runs a paste of 1,000 lines completely and in order", function()
         open { height = 50 }
         local lines = { "seen = {}" }
         for i = 1, 999 do lines[#lines + 1] = ("seen[#seen + 1] = %d"):format(i) end
@@ -395,10 +395,10 @@ describe("the console in a terminal", function()
         assert.truthy(t:screen():find("\nsum%s+499500\n"), t:screen())
     end)
 
-    it("takes a marked paste: lines with a `local` as one statement, tabs as blanks, no end without Enter", function()
+    it("handles a bracketed paste: `local` spans lines, tabs are spaces, the last line waits", function()
         open()
         t:paste("a = 20\nlocal b = a + 1\nlocal c = b * 2\nc\nhold matinee\tpia\tA9\nprint('all', a)\norders", true)
-        t:wait(function(now) return now:find "\nall%s+20\n" end) -- of the last whole line
+        t:wait(function(now) return now:find "\nall%s+20\n" end) -- Output of the last complete line.
         t:wait_last(function(line) return line:find "@default> orders" end)
         local screen = t:screen(true)
         assert.truthy(screen:find("...> c\n42\n", 1, true), screen)
@@ -413,7 +413,7 @@ describe("the console in a terminal", function()
         assert.truthy(t:screen():find("`gone` is local to that line", 1, true), t:screen())
     end)
 
-    it("moves by word, to the ends and through earlier lines; keys that it does not know do nothing", function()
+    it("moves by word, to either end and through history, and ignores unknown keys", function()
         open()
         run "= 'first'"
         run "= 'other'"
@@ -433,23 +433,23 @@ describe("the console in a terminal", function()
         t:wait_last(function(line) return line:find("> = 'first'$") end)
     end)
 
-    it("takes the text of a file for an argument, as a shell's command does", function()
+    it("reads an @FILE argument as the command line does", function()
         open()
         cluster.write(state .. "/hall.txt", "A 1-4\nB 1-4\n")
         assert.truthy(run("add-chart of-file @" .. state .. "/hall.txt"):find "seats%s+8")
         assert.truthy(run("add-chart no-file @" .. state .. "/none.txt"):find("write @@ for a literal @", 1, true))
-        assert.truthy(run("hold gala @handle A11"):find "customer%s+@handle") -- an id, and no such file
+        assert.truthy(run("hold gala @handle A11"):find "customer%s+@handle") -- No such file exists, so it is an ID.
         assert.truthy(run("hold gala @@other A12"):find "customer%s+@other")
     end)
 
-    it("edits and shows names of any alphabet, and keeps columns straight", function()
+    it("edits and shows names in any alphabet, and keeps columns aligned", function()
         open { width = 200 }
         local before = prompts()
         t:type("hold gala zoé" .. WIDE .. "x Ö3")
-        t:press("Left", "Left", "Left", "BSpace") -- over the blank, drops the x
+        t:press("Left", "Left", "Left", "BSpace") -- Moves left past the space and deletes the x.
         t:wait("zoé" .. WIDE .. " Ö3")
         t:press("Enter")
-        process.wait_for("the answer", 20, function() return prompts() > before end)
+        process.wait_for("the response", 20, function() return prompts() > before end)
         assert.truthy(t:screen():find("customer%s+zoé" .. WIDE), t:screen())
         c:must(1, "hold", "gala", "bob", "Ö4")
         local screen = run("orders --event gala --status held")
@@ -460,7 +460,7 @@ describe("the console in a terminal", function()
         assert.equal(column(wide), column(narrow), screen)
     end)
 
-    it("fits a terminal of 20 columns, with colours and without", function()
+    it("fits a terminal of 20 columns, with and without colors", function()
         c:must(1, "add-event", "small", "hall")
         open { width = 20, height = 60, env = { NO_COLOR = "1" }, prompt = "t>" }
         t:line("seats small --full")
@@ -473,7 +473,7 @@ describe("the console in a terminal", function()
         t:line("seats small --full")
         t:wait("A  . . . . . . . . . . . .", 10)
         t:line("help cluster")
-        t:wait("status of this node or of all") -- broken between words
+        t:wait("status of this node or of all") -- The text wraps between words.
         t:close()
         open { width = 60, height = 40 }
         t:line("seats small --full")
@@ -481,7 +481,7 @@ describe("the console in a terminal", function()
         assert.truthy(t:screen(false, true):find("\27%[32m"), "a terminal has colours")
     end)
 
-    it("shows a long answer page by page; q leaves", function()
+    it("pages a long response, and q quits the pager", function()
         local rows = {}
         for i = 1, 60 do rows[i] = ('{"row":"R%d","seats":4}'):format(i) end
         c:must(1, "add-event", "long", "[" .. table.concat(rows, ",") .. "]")
@@ -496,7 +496,7 @@ describe("the console in a terminal", function()
         assert.is_nil(t:screen():find("R60", 1, true))
     end)
 
-    it("leaves the pages of a one-shot by Ctrl-C, and the terminal as it was", function()
+    it("quits the command line's pager on Ctrl-C and restores the terminal", function()
         t = terminal.start({ "/bin/sh", "-c", "trap : INT; " .. usher .. " commands -w lua; stty" },
             { dir = state, env = { USHER_ADDR = c:addresses() } })
         t:wait("lines: Space: next page")
@@ -506,7 +506,7 @@ describe("the console in a terminal", function()
         assert.is_nil(t:screen():find("-echo ", 1, true), t:screen())
     end)
 
-    it("asks before something dangerous; --yes answers it in advance", function()
+    it("asks for confirmation of a dangerous command, unless --yes is given", function()
         c:must(1, "add-event", "doomed", "hall")
         c:must(1, "book", "doomed", "ann", "A1")
         open()
@@ -519,7 +519,7 @@ describe("the console in a terminal", function()
         assert.truthy(screen:find("removed%s+true"), screen)
     end)
 
-    it("draws a watched map in place and leaves it on Ctrl-C", function()
+    it("redraws a watched seat map in place, and stops on Ctrl-C", function()
         open { width = 60, height = 40 }
         t:line("watch matinee")
         t:wait("watching; press Ctrl-C to stop")
@@ -549,7 +549,7 @@ describe("the console in a terminal", function()
 end)
 
 describe("the terminal of a node", function()
-    it("has a console that leaves on Ctrl-D and says how to stop the node; nothing there stops it", function()
+    it("has a console that cannot stop the node, and explains how to after Ctrl-D", function()
         local dir = uv.cwd() .. "/" .. cluster.directory()
         local port = cluster.free_port()
         cluster.write(dir .. "/config.lua", ('return { default = { nodes = { "localhost:%d" }, data = %q } }'):format(
@@ -568,14 +568,14 @@ describe("the terminal of a node", function()
             local status = process.run({ usher, "run", "--at", "localhost:" .. port, "-" },
                 { input = "log.info('said aloud')" })
             assert.equal(0, status)
-            t:wait_last("node0(leader)@default> = 6 *") -- again, below what was logged
+            t:wait_last("node0(leader)@default> = 6 *") -- The prompt is redrawn below the log line.
             assert.truthy(t:screen():find("said aloud\nnode0(leader)@default> = 6 *", 1, true), t:screen())
             assert.is_nil(t:screen():find("> = 6 *2", 1, true), t:screen())
             t:line(" 8")
             t:wait("\n48\n")
             t:press("C-d")
             t:wait("Ctrl-C to stop it")
-            local reply = process.wait_for("it serves", 10, function()
+            local reply = process.wait_for("the node responds", 10, function()
                 local client = require "spec.support.resp".connect(port)
                 return client and client:call("ping")
             end)
@@ -588,7 +588,7 @@ describe("the terminal of a node", function()
         if not ok then error(err, 0) end
     end)
 
-    it("has a console for one of the profile's users, where it has some", function()
+    it("needs --user for a console if the profile has users", function()
         local dir = uv.cwd() .. "/" .. cluster.directory()
         cluster.write(dir .. "/config.lua", ([[return { default = { nodes = { "localhost:%d" }, data = %q,
             users = { boss = { password = "boss-secret", access = "admin" } } } }]]):format(

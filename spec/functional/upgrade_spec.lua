@@ -1,13 +1,14 @@
---- A cluster whose policy was deployed by an older program, and does not load in this one any more:
---- it would be a house without rules, so nothing is sold until the policy is mended.
+--- Tests a policy that an older version deployed and that no longer loads. Selling without its rules would be unsafe,
+--- so nothing is sold until a working policy is deployed.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
-describe("a policy that does not load any more", function()
+describe("a policy that no longer loads", function()
     local c
     setup(function()
         c = cluster.new { n = 1, start = false }
-        -- A backup by the program of 2026-11: its rules had names, which was taken for no rules at all.
+        -- An older version made this backup. Its policy has `rules` keyed by name, which that version treated as no
+        -- rules.
         local data = c.dir .. "/default/" .. c.nodes[1].address
         local status, _, err = c:run("restore", "spec/data/lax-policy.backup", "--file", c.config, "--data", data)
         assert.equal(0, status, err)
@@ -16,7 +17,7 @@ describe("a policy that does not load any more", function()
     end)
     teardown(function() c:close() end)
 
-    it("sells nothing, and says why in the log", function()
+    it("sells nothing, and logs why", function()
         for _, line in ipairs { "book 1 bob A3", "hold 1 bob A3", "best 1 bob 1" } do
             local reply, why = c:call(1, line:match("(%S+) (%S+) (%S+) (%S+)"))
             assert.is_nil(reply)
@@ -33,8 +34,8 @@ describe("a policy that does not load any more", function()
         end
     end
 
-    it("is an error to doctor, with the line and the way out", function()
-        local row = process.wait_for("the node has told", 10, function()
+    it("is reported by doctor as an error, with the line and advice", function()
+        local row = process.wait_for("doctor reports the error", 10, function()
             local found = doctor()
             return found.status == "error" and found
         end)
@@ -43,13 +44,13 @@ describe("a policy that does not load any more", function()
         assert.matches("`policy show 1`.*`policy rollback`", row.advice)
     end)
 
-    it("is mended by a deploy", function()
+    it("is fixed by deploying a new policy", function()
         c:must(1, "policy", "deploy", "return policy { name = 'mended' }")
         process.wait_for("it is active", 10, function() return (c:call(1, "book", "1", "bob", "A3")) end)
         process.wait_for("the hold has expired", 10, function()
             return c:must(1, "seats", "1").counts.held == 0
         end)
-        process.wait_for("doctor is content", 10, function()
+        process.wait_for("doctor reports no error", 10, function()
             local row = doctor()
             return row.status == "ok" and row.text == "mended, version 2, loaded on all 1", row.text
         end)

@@ -1,9 +1,9 @@
---- The waiting list on a live cluster: offers are made by the leader, whoever was asked, run out by the
---- cluster's time, and survive the leader.
+--- Tests the waiting list on a live cluster. The leader makes the offers, whichever node received the request. Offers
+--- expire by the cluster's clock, and the list survives a failover.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
--- Whoever is called r... is refused, and to find that out takes long.
+-- This policy rejects customers whose names start with "r", and is deliberately slow to do so.
 local POLICY = [[return policy { name = "waits", wait_ttl = "3s", rules = { function(_, ask)
     if ask.customer:sub(1, 1) ~= "r" then return true end
     for _ = 1, 1500000 do end
@@ -28,12 +28,12 @@ describe("a waiting list on a cluster", function()
 
     local function orders_of(customer) return c:must(1, "orders", "--customer", customer) end
 
-    it("passes a seat from one to the next as offers run out", function()
+    it("offers a seat to the next customer when an offer expires", function()
         for i, who in ipairs { "ann", "bob" } do
             assert.equal(i, c:must(i, "wait", "1", who, "1").place)
         end
         c:must(3, "cancel-seat", "1", "A1")
-        process.wait_for("bob has the offer that ann let go", 30, function()
+        process.wait_for("bob gets the offer after ann's expires", 30, function()
             local ann, bob = orders_of("ann")[1], orders_of("bob")[1]
             return ann and ann.status == "expired" and bob and bob.seats[1].seat == "A1"
         end)
@@ -43,11 +43,11 @@ describe("a waiting list on a cluster", function()
         assert.same({}, c:must(2, "waits", "1", "--linearizable"))
     end)
 
-    it("comes to everybody by itself, though one transaction is not enough", function()
+    it("reaches every customer automatically, even if that takes several transactions", function()
         for i = 1, 8 do c:must(1, "wait", "1", "r" .. i, "1") end
         local fay = c:must(1, "wait", "1", "fay", "1")
         assert.equal(9, fay.place)
-        process.wait_for("fay, behind all who are refused, has the seat", 20, function()
+        process.wait_for("fay gets the seat after the rejected customers", 20, function()
             return orders_of("fay")[1] ~= nil
         end)
         local rows = c:must(1, "log", ("%d..%d"):format(fay.index + 1, c:must(1, "event", "1").index))
@@ -58,7 +58,7 @@ describe("a waiting list on a cluster", function()
         end)
     end)
 
-    it("keeps the line when the leader dies, and gives the seat through the new one", function()
+    it("survives a failover, and the new leader offers the seat", function()
         c:must(1, "book", "1", "eve", "A1")
         c:must(1, "wait", "1", "cid", "2")
         c:must(1, "wait", "1", "dan", "1")
@@ -69,7 +69,7 @@ describe("a waiting list on a cluster", function()
             return c:json(other, "cancel-seat", "1", "A1", "--request", "give-A1")
         end)
         assert.equal("eve", order.customer)
-        process.wait_for("dan, who fits, is served", 20, function()
+        process.wait_for("dan, who needs only one seat, gets it", 20, function()
             local list = c:json(other, "orders", "--customer", "dan")
             return list and list[1] ~= nil
         end)

@@ -1,6 +1,5 @@
---- The walk-through of the README of the system that Usher succeeds, word for word (`usher` for its
---- main.py): three terminals, a fourth node that is added first and started second, taken out
---- again, told so, and stopped.
+--- Follows the walk-through in the README of Usher's predecessor step by step, with `usher` in place of its main.py. It
+--- starts three nodes, adds a fourth before starting it, removes that node again, and stops it.
 local cluster = require "spec.support.cluster"
 local members = require "spec.support.members"
 local process = require "spec.support.process"
@@ -12,7 +11,7 @@ describe("the walk-through", function()
     setup(function() c = cluster.new() end)
     teardown(function() c:close() end)
 
-    --- A console of node i in a terminal.
+    --- Opens a console to node i in a terminal.
     local function console(i)
         local window = terminal.start({ uv.fs_realpath(cluster.usher), "console", c.nodes[i].address },
             { dir = uv.fs_realpath(c.dir), width = 150, env = { HOME = uv.fs_realpath(c.dir) } })
@@ -21,29 +20,29 @@ describe("the walk-through", function()
         return window
     end
 
-    it("adds a node in any console, the address typed at the prompt; the node is started afterwards", function()
-        local four = members.another(c) -- the profile is edited to four nodes
+    it("adds a node from any console, prompting for the address, before the node is started", function()
+        local four = members.another(c) -- Edits the profile to list four nodes.
         local address = c.nodes[four].address
         local window = console(2)
         window:line("add-node")
-        window:wait("address: host:port", 20) -- it asks for what is missing
+        window:wait("address: host:port", 20) -- The console prompts for the missing argument.
         window:line(address)
         window:wait("waiting for " .. address, 20, true)
-        assert.same(3, #members.voters(c, 1)) -- nothing has changed yet
+        assert.same(3, #members.voters(c, 1)) -- Nothing has changed yet.
         c:start(four)
         window:wait("is now a voter: 4 voters, quorum 3, 1 may fail", 70, true)
         c:ready()
         for i = 1, 4 do members.wait_voters(c, i, { 1, 2, 3, 4 }) end
         local log = c.nodes[four].process:output()
-        assert.is_nil(log:find("removed", 1, true), log) -- nobody took it for one that has left
-        for _, row in ipairs(c:must(1, "doctor")) do -- it was told to edit the list: no reason to warn
+        assert.is_nil(log:find("removed", 1, true), log) -- The new node was never mistaken for a removed one.
+        for _, row in ipairs(c:must(1, "doctor")) do -- Editing the node list is expected, so it causes no warning.
             if row.check == "profile" then assert.equal("ok", row.status, row.text) end
         end
         c:must(four, "add-event", "1", '[{"row":"A","seats":10}]')
         c:must(four, "book", "1", "ann", "A1")
     end)
 
-    it("takes it out again; the node says so and how to stop it", function()
+    it("removes that node again, which logs its removal and how to stop it", function()
         local window = console(3)
         window:line("remove-node")
         window:wait("address: the member", 20)
@@ -56,7 +55,7 @@ describe("the walk-through", function()
         window:line("y")
         screen = window:wait("was removed: 3 voters, quorum 2, 1 may fail", 20, true)
         assert.truthy(screen:find("Stop it", 1, true), screen)
-        process.wait_for("it says that it was removed", 20, function()
+        process.wait_for("the node logs its removal", 20, function()
             local log = c.nodes[4].process:output()
             return log:find("was removed from the cluster", 1, true) and log:find("Ctrl-C", 1, true), log
         end)
@@ -65,12 +64,12 @@ describe("the walk-through", function()
         assert.truthy(why:find("^NOTREADY .*removed"), why)
         assert.equal("removed", c:must(4, "status").role)
         assert.equal(0, c:stop(4))
-        members.profile(c, { 1, 2, 3 }) -- and the profile is edited back
+        members.profile(c, { 1, 2, 3 }) -- Edits the profile back to three nodes.
         c:must(1, "book", "1", "bob", "A2")
         for i = 1, 3 do members.wait_voters(c, i, { 1, 2, 3 }) end
     end)
 
-    it("leaves a change with Ctrl-C without harm, and says what that means", function()
+    it("interrupts a change safely with Ctrl-C, and explains what happens to it", function()
         local window = console(1)
         local address = "localhost:" .. cluster.free_port()
         window:line("add-node " .. address)
@@ -79,19 +78,19 @@ describe("the walk-through", function()
         window:press("C-c")
         window:wait("interrupted: the leader finishes or undoes", 10, true)
         local next_one = c.nodes[c:leader() == 2 and 3 or 2].address
-        window:line("transfer-leader " .. next_one) -- the next change is taken at once
+        window:line("transfer-leader " .. next_one) -- The next change is accepted immediately.
         window:wait(next_one .. " is now the leader", 20, true)
         assert.same(3, #members.voters(c, 1))
     end)
 
-    it("refuses at once what cannot be done, before it asks", function()
+    it("rejects an impossible change before asking for confirmation", function()
         local window = console(1)
         window:line("remove-node localhost:1")
         local screen = window:wait("NOTFOUND localhost:1 is not a member", 20, true)
         assert.is_nil(screen:find("Continue?", 1, true), screen)
     end)
 
-    it("asks in a one-shot too, with the quorum; no is no", function()
+    it("also asks for confirmation on the command line, and changes nothing if declined", function()
         local dir = uv.fs_realpath(c.dir)
         local window = terminal.start({ uv.fs_realpath(cluster.usher), "remove-node", c.nodes[3].address, "--at",
             c.nodes[1].address }, { dir = dir, width = 150, env = { HOME = dir } })
@@ -104,7 +103,7 @@ describe("the walk-through", function()
         assert.same(3, #members.voters(c, 1))
     end)
 
-    it("runs the same changes from every surface: one-shot, console, RESP and Lua", function()
+    it("makes the same changes from the command line, the console, RESP and Lua", function()
         local function usher(...)
             local status, out, err = process.run({ cluster.usher, ... },
                 { seconds = 60, env = { USHER_ADDR = c:addresses() } })
@@ -141,7 +140,7 @@ describe("the walk-through", function()
         c:ready()
     end)
 
-    it("shows what a change would do to the quorum before it is done", function()
+    it("previews the effect of a change on the quorum with --dry-run", function()
         local status, out = process.run({ cluster.usher, "remove-node", c.nodes[3].address, "--dry-run", "--at",
             c.nodes[1].address, "-w", "json" }, { seconds = 30 })
         assert.equal(0, status, out)
@@ -153,13 +152,13 @@ describe("the walk-through", function()
 end)
 
 describe("the terminal of a node", function()
-    it("draws its prompt, and what was typed, again below what the node logs", function()
+    it("redraws its prompt and the typed text below the node's log lines", function()
         local c = cluster.new { n = 3, start = false }
         local dir = uv.fs_realpath(c.dir)
         local window = terminal.start({ uv.fs_realpath(cluster.usher), "node", "--id", "0", "--file",
             uv.fs_realpath(c.config) }, { dir = dir, width = 150, env = { HOME = dir } })
         finally(function()
-            window:press("C-d") -- leaves the console; the next one stops the node
+            window:press("C-d") -- Closes the console, so that Ctrl-C then stops the node.
             pcall(window.wait, window, "The console is closed", 10)
             window:press("C-c")
             pcall(window.wait, window, "[ended 0]", 20)
@@ -173,25 +172,26 @@ describe("the terminal of a node", function()
         window:wait("bootstrapping a cluster of 3 nodes", 30, true)
         window:wait_last(function(line) return line:find("^node0%(%a+%)@default> hea$") end, 30)
         window:press("C-c")
-        process.wait_for("it leads or follows", 30, function()
+        process.wait_for("the node joins the cluster", 30, function()
             return window:last():find("@default>$") and c:json(2, "events", "--linearizable")
         end)
         window:line("add-node localhost:" .. cluster.free_port())
         window:wait("waiting for localhost:", 20, true)
-        c:kill(2) -- it logs the broken link while the line of progress is there
+        c:kill(2) -- The node logs the lost connection while the progress line is shown.
         window:wait("localhost:" .. c.nodes[2].port .. ": ", 20, true)
         window:press("C-c")
         window:wait("interrupted", 20, true)
         for line in window:screen(true):gmatch("[^\n]+") do
-            assert.is_nil(line:find("^%S.+%d%d%d%d%-%d%d%-%d%dT"), line) -- a row begins with its time or has none
+            -- A log line never starts in the middle of a row.
+            assert.is_nil(line:find("^%S.+%d%d%d%d%-%d%d%-%d%dT"), line)
         end
-        -- Removed, it says how to stop it, and that is how.
+        -- After its removal, the node explains how to stop it. Check that this works.
         c:start(2)
-        process.wait_for("there is a majority without it", 30, function()
+        process.wait_for("the other nodes form a majority", 30, function()
             return c:json(2, "events", "--linearizable")
         end)
         members.must(c, 3, "remove-node", c.nodes[1].address)
-        window:wait(function(screen) -- over the end of a row
+        window:wait(function(screen) -- The message may wrap across rows.
             return screen:gsub("\n", ""):find("in its terminal with Ctrl-D and then Ctrl-C", 1, true)
         end, 20)
         window:press("C-d")

@@ -1,5 +1,5 @@
---- Following the cluster as it works: SUBSCRIBE, watch, log, monitor; commands whose node or
---- leader dies under them.
+--- Tests observing a running cluster with SUBSCRIBE, `watch`, `log` and `monitor`, and commands whose node or leader is
+--- killed while they run.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local resp = require "spec.support.resp"
@@ -7,9 +7,9 @@ local json = require "cjson"
 
 local ROWS = '[{"row":"A","seats":20},{"row":"B","seats":20},{"row":"C","seats":20}]'
 
---- A reader of one event, as docs/reference/resp.md says: subscribe, read `seats`, take changes with a
---- higher index; when the connection breaks, the same through the next node. Fails on a change
---- that comes twice or goes back.
+--- Returns a reader of event 1 that follows docs/reference/resp.md: it subscribes, reads `seats`, and applies changes
+--- with a higher index. If the connection fails, it starts over on the next node. It fails on a duplicate change or on
+--- older state.
 local function reader(c, at)
     local self = { at = at, index = 0, status = {}, seen = {}, resumed = 0 }
 
@@ -34,7 +34,7 @@ local function reader(c, at)
 
     local function take(message)
         local change = json.decode(message[3])
-        if change.index <= self.index then return end -- the seats held it already
+        if change.index <= self.index then return end -- The `seats` response already included this change.
         for _, item in ipairs(change.changes) do
             local key = change.index .. ":" .. item.seat
             assert(not self.seen[key], "a change came twice: " .. key)
@@ -45,7 +45,7 @@ local function reader(c, at)
         self.index = change.index
     end
 
-    --- Takes what has come, for a moment.
+    --- Reconnects if necessary, and waits briefly for one message.
     function self.step()
         if not self.push and not open() then
             self.at = self.at % c.n + 1
@@ -88,10 +88,10 @@ describe("following the cluster", function()
         return p
     end
 
-    it("misses and doubles no change for a subscriber whose node, the leader, is killed", function()
+    it("delivers every change exactly once when the subscriber's node, the leader, is killed", function()
         local leader = c:leader()
         local r = reader(c, leader)
-        process.wait_for("it is subscribed", 10, function()
+        process.wait_for("the reader subscribes", 10, function()
             r.step()
             return r.push
         end)
@@ -119,7 +119,7 @@ describe("following the cluster", function()
         writer:close()
         local truth = c:must(other, "seats", "1", "--linearizable")
         assert.same(expected, truth.taken)
-        process.wait_for("the reader has seen all", 30, function()
+        process.wait_for("the reader catches up", 30, function()
             r.step()
             return r.index >= truth.index or nil, r.index
         end)
@@ -130,21 +130,21 @@ describe("following the cluster", function()
         c:ready()
     end)
 
-    it("gives a subscriber a map that is larger than what it may leave of changes", function()
+    it("sends a subscriber a response larger than its limit for unread changes", function()
         local rows = {}
         for i = 1, 200 do rows[i] = ('{"row":"R%d-","seats":1000}'):format(i) end
         c:must(1, "add-event", "big", "[" .. table.concat(rows, ",") .. "]")
-        -- The bytes that come before the change and the end have: a map, or an error when the node that is
-        -- asked for it loses its leader meanwhile, as on a busy machine.
+        -- Requests the seat map while a booking is made, and returns the number of bytes received. On a busy machine
+        -- the node may lose its leader and return a short error instead, so the caller retries.
         local function map_beside_a_change(seat)
             local client = assert(resp.connect(c.nodes[1].port, 60))
             assert(client:write "HELLO 3\r\nSUBSCRIBE event:big\r\nSEATS big --full --linearizable\r\n")
-            process.wait_for("a booking while the map, 11 MB, is on its way", 30, function()
+            process.wait_for("a booking while the 11 MB map is being sent", 30, function()
                 return c:call(1, "book", "big", "ann", seat, "--request", "beside-the-map-" .. seat)
             end)
             assert(client:write "ECHO the-end\r\n")
             local bytes, pushed, ended, deadline = 0, false, false, process.now() + 60
-            while not (ended and pushed) do -- no pause between two pieces: there are thousands
+            while not (ended and pushed) do -- Read without pausing, because there are thousands of chunks.
                 assert(client:fill(deadline))
                 pushed = pushed or client.buffer:find(('"seat":"%s","status":"booked"}]}'):format(seat), 1, true)
                 ended = ended or client.buffer:find("the-end", 1, true)
@@ -155,22 +155,22 @@ describe("following the cluster", function()
             return bytes
         end
         local tries = 0
-        process.wait_for("a map of 11 MB and a change beside it", 120, function()
+        process.wait_for("an 11 MB map and a concurrent change", 120, function()
             tries = tries + 1
             return map_beside_a_change("R1-" .. tries) > 8 << 20
         end)
         c:must(1, "remove-event", "big", "--cancel-orders")
     end)
 
-    it("writes changes as lines when piped, without colours, and JSON with -w json", function()
+    it("prints changes as plain lines when piped, and as JSON with -w json", function()
         local lines, jsons = start { "watch" }, start { "watch", "2", "-w", "json" }
-        process.wait_for("both watch", 10, function()
+        process.wait_for("both watchers start", 10, function()
             local n = 0
             for i = 1, 3 do for _, task in ipairs(c:must(i, "ps")) do n = n + (task.name == "watch" and 1 or 0) end end
             return n == 2
         end)
         c:must(1, "book", "2", "secret-customer", "A1", "A2", "--code", "SESAME")
-        process.wait_for("both have told", 10, function()
+        process.wait_for("both print the booking", 10, function()
             return lines.text():find("A1 A2 booked", 1, true) and jsons.text():find('"changes"', 1, true)
         end)
         lines:signal("sigint")
@@ -188,7 +188,7 @@ describe("following the cluster", function()
         assert.equal("2", json.decode(first).event)
         assert.is_table(json.decode(first).rows)
         assert.equal("booked", json.decode(second).changes[1].status)
-        process.wait_for("the node has ended them", 10, function()
+        process.wait_for("the nodes stop both watchers", 10, function()
             return #c:must(1, "ps") + #c:must(2, "ps") + #c:must(3, "ps") == 0
         end)
     end)
@@ -196,7 +196,7 @@ describe("following the cluster", function()
     it("decodes the log by ranges, with codes hidden, and follows it", function()
         local order = c:must(1, "hold", "2", "ann", "B1", "--code", "SESAME", "--request", "log-1")
         local index = order.index
-        local rows = process.wait_for("the node has it", 10, function()
+        local rows = process.wait_for("node 1 catches up", 10, function()
             return c:json(1, "log", tostring(math.tointeger(index)))
         end)
         assert.equal(index, rows[#rows].index)
@@ -205,7 +205,7 @@ describe("following the cluster", function()
         assert.equal("hold 2 ann B1 --code ***", found.what)
         assert.equal("take " .. order.order, found.effects[1])
         local joined = c:must(1, "hold", "2", "ann", "B2", "--code=SESAME").index
-        rows = process.wait_for("the node has it", 10, function()
+        rows = process.wait_for("node 1 catches up", 10, function()
             return c:json(1, "log", tostring(math.tointeger(joined)))
         end)
         assert.equal("hold 2 ann B2 --code=***", rows[#rows].what)
@@ -213,7 +213,8 @@ describe("following the cluster", function()
         local status, out = process.run({ cluster.usher, "log", ("%d..%d"):format(index - 2, index) },
             { env = { USHER_ADDR = c.nodes[1].address } })
         assert.equal(0, status)
-        assert.truthy(out:find("^index%s+term%s+time%s+what\n"), out) -- nobody has a name here
+        -- There is no user column, because the cluster has no users.
+        assert.truthy(out:find("^index%s+term%s+time%s+what\n"), out)
         local reply, why = c:call(1, "log", "999999")
         assert.is_nil(reply)
         assert.truthy(why:find("has not been committed", 1, true), why)
@@ -221,25 +222,25 @@ describe("following the cluster", function()
         assert.is_nil(reply)
         assert.truthy(why:find("is not a range of log indices; write an index, 7..12", 1, true), why)
         local following = start { "log", "--follow", "--limit", "1" }
-        process.wait_for("it follows", 10, function() return following.text():find("\n%d") end)
+        process.wait_for("the first row", 10, function() return following.text():find("\n%d") end)
         c:must(1, "release", order.order)
-        process.wait_for("the release is told", 10, function()
+        process.wait_for("the release is printed", 10, function()
             return following.text():find("release " .. order.order, 1, true)
         end)
         following:signal("sigint")
         following:wait(10)
     end)
 
-    it("shortens long and many words of the log between characters, and says so", function()
+    it("truncates long arguments and argument lists in the log at character boundaries", function()
         local long = ("ä"):rep(150)
         local index = c:must(1, "set", "umlauts", "x" .. long).index
         local metadata = c:must(1, "hold", "2", "ann", "B3", "--metadata", '{"a":"' .. long .. ' b"}').index
         local many = { "hold", "2", "ann" }
         for i = 1, 70 do many[#many + 1] = "B3=" .. i end
         many[#many + 1] = "--request"
-        many[#many + 1] = "many-words" -- a refusal that is remembered is in the log
+        many[#many + 1] = "many-words" -- With a request ID, the rejection is stored in the log.
         c:call(1, table.unpack(many))
-        local what = process.wait_for("the node has them", 10, function()
+        local what = process.wait_for("node 1 catches up", 10, function()
             local text = {}
             for _, row in ipairs(c:json(1, "log", ("%d.."):format(index)) or {}) do
                 text[#text + 1] = ("%d: %s"):format(row.index, row.what)
@@ -253,15 +254,15 @@ describe("following the cluster", function()
         assert.truthy(c:must(1, "get-logs", "5"):find("ä...", 1, true))
     end)
 
-    it("ends a long piece of the log with how to go on", function()
+    it("ends a page of a long log range with the command for the next page", function()
         local writer = c:connect(1)
-        for _ = 1, 3 do -- what comes together shares entries
+        for _ = 1, 3 do -- Pipelined requests share log entries.
             for i = 1, 500 do writer:send("set", "filler", ("%d"):format(i)) end
             for _ = 1, 500 do assert(writer:receive(60)) end
         end
         writer:close()
         local index = math.tointeger(c:must(1, "get", "filler").index)
-        process.wait_for("the node has them", 10, function() return c:must(1, "status").applied >= index end)
+        process.wait_for("node 1 catches up", 10, function() return c:must(1, "status").applied >= index end)
         local range = "1.." .. index
         local function output(...)
             return select(2, process.run({ cluster.usher, ... }, { env = { USHER_ADDR = c:addresses() } }))
@@ -285,13 +286,13 @@ describe("following the cluster", function()
 
     it("monitors the requests of a node, with codes hidden", function()
         local monitor = start({ "monitor" }, { addresses = c.nodes[2].address })
-        process.wait_for("it monitors", 10, function()
+        process.wait_for("the monitor starts", 10, function()
             for _, task in ipairs(c:must(2, "ps")) do if task.name == "monitor" then return true end end
         end)
         c:call(2, "hold", "2", "eve", "B7", "--code=SESAME")
         c:call(2, "hold", "2", "eve", "B8", "--code", "SESAME")
         c:call(2, "set", "monitored", "x" .. ("ä"):rep(150))
-        process.wait_for("it is told", 10, function() return monitor.text():find("set monitored", 1, true) end)
+        process.wait_for("the request", 10, function() return monitor.text():find("set monitored", 1, true) end)
         monitor:signal("sigint")
         monitor:wait(10)
         assert.truthy(monitor.text():find("hold 2 eve B8 --code ***", 1, true), monitor.text())
@@ -300,7 +301,7 @@ describe("following the cluster", function()
         assert.is_nil(monitor.text():find("SESAME", 1, true))
     end)
 
-    it("refuses what never ends where nobody can take it", function()
+    it("rejects streaming commands on a connection that cannot stream", function()
         for _, words in ipairs { { "watch" }, { "monitor" }, { "log", "--follow" } } do
             local reply, why = c:call(1, table.unpack(words))
             assert.is_nil(reply)
@@ -308,17 +309,17 @@ describe("following the cluster", function()
         end
     end)
 
-    it("ends a console command with its true outcome when its node, the leader, dies under it", function()
+    it("reports the actual outcome of console commands when their node, the leader, is killed", function()
         local leader = c:leader()
         local others = { c.nodes[leader % 3 + 1].address, c.nodes[(leader + 1) % 3 + 1].address }
         local input = c.dir .. "/input"
         os.execute(("rm -f '%s'; mkfifo '%s'"):format(input, input))
-        -- The console gets its commands one at a time; the leader dies among them.
+        -- The console reads its commands one at a time, and the leader is killed partway through.
         local feeder = process.start({ "/bin/sh", "-c", ([[
             for i in $(seq 1 20); do echo "book 2 console-$i C$i" ; done]]) .. " > '" .. input .. "'" })
         local console = start({ "console", "-w", "json" }, {
             stdin = input, addresses = c.nodes[leader].address .. "," .. table.concat(others, ",") })
-        process.wait_for("it is at work", 20, function() return console.text():find("console-", 1, true) end)
+        process.wait_for("a booking", 20, function() return console.text():find("console-", 1, true) end)
         c:kill(leader)
         local ended = console:wait(60)
         local file = io.open(console.out .. ".err")
@@ -341,11 +342,11 @@ describe("following the cluster", function()
         c:ready()
     end)
 
-    it("does not run Lua again whose connection broke: it says that the outcome is open", function()
+    it("reports UNKNOWN instead of rerunning Lua code whose connection was lost", function()
         local node = c:follower()
         local console = process.start({ cluster.usher, "console", "-c", "sleep '1h'" }, { out = c.dir .. "/lua-out",
             env = { USHER_ADDR = c.nodes[node].address .. "," .. c.nodes[c:leader()].address } })
-        process.wait_for("it sleeps", 10, function() return #c:must(node, "ps") > 0 end)
+        process.wait_for("the script starts", 10, function() return #c:must(node, "ps") > 0 end)
         c:kill(node)
         assert.equal(1, console:wait(30))
         assert.truthy(console:output():find("UNKNOWN the connection was lost while this", 1, true), console:output())
@@ -353,7 +354,7 @@ describe("following the cluster", function()
         c:ready()
     end)
 
-    it("answers a console command almost as fast as the same RESP command", function()
+    it("responds to a console command almost as fast as to the same RESP command", function()
         local node = c:leader()
         local client = assert(c:connect(node))
         assert(client:call("USHER.SESSION"))
@@ -374,18 +375,18 @@ describe("following the cluster", function()
                 if frame[1] == "done" then assert(frame[2] == 0, frame[3]) end
             until frame[1] == "done"
         end
-        measure(console_line) -- warm
+        measure(console_line) -- Warm-up.
         local plain = measure(function() assert(client:call("event", "2")) end)
         local console = measure(console_line)
         client:close()
         print(("# a console command: %.2f ms, the same over RESP: %.2f ms, difference %.2f ms (aim: at most 5)"):format(
             console, plain, console - plain))
-        assert.is_true(console < plain + 250, "bound far above any load") -- the figure is what counts
+        assert.is_true(console < plain + 250, "bound far above any load") -- The printed timing is the real result.
     end)
 end)
 
 describe("every command", function()
-    it("has a usage, a summary and an example, and its example is one of it", function()
+    it("has a usage line, a summary, and an example that uses it", function()
         local c = cluster.new { n = 1 }
         local commands = c:must(1, "commands")
         assert.is_true(#commands > 40)
@@ -395,7 +396,7 @@ describe("every command", function()
             local own = "^" .. command.name:gsub("%-", "%%-") .. "%f[%s\0]"
             assert.truthy(command.example and command.example:find(own), command.name .. " has no example of itself")
             assert.truthy(command.group and command.group ~= "", command.name)
-            for _, argument in ipairs(command.args) do -- what a prompt says and Tab shows
+            for _, argument in ipairs(command.args) do -- Prompts and Tab completion show this text.
                 assert.truthy(argument.help or argument.choices, command.name .. ": what is " .. argument.name .. "?")
             end
             local help = c:must(1, "help", command.name)

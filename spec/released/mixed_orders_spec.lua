@@ -1,5 +1,5 @@
---- Orders while a cluster is upgraded from the released program: what new nodes keep beside them
---- means nothing to old ones and hurts nobody, and what old ones cannot read is not written.
+--- Tests orders while a cluster is being upgraded from the first release. Old nodes must ignore the extra data that new
+--- nodes store with an order, and new nodes must not write anything that old nodes cannot read.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
@@ -27,7 +27,7 @@ describe("orders in a cluster of two versions", function()
         c:ready()
     end
 
-    -- A new node leads, so that its way of doing things is in the log that an old one follows.
+    -- Makes node i the leader, so that an old node has to apply the log entries of a new one.
     local function lead(i)
         process.wait_for("node " .. i .. " leads", 20, function()
             c:call(i, "transfer-leader", c.nodes[i].address)
@@ -36,7 +36,7 @@ describe("orders in a cluster of two versions", function()
         end)
     end
 
-    it("change on new nodes and are read on old ones", function()
+    it("can be changed on new nodes and read on old ones", function()
         upgrade(2)
         upgrade(3)
         lead(2)
@@ -52,12 +52,12 @@ describe("orders in a cluster of two versions", function()
         assert.matches("^CONFLICT an order cannot be transferred while a node runs an older version", why)
     end)
 
-    it("may be given away once all are upgraded, and all have the same state", function()
+    it("can be transferred once all nodes are upgraded, and all nodes have the same state", function()
         upgrade(1)
-        process.wait_for("the new level is on", 20, function() return c:must(1, "status").feature_level > 1 end)
+        process.wait_for("the feature level rises", 20, function() return c:must(1, "status").feature_level > 1 end)
         assert.equal("bob", c:must(1, "give", bought, "bob").customer)
         assert.equal(1000, c:must(3, "order", bought).refunds[1].price)
-        process.wait_for("all have the same digest", 20, function()
+        process.wait_for("all digests match", 20, function()
             local a, b, d = c:json(1, "status"), c:json(2, "status"), c:json(3, "status")
             return a.applied == b.applied and b.applied == d.applied and a.digest == b.digest and b.digest == d.digest
         end)

@@ -1,5 +1,5 @@
---- Commands of a policy or a script that was written for the last release keep their names, whichever of them this
---- program has taken for its own since.
+--- Tests that the commands of a policy or script written for the first release keep their names, even if this version
+--- has built-in commands with the same names.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local released = require("spec.support.released")[1]
@@ -12,11 +12,11 @@ local function names_in(c)
     return names
 end
 
-describe("a name that this program uses, and the release did not,", function()
-    local names = { "plan", "tls" } -- programs of the command line
+describe("a command name that is built in now but was not in the release", function()
+    local names = { "plan", "tls" } -- Subcommands of the binary, which COMMAND does not list.
     setup(function()
         local old, new = start_released(), cluster.new { n = 1 }
-        local listed = names_in(old) -- without its verbs
+        local listed = names_in(old) -- This list omits protocol commands, so each candidate is tried too.
         for name in pairs(names_in(new)) do
             if not listed[name] and not name:find "^usher%." then
                 local _, why = old:call(1, name)
@@ -28,7 +28,7 @@ describe("a name that this program uses, and the release did not,", function()
         assert.is_true(#names > 10)
     end)
 
-    --- Lua text of a list of commands; NAME in `head` stands for each of the names.
+    --- Returns Lua source for a list with one command per name. NAME in `head` is replaced by that name.
     local function commands(head)
         local list = {}
         for i, name in ipairs(names) do
@@ -58,7 +58,7 @@ describe("a name that this program uses, and the release did not,", function()
             assert_kept_by_upgrade(c)
             c:must(1, "deploy-policy", policy .. " -- once more")
             c:must(1, "deploy-policy", "return policy {}")
-            process.wait_for("ours is back", 20, function() return not c:must(1, "webhooks").theirs end)
+            process.wait_for("the built-in is back", 20, function() return not c:must(1, "webhooks").theirs end)
         end)
 
         it("stays a script's " .. what, function()

@@ -1,13 +1,14 @@
---- Client libraries of Redis, each with a program that uses it as its manual does, with default settings.
+--- Lists the Redis client libraries under test. Each has a small program that uses the library as its manual does, with
+--- default settings.
 ---
---- A program is called with SCENARIO NAME PORT... and prints lines:
----   talk       in row NAME of event 1: connect PONG | hold held | conflict TAKEN | pipeline held held |
----              transaction held held
----   subscribe  `subscribed`, then the seat of the first change of event 1
----   again      eight times the best seat for customer NAME, one line each; asked again under the same
----              request id until it is answered
----   plain      the same as user `desk`, without ids: the library sends again by itself
----   sentinel   the same as `again`, its nodes given as those of Redis Sentinel
+--- A program is run with the arguments SCENARIO NAME PORT... The scenarios are:
+---   talk       Holds seats in row NAME of event 1, and prints the lines `connect PONG`, `hold held`,
+---              `conflict TAKEN`, `pipeline held held` and `transaction held held`.
+---   subscribe  Prints `subscribed`, and then the seat of the first change of event 1.
+---   again      Holds the best seat for customer NAME eight times, and prints one line for each. It retries with
+---              the same request ID until it gets a response.
+---   plain      Like `again`, but as user `desk` and without request IDs. The library retries automatically.
+---   sentinel   Like `again`, but the ports are given to the library as Redis Sentinel addresses.
 local process = require "spec.support.process"
 
 local HERE = "spec/support/clients/"
@@ -50,7 +51,8 @@ local M = {
         there = { "go", "build", "-o", BUILT .. "redigo", HERE .. "redigo.go" } },
 }
 
---- Whether the library is installed, and else why not. Builds the programs that are compiled.
+--- Returns whether the library is installed, and the reason if it is not. For compiled languages, this also builds the
+--- program.
 ---@return boolean, string?
 function M.installed(client)
     os.execute("mkdir -p " .. BUILT)
@@ -58,7 +60,7 @@ function M.installed(client)
     return ok and status == 0, ok and err or status
 end
 
---- Starts a client's program; its lines are in process:output().
+--- Starts a library's program and returns the process. Its `output()` has the printed lines.
 function M.start(client, dir, scenario, name, ...)
     local argv = table.move(client.argv, 1, #client.argv, 1, {})
     for _, word in ipairs { scenario, name, ... } do argv[#argv + 1] = tostring(word) end

@@ -1,4 +1,4 @@
---- Real clusters of real processes on free loopback ports with data on a real disk.
+--- Runs clusters of real node processes on free loopback ports, with their data on a real disk.
 local process = require "spec.support.process"
 local resp = require "spec.support.resp"
 local socket = require "socket"
@@ -12,7 +12,7 @@ Cluster.__index = Cluster
 
 local serial = 0
 
---- A fresh directory below build/tmp: beside the program, on the disk it was built on.
+--- Creates an empty directory under build/tmp, which is on the same disk as the build, and returns its path.
 function M.directory()
     serial = serial + 1
     local path = ("build/tmp/spec-%d-%d"):format(uv.os_getpid(), serial)
@@ -20,16 +20,15 @@ function M.directory()
     return path
 end
 
--- Specs run side by side. Each process takes a block of ports and listens on its first one for as
--- long as it lives, so that no other process takes the block. All lie below the ports that the
--- system gives to outgoing connections.
+-- Specs run in parallel. Each process claims a block of ports by listening on the block's first port until it exits.
+-- All blocks are below the system's range of ephemeral ports.
 local FIRST, BLOCK, BLOCKS = 10000, 100, 140
 local held, next_port, block_end = {}, 0, 0
 
 local function take_block()
     for i = 0, BLOCKS - 1 do
         local port = FIRST + math.tointeger(uv.os_getpid() + i) % BLOCKS * BLOCK
-        local guard = uv.new_tcp() -- no program that a spec starts inherits it
+        local guard = uv.new_tcp() -- Child processes do not inherit this socket.
         held[#held + 1] = guard
         if guard:bind("127.0.0.1", port) and guard:listen(1, function() end) then
             guard:unref()
@@ -40,7 +39,7 @@ local function take_block()
     error("every block of ports is taken", 0)
 end
 
---- A port that nobody listens on and that nobody else is given; the first one of `count` in a row.
+--- Returns an unused port that no other spec will get. With `count`, returns the first of that many consecutive ports.
 ---@param count integer?
 ---@return integer
 function M.free_port(count)
@@ -63,8 +62,9 @@ M.write = write
 
 ---@alias NodeEnv fun(i: integer): table<string, string>
 
---- Makes a cluster of `n` nodes; `profile` is Lua text put into the profile's table; at most `files`
---- descriptors each; `program` runs in place of ours.
+--- Creates a cluster of `n` nodes (3 by default) and waits until it is ready, unless `start` is false. `profile` is Lua
+--- text to add to the profile's table, `files` limits each node's file descriptors, `env(i)` returns extra environment
+--- variables for node i, and `program` is the binary to run instead of this build's.
 ---@param options { n?: integer, profile?: string, start?: boolean, files?: integer, env?: NodeEnv, program?: string }?
 function M.new(options)
     options = options or {}
@@ -86,7 +86,7 @@ function M.new(options)
     return self
 end
 
---- Starts node i (1-based) as its own process.
+--- Starts node i (1-based) as its own process, with any extra command-line arguments.
 function Cluster:start(i, ...)
     local node = self.nodes[i]
     node.log = ("%s/node-%d.log"):format(self.dir, i - 1)
@@ -99,7 +99,7 @@ function Cluster:start(i, ...)
     return node
 end
 
---- The last lines of every node's log, for a failure's message.
+--- Returns the last lines of every node's log, for use in failure messages.
 function Cluster:logs()
     local parts = {}
     for i, node in ipairs(self.nodes) do
@@ -111,12 +111,12 @@ function Cluster:logs()
     return table.concat(parts, "\n")
 end
 
---- A connection to node i; nil and why when it cannot be had.
+--- Connects to node i. Returns a RESP client, or nil and an error message.
 function Cluster:connect(i, seconds)
     return resp.connect(self.nodes[i].port, seconds)
 end
 
---- One command to node i on a connection of its own.
+--- Sends one command to node i on a new connection. Returns the reply, or nil and an error message.
 function Cluster:call(i, ...)
     local client, why = self:connect(i)
     if not client then return nil, why end
@@ -131,7 +131,7 @@ function Cluster:json(i, ...)
     return json.decode(reply)
 end
 
---- As call(), but a failure is an error with the nodes' logs.
+--- Like json(), but raises an error that includes the nodes' logs if the command fails.
 function Cluster:must(i, ...)
     local reply, why = self:json(i, ...)
     if reply == nil then
@@ -145,7 +145,7 @@ function Cluster:running(i)
     return node.process ~= nil and node.process:ended() == nil
 end
 
---- Waits until linearizable reads are answered through every running node.
+--- Waits until a linearizable read succeeds on every running node that is not paused.
 function Cluster:ready(seconds)
     local ok, err = pcall(process.wait_for, "the cluster is ready", seconds or 30, function()
         for i in ipairs(self.nodes) do
@@ -159,7 +159,7 @@ function Cluster:ready(seconds)
     if not ok then error(err .. "\n" .. self:logs(), 2) end
 end
 
---- Number of the node that leads, as a majority's view of one of them tells.
+--- Waits until a node reports that it is the leader and ready, and returns its number.
 function Cluster:leader(seconds)
     return process.wait_for("there is a leader", seconds or 10, function()
         for i in ipairs(self.nodes) do
@@ -171,7 +171,7 @@ function Cluster:leader(seconds)
     end)
 end
 
---- Some node that does not lead.
+--- Returns the number of a node that is not the leader.
 function Cluster:follower()
     local leader = self:leader()
     return leader % self.n + 1
@@ -183,7 +183,7 @@ function Cluster:kill(i)
     node.process:wait(10)
 end
 
---- Asks node i to stop and waits; returns its exit status.
+--- Sends SIGTERM to node i, waits for it to exit, and returns its exit status.
 function Cluster:stop(i)
     local node = self.nodes[i]
     node.process:terminate()
@@ -200,7 +200,8 @@ function Cluster:resume(i)
     self.nodes[i].process:resume()
 end
 
---- Ends every process; removes the data unless something failed.
+--- Stops all nodes and removes their data. If a node hangs or has logged a sanitizer error or a failed assertion,
+--- raises an error and keeps the data.
 function Cluster:close()
     for i, node in ipairs(self.nodes) do
         if node.paused then self:resume(i) end
@@ -222,14 +223,14 @@ function Cluster:close()
     os.execute("rm -rf '" .. self.dir .. "'")
 end
 
---- The address list for the program's --at.
+--- Returns the nodes' addresses as a comma-separated list for --at.
 function Cluster:addresses()
     local list = {}
     for i, node in ipairs(self.nodes) do list[i] = node.address end
     return table.concat(list, ",")
 end
 
---- Runs the program as a client of this cluster.
+--- Runs `usher` with these arguments as a client of this cluster.
 ---@return integer status, string stdout, string stderr
 function Cluster:run(...)
     return process.run({ M.usher, ... }, { env = { USHER_ADDR = self:addresses() } })

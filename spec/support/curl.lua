@@ -1,4 +1,4 @@
---- HTTP through curl, as people type it.
+--- Sends HTTP requests with curl, as a user would.
 local process = require "spec.support.process"
 local json = require "cjson"
 
@@ -7,13 +7,13 @@ Client.__index = Client
 
 local M = {}
 
---- Asks nodes at `port` and the next ones.
+--- Returns a client for nodes that listen on consecutive ports, starting at `port`.
 function M.new(port) return setmetatable({ port = port }, Client) end
 
 function Client:address(i, path) return ("http://localhost:%d%s"):format(self.port + i - 1, path) end
 
---- Asks node i; more words are curl's own. Returns the status, the answer (decoded where it is JSON) and
---- the headers by their lower-case names.
+--- Sends a request to node i, passing any extra arguments to curl. Returns the status, the body (decoded if it is
+--- JSON), and the headers keyed by lowercase name.
 function Client:get(i, path, ...)
     local status, out, err = process.run { "curl", "-sS", "-i", "-m", "20", self:address(i, path), ... }
     if status ~= 0 then error("curl " .. path .. ": " .. err, 2) end

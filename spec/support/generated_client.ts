@@ -1,5 +1,5 @@
-// Sells a seat with the client that was generated from /openapi.json, at the address given. It
-// prints what happened; the compiler checks that every answer has the fields that are read here.
+// Sells a seat at the given URL with the client generated from /openapi.json, and prints the results.
+// The compiler checks that the response types have the fields that this program reads.
 import { client } from "./client/client.gen";
 import { addEvent, confirm, getSeats, hold } from "./client/sdk.gen";
 

@@ -1,6 +1,6 @@
-// Reads the requests of a file again with llhttp, the reader inside of node, and tells where it
-// read another method, target, header or body than stands there. One JSON object a line, every
-// text in hexadecimal (tests/unit/net/test_http_reader.c writes them).
+// Parses recorded requests with llhttp, the HTTP parser in Node.js, and reports each one whose method,
+// target, headers or body differ from the recorded result. tests/unit/net/test_http_reader.c writes the
+// input file, which has one JSON object per line with all strings in hexadecimal.
 "use strict";
 process.noDeprecation = true;
 const { HTTPParser, methods } = process.binding("http_parser");
@@ -43,7 +43,7 @@ for (const line of readFileSync(process.argv[2], "utf8").split("\n")) {
   const { bytes, ...want } = JSON.parse(line);
   const { requests, refused, ...got } = read(Buffer.from(bytes, "hex"));
   if (refused === "HPE_INVALID_METHOD") {
-    unknown++; // it knows methods by name
+    unknown++; // llhttp accepts only a fixed list of methods.
   } else if (refused || requests !== 1 || ["method", "target", "body"].some((k) => got[k] !== want[k])
       || JSON.stringify(got.fields) !== JSON.stringify(want.fields)) {
     wrong++;

@@ -1,5 +1,6 @@
---- Books seats one after the other until told to stop: lua5.4 loader.lua PORTS OUT STOPFILE SECONDS
---- Every request has an id and is sent again, to another node, until it has an answer.
+--- Books seats one at a time until STOPFILE exists or SECONDS have passed, and appends each acknowledged seat to OUT.
+--- Every request has an ID and is retried on the next node until it gets a response.
+--- Usage: lua5.4 loader.lua PORTS OUT STOPFILE SECONDS
 package.path = "./?.lua;" .. package.path
 local process = require "spec.support.process"
 local resp = require "spec.support.resp"
@@ -14,7 +15,8 @@ local function stopped()
     return file ~= nil
 end
 
---- The answer, or nil and a refusal that is final; false: no answer yet.
+--- Tries one booking. Returns the response, nil and the error for a permanent rejection, or false if the request should
+--- be retried.
 local function once(seat, id)
     client = client or resp.connect(list[at], 3)
     if client then

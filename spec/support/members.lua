@@ -1,12 +1,11 @@
---- Clusters whose membership changes: profiles that are edited, nodes beyond the founders, and
---- bookings that go on meanwhile.
+--- Helpers for tests of membership changes: editing the profile, adding nodes, and making bookings in the background.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local json = require "cjson"
 
 local M = {}
 
---- Writes the profile with the addresses of the nodes given (1-based), and c.extra.
+--- Rewrites the profile to list the given nodes (1-based numbers), followed by the Lua text in `c.extra`.
 function M.profile(c, ids)
     local list = {}
     for k, i in ipairs(ids) do list[k] = ("%q"):format(c.nodes[i].address) end
@@ -14,7 +13,7 @@ function M.profile(c, ids)
         table.concat(list, ", "), c.dir, c.extra or ""))
 end
 
---- One more node of the profile, not started; returns its number.
+--- Adds a node to the profile without starting it, and returns its number.
 function M.another(c)
     local port = cluster.free_port()
     c.n = c.n + 1
@@ -25,7 +24,7 @@ function M.another(c)
     return c.n
 end
 
---- One command to node i, with patience: the answer, or nil and the error's text.
+--- Sends one command to node i with a timeout of 90 s. Returns the decoded response, or nil and an error message.
 function M.ask(c, i, ...)
     local client, why = c:connect(i, 90)
     if not client then return nil, why end
@@ -35,14 +34,14 @@ function M.ask(c, i, ...)
     return json.decode(reply)
 end
 
---- As ask(), but a refusal is a failure with the nodes' logs.
+--- Like ask(), but raises an error that includes the nodes' logs if the command fails.
 function M.must(c, i, ...)
     local reply, err = M.ask(c, i, ...)
     if reply == nil then error(table.concat({ ... }, " ") .. ": " .. tostring(err) .. "\n" .. c:logs(), 2) end
     return reply
 end
 
---- Addresses of the voters as node i sees them, sorted; and how many learners there are.
+--- Returns the sorted addresses of the voters as node i sees them, and the number of learners.
 function M.voters(c, i)
     local list, learners = {}, 0
     for _, member in ipairs(c:must(i, "nodes")) do
@@ -52,7 +51,7 @@ function M.voters(c, i)
     return list, learners
 end
 
---- Waits until node i sees exactly these nodes as voters and nobody else.
+--- Waits until node i sees exactly these nodes as voters, and no learners.
 function M.wait_voters(c, i, ids, seconds)
     local want = {}
     for k, id in ipairs(ids) do want[k] = c.nodes[id].address end
@@ -64,11 +63,11 @@ function M.wait_voters(c, i, ids, seconds)
     end)
 end
 
--- ---- Bookings that go on -------------------------------------------------------------------
+-- ---- Background load -----------------------------------------------------------------------
 
 local SEATS = 20000
 
---- Makes event "load" with more seats than will be booked.
+--- Creates the event "load", with more seats than a test will book.
 function M.stage(c)
     local rows = {}
     for r = 1, SEATS / 1000 do rows[r] = ('{"row":"R%d-","seats":1000}'):format(r) end
@@ -78,8 +77,8 @@ end
 local Load = {}
 Load.__index = Load
 
---- Books one seat after the other through whichever node answers, in a process of its own, for
---- at most `seconds`. Only what was acknowledged is noted.
+--- Starts a process that books seats one at a time through any available node, for at most `seconds`. It records the
+--- acknowledged bookings.
 function M.load(c, seconds)
     local ports = {}
     for i, node in ipairs(c.nodes) do ports[i] = node.port end
@@ -90,7 +89,7 @@ function M.load(c, seconds)
     return self
 end
 
---- Ends it and compares: nothing that was acknowledged is missing. Returns how many there were.
+--- Stops the load and checks that every acknowledged booking exists. Returns their number.
 function Load:check()
     cluster.write(self.stop_file, "")
     assert(self.process:wait(40) == 0, self.process:output())

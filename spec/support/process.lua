@@ -1,20 +1,19 @@
---- Starts and watches real processes (on libuv). Waiting is always polling with a deadline.
+--- Starts and monitors real processes with libuv. Every wait polls with a deadline.
 local uv = require "luv"
 
 local M = {}
 
---- Seconds on a clock that never goes back.
+--- Returns the monotonic time in seconds.
 function M.now() return uv.hrtime() / 1e9 end
 
---- Lets events of processes arrive, then gives the machine away for some ms: the pause between
---- two looks of poll().
+--- Runs one event loop iteration, then sleeps for `ms` milliseconds.
 local function turn(ms)
     uv.run("nowait")
     uv.sleep(ms)
 end
 
---- Calls `check` until it returns something true, at most `seconds`; returns that, or
---- nil and what it last returned besides.
+--- Calls `check` until it returns a true value, and returns that value. After `seconds`, returns nil and the second
+--- result of the last call.
 ---@param seconds number
 ---@param check fun(): any, any
 function M.poll(seconds, check)
@@ -27,7 +26,7 @@ function M.poll(seconds, check)
     end
 end
 
---- As poll(), but the time running out is an error that says what was waited for.
+--- Like poll(), but raises an error on timeout. `what` describes the awaited condition in that error.
 function M.wait_for(what, seconds, check)
     local result, why = M.poll(seconds, check)
     if not result then
@@ -48,8 +47,8 @@ local function environment(extra)
     return env
 end
 
---- Starts argv[1] with the other words; stdout and stderr go to the files `out` and `err`
---- (`err` defaults to `out`), appended.
+--- Starts argv[1] with the remaining arguments. Appends its stdout and stderr to the files `out` and `err`; `err`
+--- defaults to `out`.
 ---@param argv string[]
 ---@param options { out: string?, err: string?, env: table<string, string>?, stdin: string?, cwd: string? }?
 function M.start(argv, options)
@@ -80,13 +79,13 @@ function Process:pause() self:signal("sigstop") end
 function Process:resume() self:signal("sigcont") end
 function Process:terminate() self:signal("sigterm") end
 
---- Exit status (or 128 + signal) once it has ended, else nil.
+--- Returns the exit status (128 + the signal number if it was killed), or nil while the process is running.
 function Process:ended()
     uv.run("nowait")
     return self.status
 end
 
---- Waits for its end, at most `seconds`; kills it when that is not enough.
+--- Waits for the process to exit and returns its status. After `seconds`, kills it and raises an error.
 function Process:wait(seconds)
     local status = M.poll(seconds, function() return self:ended() end)
     if not status then
@@ -107,7 +106,7 @@ end
 
 function Process:output() return read(self.out) end
 
---- Runs a program to its end.
+--- Runs a program and waits for it to exit.
 ---@param argv string[]
 ---@param options { env: table<string, string>?, stdin: string?, input: string?, cwd: string?, seconds: number? }?
 ---@return integer status, string stdout, string stderr

@@ -1,5 +1,5 @@
---- A TCP proxy in the spec's own process that takes answers away: it runs while the spec waits
---- (process.poll and its like).
+--- A TCP proxy that drops selected responses. It runs in the spec's own process, so it works only while the spec waits
+--- in process.poll or a similar function.
 local uv = require "luv"
 
 local M = {}
@@ -8,8 +8,8 @@ local function close(handle)
     if not handle:is_closing() then handle:close() end
 end
 
---- Passes everything to localhost:port. `lose(request)` sees what a client has sent last when the node
---- has answered it; when it says true, client and node are cut off and the answer is gone.
+--- Starts a proxy to localhost:port. Whenever the node responds, it calls `lose` with the bytes that the client sent
+--- last. If that returns true, it drops the response and closes both connections.
 ---@param port integer
 ---@param lose fun(request: string): boolean?
 function M.start(port, lose)

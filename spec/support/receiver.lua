@@ -1,5 +1,5 @@
---- An HTTP server on localhost in the spec's own process, for what a node sends: it runs while the spec
---- waits (process.poll, process.run and their like).
+--- An HTTP server on localhost that receives a node's outgoing requests. It runs in the spec's own process, so it works
+--- only while the spec waits in process.poll, process.run or a similar function.
 local uv = require "luv"
 
 local M = {}
@@ -10,7 +10,7 @@ local function close(handle)
     if not handle:is_closing() then handle:close() end
 end
 
---- Takes a whole request off the front of `bytes`; nil: it is not whole.
+--- Parses the request at the start of `bytes`. Returns it and the remaining bytes, or nil if it is incomplete.
 local function read_request(bytes)
     local _, stop = bytes:find("\r\n\r\n", 1, true)
     if not stop then return nil end
@@ -25,11 +25,12 @@ local function read_request(bytes)
     return request, bytes:sub(stop + length + 1)
 end
 
---- `answer(request)` gives a status, headers and a body; nil: no answer at all. It may be changed in the
---- result, whose `requests` has all that came.
+--- Starts a server. `answer(request)` returns the status, headers and body of the response, or nil to send none. The
+--- returned server records every request in `requests`, and its `answer` field may be replaced.
 ---@param answer fun(request: table): integer?, table?, string?
 function M.start(answer)
-    -- Bound but never listening: while the server is away its port refuses, and nobody else can have it.
+    -- This socket is bound but never listens. It reserves the port while the server is down, so connections are
+    -- refused.
     local place, server, links = uv.new_tcp(), nil, {}
     assert(place:bind("127.0.0.1", 0))
     local self = { requests = {}, answer = answer, port = place:getsockname().port }
@@ -59,19 +60,19 @@ function M.start(answer)
         end)
     end
 
-    --- Listens, at first and again after leave().
+    --- Starts listening, initially or after leave().
     function self.come()
         server = uv.new_tcp()
         assert(server:bind("127.0.0.1", self.port))
         assert(server:listen(64, on_connection))
     end
 
-    --- Nobody listens there for now: who connects is refused.
+    --- Stops listening and closes all connections, to simulate an outage.
     function self.leave()
         close(server)
         for _, link in ipairs(links) do close(link) end
         links = {}
-        uv.run "nowait" -- handles are gone once the loop has closed them: luv crashes at its end otherwise
+        uv.run "nowait" -- Let the event loop finish closing the handles. Otherwise luv crashes at exit.
     end
 
     function self.close()

@@ -1,4 +1,4 @@
---- A small RESP2 client over plain sockets, for specs: sees errors, closes, partial replies.
+--- A small RESP2 client over plain sockets, which lets specs observe errors, closed connections and partial replies.
 local socket = require "socket"
 local json = require "cjson"
 local process = require "spec.support.process"
@@ -8,7 +8,7 @@ Client.__index = Client
 
 local M = { null = setmetatable({}, { __tostring = function() return "null" end }) }
 
---- Connects to 127.0.0.1:port; nil and why when nobody listens.
+--- Connects to 127.0.0.1:port. Returns a client whose timeout is `seconds`, or nil and an error message.
 function M.connect(port, seconds)
     local tcp = assert(socket.tcp())
     tcp:settimeout(5)
@@ -26,7 +26,7 @@ function Client:close()
     self.tcp = nil
 end
 
---- Sends raw bytes; nil and why when they cannot be sent within the client's time.
+--- Sends raw bytes. Returns true, or nil and an error message if that fails or times out.
 function Client:write(bytes)
     self.tcp:settimeout(self.seconds)
     local n, why = self.tcp:send(bytes)
@@ -44,7 +44,7 @@ function Client:send(...)
     return self:write(table.concat(parts))
 end
 
---- More bytes into the buffer; nil, "closed" | "timeout".
+--- Reads more bytes into the buffer. Returns true, or nil and "closed" or "timeout".
 function Client:fill(deadline)
     self.tcp:settimeout(math.max(0, deadline - process.now()))
     local first, why = self.tcp:receive(1)
@@ -68,8 +68,8 @@ local function line_of(client, deadline)
     end
 end
 
---- One reply: a string, number, list (an error in it is { error = TEXT }), M.null; or nil, error text and
---- whether the node said it.
+--- Reads one reply and returns it as a string, a number, a list or M.null. An error inside a list becomes { error =
+--- TEXT }. On failure, returns nil, the error message, and true if the node sent that error.
 function Client:receive(seconds)
     local deadline = process.now() + (seconds or self.seconds)
     local line, why = line_of(self, deadline)
@@ -105,7 +105,7 @@ function Client:call(...)
     return self:receive()
 end
 
---- The same with the answer decoded from JSON.
+--- Like call(), but decodes the reply as JSON.
 function Client:json(...)
     local reply, why = self:call(...)
     if not reply then return nil, why end

@@ -1,5 +1,5 @@
---- Clusters whose disks fail and whose links are cut on request: every node runs with a preloaded
---- library (tests/shim) that reads its faults from a file of that node's.
+--- Runs clusters with injected disk and network faults. Every node preloads a library (tests/shim) that reads the
+--- faults to inject from a file for that node.
 local cluster = require "spec.support.cluster"
 local uv = require "luv"
 
@@ -10,8 +10,8 @@ local function library()
     return program:gsub("[^/]*$", "libusher_faults.so")
 end
 
---- As cluster.new(); the cluster gets a method faults(i, text): what node i's disk does from now on
---- ("" or nil: it is well). docs: tests/shim/faults.c.
+--- Like cluster.new(), but adds the methods `faults` and `cut`. `faults(i, text)` replaces the faults of node i, and
+--- nil or "" clears them. tests/shim/faults.c describes the syntax.
 function M.new(options)
     options = options or {}
     local path = library()
@@ -21,18 +21,20 @@ function M.new(options)
     options.env = function(i)
         return {
             LD_PRELOAD = path, USHER_FAULTS = file(i),
-            -- The sanitizer's library is not the first one then, which is as it must be.
+            -- The shim must be loaded before the AddressSanitizer runtime, so turn off the runtime's check of the
+            -- order.
             ASAN_OPTIONS = "verify_asan_link_order=0:" .. (os.getenv("ASAN_OPTIONS") or ""),
         }
     end
     local c = cluster.new(options)
     c.shim_dir = base
     function c.faults(_, i, text)
-        -- Renamed into place: a node never reads half a line.
+        -- Rename the file into place, so that a node never reads a partial line.
         cluster.write(file(i) .. ".new", text or "")
         assert(os.rename(file(i) .. ".new", file(i)))
     end
-    --- From now on what node i sends to the nodes `to` (none: heals) is lost; it still hears them.
+    --- Drops everything that node i sends to the nodes in `to`, while it still receives from them. Without `to`, heals
+    --- the partition.
     function c.cut(_, i, to)
         local lines = {}
         for k, other in ipairs(to or {}) do lines[k] = ("send DROP :%d:\n"):format(c.nodes[other].port) end

@@ -1,4 +1,4 @@
---- A shop that a node tells of its sales (docs/guides/webhooks.md), and what specs ask about it.
+--- A fake shop that receives a node's webhooks (docs/guides/webhooks.md), and helpers for checking what it received.
 local process = require "spec.support.process"
 local receiver = require "spec.support.receiver"
 local json = require "cjson"
@@ -6,7 +6,7 @@ local assert = require "luassert"
 
 local M = {}
 
--- 32 bytes each, as Standard Webhooks writes them.
+-- Two secrets of 32 bytes each, in the Standard Webhooks format.
 M.SECRET = "whsec_c2VhdHMgYXJlIHNvbGQgb25jZSBhbmQgbmV2ZXIgdHc="
 M.OTHER = "whsec_dGhlIG5leHQgc2VjcmV0IG9mIHRoZSBzYW1lIHNob3A="
 
@@ -15,7 +15,7 @@ function M.profile(port, more)
         more or "")
 end
 
---- The signature as a shop would compute it: by another program, over the bytes that came.
+--- Computes the signature of a received request independently with openssl, as a shop would.
 function M.signature(request, secret)
     local path = os.tmpname()
     local file = assert(io.open(path, "wb"))
@@ -29,7 +29,7 @@ function M.signature(request, secret)
     return "v1," .. out
 end
 
---- What the receiver has taken, each id once, in the order of the first time.
+--- Returns the messages that the shop accepted, in order of first delivery and without duplicate IDs.
 function M.taken(shop)
     local list, seen = {}, {}
     for _, request in ipairs(shop.requests) do
@@ -42,7 +42,8 @@ function M.taken(shop)
     return list
 end
 
---- A receiver whose `status` may be changed; it marks what it has taken.
+--- Starts a shop that responds with its `status` and `headers` fields, or not at all if `silent` is set. It marks each
+--- accepted request as `taken`.
 function M.start()
     local shop
     shop = receiver.start(function(request)
@@ -54,7 +55,7 @@ function M.start()
     return shop
 end
 
---- Books seat after seat at event 1, through whichever node answers; the orders in their order.
+--- Books seats A`from` to A`to` of event 1 through any available node, and returns the order IDs in sequence.
 function M.sell(c, from, to)
     local orders = {}
     for seat = from, to do
@@ -85,7 +86,7 @@ function M.wait_for_orders(c, shop, orders)
     assert.same(orders, M.booked(shop))
 end
 
---- What `doctor` says of one thing, "" when it has no row.
+--- Returns the status and text of the leader's `doctor` row for this check, or "" if there is no such row.
 function M.advice(c, check)
     for _, one in ipairs(c:must(c:leader(), "doctor")) do
         if one.check == check then return one.status .. " " .. one.text end

@@ -1,9 +1,10 @@
---- A peer that greets a client, takes its command and says no more.
+--- A fake node that responds to PING but never to any other command.
 local uv = require "luv"
 
 local M = {}
 
---- `on_command` is told the bytes of each command. Runs while process.run() and its like do.
+--- Starts the fake node, which calls `on_command` with the bytes of each command. It works only while the spec waits in
+--- process.run or a similar function.
 ---@param on_command fun(bytes: string)
 function M.listen(on_command)
     local peer, links = assert(uv.new_tcp()), {}

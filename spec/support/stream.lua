@@ -1,4 +1,4 @@
---- A reader of server-sent events over a plain socket: reads them as the WHATWG HTML specification says.
+--- Reads server-sent events over a plain socket, following the WHATWG HTML specification.
 local socket = require "socket"
 local json = require "cjson"
 local process = require "spec.support.process"
@@ -8,8 +8,8 @@ Stream.__index = Stream
 
 local M = {}
 
---- Opens a stream at 127.0.0.1:port. nil and why when it is not answered with 200; `last` is sent as
---- Last-Event-ID.
+--- Opens a stream at 127.0.0.1:port, sending `last` as Last-Event-ID. Returns nil and the reason unless the status is
+--- 200.
 ---@param last string?
 ---@param method string? GET by default
 function M.open(port, path, last, method)
@@ -38,7 +38,7 @@ function M.open(port, path, last, method)
     return self
 end
 
---- One line without its end; nil, "timeout" | "closed".
+--- Returns the next line without its line ending, or nil and "timeout" or "closed".
 function Stream:line(seconds)
     local deadline = process.now() + seconds
     while true do
@@ -56,8 +56,8 @@ function Stream:line(seconds)
     end
 end
 
---- The next event's data as a table, and its id; nil, "timeout" | "closed". An event whose end has not come
---- is kept for the next call.
+--- Returns the next event's decoded data and its ID, or nil and "timeout" or "closed". An incomplete event is kept for
+--- the next call.
 ---@return table? data, string id
 function Stream:receive(seconds)
     local deadline = process.now() + seconds

@@ -1,5 +1,5 @@
---- A program in a real terminal: tmux, with a server and a configuration of its own. Waiting is
---- polling with deadlines; every terminal is closed with its server.
+--- Runs a program in a real terminal, using a private tmux server without the user's configuration. Every wait polls
+--- with a deadline. Closing a terminal stops its server.
 local process = require "spec.support.process"
 local uv = require "luv"
 
@@ -30,7 +30,7 @@ function M.start(argv, options)
     for i, word in ipairs(argv) do words[i] = quote(word) end
     local env = { "env", "-u", "NO_COLOR", "TERM=screen-256color", "LC_ALL=C.UTF-8", "TZ=UTC" }
     for name, value in pairs(options.env or {}) do env[#env + 1] = quote(name .. "=" .. value) end
-    -- The shell stays to show how the program ended.
+    -- The shell keeps running afterwards to show the program's exit status.
     local command = table.concat(env, " ") .. " " .. table.concat(words, " ") ..
         "; echo \"[ended $?]\"; exec sleep 600"
     tmux(self, "new-session", "-d", "-x", tostring(self.width), "-y", tostring(self.height), command)
@@ -38,22 +38,22 @@ function M.start(argv, options)
     return self
 end
 
---- Types text as it is.
+--- Types the text literally.
 function Terminal:type(text)
     for at = 1, #text, 1000 do tmux(self, "send-keys", "-l", "--", text:sub(at, at + 999)) end
 end
 
---- Presses keys by tmux's names: Enter, Tab, Up, C-c, C-d, C-r, BSpace ...
+--- Presses keys given by their tmux names, such as Enter, Tab, Up, C-c or BSpace.
 function Terminal:press(...) tmux(self, "send-keys", ...) end
 
---- Types a line and Enter.
+--- Types a line and presses Enter.
 function Terminal:line(text)
     self:type(text)
     self:press("Enter")
 end
 
---- Types a line that is answered later, and waits until the program has taken it: a signal key
---- throws away what nobody has read.
+--- Types a line and waits until the program has read it. Use this before a key such as Ctrl-C, which discards unread
+--- input.
 function Terminal:line_taken(text)
     self:line(text)
     process.wait_for("the line is taken", 20, function()
@@ -62,7 +62,7 @@ function Terminal:line_taken(text)
     end)
 end
 
---- Presses Ctrl-C until `text` is on the screen: of two that come at once a busy program sees one.
+--- Presses Ctrl-C until `text` is on the screen. A busy program may receive two quick presses as one signal.
 function Terminal:interrupt(text)
     process.wait_for(text .. " after Ctrl-C", 60, function()
         self:press("C-c")
@@ -70,8 +70,8 @@ function Terminal:interrupt(text)
     end)
 end
 
---- Pastes a text as a terminal does, line ends and all; `marked` with a mark before and behind it where the program
---- has asked for them (bracketed paste).
+--- Pastes text as a terminal does, including line endings. With `marked`, uses bracketed paste if the program has
+--- enabled it.
 function Terminal:paste(text, marked)
     local path = self.dir .. "/paste.txt"
     local file = assert(io.open(path, "w"))
@@ -87,7 +87,7 @@ function Terminal:resize(width, height)
     tmux(self, "resize-window", "-x", tostring(self.width), "-y", tostring(self.height))
 end
 
---- What is on the screen; with `all` also what has scrolled away, `colours` with escape codes.
+--- Returns the text on the screen. `all` includes the scrollback, and `colours` keeps the escape codes.
 function Terminal:screen(all, colours)
     local words = { "capture-pane", "-p" }
     if all then
@@ -98,12 +98,12 @@ function Terminal:screen(all, colours)
     return (tmux(self, table.unpack(words)):gsub("%s+$", "") .. "\n")
 end
 
---- The last line that is not empty.
+--- Returns the last non-empty line of the screen.
 function Terminal:last()
     return self:screen():match("([^\n]*)\n$")
 end
 
---- Waits until `check` (a plain text, or a function of the screen) is on the screen.
+--- Waits until the screen contains the text `check`, or until the function `check` accepts it. Returns the screen.
 function Terminal:wait(check, seconds, all)
     local seen = ""
     local result = process.poll(seconds or 20, function()
@@ -117,7 +117,7 @@ function Terminal:wait(check, seconds, all)
     return seen
 end
 
---- Waits until the last line is `text`: an idle prompt, usually.
+--- Waits until the last line equals `text`, usually an idle prompt. `text` may also be a predicate.
 function Terminal:wait_last(text, seconds)
     local seen = ""
     local result = process.poll(seconds or 20, function()
@@ -132,7 +132,7 @@ function Terminal:wait_last(text, seconds)
     return seen
 end
 
---- Process id of the program (the child of the terminal's shell).
+--- Returns the process ID of the program, which is the child of the terminal's shell.
 function Terminal:pid()
     local shell = tmux(self, "display-message", "-p", "#{pane_pid}"):match("%d+")
     local file = io.open(("/proc/%s/task/%s/children"):format(shell, shell))

@@ -1,4 +1,4 @@
--- `./dev mutate` is not run by CI; that its mutants still stand in the code, and compile, is seen here.
+-- CI does not run `./dev mutate`, so this spec checks that every mutant still matches the source and compiles.
 local process = require "spec.support.process"
 
 local function read(path)
@@ -27,7 +27,7 @@ end
 
 describe("mutants", function()
     for _, path in ipairs { "tests/mutants.lua", "tests/sim/planted.lua" } do
-        it("each stand in the code, once: " .. path, function()
+        it("each match the source exactly once:" .. path, function()
             local seen = 0
             for _, mutant in ipairs(dofile(path)) do
                 seen = seen + 1

@@ -8,7 +8,7 @@ const addresses = [{ host: "localhost", port: Number(port) }];
 const status = (answer) => JSON.parse(answer).status;
 const hold = (n, who = "glide") => ["HOLD", "1", who, row + n];
 let client;
-Logger.init("off"); // it would print refusals
+Logger.init("off"); // Otherwise it logs rejected requests.
 const write = (...words) => client.customCommand([...words, "--request", randomUUID()]);
 
 async function again(...words) {

@@ -10,7 +10,7 @@ const options = {
     plain: { port: ports[0], username: "desk", password: "desk" },
 };
 const redis = new Redis(options[scenario] || ports[0]);
-redis.on("error", () => {}); // it connects again by itself
+redis.on("error", () => {}); // The library reconnects automatically.
 const write = (...words) => redis.call(...words, "--request", randomUUID());
 const status = (answer) => JSON.parse(answer).status;
 const hold = (n, who = "io") => ["HOLD", "1", who, row + n];

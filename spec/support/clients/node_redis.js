@@ -5,7 +5,7 @@ const { createClient } = require("redis");
 
 const [scenario, row, port] = process.argv.slice(2);
 const client = createClient({ url: `redis://localhost:${port}` });
-client.on("error", () => {}); // it connects again by itself
+client.on("error", () => {}); // The library reconnects automatically.
 const write = (...words) => client.sendCommand([...words, "--request", randomUUID()]);
 const status = (answer) => JSON.parse(answer).status;
 const hold = (n, who = "node") => ["HOLD", "1", who, row + n];
