@@ -20,15 +20,15 @@ const short = (command) => command.replace(/--metadata (\{([^{}]|\{[^{}]*\})*\}|
 function example(one) {
     return h("tr", null, h("td", { class: "request" }, short(one.command)),
         h("td", null, one.was === "granted" ? "accepted" : "rejected"),
-        h("td", null, one.now === "granted" ? "accepted" : "rejected", one.message && h("small", { class: "below" }, one.message)));
+        h("td", null, one.now === "granted" ? "accepted" : "rejected",
+            one.message && h("small", { class: "below" }, one.message)));
 }
 
 /** @param {any} report @param {string|null} currency of the theatre's events, where it is one */
 export function rehearsalReport(report, currency) {
     const differ = KINDS.filter(([key]) => report[key]?.count > 0);
     const head = report.requests === 0 ? "There were no requests in this period."
-        : differ.length === 0 && !report.policy_failed
-            ? `All ${plural(report.requests, "request")} would have the same result.`
+        : differ.length === 0 && !report.policy_failed ? `All ${plural(report.requests, "request")} would have the same result.`
             : `Of ${plural(report.requests, "request")}, ${report.same} would have the same result.`;
     return h("section", { class: "report", "aria-label": "Rehearsal", role: "status" }, h("h2", null, head),
         report.policy_failed > 0 && h("p", { class: "note bad" },

@@ -89,8 +89,8 @@ export async function open() {
     const currency = h("input", { id: "currency", value: "EUR", maxlength: 3, size: 3, pattern: "[A-Za-z]{3}",
         title: "A three-letter currency code, such as EUR" });
     const rules = h("input", { id: "ruleset", autocomplete: "off" });
-    const chart = h("select", { id: "chart" }, h("option", { value: "" }, "New seating plan"), names.map((/** @type {any} */ one) =>
-        h("option", { value: one.chart }, `${one.chart} (${plural(one.seats, "seat")})`)));
+    const chart = h("select", { id: "chart" }, h("option", { value: "" }, "New seating plan"),
+        names.map((/** @type {any} */ one) => h("option", { value: one.chart }, `${one.chart} (${plural(one.seats, "seat")})`)));
     const plan = h("textarea", { id: "plan", rows: 8, spellcheck: "false", placeholder: EXAMPLE,
         "aria-describedby": "plan-help" });
     const file = h("input", { type: "file", id: "file",
